@@ -8,7 +8,11 @@ describe('rebooting and switching off a node', () => {
   beforeAll(async () => {
     world = await openWorld();
   });
-  beforeEach(() => world.settled());
+  beforeEach(async () => {
+    await world.settled();
+    // Uptimes are whole seconds, and no real node is told to reboot in the second of its boot.
+    world.simulator.world.node('ovh4').bootedAt -= 60_000;
+  });
   afterAll(() => world.close());
 
   test('its guests go down with it only where the plan names them, and run again afterwards', async () => {
