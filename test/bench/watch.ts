@@ -10,6 +10,7 @@ import type { ClusterConnection } from '../../src/core/cluster.ts';
 import { makeLog } from '../../src/core/log.ts';
 import type { Observation } from '../../src/core/news.ts';
 import { Poller } from '../../src/monitoring/poller.ts';
+import { calmCluster, NOT_THERE } from '../fakes/calm-cluster.ts';
 
 /**
  * What watching costs: many clusters of ten nodes and a hundred guests at the default intervals, with the poller, the
@@ -38,184 +39,7 @@ interface Cost {
   readonly news: number;
 }
 
-const nodes = Array.from({ length: NODES }, (_, n) => `node${n + 1}`);
-const guests = Array.from({ length: GUESTS }, (_, n) => ({
-  vmid: 101 + n,
-  node: nodes[n % NODES]!,
-  target: nodes[(n + 1) % NODES]!,
-}));
-
-/** Answers of a cluster where all is well; `now` in epoch seconds. */
-function answer(endpoint: string, now: number): unknown {
-  const path = endpoint.split('?')[0]!;
-  const node = /^\/nodes\/([^/]+)/.exec(path)?.[1];
-  if (path === '/cluster/status')
-    return [
-      { type: 'cluster', id: 'cluster', name: 'bench', nodes: NODES, quorate: 1, version: NODES },
-      ...nodes.map((name, n) => ({
-        type: 'node',
-        id: `node/${name}`,
-        name,
-        nodeid: n + 1,
-        online: 1,
-        local: n === 0 ? 1 : 0,
-        ip: `10.0.0.${n + 1}`,
-        level: '',
-      })),
-    ];
-  if (path === '/cluster/ha/status/current')
-    return [
-      { id: 'quorum', type: 'quorum', node: 'node1', quorate: 1, status: 'OK' },
-      {
-        id: 'master',
-        type: 'master',
-        node: 'node1',
-        status: `node1 (active, ${new Date(now * 1000).toUTCString()})`,
-        timestamp: now,
-      },
-      ...nodes.map((name) => ({
-        id: `lrm:${name}`,
-        type: 'lrm',
-        node: name,
-        status: `${name} (active, ${new Date(now * 1000).toUTCString()})`,
-        timestamp: now,
-      })),
-      ...guests.slice(0, 40).map(({ vmid, node: on }) => ({
-        id: `service:ct:${vmid}`,
-        type: 'service',
-        sid: `ct:${vmid}`,
-        node: on,
-        state: 'started',
-        crm_state: 'started',
-        request_state: 'started',
-        status: `ct:${vmid} (${on}, started)`,
-      })),
-    ];
-  if (path === '/cluster/ha/status/manager_status')
-    return {
-      manager_status: {
-        master_node: 'node1',
-        timestamp: now,
-        node_status: Object.fromEntries(nodes.map((name) => [name, 'online'])),
-        service_status: Object.fromEntries(
-          guests
-            .slice(0, 40)
-            .map(({ vmid, node: on }) => [`ct:${vmid}`, { node: on, state: 'started', running: 1, uid: 'x' }]),
-        ),
-      },
-      quorum: { node: 'node1', quorate: 1 },
-      lrm_status: {},
-    };
-  if (path === '/cluster/resources')
-    return [
-      ...nodes.map((name) => ({
-        type: 'node',
-        id: `node/${name}`,
-        node: name,
-        status: 'online',
-        cpu: 0.1,
-        maxcpu: 16,
-        mem: 1e10,
-        maxmem: 6e10,
-        disk: 1e10,
-        maxdisk: 9e10,
-        uptime: now % 1e6,
-      })),
-      ...guests.map(({ vmid, node: on }) => ({
-        type: 'lxc',
-        id: `lxc/${vmid}`,
-        vmid,
-        node: on,
-        name: `ct${vmid}`,
-        status: 'running',
-        tags: 'prod',
-        cpu: 0.02,
-        maxcpu: 2,
-        mem: 3e8,
-        maxmem: 2e9,
-        disk: 2e9,
-        maxdisk: 8e9,
-        uptime: now % 1e6,
-        template: 0,
-      })),
-      ...nodes.flatMap((name) => [
-        {
-          type: 'storage',
-          id: `storage/${name}/local-zfs`,
-          storage: 'local-zfs',
-          node: name,
-          status: 'available',
-          content: 'images,rootdir',
-          disk: 4e11,
-          maxdisk: 9e11,
-          shared: 0,
-          plugintype: 'zfspool',
-        },
-        {
-          type: 'storage',
-          id: `storage/${name}/backups`,
-          storage: 'backups',
-          node: name,
-          status: 'available',
-          content: 'backup',
-          disk: 3e12,
-          maxdisk: 8e12,
-          shared: 1,
-          plugintype: 'nfs',
-        },
-      ]),
-    ];
-  if (path === '/cluster/config/nodes')
-    return nodes.map((name) => ({ node: name, name, quorum_votes: '1', nodeid: '1' }));
-  if (path === '/cluster/replication')
-    return guests.map(({ vmid, node: source, target }) => ({
-      id: `${vmid}-0`,
-      type: 'local',
-      guest: vmid,
-      jobnum: 0,
-      source,
-      target,
-      schedule: '*/5',
-    }));
-  if (path === '/cluster/backup')
-    return [
-      { id: 'nightly', type: 'vzdump', enabled: 1, all: 1, schedule: '02:30', storage: 'backups', mode: 'snapshot' },
-    ];
-  if (path.endsWith('/replication'))
-    return guests
-      .filter((guest) => guest.node === node)
-      .map(({ vmid, target }) => ({
-        id: `${vmid}-0`,
-        type: 'local',
-        guest: vmid,
-        jobnum: 0,
-        vmtype: 'lxc',
-        source: node,
-        target,
-        schedule: '*/5',
-        last_sync: now - (now % 300),
-        last_try: now - (now % 300),
-        next_sync: now - (now % 300) + 300,
-        fail_count: 0,
-        duration: 3.2,
-      }));
-  if (path.endsWith('/content'))
-    return guests.map(({ vmid }) => ({
-      volid: `backups:backup/vzdump-lxc-${vmid}-x.tar.zst`,
-      content: 'backup',
-      format: 'tar.zst',
-      size: 2e9,
-      ctime: now - (now % 86_400),
-      vmid,
-      subtype: 'lxc',
-    }));
-  if (path.endsWith('/disks/zfs'))
-    return [{ name: 'rpool', health: 'ONLINE', size: 9e11, alloc: 4e11, free: 5e11, frag: 9, dedup: 1 }];
-  if (path.endsWith('/certificates/info'))
-    return [{ filename: 'pve-ssl.pem', notafter: now + 300 * 86_400, subject: 'x' }];
-  if (path.endsWith('/qdevice')) return {};
-  return [];
-}
+const answer = calmCluster({ nodes: NODES, guests: GUESTS, type: 'lxc' });
 
 function config(clusters: number) {
   const one = { urls: ['https://127.0.0.1:8006'], token: 'bench@pve!watch=x' };
@@ -235,6 +59,7 @@ async function measure(clusters: number): Promise<Cost> {
       answers += 1;
       const at = now / 1000;
       const text = JSON.stringify(answer(endpoint, Math.floor(at)));
+      if (text === undefined) return { cluster, at, via: 'node1', endpoint, status: 500, error: NOT_THERE };
       return { cluster, at, via: 'node1', endpoint, status: 200, data: JSON.parse(text) };
     };
     const settings = config(clusters);
