@@ -1,7 +1,8 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { join } from 'node:path';
-import launcher from '../../bin/bascule.cjs';
+import { tmpdir } from 'node:os';
+import { join, relative } from 'node:path';
 import { UNLIMITED } from '../fakes/limits.ts';
 import { type FakeDiscord, startDiscord } from '../platforms/discord.ts';
 import { type FakeSlack, startSlack } from '../platforms/slack.ts';
@@ -47,8 +48,23 @@ export interface Platforms {
   readonly port?: number;
 }
 
-/** The flags for Node with which `npm run bascule` starts the product; BASCULE_FLAGS takes their place, to try others. */
-const productFlags = process.env.BASCULE_FLAGS?.split(' ').filter((flag) => flag !== '') ?? launcher.FLAGS;
+/** More flags for Node, such as `--cpu-prof`. */
+const flags = () => process.env.BASCULE_FLAGS?.split(' ').filter((flag) => flag !== '') ?? [];
+
+const root = join(import.meta.dirname, '../..');
+let launcher: string | undefined;
+
+/** The launcher of a package built from these sources: beside the sources it would run those. */
+function packaged(): string {
+  if (launcher) return launcher;
+  execFileSync(process.execPath, [join(root, 'bin/build.js')]);
+  const folder = mkdtempSync(join(tmpdir(), 'bascule-package-'));
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+  for (const name of ['bin', 'dist', 'package.json']) cpSync(join(root, name), join(folder, name), { recursive: true });
+  symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
+  launcher = relative(root, join(folder, 'bin/bascule.cjs'));
+  return launcher;
+}
 
 /** The product as people start it, with a config file and a store on disk of its own. */
 export function startOurs(folder: string, cluster: Cluster, platforms: Platforms): Running {
@@ -67,14 +83,14 @@ export function startOurs(folder: string, cluster: Cluster, platforms: Platforms
   };
   // JSON is YAML.
   writeFileSync(file, JSON.stringify(config));
-  return run('src/main.ts', ['start', '--config', file], {}, productFlags);
+  return run(packaged(), ['start', '--config', file], {}, flags());
 }
 
 const slackWay = (slack: FakeSlack, port: number | undefined) =>
   port === undefined ? { appToken: slack.appToken } : { signingSecret: slack.signingSecret, listen: { port } };
 
 export function startBareBolt(slack: FakeSlack, port?: number): Running {
-  return run('test/bench/bare-bolt.ts', [], {
+  return run('test/bench/bare-bolt.js', [], {
     SLACK_API: slack.apiUrl,
     BOT_TOKEN: slack.botToken,
     APP_TOKEN: slack.appToken,
@@ -84,7 +100,7 @@ export function startBareBolt(slack: FakeSlack, port?: number): Running {
 }
 
 export function startBareDiscord(discord: FakeDiscord): Running {
-  return run('test/bench/bare-discord.ts', [], { DISCORD_API: discord.apiUrl, BOT_TOKEN: discord.token });
+  return run('test/bench/bare-discord.js', [], { DISCORD_API: discord.apiUrl, BOT_TOKEN: discord.token });
 }
 
 /** A port that was free a moment ago: the bots are told theirs in advance, as behind a proxy. */

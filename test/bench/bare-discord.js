@@ -1,8 +1,9 @@
+// JavaScript like the package: reading TypeScript costs Node time and memory.
 import { Client, Events } from 'discord.js';
 
 /** What the guide of discord.js makes: a command whose answer is deferred and then a word. */
-const { DISCORD_API, BOT_TOKEN } = process.env as Record<string, string>;
-const client = new Client({ intents: [], rest: { api: DISCORD_API!, globalRequestsPerSecond: 1000 } });
+const { DISCORD_API, BOT_TOKEN } = process.env;
+const client = new Client({ intents: [], rest: { api: DISCORD_API, globalRequestsPerSecond: 1000 } });
 client.on(Events.InteractionCreate, async (interaction) => {
   if (!interaction.isChatInputCommand()) return;
   await interaction.deferReply();
