@@ -1,10 +1,10 @@
-import { Agent, type Dispatcher, request } from 'undici';
+import { Agent, type Dispatcher } from 'undici';
 import { Failed, fail } from '../../src/core/failure.ts';
 import type { Call } from '../../src/core/plan.ts';
 import { badAddress, baseUrl, checkPath, checkToken, isClean } from './addresses.ts';
 import type { Read } from './endpoints.ts';
 import { type Attempt, closed, refused, unanswered, unreadable } from './errors.ts';
-import { encode, type Params, parse, type Raw, statusOf } from './http.ts';
+import { encode, exchange, type Params, parse, type Raw, statusOf } from './http.ts';
 import { tokenId } from './missing-privileges.ts';
 import { cannotBegin, entryBroken, sentOf, wasCut } from './retry.ts';
 import { connectorFor, NotConnected, PinMismatch, type Trust } from './tls.ts';
@@ -245,20 +245,13 @@ export class Client {
     }
   }
 
-  async #exchange(
-    base: string,
-    attempt: Attempt,
-    params: Params,
-    dispatcher: Dispatcher,
-    patience?: number,
-  ): Promise<Raw> {
-    const response = await this.#response(base, attempt, params, dispatcher, patience);
-    return { ...statusOf(response), body: parse(await response.body.text()) };
+  #exchange(base: string, attempt: Attempt, params: Params, dispatcher: Dispatcher, patience?: number): Promise<Raw> {
+    return exchange(dispatcher, this.#call(base, attempt, params, patience));
   }
 
   /** What comes after the limit is not waited for. */
   async #bytes(base: string, attempt: Attempt, params: Params, limit: number): Promise<Raw & { bytes: Uint8Array }> {
-    const response = await this.#response(base, attempt, params, this.#reading);
+    const response = await this.#reading.request(this.#call(base, attempt, params));
     const status = statusOf(response);
     if (status.status !== 200) return { ...status, body: parse(await response.body.text()), bytes: new Uint8Array() };
     const chunks: Buffer[] = [];
@@ -276,29 +269,30 @@ export class Client {
     attempt: Attempt,
     params: Params,
   ): Promise<Raw & { readonly pieces: AsyncIterable<Uint8Array> }> {
-    const response = await this.#response(base, attempt, params, this.#streaming);
+    const response = await this.#streaming.request(this.#call(base, attempt, params));
     const status = statusOf(response);
     if (status.status === 200) return { ...status, body: undefined, pieces: response.body };
     return { ...status, body: parse(await response.body.text()), pieces: response.body };
   }
 
-  async #response(base: string, attempt: Attempt, params: Params, dispatcher: Dispatcher, patience?: number) {
+  #call(base: string, attempt: Attempt, params: Params, patience?: number): Dispatcher.DispatchOptions {
     const { method, path, token } = attempt;
     const form = encode(params);
     // A body in GET or DELETE is a 501, and so is a chunked one: strings only, and in the query.
     const inBody = method === 'POST' || method === 'PUT';
-    return request(`${base}/api2/json${path}${!inBody && form ? `?${form}` : ''}`, {
-      dispatcher,
-      method: method as Dispatcher.HttpMethod,
-      headers: {
-        authorization: `PVEAPIToken=${token}`,
-        accept: 'application/json',
-        ...(inBody ? { 'content-type': 'application/x-www-form-urlencoded' } : {}),
-      },
-      ...(inBody ? { body: form } : {}),
-      ...(method === 'GET' && !path.startsWith('/nodes/') ? { headersTimeout: this.#timings.local } : {}),
-      ...(patience === undefined ? {} : { headersTimeout: patience, bodyTimeout: patience }),
-    });
+    const { origin, pathname, search } = new URL(`${base}/api2/json${path}${!inBody && form ? `?${form}` : ''}`);
+    const headers = ['authorization', `PVEAPIToken=${token}`, 'accept', 'application/json'];
+    if (inBody) headers.push('content-type', 'application/x-www-form-urlencoded');
+    const isLocal = method === 'GET' && !path.startsWith('/nodes/');
+    return {
+      origin,
+      path: pathname + search,
+      method,
+      headers,
+      body: inBody ? form : null,
+      headersTimeout: patience ?? (isLocal ? this.#timings.local : undefined),
+      bodyTimeout: patience,
+    };
   }
 
   #success(attempt: Attempt, answer: Raw, url: string): Answered {

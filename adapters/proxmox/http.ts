@@ -12,6 +12,7 @@ export type Params = Readonly<Record<string, string | number | boolean>>;
 
 /** Booleans as 1 and 0: `True` is refused. */
 export function encode(params: Params): string {
+  if (Object.keys(params).length === 0) return '';
   const form = new URLSearchParams();
   for (const [name, value] of Object.entries(params))
     form.append(name, typeof value === 'boolean' ? (value ? '1' : '0') : String(value));
@@ -25,6 +26,31 @@ export function parse(text: string): unknown {
     return undefined; // 595…599 and 401 have no JSON; a 200 without it is refused by the caller
   }
 }
+
+/** One call and its whole answer, without a stream between: most answers are smaller than what a stream costs. */
+export function exchange(dispatcher: Dispatcher, call: Dispatcher.DispatchOptions): Promise<Raw> {
+  return new Promise((resolve, reject) => {
+    const chunks: Buffer[] = [];
+    let [status, reason] = [0, ''];
+    dispatcher.dispatch(call, {
+      onRequestStart: () => undefined,
+      onResponseStart(_, code, _headers, text = '') {
+        status = code;
+        reason = text;
+      },
+      onResponseData: (_, chunk) => void chunks.push(chunk),
+      onResponseEnd: () =>
+        resolve({
+          status,
+          reason: status === 200 ? reason : utf8(reason),
+          body: parse(decoder.decode(Buffer.concat(chunks))),
+        }),
+      onResponseError: (_, error) => reject(error),
+    });
+  });
+}
+
+const decoder = new TextDecoder();
 
 export const statusOf = (response: Dispatcher.ResponseData) => ({
   status: response.statusCode,

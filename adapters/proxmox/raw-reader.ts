@@ -61,7 +61,7 @@ export class RawReader {
 /** `/nodes/ovh1/tasks?limit=50` as path and query. */
 function readOf(endpoint: string) {
   const [path = '', query = ''] = endpoint.split('?', 2);
-  return { path, query: Object.fromEntries(new URLSearchParams(query)), says: path };
+  return { path, query: query === '' ? {} : Object.fromEntries(new URLSearchParams(query)), says: path };
 }
 
 function contentOf(answer: Raw): Pick<Observation, 'status' | 'data' | 'error'> {

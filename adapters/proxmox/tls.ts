@@ -1,4 +1,4 @@
-import type { TLSSocket } from 'node:tls';
+import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { buildConnector } from 'undici';
 import { fail } from '../../src/core/failure.ts';
 
@@ -48,29 +48,51 @@ function readFingerprint(text: string): string {
   return hex.match(/../g)?.join(':') ?? hex;
 }
 
+/** Milliseconds after which a server has to show its certificate again. */
+const RESUMED_FOR = 600_000;
+
 /**
  * Opens verified TLS connections. undici hands a request to the socket only after the callback, so a certificate
- * that does not match is refused before the token can be sent. Sessions are not resumed under a pin: a resumed
- * handshake shows no certificate. Every error is a {@link NotConnected}.
+ * that does not match is refused before the token can be sent. A resumed handshake shows no certificate: only sessions
+ * of a connection that was verified are offered, to the same address. Every error is a {@link NotConnected}.
  */
 export function connectorFor(trust: Trust, timeoutMs: number): buildConnector.connector {
   const pins = (trust.fingerprints ?? []).map(readFingerprint);
   const pinned = pins.length > 0;
-  const connect = buildConnector({
+  const common = {
     allowH2: false,
     timeout: timeoutMs,
-    ...(trust.ca === undefined ? {} : { ca: trust.ca }),
+    maxCachedSessions: 0,
     // With a pin alone the chain and the name prove nothing more: the certificate itself is what we know.
-    ...(pinned ? { maxCachedSessions: 0, rejectUnauthorized: trust.ca !== undefined } : {}),
-    ...(pinned && trust.ca !== undefined ? { checkServerIdentity: () => undefined } : {}),
-  });
+    ...(pinned ? { rejectUnauthorized: trust.ca !== undefined, checkServerIdentity: () => undefined } : {}),
+  };
+  let secureContext: SecureContext | undefined;
+  const sessions = new Map<string, { readonly session: Buffer; readonly until: number }>();
   return (options, callback) => {
-    connect(options, (error, socket) => {
-      if (error) return callback(new NotConnected(error), null);
-      const seen = pinned ? ((socket as TLSSocket).getPeerCertificate().fingerprint256 ?? 'no certificate') : '';
-      if (!pinned || pins.includes(seen)) return callback(null, socket as TLSSocket);
-      socket?.destroy();
-      callback(new PinMismatch(pins, seen), null);
+    secureContext ??= createSecureContext({ ca: trust.ca ?? (pinned ? [] : undefined) });
+    const address = `${options.hostname}:${options.port}`;
+    if ((sessions.get(address)?.until ?? 0) < performance.now()) sessions.delete(address);
+    const kept = sessions.get(address);
+    buildConnector({ ...common, secureContext, session: kept?.session })(options, (error, opened) => {
+      if (error) {
+        sessions.delete(address);
+        return callback(new NotConnected(error), null);
+      }
+      const socket = opened as TLSSocket;
+      const resumed = kept && socket.isSessionReused() ? kept : undefined;
+      const wrong = pinned && !resumed ? mismatch(pins, socket) : undefined;
+      if (wrong) {
+        socket.destroy();
+        return callback(wrong, null);
+      }
+      const until = resumed?.until ?? performance.now() + RESUMED_FOR;
+      socket.once('session', (session) => sessions.set(address, { session, until }));
+      callback(null, socket);
     });
   };
+}
+
+function mismatch(pins: readonly string[], socket: TLSSocket): PinMismatch | undefined {
+  const seen = socket.getPeerX509Certificate()?.fingerprint256 ?? 'no certificate';
+  return pins.includes(seen) ? undefined : new PinMismatch(pins, seen);
 }
