@@ -166,8 +166,9 @@ export interface News {
 }
 
 /**
- * One part of the watch: a pure step from what it remembers and an observation to what it remembers now and what is
- * new. `memory` is plain JSON and lives in the store, so that a restart neither repeats nor loses news.
+ * One part of the watch: a step from what it remembers and an observation to what it remembers now and what is new, with
+ * no clock and no wire. `memory` is its own to change: plain JSON that lives in the store, so that a restart neither
+ * repeats nor loses news.
  */
 export interface Detector<M extends object = object> {
   readonly name: string;

@@ -17,6 +17,7 @@ import {
   questions,
   STATUS,
 } from './endpoints.ts';
+import { inTurn } from './in-turn.ts';
 import { ClusterMemory } from './memory.ts';
 import { MissingNodes } from './missing-nodes.ts';
 import { NodeLinks } from './node-links.ts';
@@ -24,9 +25,10 @@ import type { PollCounts, PollerParts } from './parts.ts';
 
 /** What was seen may make something else worth a look, and that again. */
 const DEPTH = 3;
+/** So many of them at a time, and one more for each node. */
 const WIDTH = 20;
 /** Milliseconds of work on answers before others get their turn. */
-const AT_A_TIME = 10;
+const AT_A_TIME = 2;
 /** What got no answer is asked again after this. */
 const AGAIN = 60_000;
 
@@ -44,6 +46,7 @@ export class ClusterPoller {
   readonly #missing: MissingNodes;
   #ended = false;
   #known: Known = nothingKnown;
+  #plan: { readonly known: Known; readonly watch: object; readonly all: readonly Question[] } | undefined;
   readonly #seen: ClusterMemory;
   #looked = false;
   #turn: Promise<void> = Promise.resolve();
@@ -53,8 +56,8 @@ export class ClusterPoller {
     this.#connection = connection;
     this.#parts = parts;
     this.#seen = new ClusterMemory(cluster, parts, this.counts);
-    this.#missing = new MissingNodes(connection, parts.clock, (answer) => {
-      if (!this.#ended) this.#seen.see(answer);
+    this.#missing = new MissingNodes(connection, parts.clock, async (answer) => {
+      if (!this.#ended) await this.#seen.see(answer);
     });
     const nodes = parts.nodes?.get(cluster);
     this.#nodeLooks = nodes && new NodeLinks({ cluster, nodes, clock: parts.clock, log: parts.log });
@@ -67,7 +70,7 @@ export class ClusterPoller {
   /** Seen at once, also while a look is under way; resolves when its news are handed on. */
   async hear(observation: Observation): Promise<void> {
     await this.#seen.recall();
-    this.#seen.see(observation);
+    await this.#seen.see(observation);
     this.#calendar.hasten((endpoint) => /^\/cluster\/|\/(replication|tasks)(\?|$)/.test(endpoint));
     await this.#seen.tell();
   }
@@ -94,7 +97,7 @@ export class ClusterPoller {
     }
     await this.#lookAtPbs();
     this.#lookAtNodes();
-    this.#seen.pass();
+    await this.#seen.pass();
     await this.#seen.tell();
     await this.#seen.keepIfDue();
     if (this.#looked) return;
@@ -121,31 +124,36 @@ export class ClusterPoller {
     // What the first answers made known is due as well: where backups are kept, at the first look of all.
     await this.#askAll([...due.filter(({ node }) => node !== undefined), ...this.#due()]);
     for (let depth = 0; depth < DEPTH; depth += 1) {
-      const also = alsoLook(this.#seen.memory!.parts, this.#parts.clock.now() / 1000).slice(0, WIDTH);
+      const also = alsoLook(this.#seen.memory!.parts, this.#parts.clock.now() / 1000);
       if (also.length === 0) break;
-      await this.#askAll(also.map((endpoint) => ({ endpoint })));
+      await this.#askAll(
+        also.slice(0, WIDTH + Object.keys(this.#known.nodes).length).map((endpoint) => ({ endpoint })),
+      );
     }
   }
 
   #due(): Question[] {
     const { watch } = this.#parts.config.clusters[this.cluster]!;
-    return this.#calendar.take(questions(this.#known, watch), this.#parts.clock.now());
+    if (this.#plan?.known !== this.#known || this.#plan.watch !== watch)
+      this.#plan = { known: this.#known, watch, all: questions(this.#known, watch) };
+    return this.#calendar.take(this.#plan.all, this.#parts.clock.now());
   }
 
   #hastenBackups(): void {
     this.#calendar.hasten((endpoint) => endpoint.includes('/content?'));
   }
 
-  /** All at once, told in the order they were asked. */
+  /** Told in the order they were asked. */
   async #askAll(asked: readonly Pick<Question, 'endpoint'>[]): Promise<void> {
-    const answers = await Promise.all(asked.map(({ endpoint }) => this.#connection.look(endpoint)));
     let begun = performance.now();
-    for (const answer of answers) {
+    for (const coming of inTurn(asked, ({ endpoint }) => this.#connection.look(endpoint))) {
+      const answer = await coming;
+      if (performance.now() - begun >= AT_A_TIME) {
+        // Commands of people go first.
+        await setImmediate();
+        begun = performance.now();
+      }
       await this.#told(answer);
-      if (performance.now() - begun < AT_A_TIME) continue;
-      // Commands of people go first.
-      await setImmediate();
-      begun = performance.now();
     }
   }
 
@@ -155,7 +163,7 @@ export class ClusterPoller {
 
   /** A node without quorum answers with a frozen past, and so may others: that is said, and the next one is asked. */
   async #told(answer: Observation): Promise<Observation> {
-    this.#seen.see(answer);
+    await this.#seen.see(answer);
     const { endpoint, status } = answer;
     if (status === 0 || status >= 595) this.#calendar.again(endpoint, this.#parts.clock.now() + AGAIN);
     if (this.#isPresent(answer)) {
@@ -166,7 +174,7 @@ export class ClusterPoller {
     for (let other = answer; not.length <= Object.keys(this.#known.nodes).length + 1; not.push(other.via)) {
       other = await this.#connection.look(answer.endpoint, { not });
       if (other.status === 0 || not.includes(other.via)) break;
-      this.#seen.see(other);
+      await this.#seen.see(other);
       if (!this.#isPresent(other)) continue;
       this.#known = learn(this.#known, other);
       return other;
@@ -191,24 +199,24 @@ export class ClusterPoller {
     );
     const servers = due.flatMap(({ endpoint }) => pbs.get(endpoint) ?? []);
     const see = (answer: Omit<Observation, 'cluster'>) => this.#seen.see({ ...answer, cluster: this.cluster });
-    for (const answer of (await Promise.all(servers.map((server) => server.look()))).flat()) see(answer);
+    for (const answer of (await Promise.all(servers.map((server) => server.look()))).flat()) await see(answer);
     const logs = servers.flatMap((server) =>
       logsOfServer(this.#seen.memory!.parts, server.name).map((log) => server.read(log)),
     );
-    for (const answer of await Promise.all(logs)) see(answer);
+    for (const answer of await Promise.all(logs)) await see(answer);
   }
 
   /** Not waited for: an SSH that hangs must not hold up the watch. */
   #lookAtNodes(): void {
-    if (this.misses > 0) return;
+    if (this.misses > 0 || !this.#nodeLooks) return;
     const { nodes } = this.#known;
     const every = linksEvery(this.#seen.memory!.parts, this.#parts.config.clusters[this.cluster]!.watch.links);
-    this.#nodeLooks?.begin(
+    this.#nodeLooks.begin(
       Object.keys(nodes).filter((node) => nodes[node]),
       every,
       async (observation) => {
         if (this.#ended) return;
-        this.#seen.see(observation);
+        await this.#seen.see(observation);
         await this.#seen.tell();
       },
     );

@@ -1,8 +1,18 @@
+import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import type { MonitoringRules } from '../config/schema.ts';
 import type { Observation } from '../core/news.ts';
-import { HA } from './detectors/ha/answers.ts';
-import { flag, maybe, name, rows, text } from './detectors/read.ts';
+import {
+  type ClusterStatus,
+  HA,
+  type HaCurrent,
+  quorumSaid,
+  readClusterStatus,
+  readCurrent,
+  type ServiceRow,
+} from './detectors/ha/answers.ts';
+import { name, ofType, rows } from './detectors/read.ts';
+import { storageRows } from './detectors/resources.ts';
 
 /**
  * What is to be asked of one cluster and when: pure but for what it remembers. Times: epoch milliseconds. Everything is
@@ -24,13 +34,15 @@ export interface Known {
   /** Where backups are kept: the node and the storage, shared ones once. */
   readonly backups: readonly { readonly node: string; readonly storage: string }[];
   readonly ceph: boolean;
-  /** What HA looked like: when it changes, more is asked. */
-  readonly ha: string;
+  /** False: the cluster has no replication job at all. */
+  readonly replicates: boolean;
+  /** What HA looked like, the same object until more than its timestamps change: then more is asked. */
+  readonly ha: HaCurrent | undefined;
   /** Backup tasks that have ended: when one more has, what backups there are is asked again. */
   readonly ended: string;
 }
 
-export const nothingKnown: Known = { nodes: {}, backups: [], ceph: false, ha: '', ended: '' };
+export const nothingKnown: Known = { nodes: {}, backups: [], ceph: false, replicates: true, ha: undefined, ended: '' };
 
 export const STATUS = '/cluster/status';
 export const MANAGER = '/cluster/ha/status/manager_status';
@@ -50,7 +62,7 @@ export function questions(known: Known, watch: MonitoringRules): Question[] {
   ];
   const online = Object.keys(known.nodes).filter((node) => known.nodes[node]);
   const ofNodes = online.flatMap((node) => [
-    { node, endpoint: `/nodes/${node}/replication`, every: watch.replication },
+    ...(known.replicates ? [{ node, endpoint: `/nodes/${node}/replication`, every: watch.replication }] : []),
     { node, endpoint: `/nodes/${node}/disks/zfs`, every: watch.health },
     { node, endpoint: `/nodes/${node}/netstat`, every: watch.health },
     { node, endpoint: `/nodes/${node}/tasks?typefilter=vzdump&source=all&limit=100`, every: watch.backups },
@@ -71,6 +83,7 @@ export function questions(known: Known, watch: MonitoringRules): Question[] {
 export class Calendar {
   readonly #due = new Map<string, number>();
   readonly #random: () => number;
+  #all: readonly Question[] = [];
   #latest = Number.NEGATIVE_INFINITY;
 
   constructor(random: () => number = Math.random) {
@@ -83,6 +96,8 @@ export class Calendar {
     this.#latest = now;
     const due = all.filter(({ endpoint }) => (this.#due.get(endpoint) ?? 0) <= now);
     for (const { endpoint, every } of due) this.#due.set(endpoint, now + every * 1000 * (1 - 0.1 * this.#random()));
+    if (all === this.#all) return due;
+    this.#all = all;
     const wanted = new Set(all.map(({ endpoint }) => endpoint));
     for (const endpoint of this.#due.keys()) if (!wanted.has(endpoint)) this.#due.delete(endpoint);
     return due;
@@ -100,36 +115,42 @@ export class Calendar {
   }
 }
 
-const nodeRow = z.object({ type: z.literal('node'), name, online: flag });
-const storageRow = z.object({
-  type: z.literal('storage'),
-  storage: name,
-  node: name,
-  content: text,
-  status: maybe(text),
-  shared: flag.catch(false),
-});
-const taskRow = z.object({ upid: name, type: z.literal('vzdump'), status: name });
-const haRow = z.looseObject({ type: z.string() });
+const taskRow = z.object({ upid: name, status: name });
 
-/** What is known after one answer; of a node without quorum only what cannot be frozen is believed by the caller. */
+/**
+ * What is known after one answer, the same object where it tells nothing new; of a node without quorum only what cannot
+ * be frozen is believed by the caller.
+ */
 export function learn(known: Known, { endpoint, status, data }: Observation): Known {
-  if (endpoint === '/cluster/ceph/status') return { ...known, ceph: status === 200 };
+  const withThis = <K extends keyof Known>(key: K, value: Known[K]): Known =>
+    isDeepStrictEqual(known[key], value) ? known : { ...known, [key]: value };
+  if (endpoint === '/cluster/ceph/status') return withThis('ceph', status === 200);
   if (status !== 200) return known;
-  if (endpoint === STATUS) {
-    const told = rows(nodeRow, data);
-    return told.length === 0
-      ? known
-      : { ...known, nodes: Object.fromEntries(told.map((row) => [row.name, row.online])) };
+  switch (endpoint) {
+    case STATUS:
+      return withMembers(known, readClusterStatus(data).nodes);
+    case HA:
+      return isSameHa(known.ha, readCurrent(data)) ? known : { ...known, ha: readCurrent(data) };
+    case '/cluster/resources':
+      return withThis('backups', backupsIn(known, data));
+    case '/cluster/replication':
+      return withThis('replicates', !Array.isArray(data) || data.length > 0);
+    case '/cluster/tasks':
+      return withThis('ended', endedIn(data));
+    default:
+      return known;
   }
-  if (endpoint === '/cluster/resources') return { ...known, backups: backupsIn(known, data) };
-  if (endpoint === HA) return { ...known, ha: haState(data) };
-  if (endpoint === '/cluster/tasks') return { ...known, ended: endedIn(data) };
-  return known;
+}
+
+function withMembers(known: Known, told: ClusterStatus['nodes']): Known {
+  const isSame =
+    told.length === Object.keys(known.nodes).length && told.every((row) => known.nodes[row.name] === row.online);
+  if (isSame || told.length === 0) return known;
+  return { ...known, nodes: Object.fromEntries(told.map((row) => [row.name, row.online])) };
 }
 
 function endedIn(data: unknown): string {
-  const told = rows(taskRow, data).filter(({ status }) => status !== 'RUNNING');
+  const told = rows(taskRow, ofType(data, 'vzdump')).filter(({ status }) => status !== 'RUNNING');
   return told
     .map(({ upid }) => upid)
     .sort()
@@ -138,10 +159,8 @@ function endedIn(data: unknown): string {
 
 function backupsIn(known: Known, data: unknown): Known['backups'] {
   const seen = new Set<string>();
-  return rows(storageRow, data)
-    .filter(
-      ({ content, status, node }) => content.split(',').includes('backup') && status !== 'unknown' && known.nodes[node],
-    )
+  return storageRows(data)
+    .filter(({ content, status, node }) => /\bbackup\b/.test(content) && status !== 'unknown' && known.nodes[node])
     .filter(({ storage, node, shared }) => {
       const key = shared ? storage : `${node}/${storage}`;
       return !seen.has(key) && seen.add(key);
@@ -149,19 +168,17 @@ function backupsIn(known: Known, data: unknown): Known['backups'] {
     .map(({ node, storage }) => ({ node, storage }));
 }
 
-/** Without what changes by itself: timestamps and texts that hold them. */
-function haState(data: unknown): string {
-  const told = rows(haRow, data).map((row) =>
-    [row.type, row['node'], row['sid'], row['crm_state'], row['state'], row['request_state'], row['quorate']].join(' '),
-  );
-  return told.sort().join('\n');
+/** Proxmox lists services in the order of their names; another order costs one question more. */
+function isSameHa(before: HaCurrent | undefined, now: HaCurrent): boolean {
+  if (!before || before.quorate !== now.quorate || before.master?.node !== now.master?.node) return false;
+  if (before.lrms.length !== now.lrms.length || before.services.length !== now.services.length) return false;
+  return now.services.every((row, index) => isSameService(row, before.services[index]!));
 }
 
-const clusterRow = z.object({ type: z.literal('cluster'), quorate: flag });
-const quorumRow = z.object({ type: z.literal('quorum'), quorate: flag });
+const isSameService = (a: ServiceRow, b: ServiceRow): boolean =>
+  a.sid === b.sid && a.node === b.node && a.crm === b.crm && a.state === b.state && a.request === b.request;
 
 /** False when the node that answers says of itself that it has no quorum: what else it tells is frozen. */
-export function hasQuorum({ endpoint, status, data }: Observation): boolean {
-  if (status !== 200 || (endpoint !== STATUS && endpoint !== HA)) return true;
-  return rows(z.union([clusterRow, quorumRow]), data).every(({ quorate }) => quorate);
+export function hasQuorum(answer: Observation): boolean {
+  return (answer.endpoint !== STATUS && answer.endpoint !== HA) || quorumSaid(answer) !== false;
 }

@@ -26,6 +26,7 @@ export class ClusterMemory {
   #keptAt = Number.NEGATIVE_INFINITY;
   #newsAt = Number.NEGATIVE_INFINITY;
   #dirty = false;
+  #saving: Promise<unknown> | undefined;
   #writing: Promise<void> = Promise.resolve();
 
   constructor(cluster: string, parts: PollerParts, counts: PollCounts) {
@@ -39,32 +40,40 @@ export class ClusterMemory {
     return this.#memory;
   }
 
-  see(observation: Observation): void {
-    this.#step((memory) => watch(memory, observation, this.#limits), observation);
+  see(observation: Observation): Promise<void> {
+    return this.#step((memory, onDefect) => watch(memory, observation, this.#limits, onDefect), observation);
   }
 
   /** Time passes: silence is news too. */
-  pass(): void {
-    this.#step((memory) => pass(memory, this.#parts.clock.now() / 1000, this.#limits));
+  pass(): Promise<void> {
+    return this.#step((memory, onDefect) => pass(memory, this.#parts.clock.now() / 1000, this.#limits, onDefect));
+  }
+
+  async #step(
+    take: (memory: DetectorMemory, onDefect: (error: unknown) => void) => Watched,
+    observation?: Observation,
+  ): Promise<void> {
+    // Memory changes in place: the store must not get it ahead of the news that came of it.
+    while (this.#saving) await this.#saving;
+    const onDefect = (error: unknown) => this.#defect(error, observation);
+    this.#dirty = true;
+    try {
+      const { news } = take(this.#memory!, onDefect);
+      this.#fresh.push(...news);
+      if (news.length > 0) this.#newsAt = this.#parts.clock.now();
+    } catch (error) {
+      onDefect(error);
+    }
   }
 
   /** A watcher that cannot bear an answer is our defect, and must not end the watch. */
-  #step(take: (memory: DetectorMemory) => Watched, observation?: Observation): void {
-    const { log, clock } = this.#parts;
-    try {
-      const { memory, news } = take(this.#memory!);
-      this.#dirty ||= memory !== this.#memory;
-      this.#memory = memory;
-      this.#fresh.push(...news);
-      if (news.length > 0) this.#newsAt = clock.now();
-    } catch (error) {
-      this.#counts.broken += 1;
-      const { endpoint, via, status } = observation ?? {};
-      log.error(
-        { cluster: this.#cluster, endpoint, via, status, error: String((error as Error).stack) },
-        'an error in Bascule: an answer of Proxmox could not be processed',
-      );
-    }
+  #defect(error: unknown, observation?: Observation): void {
+    this.#counts.broken += 1;
+    const { endpoint, via, status } = observation ?? {};
+    this.#parts.log.error(
+      { cluster: this.#cluster, endpoint, via, status, error: String((error as Error).stack) },
+      'an error in Bascule: an answer of Proxmox could not be processed',
+    );
   }
 
   /** News are stored with the memory they came of, then handed on, then forgotten. */
@@ -72,8 +81,8 @@ export class ClusterMemory {
     return this.#written(async () => {
       if (this.#fresh.length === 0) return;
       const { store, onNews, log } = this.#parts;
-      await this.#save();
       const untaken = [...this.#fresh];
+      await this.#save();
       try {
         await onNews(this.#cluster, untaken);
       } catch (error) {
@@ -103,7 +112,11 @@ export class ClusterMemory {
     if (!this.#memory || !this.#dirty) return;
     this.#dirty = false;
     this.#keptAt = clock.now();
-    await store.saveWatch(this.#cluster, { at: this.#keptAt, memory: this.#memory, untaken: [...this.#fresh] });
+    const saved = store.saveWatch(this.#cluster, { at: this.#keptAt, memory: this.#memory, untaken: [...this.#fresh] });
+    this.#saving = Promise.allSettled([saved]).then(() => {
+      this.#saving = undefined;
+    });
+    await saved;
   }
 
   #written(work: () => Promise<void>): Promise<void> {
@@ -127,7 +140,8 @@ export class ClusterMemory {
 }
 
 const limitsOf = (watch: MonitoringRules): MonitoringLimits => ({
-  ...DEFAULT_LIMITS,
+  hysteresis: DEFAULT_LIMITS.hysteresis,
+  replicationMisses: DEFAULT_LIMITS.replicationMisses,
   storageFull: watch.storageFull / 100,
   backupTooOld: watch.backupTooOld,
   certificate: watch.certificate,

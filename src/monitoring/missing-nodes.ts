@@ -14,12 +14,16 @@ const AGAIN = 20_000;
 export class MissingNodes {
   readonly #connection: Pick<ClusterConnection, 'lookEverywhere'>;
   readonly #clock: Clock;
-  readonly #see: (answer: Observation) => void;
+  readonly #see: (answer: Observation) => Promise<void>;
   #missing = '';
   #askedAt = Number.NEGATIVE_INFINITY;
   #asking: Promise<void> | undefined;
 
-  constructor(connection: Pick<ClusterConnection, 'lookEverywhere'>, clock: Clock, see: (answer: Observation) => void) {
+  constructor(
+    connection: Pick<ClusterConnection, 'lookEverywhere'>,
+    clock: Clock,
+    see: (answer: Observation) => Promise<void>,
+  ) {
     this.#connection = connection;
     this.#clock = clock;
     this.#see = see;
@@ -30,7 +34,10 @@ export class MissingNodes {
     if (status !== 200) return;
     const { nodes, quorate } = readClusterStatus(data);
     if (quorate !== true) return;
-    const missing = nodes.flatMap(({ name, online }) => (online ? [] : [name])).join();
+    const missing = nodes
+      .filter(({ online }) => !online)
+      .map(({ name }) => name)
+      .join();
     const isNew = missing !== this.#missing;
     this.#missing = missing;
     if (missing === '') return;
@@ -44,7 +51,7 @@ export class MissingNodes {
     try {
       const answers = await this.#connection.lookEverywhere(STATUS);
       // What the others say is seen as ever.
-      for (const answer of answers) if (missing.includes(answer.via)) this.#see(answer);
+      for (const answer of answers) if (missing.includes(answer.via)) await this.#see(answer);
     } finally {
       this.#asking = undefined;
     }

@@ -41,6 +41,10 @@ test('one that gave no answer is asked again, so that people learn that it still
 
 test('a node that has no quorum itself has nobody asked: it misses all the others', async () => {
   const lookEverywhere = () => Promise.reject(new Error('nobody is to be asked'));
-  const missing = new MissingNodes({ lookEverywhere }, { now: () => 0, wait: async () => undefined }, () => undefined);
+  const missing = new MissingNodes(
+    { lookEverywhere },
+    { now: () => 0, wait: async () => undefined },
+    async () => undefined,
+  );
   await expect(missing.asked(status('ovh2', false))).resolves.toBeUndefined();
 });

@@ -1,7 +1,7 @@
-import { z } from 'zod';
 import type { DetectorWorld, Observation } from '../../core/news.ts';
-import { maybe, name, num, pathOf, rows, text } from './read.ts';
-import { storageRows } from './resources.ts';
+import { pathOf } from './read.ts';
+import { type JobRow, readJobRows } from './replication/job.ts';
+import { type GuestRow, guestRows, nodeRows, storageRows } from './resources.ts';
 
 /** What every watcher may know: guests by name, and when each replica was last good. Both outlive the node. */
 
@@ -9,105 +9,83 @@ export type Guests = DetectorWorld['guests'];
 export type Syncs = DetectorWorld['syncs'];
 
 export interface WorldMemory {
-  readonly guests: Guests;
+  readonly guests: Record<number, Guests[number]>;
   /** By vmid: answers in a row without it; a node whose pvestatd restarts answers with an empty list once. */
-  readonly missed: Readonly<Record<number, number>>;
-  readonly memory: DetectorWorld['memory'];
-  readonly storages: DetectorWorld['storages'];
-  readonly syncs: Syncs;
+  missed: Readonly<Record<number, number>>;
+  memory: DetectorWorld['memory'];
+  storages: DetectorWorld['storages'];
+  readonly syncs: Record<string, Syncs[string]>;
 }
 
-export const blankWorld: WorldMemory = { guests: {}, missed: {}, memory: {}, storages: {}, syncs: {} };
+export const blankWorld = (): WorldMemory => ({ guests: {}, missed: {}, memory: {}, storages: {}, syncs: {} });
 
-const guestRow = z.object({
-  type: z.enum(['lxc', 'qemu']),
-  vmid: num,
-  node: name,
-  status: name.catch('unknown'),
-  name: maybe(name),
-  lock: maybe(name),
-  tags: maybe(text),
-  pool: maybe(name),
-  hastate: maybe(name),
-});
-
-const syncRow = z.object({
-  id: z.string().regex(/^\d+-\d+$/),
-  guest: num,
-  source: maybe(name),
-  target: name,
-  last_sync: num,
-});
-
-/** The world after one trusted answer. */
-export function worldAfter(memory: WorldMemory, { endpoint, status, data, at }: Observation): WorldMemory {
-  if (status !== 200) return memory;
+/** Takes in one trusted answer. */
+export function seeWorld(world: WorldMemory, { endpoint, status, data, at }: Observation): void {
+  if (status !== 200 || !Array.isArray(data) || data.length === 0) return;
   const path = pathOf(endpoint);
-  if (path === '/cluster/resources') {
-    const storages = storagesAfter(memory.storages, data);
-    return { ...memory, ...guestsAfter(memory, data), memory: memoryAfter(memory.memory, data), storages };
+  if (/^\/nodes\/[^/]+\/replication$/.test(path)) seeSyncs(world, data, at);
+  if (path !== '/cluster/resources') return;
+  seeGuests(world, guestRows(data));
+  const nodes = nodeRows(data).filter(({ mem, maxmem }) => mem !== undefined && maxmem !== undefined);
+  if (nodes.length > 0)
+    world.memory = Object.fromEntries(nodes.map(({ node, mem, maxmem }) => [node, { used: mem!, total: maxmem! }]));
+  const storages = storageRows(data);
+  if (storages.length > 0)
+    world.storages = Object.fromEntries(storages.map(({ storage, shared }) => [storage, { shared }]));
+}
+
+function seeGuests(world: WorldMemory, told: readonly GuestRow[]): void {
+  const { guests } = world;
+  const there = new Set<number>();
+  for (const row of told) {
+    const known = guests[row.vmid];
+    there.add(row.vmid);
+    if (!known || !isAsBefore(known, row)) guests[row.vmid] = guestOf(row, row.name ?? known?.name);
   }
-  if (/^\/nodes\/[^/]+\/replication$/.test(path)) return { ...memory, syncs: syncsAfter(memory.syncs, data, at) };
-  return memory;
-}
-
-const nodeRow = z.object({ type: z.literal('node'), node: name, mem: num, maxmem: num });
-
-function memoryAfter(known: DetectorWorld['memory'], data: unknown): DetectorWorld['memory'] {
-  const told = rows(nodeRow, data).map(({ node, mem, maxmem }) => [node, { used: mem, total: maxmem }]);
-  return told.length === 0 ? known : Object.fromEntries(told);
-}
-
-function storagesAfter(known: DetectorWorld['storages'], data: unknown): DetectorWorld['storages'] {
-  const told = storageRows(data);
-  return told.length === 0 ? known : Object.fromEntries(told.map(({ storage, shared }) => [storage, { shared }]));
-}
-
-function guestsAfter({ guests, missed }: WorldMemory, data: unknown): Pick<WorldMemory, 'guests' | 'missed'> {
-  const told = rows(guestRow, data);
-  if (!Array.isArray(data) || data.length === 0) return { guests, missed };
-  const next: Record<number, Guests[number]> = {};
-  const nextMissed: Record<number, number> = {};
-  for (const { vmid, tags, ...row } of told) {
-    const known = guests[vmid];
-    const called = row.name ?? known?.name;
-    next[vmid] = {
-      vmid,
-      type: row.type,
-      node: row.node,
-      status: row.status,
-      tags: tags ? tags.split(/[;, ]+/).filter(Boolean) : [],
-      ...(called ? { name: called } : {}),
-      ...(row.lock ? { lock: row.lock } : {}),
-      ...(row.pool ? { pool: row.pool } : {}),
-      ...(row.hastate ? { hastate: row.hastate } : {}),
-    };
+  const missed: Record<number, number> = {};
+  for (const { vmid } of Object.values(guests)) {
+    if (there.has(vmid)) continue;
+    if (world.missed[vmid]) delete guests[vmid];
+    else missed[vmid] = 1;
   }
-  for (const [key, known] of Object.entries(guests)) {
-    const vmid = Number(key);
-    if (next[vmid]) continue;
-    const misses = (missed[vmid] ?? 0) + 1;
-    if (misses >= 2) continue;
-    next[vmid] = known;
-    nextMissed[vmid] = misses;
-  }
-  return { guests: next, missed: nextMissed };
+  world.missed = missed;
 }
 
-/** When it was last seen is written again after this many seconds: hundreds of nodes tell the same each half minute. */
+const isAsBefore = (known: Guests[number], row: GuestRow): boolean =>
+  known.status === row.status &&
+  known.node === row.node &&
+  known.type === row.type &&
+  known.name === row.name &&
+  known.lock === row.lock &&
+  known.pool === row.pool &&
+  known.hastate === row.hastate &&
+  known.tags.join(';') === (row.tags ?? '');
+
+const guestOf = (row: GuestRow, called: string | undefined): Guests[number] => ({
+  vmid: row.vmid,
+  type: row.type,
+  node: row.node,
+  status: row.status || 'unknown',
+  tags: row.tags ? row.tags.split(/[;, ]+/).filter(Boolean) : [],
+  ...(called ? { name: called } : {}),
+  ...(row.lock ? { lock: row.lock } : {}),
+  ...(row.pool ? { pool: row.pool } : {}),
+  ...(row.hastate ? { hastate: row.hastate } : {}),
+});
+
+/** When it was last seen is written again after this many seconds: hundreds of nodes tell the same each minute. */
 const SEEN_EVERY = 300;
 
-function isSame(known: Syncs[string] | undefined, row: z.output<typeof syncRow>, at: number): boolean {
+function isSame(known: Syncs[string] | undefined, row: JobRow, at: number): boolean {
   if (known === undefined || at - known.at >= SEEN_EVERY || at < known.at) return false;
   return known.lastSync === row.last_sync && known.target === row.target && known.source === row.source;
 }
 
 /** A reversed job starts again at 0 (PVE 9.2): that is no sync, and wipes out none that is known. */
-function syncsAfter(syncs: Syncs, data: unknown, at: number): Syncs {
-  const good = rows(syncRow, data).filter((row) => row.last_sync > 0 && !isSame(syncs[row.id], row, at));
-  if (good.length === 0) return syncs;
-  const next: Record<string, Syncs[string]> = { ...syncs };
-  for (const { id, guest, source, target, last_sync } of good)
-    next[id] = { guest, ...(source ? { source } : {}), target, lastSync: last_sync, at };
-  return next;
+function seeSyncs({ syncs }: WorldMemory, data: unknown, at: number): void {
+  for (const row of readJobRows(data)) {
+    const { id, guest, source, target, last_sync } = row;
+    if (guest === undefined || last_sync <= 0 || isSame(syncs[id], row, at)) continue;
+    syncs[id] = { guest, target, lastSync: last_sync, at, ...(source ? { source } : {}) };
+  }
 }

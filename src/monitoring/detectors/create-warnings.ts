@@ -66,6 +66,8 @@ export const createdDetector: Detector<CreatedMemory> = {
   },
 };
 
+const logLine = z.object({ n: num, t: text });
+
 function follow(memory: CreatedMemory, upid: string, data: unknown): void {
   const read = readUpid(upid);
   if (read?.type !== 'vzcreate' || !/^\d+$/.test(read.id)) return;
@@ -73,7 +75,7 @@ function follow(memory: CreatedMemory, upid: string, data: unknown): void {
   const making = memory.making[upid];
   const state = statusAnswer.safeParse(data);
   if (state.success && state.data.status === 'stopped' && state.data.exitstatus) making.exit = state.data.exitstatus;
-  const warnings = rows(z.object({ n: num, t: text }), data).flatMap(({ t }) => /^WARN: (.*)$/.exec(t)?.[1] ?? []);
+  const warnings = rows(logLine, data).flatMap(({ t }) => /^WARN: (.*)$/.exec(t)?.[1] ?? []);
   if (warnings.length > 0) making.warnings = warnings.slice(0, 10);
 }
 

@@ -41,19 +41,21 @@ export const haltedDetector: Detector<HaltedMemory> = {
   see(memory, { status, data, at }, { cluster }) {
     if (status !== 200) return { memory, news: [] };
     const halted = { ...memory.halted };
-    const news = guestRows(data).flatMap((row): Omit<News, 'cluster'>[] => {
-      const known = halted[row.vmid];
-      // A node whose statistics hang says nothing of it.
-      if (row.status === 'unknown') return [];
-      if (!(row.status in WHY)) {
-        delete halted[row.vmid];
-        return known?.told ? [over(row, at, known.since)] : [];
-      }
-      const since = known?.since ?? at;
-      const isNew = !known?.told && at - since >= HALTED_FOR;
-      halted[row.vmid] = { since, ...(known?.told || isNew ? { told: true as const } : {}) };
-      return isNew ? [standsStill(row, at, since)] : [];
-    });
+    const news = guestRows(data)
+      .filter(({ vmid, status: state }) => state !== 'running' || halted[vmid])
+      .flatMap((row): Omit<News, 'cluster'>[] => {
+        const known = halted[row.vmid];
+        // A node whose statistics hang says nothing of it.
+        if (row.status === 'unknown') return [];
+        if (!(row.status in WHY)) {
+          delete halted[row.vmid];
+          return known?.told ? [over(row, at, known.since)] : [];
+        }
+        const since = known?.since ?? at;
+        const isNew = !known?.told && at - since >= HALTED_FOR;
+        halted[row.vmid] = { since, ...(known?.told || isNew ? { told: true as const } : {}) };
+        return isNew ? [standsStill(row, at, since)] : [];
+      });
     return { memory: { halted }, news: news.map((one) => ({ ...one, cluster })) };
   },
 };

@@ -1,13 +1,14 @@
 import type { Detector, DetectorWorld, MonitoringLimits, News, Observation } from '../../core/news.ts';
-import { blankWorld, type WorldMemory, worldAfter } from './cluster-state.ts';
+import { blankWorld, seeWorld, type WorldMemory } from './cluster-state.ts';
 import { otherDetectors } from './detector-list.ts';
 import { quorumSaid } from './ha/answers.ts';
 import { haDetector, nodesOf, troubleOf } from './ha/index.ts';
+import type { HaMemory } from './ha/memory.ts';
 import { quorumDetector } from './quorum.ts';
 
 /**
- * The watch: memory × observation → memory × news, pure. Memory is plain JSON; kept in the store it makes a restart
- * neither repeat nor lose news.
+ * The watch: memory × observation → memory × news, with no clock and no wire. Memory is plain JSON and changes in place;
+ * kept in the store it makes a restart neither repeat nor lose news.
  */
 
 /** Raised when what is kept changes its shape; older memory is begun anew. */
@@ -17,10 +18,10 @@ export interface DetectorMemory {
   readonly version: typeof VERSION;
   readonly cluster: string;
   /** By node: whether it had quorum when it last said so. */
-  readonly quorate: Readonly<Record<string, boolean>>;
+  readonly quorate: Record<string, boolean>;
   readonly world: WorldMemory;
   /** By the watcher's name. */
-  readonly parts: Readonly<Record<string, object>>;
+  readonly parts: Record<string, object>;
 }
 
 /** Every watcher, in the order they are told. */
@@ -41,14 +42,14 @@ export const DEFAULT_LIMITS: MonitoringLimits = {
 };
 
 export function blankMemory(cluster: string): DetectorMemory {
-  return { version: VERSION, cluster, quorate: {}, world: blankWorld, parts: {} };
+  return { version: VERSION, cluster, quorate: {}, world: blankWorld(), parts: {} };
 }
 
 /** Kept memory as it was read back; a blank one when it is of another version or not memory at all. */
 export function readMemory(kept: unknown, cluster: string): DetectorMemory {
   const memory = kept as Partial<DetectorMemory> | null | undefined;
   if (typeof memory !== 'object' || memory === null || memory.version !== VERSION) return blankMemory(cluster);
-  return { ...memory, world: { ...blankWorld, ...memory.world } } as DetectorMemory;
+  return { ...memory, world: { ...blankWorld(), ...memory.world } } as DetectorMemory;
 }
 
 export interface Watched {
@@ -56,57 +57,104 @@ export interface Watched {
   readonly news: readonly News[];
 }
 
+/** Told of a watcher that could not bear a step; where it returns, the others go on. */
+type OnDefect = (error: unknown) => void;
+
+const giveUp: OnDefect = (error) => {
+  throw error;
+};
+
 /**
  * What one answer means. An answer through a node without quorum describes a frozen past (pve-ha-manager 5.2): only watchers
  * that ask for such answers (`frozen`) see it.
  */
-export function watch(memory: DetectorMemory, seen: Observation, limits: MonitoringLimits = DEFAULT_LIMITS): Watched {
+export function watch(memory: DetectorMemory, seen: Observation, limits = DEFAULT_LIMITS, onDefect = giveUp): Watched {
   // Whole seconds, as Proxmox counts them.
   const observation = Number.isInteger(seen.at) ? seen : { ...seen, at: Math.floor(seen.at) };
   const said = quorumSaid(observation);
-  const quorate =
-    said === undefined || said === memory.quorate[observation.via]
-      ? memory.quorate
-      : { ...memory.quorate, [observation.via]: said };
-  const frozen = quorate[observation.via] === false;
-  const world = frozen ? memory.world : worldAfter(memory.world, observation);
-  const path = observation.endpoint;
-  return step({ ...memory, quorate, world }, limits, (watcher, part, known) =>
-    watcher.wants(path) && (!frozen || watcher.frozen) ? watcher.see(part, observation, known) : undefined,
+  if (said !== undefined) memory.quorate[observation.via] = said;
+  const frozen = memory.quorate[observation.via] === false;
+  if (!frozen) seeWorld(memory.world, observation);
+  return step(memory, limits, onDefect, wanting(observation.endpoint), (watcher, part, world) =>
+    !frozen || watcher.frozen ? watcher.see(part, observation, world) : undefined,
   );
 }
 
 /** What it means that it is now `at`, epoch seconds. */
-export function pass(memory: DetectorMemory, at: number, limits: MonitoringLimits = DEFAULT_LIMITS): Watched {
-  return step(memory, limits, (watcher, part, known) => watcher.pass?.(part, Math.floor(at), known));
+export function pass(memory: DetectorMemory, at: number, limits = DEFAULT_LIMITS, onDefect = giveUp): Watched {
+  return step(memory, limits, onDefect, timed, (watcher, part, world) => watcher.pass?.(part, Math.floor(at), world));
+}
+
+const timed = detectors.filter((watcher) => watcher.pass);
+const wanted = new Map<string, readonly Detector[]>();
+/** Each task has endpoints of its own, so that there is no end of them. */
+const MOST_ENDPOINTS = 10_000;
+
+function wanting(endpoint: string): readonly Detector[] {
+  if (wanted.size > MOST_ENDPOINTS) wanted.clear();
+  if (!wanted.has(endpoint))
+    wanted.set(
+      endpoint,
+      detectors.filter((watcher) => watcher.wants(endpoint)),
+    );
+  return wanted.get(endpoint)!;
 }
 
 type Told = (watcher: Detector, part: object, world: DetectorWorld) => ReturnType<Detector['see']> | undefined;
 
-function step(memory: DetectorMemory, limits: MonitoringLimits, tell: Told): Watched {
-  const parts: Record<string, object> = { ...memory.parts };
+function step(
+  memory: DetectorMemory,
+  limits: MonitoringLimits,
+  onDefect: OnDefect,
+  watchers: readonly Detector[],
+  tell: Told,
+): Watched {
+  const { parts } = memory;
+  const world = new World(memory, limits);
   const news: News[] = [];
-  for (const watcher of detectors) {
-    const ha = (parts[haDetector.name] ?? haDetector.blank) as typeof haDetector.blank;
-    // Made when a watcher asks, and once as long as nothing changes: there may be hundreds of nodes.
-    const world: DetectorWorld = {
-      cluster: memory.cluster,
-      limits,
-      guests: memory.world.guests,
-      memory: memory.world.memory,
-      storages: memory.world.storages,
-      syncs: memory.world.syncs,
-      get nodes() {
-        return nodesOf(ha);
-      },
-      get trouble() {
-        return troubleOf(ha);
-      },
-    };
-    const told = tell(watcher, parts[watcher.name] ?? watcher.blank, world);
-    if (!told) continue;
-    parts[watcher.name] = told.memory;
-    news.push(...told.news);
+  for (const watcher of watchers) {
+    try {
+      const told = tell(watcher, parts[watcher.name] ?? structuredClone(watcher.blank), world);
+      if (!told) continue;
+      parts[watcher.name] = told.memory;
+      // News may hold parts of the memory, which goes on changing.
+      for (const one of told.news) news.push(structuredClone(one));
+    } catch (error) {
+      onDefect(error);
+    }
   }
-  return { memory: { ...memory, parts }, news };
+  return { memory, news };
+}
+
+/** The tables of nodes are made when a watcher asks, after HA has had its turn. */
+class World implements DetectorWorld {
+  readonly cluster;
+  readonly limits;
+  readonly guests;
+  readonly memory;
+  readonly storages;
+  readonly syncs;
+  readonly #parts;
+
+  constructor({ cluster, world, parts }: DetectorMemory, limits: MonitoringLimits) {
+    this.cluster = cluster;
+    this.limits = limits;
+    this.guests = world.guests;
+    this.memory = world.memory;
+    this.storages = world.storages;
+    this.syncs = world.syncs;
+    this.#parts = parts;
+  }
+
+  get nodes() {
+    return nodesOf(this.#ha);
+  }
+
+  get trouble() {
+    return troubleOf(this.#ha);
+  }
+
+  get #ha() {
+    return (this.#parts[haDetector.name] ?? haDetector.blank) as HaMemory;
+  }
 }

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import type { Detector, News, Observation } from '../../core/news.ts';
 import { duration } from '../../core/text/format.ts';
 import { QUORUM_FACTS } from './corosync-links.ts';
@@ -19,7 +20,7 @@ export interface NoAnswerMemory {
 }
 
 interface HaSight {
-  /** When each LRM and the master last wrote, as it was told lately: nodes may each tell a past of their own. */
+  /** Digests of when each LRM and the master last wrote, as told lately: nodes may each tell a past of their own. */
   stamps: string[];
   /** The first and the last of the looks in a row that showed nothing new. */
   unseen?: { from: number; to: number; why: string };
@@ -117,7 +118,8 @@ function troubleOf({ via, status, data, error }: Observation): string | undefine
   const why = () => {
     if (status !== 200) return error ?? (status === 0 ? 'no connection' : `HTTP ${status}`);
     if (data === undefined || data === null) return error ?? 'no readable answer';
-    return typeof data !== 'object' || Object.keys(data).length === 0 ? 'an empty answer' : undefined;
+    const isEmpty = typeof data !== 'object' || (Array.isArray(data) ? data : Object.keys(data)).length === 0;
+    return isEmpty ? 'an empty answer' : undefined;
   };
   const said = why();
   return said === undefined ? undefined : `${via}: ${said}`.slice(0, 200);
@@ -130,7 +132,7 @@ function troubleOf({ via, status, data, error }: Observation): string | undefine
 function standstill(ha: HaSight, { via, data }: Observation): string | undefined {
   const { quorate, master, lrms, services } = readCurrent(data);
   if (quorate === undefined) return `${via}: its answer does not say whether there is quorum`;
-  const stamps = [master, ...lrms].map((one) => `${one?.node} ${one?.timestamp}`).join();
+  const stamps = hash('sha1', [master, ...lrms].map((one) => `${one?.node} ${one?.timestamp}`).join());
   const moved = !ha.stamps.includes(stamps);
   ha.stamps = [stamps, ...ha.stamps.filter((one) => one !== stamps)].slice(0, PASTS);
   const busy = services.some(({ request }) => request !== undefined && request !== 'ignored');

@@ -5,23 +5,13 @@ import { z } from 'zod';
  * A row that cannot be read is left out; nothing here throws.
  */
 
+const NUMBER = /^-?\d+(\.\d+)?(e\d+)?$/i;
+
 /** A number, also as text. */
-export const num = z
-  .union([
-    z.number(),
-    z
-      .string()
-      .trim()
-      .regex(/^-?\d+(\.\d+)?(e\d+)?$/i)
-      .transform(Number),
-  ])
-  .refine(Number.isFinite);
+export const num = z.union([z.number(), z.string().trim().regex(NUMBER).transform(Number).refine(Number.isFinite)]);
 
 /** 1, "1" and true; 0, "0", "" and false. Anything else is unreadable, not false (PVE 9.2). */
-export const flag = z.union([
-  z.literal([1, '1', true]).transform(() => true),
-  z.literal([0, '0', '', false]).transform(() => false),
-]);
+export const flag = z.literal([1, '1', true, 0, '0', '', false]).transform((said) => Number(said) === 1);
 
 export const text = z.string();
 export const name = z.string().min(1);
@@ -31,25 +21,55 @@ export function maybe<S extends z.ZodType>(schema: S) {
   return schema.optional().catch(undefined);
 }
 
+const compiled = new WeakMap<z.ZodType, z.ZodType>();
+
+/** Compiling pays for a schema that is made once, at the top of its file. */
+function quick<S extends z.ZodType>(schema: S): S {
+  if (!compiled.has(schema)) compiled.set(schema, z.compile(schema));
+  return compiled.get(schema) as S;
+}
+
 /** The readable rows of a list; none when it is no list. */
 export function rows<S extends z.ZodType>(schema: S, data: unknown): z.output<S>[] {
-  if (!Array.isArray(data)) return [];
-  return data.flatMap((row) => {
-    const read = schema.safeParse(row);
-    return read.success ? [read.data] : [];
-  });
+  if (!Array.isArray(data) || data.length === 0) return [];
+  const reader = quick(schema);
+  const found: z.output<S>[] = [];
+  for (const row of data) {
+    const read = reader.safeParse(row);
+    if (read.success) found.push(read.data);
+  }
+  return found;
+}
+
+/** Of a mixed list, the rows that say they are of these types: refusing a row costs more than reading one. */
+export function ofType(data: unknown, ...types: readonly string[]): unknown[] {
+  return Array.isArray(data) ? data.filter((row) => types.includes(row?.type)) : [];
 }
 
 /** The entries of an object whose values can be read. */
 export function entries<S extends z.ZodType>(schema: S, data: unknown): [string, z.output<S>][] {
   if (typeof data !== 'object' || data === null || Array.isArray(data)) return [];
-  return Object.entries(data).flatMap(([key, value]): [string, z.output<S>][] => {
-    const read = schema.safeParse(value);
-    return read.success ? [[key, read.data]] : [];
-  });
+  const reader = quick(schema);
+  const found: [string, z.output<S>][] = [];
+  for (const key of Object.keys(data)) {
+    const read = reader.safeParse((data as Record<string, unknown>)[key]);
+    if (read.success) found.push([key, read.data]);
+  }
+  return found;
+}
+
+/** Several watchers read the same answer; it is read once, and none may change what it gets. */
+export function once<T>(read: (data: unknown) => T): (data: unknown) => T {
+  const known = new WeakMap<object, T>();
+  return (data) => {
+    if (typeof data !== 'object' || data === null) return read(data);
+    if (!known.has(data)) known.set(data, read(data));
+    return known.get(data) as T;
+  };
 }
 
 /** `/nodes/ovh1/tasks?typefilter=vzdump` without its query. */
 export function pathOf(endpoint: string): string {
-  return endpoint.split('?', 1)[0]!;
+  const query = endpoint.indexOf('?');
+  return query < 0 ? endpoint : endpoint.slice(0, query);
 }

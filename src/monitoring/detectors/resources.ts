@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { flag, maybe, name, num, rows, text } from './read.ts';
+import { flag, maybe, name, num, ofType, once, rows, text } from './read.ts';
 
 /** `/cluster/resources`, read. Pure. */
 
@@ -26,23 +26,28 @@ const guestRow = z.object({
   lock: maybe(name),
   hastate: maybe(name),
   pool: maybe(name),
+  tags: maybe(text),
+  uptime: maybe(num),
 });
 export type GuestRow = z.output<typeof guestRow>;
 
-const nodeRow = z.object({ type: z.literal('node'), node: name, status: text.catch('unknown') });
+const nodeRow = z.object({
+  type: z.literal('node'),
+  node: name,
+  status: text.catch('unknown'),
+  uptime: maybe(num),
+  mem: maybe(num),
+  maxmem: maybe(num),
+});
 
 /** Type and vmid of a guest whose config was asked for. */
 export const GUEST_CONFIG = /^\/nodes\/[^/]+\/(lxc|qemu)\/(\d+)\/config$/;
 
-export function storageRows(data: unknown): StorageRow[] {
-  return rows(storageRow, data);
-}
-
-export function guestRows(data: unknown): GuestRow[] {
-  return rows(guestRow, data);
-}
+export const storageRows = once((data): readonly StorageRow[] => rows(storageRow, ofType(data, 'storage')));
+export const guestRows = once((data): readonly GuestRow[] => rows(guestRow, ofType(data, 'lxc', 'qemu')));
+export const nodeRows = once((data): readonly z.output<typeof nodeRow>[] => rows(nodeRow, ofType(data, 'node')));
 
 /** By node, whether it is online by its own row. */
 export function onlineNodes(data: unknown): Record<string, boolean> {
-  return Object.fromEntries(rows(nodeRow, data).map(({ node, status }) => [node, status === 'online']));
+  return Object.fromEntries(nodeRows(data).map(({ node, status }) => [node, status === 'online']));
 }

@@ -1,9 +1,9 @@
-import { z } from 'zod';
 import type { Detector, GuestName, News, Observation } from '../../core/news.ts';
 import { duration } from '../../core/text/format.ts';
 import { guestName, guestNames } from './guest-names.ts';
 import { quorumSaid, readTasks } from './ha/answers.ts';
-import { maybe, name, num, pathOf, rows, text } from './read.ts';
+import { pathOf } from './read.ts';
+import { guestRows, nodeRows } from './resources.ts';
 import { stepped } from './step.ts';
 
 /**
@@ -91,30 +91,18 @@ function seeAnswer(before: RestartsMemory, observation: Observation): RestartsMe
   return { ...before, outage: next };
 }
 
-const row = z.object({
-  type: z.enum(['lxc', 'qemu', 'node']),
-  node: name,
-  vmid: maybe(num),
-  name: maybe(name),
-  status: text.catch('unknown'),
-  uptime: maybe(num),
-});
-
 function seeResources(memory: RestartsMemory, { data, at }: Observation): void {
   const { outage } = memory;
-  for (const { type, node, vmid, name: called, status, uptime } of rows(row, data)) {
-    const startedAt = uptime ? at - uptime : undefined;
-    const isNew = outage !== undefined && startedAt !== undefined && startedAt > outage.since;
-    if (type === 'node') {
-      if (isNew && !outage.reset.includes(node)) outage.reset.push(node);
-      continue;
-    }
-    if (vmid === undefined) continue;
-    const guest = { vmid, type, node, ...(called ? { name: called } : {}) };
+  const isNew = (uptime = 0) => outage !== undefined && uptime !== 0 && at - uptime > outage.since;
+  for (const { node, uptime } of nodeRows(data))
+    if (isNew(uptime) && !outage?.reset.includes(node)) outage?.reset.push(node);
+  for (const { type, node, vmid, name: called, status, uptime = 0 } of guestRows(data)) {
     const ran = memory.ran[vmid];
+    const isSame = ran?.node === node && ran.type === type && ran.name === called;
+    const guest = isSame ? ran : { vmid, type, node, ...(called ? { name: called } : {}) };
     if (outage && ran?.node === node) {
-      if (status === 'stopped' || isNew) outage.down[vmid] ??= guest;
-      if (status === 'running' && outage.down[vmid]) outage.up[vmid] ??= startedAt ?? at;
+      if (status === 'stopped' || isNew(uptime)) outage.down[vmid] ??= guest;
+      if (status === 'running' && outage.down[vmid]) outage.up[vmid] ??= at - uptime;
     }
     if (status === 'running') memory.ran[vmid] = guest;
     else if (status === 'stopped' && !outage) delete memory.ran[vmid];

@@ -49,6 +49,7 @@ const TASKS = /^(\/cluster\/tasks|\/nodes\/[^/]+\/tasks)$/;
 const STOPS =
   /^(vz|qm)(stop|shutdown|destroy|migrate|suspend|reboot|restore|rollback|template)$|^(qmigrate|hastop|hamigrate|stopall|suspendall|migrateall|pbs-restore)$/;
 
+const bootSetting = z.object({ onboot: flag.catch(false) });
 const taskRow = z.object({ upid: name, starttime: maybe(num), endtime: maybe(num), status: maybe(text) });
 
 export const guestsDetector: Detector<GuestsMemory> = {
@@ -69,7 +70,7 @@ export const guestsDetector: Detector<GuestsMemory> = {
         const down = memory.down[Number(config[2])];
         // Nobody can know whether it should run.
         if (down && refused) down.onboot = false;
-        const onboot = z.object({ onboot: flag.catch(false) }).safeParse(data);
+        const onboot = bootSetting.safeParse(data);
         if (down && onboot.success) down.onboot = onboot.data.onboot;
         return [];
       }
@@ -121,7 +122,7 @@ function looked(
   if (row.status !== 'stopped' && forBackup && (down || memory.ran[vmid] === undefined)) return [];
   if (row.status !== 'stopped') {
     memory.ran[vmid] = at;
-    delete memory.down[vmid];
+    if (down) delete memory.down[vmid];
     return down?.told ? [up(row, down, at)] : [];
   }
   const ranAt = memory.ran[vmid];

@@ -80,16 +80,22 @@ export function tooOld(
   world: DetectorWorld,
 ): Omit<News, 'cluster'>[] {
   if (!memory.jobs || memory.begun === undefined) return [];
-  const before = memory.toldOn ?? [];
+  const before = new Set(memory.toldOn);
   const wasOpen = memory.toldOld.length > 0;
-  const found = guests
-    .filter(({ node }) => !(node in world.trouble))
-    .flatMap((guest) => oldOf(memory, guest, at, world));
+  const { trouble, limits } = world;
+  const present = guests.filter(({ node }) => !(node in trouble));
+  const byStorage = Map.groupBy(
+    memory.jobs.filter(({ enabled }) => enabled),
+    ({ storage }) => storage,
+  );
+  const found = [...byStorage]
+    .flatMap(([storage, jobs]) => oldOn(memory, storage, jobs, present, { at, least: limits.backupTooOld, before }))
+    .sort((a, b) => a.guest.vmid - b.guest.vmid);
   const keys = found.map(({ guest, storage }) => `${guest.vmid} ${storage}`);
   const old = [...new Map(found.map(({ guest }) => [guest.vmid, guest])).values()];
   memory.toldOld = old.map(({ vmid }) => vmid);
   memory.toldOn = keys;
-  if (keys.length === before.length && keys.every((key) => before.includes(key))) return [];
+  if (keys.length === before.size && keys.every((key) => before.has(key))) return [];
   const incident = 'backup-age';
   if (old.length === 0)
     return [
@@ -117,26 +123,39 @@ export function tooOld(
   ];
 }
 
-function oldOf(memory: AgeMemory, guest: Guest, at: number, { limits }: DetectorWorld): Old[] {
-  const mine = memory.jobs!.filter((job) => job.enabled && covers(job, guest));
-  const storages = [...new Set(mine.map(({ storage }) => storage))];
-  return storages.flatMap((storage): Old[] => {
-    const jobs = mine.filter((job) => job.storage === storage);
-    const empty = memory.empty?.[storage];
-    const isEmpty = empty !== undefined && memory.listed[storage] === undefined;
-    const last = lastOn(memory, storage, guest.vmid);
-    const seenAt = isEmpty ? empty.at : (memory.listed[storage] ?? Number.NEGATIVE_INFINITY);
+interface Look {
+  readonly at: number;
+  /** Seconds that no backup is too old at. */
+  readonly least: number;
+  readonly before: ReadonlySet<string>;
+}
+
+function oldOn(
+  memory: AgeMemory,
+  storage: string,
+  all: readonly BackupJob[],
+  guests: readonly Guest[],
+  { at, least, before }: Look,
+): Old[] {
+  const empty = memory.empty?.[storage];
+  const isEmpty = empty !== undefined && memory.listed[storage] === undefined;
+  const seenAt = isEmpty ? empty.at : (memory.listed[storage] ?? Number.NEGATIVE_INFINITY);
+  const isUnseen = at - seenAt > FRESH || (!isEmpty && !memory.goodOn);
+  const lasts = lastOn(memory, storage);
+  const gaps = new Map(all.map((job) => [job, longestGap(job.schedule)]));
+  const isOld = (guest: Guest): boolean => {
+    const last = lasts[guest.vmid];
+    if (!isUnseen && last !== undefined && at - last <= least) return false;
+    const jobs = all.filter((job) => covers(job, guest));
+    if (jobs.length === 0) return false;
     // What cannot be seen now stays as it was told.
-    if (at - seenAt > FRESH || (!isEmpty && !memory.goodOn))
-      return memory.toldOn?.includes(`${guest.vmid} ${storage}`) ? [{ guest, storage, last, isEmpty }] : [];
-    const limit = Math.max(
-      limits.backupTooOld,
-      Math.min(...jobs.map(({ schedule }) => longestGap(schedule))) + RUNNING_TIME,
-    );
+    if (isUnseen) return before.has(`${guest.vmid} ${storage}`);
+    const limit = Math.max(least, Math.min(...jobs.map((job) => gaps.get(job)!)) + RUNNING_TIME);
     const there = Math.min(...jobs.map((job) => memory.jobSince?.[keyOf(job)] ?? 0));
     const from = Math.max(last ?? Math.max(memory.since[guest.vmid] ?? at, memory.begun!), there);
-    return at - from > limit && !isNewest(memory, jobs, last, at) ? [{ guest, storage, last, isEmpty }] : [];
-  });
+    return at - from > limit && !isNewest(memory, jobs, last, at);
+  };
+  return guests.filter(isOld).map((guest) => ({ guest, storage, last: lasts[guest.vmid], isEmpty }));
 }
 
 const LINES = 10;

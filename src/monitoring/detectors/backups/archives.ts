@@ -23,7 +23,7 @@ const contentRow = z.object({
   notes: maybe(text),
   verification: maybe(z.object({ state: maybe(name) })),
 });
-type Archive = z.output<typeof contentRow> & { readonly guest: number };
+type Archive = z.output<typeof contentRow>;
 
 interface Listing {
   readonly node: string;
@@ -39,10 +39,8 @@ export function listArchives(
   { node, storage, data, at, vmid }: Listing,
   guests: Readonly<Record<number, { readonly name?: string }>>,
 ): void {
-  const all = rows(contentRow, data).flatMap((row): Archive[] => {
-    const guest = row.vmid ?? vmidIn(row.volid);
-    return guest === undefined ? [] : [{ ...row, guest }];
-  });
+  const byGuest = Map.groupBy(rows(contentRow, data), (row) => row.vmid ?? vmidIn(row.volid));
+  const all = [...byGuest].filter((one): one is [number, Archive[]] => one[0] !== undefined);
   memory.empty ??= {};
   memory.goodOn ??= {};
   if (all.length === 0) {
@@ -55,26 +53,29 @@ export function listArchives(
     delete memory.empty[storage];
   }
   const newest: Record<number, number> = {};
-  for (const archive of all) {
-    const { guest, ctime, verification } = archive;
-    if (verification?.state === 'failed' || ctime < (memory.since[guest] ?? 0)) continue;
-    if (isOfAnother(archive, all, guests[guest]?.name)) continue;
-    newest[guest] = Math.max(newest[guest] ?? 0, ctime);
-  }
+  for (const [guest, same] of all)
+    for (const { ctime, verification, notes } of same) {
+      if (verification?.state === 'failed' || ctime < (newest[guest] ?? memory.since[guest] ?? 0)) continue;
+      if (!isOfAnother(notes, same, guests[guest]?.name)) newest[guest] = ctime;
+    }
   // A guest that is not in the list may be one whose backups this token may not see.
   const place = `${node}/${storage}`;
   memory.goodOn[place] = { ...memory.goodOn[place], ...newest };
-  for (const guest of new Set(all.map((one) => one.guest))) {
-    const on = Object.values(memory.goodOn).flatMap((of) => of[guest] ?? []);
+  const places = Object.values(memory.goodOn);
+  for (const [guest] of all) {
+    const on = places.map((of) => of[guest]).filter((one) => one !== undefined);
     if (on.length > 0) memory.good[guest] = Math.max(...on);
     else delete memory.good[guest];
   }
 }
 
-/** The newest good one there, on whichever node it was seen. */
-export function lastOn({ goodOn = {} }: ArchiveMemory, storage: string, vmid: number): number | undefined {
-  const all = Object.entries(goodOn).flatMap(([place, of]) => (place.endsWith(`/${storage}`) ? (of[vmid] ?? []) : []));
-  return all.length > 0 ? Math.max(...all) : undefined;
+/** By guest, the newest good one there, on whichever node it was seen. */
+export function lastOn({ goodOn = {} }: ArchiveMemory, storage: string): Readonly<Record<number, number>> {
+  const places = Object.entries(goodOn).flatMap(([place, of]) => (place.endsWith(`/${storage}`) ? [of] : []));
+  if (places.length === 1) return places[0]!;
+  const last: Record<string, number> = {};
+  for (const of of places) for (const [vmid, at] of Object.entries(of)) last[vmid] = Math.max(at, last[vmid] ?? at);
+  return last;
 }
 
 /** Of a guest that is new by its number nothing is kept of the one before. */
@@ -87,9 +88,8 @@ export function forgetArchives({ good, goodOn = {} }: ArchiveMemory, vmid: numbe
  * Clusters that share a datastore may both have a guest of that number. Notes hold the guest's name unless somebody
  * changed the template (PVE 9.2): where some name ours, those that name another guest are not ours.
  */
-function isOfAnother({ guest, notes }: Archive, all: readonly Archive[], called: string | undefined): boolean {
+function isOfAnother(notes: string | undefined, same: readonly Archive[], called: string | undefined): boolean {
   if (!called || !notes || names(notes, called)) return false;
-  const same = all.filter((one) => one.guest === guest);
   if (!same.some((one) => names(one.notes, called))) return false;
   return /^[\w.-]+$/.test(notes.trim()) || same.filter((one) => one.notes === notes).length > 1;
 }

@@ -99,9 +99,11 @@ export function uncoveredGuests(
   inNoJob: readonly number[],
   all: readonly (GuestName & { node?: string; pool?: string })[],
 ): Uncovered[] {
-  return all.flatMap(({ vmid, type, name: called, node, pool }): Uncovered[] => {
+  const none = new Set(inNoJob);
+  const doubtful = jobs.every(({ enabled }) => enabled) ? all.filter(({ vmid }) => none.has(vmid)) : all;
+  return doubtful.flatMap(({ vmid, type, name: called, node, pool }): Uncovered[] => {
     const guest = { vmid, ...(type ? { type } : {}), ...(called ? { name: called } : {}) };
-    if (inNoJob.includes(vmid)) return [guest];
+    if (none.has(vmid)) return [guest];
     const in_ = jobs.filter((job) => covers(job, { vmid, node, pool }));
     if (in_.length === 0 || in_.some(({ enabled }) => enabled)) return [];
     return [{ ...guest, disabledJob: in_[0]!.id }];
@@ -152,5 +154,5 @@ function uncovered(memory: CoverageMemory, at: number, world: DetectorWorld): Un
 }
 
 function same(a: readonly number[], b: readonly number[]): boolean {
-  return a.length === b.length && a.every((one) => b.includes(one));
+  return a.length === b.length && new Set([...a, ...b]).size === a.length;
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Observation } from '../../../core/news.ts';
-import { entries, flag, maybe, name, num, pathOf, rows, text } from '../read.ts';
+import { entries, flag, maybe, name, num, ofType, once, pathOf, rows, text } from '../read.ts';
 
 /** The answers that say what HA and the cluster believe, each with the quorum of the node that was asked. */
 
@@ -11,7 +11,7 @@ export interface LrmRow {
   readonly node: string;
   readonly mode?: string;
   /** The display says only that its stamp is old or ahead: `maintenance` and `disarm` it would still say (PVE 9.2). */
-  readonly masked?: true;
+  readonly masked?: boolean;
   /** Epoch seconds by the node's clock. */
   readonly timestamp?: number;
 }
@@ -65,7 +65,8 @@ export interface ClusterStatus {
   readonly nodes: readonly { readonly name: string; readonly online: boolean }[];
 }
 
-const row = z.looseObject({ type: name });
+const quorumRow = z.object({ quorate: flag });
+const memberRow = z.object({ name, online: flag });
 const masterRow = z.object({ node: name, status: text, timestamp: maybe(num) });
 const fencingRow = z.object({ 'armed-state': maybe(name), resource_mode: maybe(name) });
 const lrmRow = z.object({ node: name, status: maybe(text), timestamp: maybe(num) });
@@ -78,29 +79,13 @@ const serviceRow = z.object({
   failback: maybe(flag),
 });
 
-/** Several watchers read the same answer; it is read once. */
-function once<T>(read: (data: unknown) => T): (data: unknown) => T {
-  const known = new WeakMap<object, { readonly value: T }>();
-  return (data) => {
-    if (typeof data !== 'object' || data === null) return read(data);
-    const kept = known.get(data) ?? { value: read(data) };
-    known.set(data, kept);
-    return kept.value;
-  };
-}
-
 export const readCurrent = once(currentIn);
 export const readManager = once(managerIn);
 export const readClusterStatus = once(statusIn);
 
 function currentIn(data: unknown): HaCurrent {
-  const all = rows(row, data);
-  const of = <S extends z.ZodType>(type: string, schema: S) =>
-    rows(
-      schema,
-      all.filter((one) => one.type === type),
-    );
-  const quorum = of('quorum', z.object({ quorate: flag }))[0];
+  const of = <S extends z.ZodType>(type: string, schema: S) => rows(schema, ofType(data, type));
+  const quorum = of('quorum', quorumRow)[0];
   const master = of('master', masterRow)[0];
   const fencing = of('fencing', fencingRow)[0];
   return {
@@ -108,15 +93,19 @@ function currentIn(data: unknown): HaCurrent {
     ...(master ? { master: readMaster(master) } : {}),
     ...(fencing?.['armed-state'] ? { armed: fencing['armed-state'] } : {}),
     ...(fencing?.resource_mode ? { disarmMode: fencing.resource_mode } : {}),
-    lrms: of('lrm', lrmRow).map(({ node, status, timestamp }) => ({
-      ...lrm(node, modeIn(status), timestamp),
-      ...(/\((old timestamp|detected time)/.test(status ?? '') ? { masked: true } : {}),
+    lrms: of('lrm', lrmRow).map(({ node, status = '', timestamp }) => ({
+      node,
+      mode: modeIn(status),
+      timestamp,
+      masked: /\((old timestamp|detected time)/.test(status),
     })),
-    services: of('service', serviceRow).map(({ crm_state, request_state, failback, ...kept }) => ({
-      ...kept,
-      ...(failback === undefined ? {} : { failback }),
-      ...(crm_state ? { crm: crm_state } : {}),
-      ...(request_state ? { request: request_state } : {}),
+    services: of('service', serviceRow).map(({ sid, node, state, failback, crm_state, request_state }) => ({
+      sid,
+      node,
+      state,
+      failback,
+      crm: crm_state,
+      request: request_state,
     })),
   };
 }
@@ -132,16 +121,20 @@ function readMaster({ node, status, timestamp }: z.output<typeof masterRow>): No
 }
 
 /** `ovh2 (restart mode, watchdog standby, …)` → `restart`; a dead one's text hides its mode (PVE 9.2). */
-function modeIn(status: string | undefined): string | undefined {
-  const words = /\(([^,)]*)/.exec(status ?? '')?.[1]?.trim();
+function modeIn(status: string): string | undefined {
+  const words = /\(([^,)]*)/.exec(status)?.[1]?.trim();
   if (!words || /^(old timestamp|unable to read|detected time)/.test(words)) return undefined;
   return words.endsWith(' mode') ? words.slice(0, -' mode'.length) : 'active';
 }
 
-function lrm(node: string, mode: string | undefined, timestamp: number | undefined): LrmRow {
-  return { node, ...(mode ? { mode } : {}), ...(timestamp === undefined ? {} : { timestamp }) };
-}
-
+const lrmStatus = z.object({ mode: maybe(name), timestamp: maybe(num) });
+const nodeRequest = z.object({ maintenance: maybe(flag) });
+const serviceStatus = z.object({
+  node: maybe(name),
+  target: maybe(name),
+  maintenance_node: maybe(name),
+  failed_nodes: maybe(z.array(name)),
+});
 const managerAnswer = z.object({
   manager_status: z.object({
     timestamp: maybe(num),
@@ -158,39 +151,32 @@ function managerIn(data: unknown): HaManager | undefined {
   const read = managerAnswer.safeParse(data);
   if (!read.success) return undefined;
   const { manager_status: manager, quorum, lrm_status } = read.data;
-  const lrmStatus = z.object({ mode: maybe(name), timestamp: maybe(num) });
+  const services = entries(serviceStatus, manager.service_status).filter(
+    ([, one]) => one.failed_nodes ?? one.maintenance_node ?? one.target,
+  );
   return {
     ...(quorum?.quorate === undefined ? {} : { quorate: quorum.quorate }),
     ...(manager.timestamp === undefined ? {} : { timestamp: manager.timestamp }),
     nodes: entries(name, manager.node_status),
-    requested: entries(z.object({ maintenance: maybe(flag) }), manager.node_request)
+    requested: entries(nodeRequest, manager.node_request)
       .filter(([, asked]) => asked.maintenance === true)
       .map(([node]) => node),
     ...(manager.disarm ? { disarm: manager.disarm } : {}),
-    failed: entries(z.object({ failed_nodes: z.array(name) }), manager.service_status).map(
-      ([sid, { failed_nodes }]) => [sid, failed_nodes] as const,
+    failed: services.flatMap(([sid, { failed_nodes }]) => (failed_nodes ? [[sid, failed_nodes] as const] : [])),
+    evacuated: services.flatMap(([sid, { node, maintenance_node: left }]) =>
+      node && left && node !== left ? [[sid, left] as const] : [],
     ),
-    evacuated: entries(z.object({ maintenance_node: name, node: name }), manager.service_status)
-      .filter(([, service]) => service.node !== service.maintenance_node)
-      .map(([sid, { maintenance_node }]) => [sid, maintenance_node] as const),
-    targets: entries(z.object({ target: name }), manager.service_status).map(
-      ([sid, { target }]) => [sid, target] as const,
-    ),
-    lrms: entries(lrmStatus, lrm_status).map(([node, { mode, timestamp }]) => lrm(node, mode, timestamp)),
+    targets: services.flatMap(([sid, { target }]) => (target ? [[sid, target] as const] : [])),
+    lrms: entries(lrmStatus, lrm_status).map(([node, { mode, timestamp }]) => ({ node, mode, timestamp })),
   };
 }
 
 function statusIn(data: unknown): ClusterStatus {
-  const all = rows(row, data);
-  const cluster = all.find((one) => one.type === 'cluster');
-  const quorate = cluster ? flag.safeParse(cluster.quorate) : undefined;
-  const nodes = rows(
-    z.object({ name, online: flag }),
-    all.filter((one) => one.type === 'node'),
-  );
+  const nodes = rows(memberRow, ofType(data, 'node'));
   // A host that stands alone has no cluster row, and has quorum (PVE 9.2).
-  const alone = !cluster && nodes.length === 1 && all.length === 1;
-  return { ...(quorate?.success ? { quorate: quorate.data } : alone ? { quorate: true } : {}), nodes };
+  const isAlone = nodes.length === 1 && (data as unknown[]).length === 1;
+  const quorate = isAlone || rows(quorumRow, ofType(data, 'cluster'))[0]?.quorate;
+  return { ...(quorate === undefined ? {} : { quorate }), nodes };
 }
 
 /** What the answer says of the quorum of the node that was asked; undefined: nothing. */
@@ -220,6 +206,4 @@ const taskRow = z.object({
 export type Task = z.output<typeof taskRow>;
 
 /** `/cluster/tasks`. */
-export function readTasks(data: unknown): Task[] {
-  return rows(taskRow, data);
-}
+export const readTasks = once((data): readonly Task[] => rows(taskRow, data));

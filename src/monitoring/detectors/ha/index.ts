@@ -3,9 +3,10 @@ import type { Detector, DetectorWorld, Observation } from '../../../core/news.ts
 import { duration } from '../../../core/text/format.ts';
 import { byOurClock, seeAsked, seeLrm, seeManager, seeQuorate, seeStatus } from '../nodes/evidence.ts';
 import { judgeNodes } from '../nodes/index.ts';
-import { flag, maybe, name, num, pathOf, rows } from '../read.ts';
+import { name, num, pathOf, rows } from '../read.ts';
+import { readJobRows } from '../replication/job.ts';
 import { GUEST_CONFIG } from '../resources.ts';
-import { once, stepped } from '../step.ts';
+import { stepped } from '../step.ts';
 import {
   HA,
   type HaCurrent,
@@ -50,6 +51,8 @@ export const haDetector: Detector<HaMemory> = {
         say: (told) => void news.push(told),
       });
       if (answered && !frozen) seeTrusted(memory, observation, said, saying);
+      // What one node tells of its guests and jobs changes nothing of who is there.
+      if (!observation.endpoint.startsWith('/nodes/')) tables.delete(memory);
       return news;
     });
   },
@@ -80,10 +83,11 @@ function seeTrusted(
 
 /** A node may have quorum and yet tell what others told long ago: nobody wrote since, and somebody wrote less. */
 function isPast({ nodes }: HaMemory, path: string, data: unknown): boolean {
+  if (path === '/cluster/status') return false;
   const { lrms = [] } = (path === HA ? readCurrent(data) : readManager(data)) ?? {};
-  const behind = lrms.flatMap(({ node, timestamp }) =>
-    timestamp === undefined ? [] : [(nodes[node]?.stamp ?? 0) - timestamp],
-  );
+  const behind = lrms
+    .filter(({ timestamp }) => timestamp !== undefined)
+    .map(({ node, timestamp }) => (nodes[node]?.stamp ?? 0) - timestamp!);
   return behind.length > 1 && behind.every((seconds) => seconds >= 0) && behind.some((seconds) => seconds > 30);
 }
 
@@ -117,8 +121,9 @@ function seeHa(memory: HaMemory, current: HaCurrent, at: number, saying: (cluste
 
 /** The latest sign of life of any node: our own clock may be ahead. */
 function clusterNow(memory: HaMemory, at: number): number {
-  const stamps = Object.values(memory.nodes).flatMap(({ alive }) => (alive === undefined ? [] : [alive]));
-  return stamps.length === 0 ? at : Math.max(...stamps, memory.master?.wroteAt ?? 0);
+  let latest = Number.NEGATIVE_INFINITY;
+  for (const node in memory.nodes) latest = Math.max(latest, memory.nodes[node]!.alive ?? latest);
+  return Number.isFinite(latest) ? Math.max(latest, memory.master?.wroteAt ?? 0) : at;
 }
 
 /** Whether the master writes; a stale one's file says nothing of the services. An idle one is old by design. */
@@ -215,25 +220,17 @@ function seeJobs(memory: HaMemory, data: unknown): void {
   memory.jobs = Object.fromEntries(rows(jobRow, data).map(({ id, guest, target }) => [id, { guest, target }]));
 }
 
-const replicaRow = jobRow.extend({
-  source: maybe(name),
-  last_sync: num,
-  last_try: num.catch(0),
-  next_sync: num.catch(0),
-  pid: maybe(num),
-  disable: flag.catch(false),
-});
-
 /** A reversed job has last_sync 0: its forward replica, the one a failover starts from, stays remembered. */
 function seeReplicas(memory: HaMemory, data: unknown): void {
-  for (const row of rows(replicaRow, data)) {
+  for (const row of readJobRows(data)) {
     const { id, guest, source, target, last_sync } = row;
+    if (guest === undefined) continue;
     memory.jobs[id] ??= { guest, target };
     if (last_sync <= 0) continue;
     const next = row.pid !== undefined ? row.last_try : row.disable ? 0 : row.next_sync;
     const due = next > last_sync ? next : undefined;
     const known = memory.replicas[id];
-    // Most tell the same as before, and writing it would copy all of them.
+    // Most tell the same as before.
     if (known?.lastSync === last_sync && known.due === due && known.source === source && known.target === target)
       continue;
     memory.replicas[id] = {
@@ -248,30 +245,32 @@ function seeReplicas(memory: HaMemory, data: unknown): void {
 
 type SeenNode = DetectorWorld['nodes'][string];
 
-const seenNode = once(({ online, open, alive, lastOnline, skew }: NodeMemory): SeenNode => {
-  const lastAlive = Math.max(alive ?? 0, lastOnline ?? 0);
+function seenNode({ online, open, alive, lastOnline, skew }: NodeMemory): SeenNode {
   const gone = open !== undefined && (open.kind === 'node-lost' || open.wasAway === true);
-  return {
-    online: !gone && online !== false,
-    ...(lastAlive > 0 ? { lastAlive } : {}),
-    ...(skew ? { skew } : {}),
-    ...(open ? { state: open.kind } : {}),
-  };
-});
+  const lastAlive = Math.max(alive ?? 0, lastOnline ?? 0) || undefined;
+  return { online: !gone && online !== false, lastAlive, skew: skew || undefined, state: open?.kind };
+}
 
-const seenNodes = once((nodes: HaMemory['nodes']): DetectorWorld['nodes'] => {
-  const seen: Record<string, SeenNode> = {};
-  for (const [node, known] of Object.entries(nodes)) seen[node] = seenNode(known);
-  return seen;
-});
+type Tables = Pick<DetectorWorld, 'nodes' | 'trouble'>;
 
-const troubles = once((nodes: HaMemory['nodes']): DetectorWorld['trouble'] => {
-  const since: Record<string, number> = {};
-  for (const [node, { open }] of Object.entries(nodes)) if (open) since[node] = open.startedAt;
-  return since;
-});
+/** Kept until an answer changes them: there may be hundreds of nodes, and an answer from each. */
+const tables = new WeakMap<HaMemory, Tables>();
 
-export const nodesOf = ({ nodes }: HaMemory): DetectorWorld['nodes'] => seenNodes(nodes);
+function tablesOf(memory: HaMemory): Tables {
+  const kept = tables.get(memory);
+  if (kept) return kept;
+  const nodes: Record<string, SeenNode> = {};
+  const trouble: Record<string, number> = {};
+  for (const node in memory.nodes) {
+    const known = memory.nodes[node]!;
+    nodes[node] = seenNode(known);
+    if (known.open) trouble[node] = known.open.startedAt;
+  }
+  tables.set(memory, { nodes, trouble });
+  return { nodes, trouble };
+}
+
+export const nodesOf = (memory: HaMemory): DetectorWorld['nodes'] => tablesOf(memory).nodes;
 
 /** Nodes with an open incident, and since when. */
-export const troubleOf = ({ nodes }: HaMemory): DetectorWorld['trouble'] => troubles(nodes);
+export const troubleOf = (memory: HaMemory): DetectorWorld['trouble'] => tablesOf(memory).trouble;

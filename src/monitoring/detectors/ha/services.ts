@@ -24,7 +24,8 @@ const UNSEEN = 60;
 
 export function seeServices(saying: Saying, services: readonly ServiceRow[]): void {
   const { memory } = saying;
-  for (const row of [...services].sort((a, b) => (a.sid < b.sid ? -1 : 1))) {
+  const stirring = services.filter((row) => !isCalm(row, memory.services[row.sid]));
+  for (const row of stirring.sort((a, b) => (a.sid < b.sid ? -1 : 1))) {
     const known = memory.services[row.sid];
     if (known) seeService(saying, row, known);
     else memory.services[row.sid] = { node: row.node, state: row.state };
@@ -32,11 +33,31 @@ export function seeServices(saying: Saying, services: readonly ServiceRow[]): vo
     delete service.missed;
     note(saying, row, service);
   }
-  for (const [sid, service] of Object.entries(memory.services)) {
-    if (services.some((row) => row.sid === sid)) continue;
+  const there = new Set(services.map(({ sid }) => sid));
+  for (const sid in memory.services) {
+    if (there.has(sid)) continue;
+    const service = memory.services[sid]!;
     service.missed = (service.missed ?? 0) + 1;
     if (service.missed >= 2) delete memory.services[sid];
   }
+}
+
+/** It runs where it ran and nothing is pending, as with nearly all at every look. */
+function isCalm(row: ServiceRow, known: ServiceMemory | undefined): boolean {
+  if (row.crm !== 'started' || row.state !== 'started' || known?.crm !== 'started' || known.state !== 'started')
+    return false;
+  const pending = known.move ?? known.tries ?? known.missed ?? known.error ?? known.recoverySince;
+  return (
+    pending === undefined && row.node === known.node && row.request === known.request && row.failback === known.failback
+  );
+}
+
+/** Those with a move that is still remembered, by sid. */
+function moving({ services }: Pick<HaMemory, 'services'>): (readonly [string, ServiceMemory])[] {
+  return Object.keys(services)
+    .filter((sid) => services[sid]!.move)
+    .sort()
+    .map((sid) => [sid, services[sid]!]);
 }
 
 function seeService(saying: Saying, row: ServiceRow, service: ServiceMemory): void {
@@ -181,7 +202,7 @@ const ASK_AGAIN = 20;
 const ASK_FOR = 600;
 
 export function disksToAsk(memory: Pick<HaMemory, 'services'>, at: number): string[] {
-  return Object.entries(memory.services).flatMap(([sid, { move }]) => {
+  return moving(memory).flatMap(([sid, { move }]) => {
     if (move?.kind !== 'failover' || move.disks || at - move.movedAt > ASK_FOR) return [];
     if (at - (move.disksAskedAt ?? 0) < ASK_AGAIN) return [];
     return [`/nodes/${move.to}/${sid.startsWith('vm:') ? 'qemu' : 'lxc'}/${sid.slice(3)}/config`];
@@ -208,9 +229,8 @@ export function seeTasks(saying: Saying, tasks: readonly Task[]): void {
     const node = memory.nodes[name];
     if (node && type === 'stopall') node.stoppedAll = Math.max(node.stoppedAll ?? 0, endtime ?? starttime);
   }
-  for (const [sid, service] of Object.entries(memory.services).sort()) {
-    const { move } = service;
-    if (!move) continue;
+  for (const [sid, service] of moving(memory)) {
+    const move = service.move!;
     const vmid = Number(sid.slice(3));
     if (move.kind === 'undecided') decide(saying, sid, service, tasks);
     else if (refine(vmid, move, tasks) && move.endedAt !== undefined) sayAny(saying, sid, move);

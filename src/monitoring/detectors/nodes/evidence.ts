@@ -55,16 +55,19 @@ export function seeStatus(memory: HaMemory, { nodes }: ClusterStatus, at: number
     node.online = online;
     node.onlineAt = at;
     if (online) node.lastOnline = at;
-    delete node.missed;
+    if (node.missed) delete node.missed;
   }
-  for (const [name, node] of Object.entries(memory.nodes)) {
-    if (nodes.some((one) => one.name === name)) continue;
+  const there = new Set(nodes.map(({ name }) => name));
+  for (const name in memory.nodes) {
+    if (there.has(name)) continue;
+    const node = memory.nodes[name]!;
     node.missed = (node.missed ?? 0) + 1;
   }
 }
 
 export function seeManager(memory: HaMemory, manager: HaManager, at: number): void {
   const told = manager.timestamp === undefined ? at : byOurClock(memory, memory.master?.node, manager.timestamp);
+  const lrms = new Map(manager.lrms.map((one) => [one.node, one]));
   for (const [name, state] of manager.nodes) {
     const node = nodeOf(memory, name);
     if (node.state !== state) node.stateSince = Math.min(told, at);
@@ -72,7 +75,7 @@ export function seeManager(memory: HaMemory, manager: HaManager, at: number): vo
     node.stateAt = at;
     node.requested = manager.requested.includes(name);
     // The manager file keeps the mode that the display hides behind `old timestamp`.
-    const lrm = manager.lrms.find((one) => one.node === name);
+    const lrm = lrms.get(name);
     if (lrm) seeLrm(memory, lrm, at);
   }
 }
@@ -98,8 +101,8 @@ export function seeAsked(memory: HaMemory, name: string, status: number, quorate
 }
 
 /** A quorate answer: who has had no quorum until now is cut off, if it goes on saying so. */
-export function seeQuorate(memory: HaMemory): void {
-  for (const node of Object.values(memory.nodes)) if (node.cutSince !== undefined) node.othersQuorate = true;
+export function seeQuorate({ nodes }: HaMemory): void {
+  for (const name in nodes) if (nodes[name]!.cutSince !== undefined) nodes[name]!.othersQuorate = true;
 }
 
 export function forgetCut(node: NodeMemory): void {

@@ -53,7 +53,7 @@ function seen(memory: ReplicationMemory, observation: Observation, world: Detect
   if (path === '/cluster/replication') return listed(memory, data, at);
   // A node lists only what runs from it, and may leave out that it does.
   const source = NODE.exec(path)?.[1];
-  const told = readJobRows(STATUS.test(path) ? [data] : data).map((row) => ({ ...row, source: row.source ?? source }));
+  const told = readJobRows(STATUS.test(path) ? [data] : data).map((row) => (row.source ? row : { ...row, source }));
   const switched: { job: string; from: string; to: string; row: JobRow }[] = [];
   const news: Untold[] = [];
   for (const row of told) {
@@ -79,7 +79,7 @@ function seen(memory: ReplicationMemory, observation: Observation, world: Detect
       known.missed = 0;
     }
   }
-  news.push(...turned(switched, at, world));
+  if (switched.length > 0) news.push(...turned(switched, at, world));
   // A node's own answer has all its jobs; the sum over those of every node would be made once for each node.
   const mine = STATUS.test(path) ? Object.values(memory.jobs).map((job) => job.row) : told;
   const round = roundOf(mine, told[0]?.source);
@@ -150,13 +150,16 @@ function turned(
   });
 }
 
+const idRow = z.object({ id: text });
+
 /** The configured jobs: what is in no list any more was removed; an empty list once may be a service that restarts. */
 function listed(memory: ReplicationMemory, data: unknown, at: number): Untold[] {
   if (!Array.isArray(data)) return [];
   memory.begun = true;
-  const there = new Set(rows(z.object({ id: text }), data).map(({ id }) => id));
+  const there = new Set(rows(idRow, data).map(({ id }) => id));
   const news: Untold[] = [];
-  for (const [id, known] of Object.entries(memory.jobs)) {
+  for (const id in memory.jobs) {
+    const known = memory.jobs[id]!;
     if (there.has(id)) {
       known.missed = 0;
       continue;
@@ -195,9 +198,11 @@ function logged(memory: ReplicationMemory, id: string, data: unknown, at: number
 
 /** Logs of failing jobs whose last try was not read yet. */
 export function replicationsToAsk(memory: ReplicationMemory): string[] {
-  return Object.values(memory.jobs).flatMap(({ row, logTry }) =>
-    row.fail_count > 0 && row.source && logTry !== row.last_try
-      ? [`/nodes/${row.source}/replication/${row.id}/log?limit=0`]
-      : [],
-  );
+  const logs: string[] = [];
+  for (const id in memory.jobs) {
+    const { row, logTry } = memory.jobs[id]!;
+    if (row.fail_count > 0 && row.source && logTry !== row.last_try)
+      logs.push(`/nodes/${row.source}/replication/${id}/log?limit=0`);
+  }
+  return logs;
 }

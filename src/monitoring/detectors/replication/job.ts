@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { isRealTime, type ReplicationHealth, replicationHealth } from '../../../core/pve/replication.ts';
-import { flag, maybe, name, num, rows, text } from '../read.ts';
+import { flag, maybe, name, num, once, rows, text } from '../read.ts';
 
 /** One row of `/nodes/N/replication` and what it means at a time. Pure. */
 
@@ -22,9 +22,7 @@ const jobRow = z.object({
 });
 export type JobRow = z.output<typeof jobRow>;
 
-export function readJobRows(data: unknown): JobRow[] {
-  return rows(jobRow, data);
-}
+export const readJobRows = once((data): readonly JobRow[] => rows(jobRow, data));
 
 export interface JobState {
   readonly state: ReplicationHealth;

@@ -15,6 +15,7 @@ const answer = z.object({
   osdmap: z.unknown().optional(),
   pgmap: maybe(z.object({ pgs_by_state: z.unknown().optional() })),
 });
+const groupState = z.object({ state_name: text });
 const osds = z.object({ num_osds: num, num_up_osds: num, num_in_osds: num });
 
 export interface CephState {
@@ -40,7 +41,7 @@ export function cephState(data: unknown): CephState | undefined {
   const map = [osdmap, (osdmap as { osdmap?: unknown } | null | undefined)?.osdmap]
     .map((one) => osds.safeParse(one))
     .find(({ success }) => success)?.data;
-  const states = rows(z.object({ state_name: text }), pgmap?.pgs_by_state);
+  const states = rows(groupState, pgmap?.pgs_by_state);
   return {
     status: health.status,
     checks,

@@ -46,7 +46,7 @@ export const storageDetector: Detector<StorageMemory> = {
       const told = pbs ? datastores(data, via) : storageRows(data);
       const online = onlineNodes(data);
       const news = pbs ? [...server, ...brokenDatastores(memory, data, via, at)] : [];
-      for (const [key, group] of Object.entries(byKey(told))) {
+      for (const [key, group] of byKey(told)) {
         const filled = group.find(({ disk, maxdisk }) => disk !== undefined && (maxdisk ?? 0) > 0);
         if (filled) news.push(...filling(memory, key, filled, at, world));
         if (!pbs) news.push(...availability(memory, key, group, { at, world, online }));
@@ -148,13 +148,8 @@ function brokenDatastores(memory: StorageMemory, data: unknown, via: string, at:
   });
 }
 
-function byKey(told: readonly StorageRow[]): Record<string, StorageRow[]> {
-  const groups: Record<string, StorageRow[]> = Object.create(null);
-  for (const row of told) {
-    const key = row.shared ? row.storage : `${row.node}/${row.storage}`;
-    groups[key] = [...(groups[key] ?? []), row];
-  }
-  return groups;
+function byKey(told: readonly StorageRow[]): Map<string, StorageRow[]> {
+  return Map.groupBy(told, (row) => (row.shared ? row.storage : `${row.node}/${row.storage}`));
 }
 
 /** Where it is, as people say it. */
@@ -194,6 +189,7 @@ function filling(
   const used = row.disk! / row.maxdisk!;
   const level = levelOf(used, limits);
   const told = memory.full[key];
+  if (!level && !told) return [];
   const percent = Math.round(used * 1000) / 10;
   const common = {
     incident: `storage/${key}`,
@@ -242,6 +238,7 @@ function availability(
   group: readonly StorageRow[],
   look: Look,
 ): Omit<News, 'cluster'>[] {
+  if (!memory.away[key] && !memory.offline[key] && group.every(({ status }) => status === 'available')) return [];
   const { at, world, online } = look;
   const well = ({ node }: StorageRow) =>
     online[node] !== false && world.nodes[node]?.online !== false && !(node in world.trouble);

@@ -69,7 +69,7 @@ function seen(memory: Kept, { endpoint, status, data, at }: Observation): Untold
 function listed(memory: Kept, node: string, data: unknown, at: number): Untold[] {
   const told = rows(poolRow, data);
   memory.pools[node] = told.map(({ name: pool }) => pool);
-  memory.ask = [...new Set([...memory.ask, ...told.map(({ name: pool }) => `${node}/${pool}`)])];
+  memory.ask.push(...told.map(({ name: pool }) => `${node}/${pool}`).filter((key) => !memory.ask.includes(key)));
   // ZED may know a pool by its number alone: that one is well when all are.
   const isWell = told.length > 0 && told.every(({ health }) => health === 'ONLINE');
   const numbered = Object.keys(memory.bad).filter((key) => isWell && key.startsWith(`${node}/0x`));
