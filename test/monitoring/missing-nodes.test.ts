@@ -28,7 +28,7 @@ test('one that gave no answer is asked again, so that people learn that it still
       return answers;
     },
   };
-  const missing = new MissingNodes(connection, clock, ({ via }) => void seen.push(via));
+  const missing = new MissingNodes(connection, clock, async ({ via }) => void seen.push(via));
   await missing.asked(status('ovh1', true));
   expect([asked, seen]).toEqual([1, []]);
   answers = [status('ovh1', true), status('ovh2', false)];

@@ -1,0 +1,89 @@
+import { setImmediate } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { configSchema } from '../../src/config/schema.ts';
+import { makeLog } from '../../src/core/log.ts';
+import type { News, StoredMonitoring } from '../../src/core/news.ts';
+import { ClusterPoller } from '../../src/monitoring/cluster-poller.ts';
+import { inTurn } from '../../src/monitoring/in-turn.ts';
+import { calmCluster, NOT_THERE } from '../fakes/calm-cluster.ts';
+
+/** A calm cluster but for the answers in `instead`, and a store that takes its time. */
+function watching(nodes: number, instead: Record<string, unknown> = {}) {
+  const calm = calmCluster({ nodes, guests: nodes, type: 'qemu' });
+  const [asked, news, stored] = [[] as string[], [] as News[], [] as string[][]];
+  let at = 1_790_000_000;
+  const answer = (endpoint: string, data: unknown) => ({
+    cluster: 'off',
+    at,
+    via: 'node1',
+    endpoint,
+    ...(data ? { status: 200, data } : { status: 500, error: NOT_THERE }),
+  });
+  const look = async (endpoint: string) => {
+    asked.push(endpoint);
+    return answer(endpoint, instead[endpoint] ?? calm(endpoint, at));
+  };
+  const saveWatch = async (_: string, { memory, untaken }: StoredMonitoring) => {
+    await setImmediate();
+    await setImmediate();
+    stored.push([JSON.stringify(memory), JSON.stringify(untaken)]);
+  };
+  const poller = new ClusterPoller(
+    'off',
+    { look } as never,
+    {
+      config: configSchema.parse({
+        clusters: { off: { urls: ['https://127.0.0.1:1'], token: 'a@pve!b=c' } },
+        people: {},
+      }),
+      store: { saveWatch, watchMemory: async () => undefined, newsTaken: async () => undefined },
+      clock: { now: () => at * 1000 },
+      log: makeLog('error'),
+      onNews: async (_: string, told: News[]) => void news.push(...told),
+    } as never,
+  );
+  const minute = () => {
+    at += 60;
+    return poller.round();
+  };
+  return { poller, asked, news, stored, answer, minute };
+}
+
+test('the first look at a hundred nodes reaches the data errors in the pool of the last one', async () => {
+  const pool = { name: 'rpool', state: 'ONLINE', errors: '2 data errors, use -v for a list', children: [] };
+  const { minute, news } = watching(100, { '/nodes/node100/disks/zfs/rpool': pool });
+  await minute();
+  expect(news).toMatchObject([{ kind: 'zfs-degraded', node: 'node100' }]);
+});
+
+test('no node is asked about replication until the look that finds the first job', async () => {
+  const instead: Record<string, unknown> = { '/cluster/replication': [] };
+  const { minute, asked } = watching(3, instead);
+  await minute();
+  asked.length = 0;
+  await minute();
+  expect(asked).not.toContain('/nodes/node3/replication');
+  delete instead['/cluster/replication'];
+  await minute();
+  expect(asked).toContain('/nodes/node3/replication');
+});
+
+test('what is heard while the store writes is never stored as told without its news', async () => {
+  const { poller, stored, answer } = watching(3);
+  const degraded = (name: string) => poller.hear(answer('/nodes/node1/disks/zfs', [{ name, health: 'DEGRADED' }]));
+  await Promise.all([degraded('first'), setImmediate().then(() => degraded('later'))]);
+  expect(stored.map((pair) => pair.map((json) => json.includes('node1/later')))).toEqual([
+    [false, false],
+    [true, true],
+  ]);
+});
+
+test('a node that hangs holds up no question to the others, and answers keep their order', async () => {
+  const lastAsked = Promise.withResolvers<void>();
+  const answers = inTurn([1, 2, 3], async (node) => {
+    if (node === 1) await lastAsked.promise;
+    if (node === 3) lastAsked.resolve();
+    return node;
+  });
+  expect(await Promise.all(answers)).toEqual([1, 2, 3]);
+});
