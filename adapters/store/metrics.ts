@@ -6,19 +6,14 @@ import type { Tables } from './schema.ts';
 /** Counts for a monitor; PostgreSQL gives them as text. */
 export async function figures(db: Kysely<Tables>): Promise<Figures> {
   const requests = await db
-    .selectFrom('requests')
-    .select((e) => ['cluster', 'command', 'state', e.fn.countAll().as('count')])
-    .groupBy(['cluster', 'command', 'state'])
+    .selectFrom('request_counts')
+    .selectAll()
+    .where('count', '>', 0)
     .orderBy('cluster')
     .orderBy('command')
     .orderBy('state')
     .execute();
-  const votes = await db
-    .selectFrom('votes')
-    .select((e) => ['kind', e.fn.countAll().as('count')])
-    .groupBy('kind')
-    .orderBy('kind')
-    .execute();
+  const votes = await db.selectFrom('vote_counts').selectAll().where('count', '>', 0).orderBy('kind').execute();
   const late = await db
     .selectFrom('messages')
     .select((e) => e.fn.countAll().as('count'))

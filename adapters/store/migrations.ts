@@ -1,6 +1,7 @@
 import { type Kysely, sql } from 'kysely';
 import { fileAll } from './audit.ts';
 import type { Tables } from './schema.ts';
+import { letShrink } from './shrink.ts';
 
 /**
  * Versioned migrations, in order and never edited after a release; each runs in its own transaction with the
@@ -231,7 +232,43 @@ const votePlaces: Migration = async (db) => {
   await sql`update votes set place_json = (select place_json from requests where id = votes.request)`.execute(db);
 };
 
-const MIGRATIONS: readonly Migration[] = [first, second, third, fourth, sealed, factors, votePlaces];
+/** Indexes and counts, so that no question takes longer as the years go by. */
+const atAnySize: Migration = async (db) => {
+  for (const index of [
+    'requests_by_time on requests (created_at desc)',
+    'requests_by_cluster on requests (state, cluster, created_at)',
+    'requests_by_command on requests (command, cluster, state)',
+    'requests_by_end on requests (state, ended_at) where ended_at is not null',
+    'votes_by_kind on votes (kind)',
+    'buttons_by_request on buttons (request)',
+    'deliveries_by_time on deliveries (at)',
+    'messages_by_time on messages (at)',
+    'messages_undelivered on messages (at) where delivered < version',
+    'messages_unposted on messages (at) where posted_json is null',
+    "messages_of_incidents on messages (at) where key like 'incident/%'",
+    "offers_of_answers on offers (at) where notice like 'answer/%'",
+    "offers_of_incidents on offers (at) where notice like 'incident/%'",
+  ])
+    await sql.raw(`create index ${index}`).execute(db);
+  await db.schema
+    .createTable('request_counts')
+    .addColumn('cluster', 'text', (c) => c.notNull())
+    .addColumn('command', 'text', (c) => c.notNull())
+    .addColumn('state', 'text', (c) => c.notNull())
+    .addColumn('count', 'bigint', (c) => c.notNull())
+    .addPrimaryKeyConstraint('request_counts_once', ['cluster', 'command', 'state'])
+    .execute();
+  await db.schema
+    .createTable('vote_counts')
+    .addColumn('kind', 'text', (c) => c.primaryKey())
+    .addColumn('count', 'bigint', (c) => c.notNull())
+    .execute();
+  await sql`insert into request_counts
+    select cluster, command, state, count(*) from requests group by command, cluster, state`.execute(db);
+  await sql`insert into vote_counts select kind, count(*) from votes group by kind`.execute(db);
+};
+
+const MIGRATIONS: readonly Migration[] = [first, second, third, fourth, sealed, factors, votePlaces, atAnySize];
 
 /** Advisory lock of the process that migrates; not the leader's. */
 const MIGRATION_LOCK = 0x6261_736d; // "basm"
@@ -271,6 +308,7 @@ export async function migrate(
       await sql`update schema_version set version = ${version + 1} where one = 1`.execute(tx);
       return false;
     });
-    if (done) return;
+    if (done) break;
   }
+  if (kind === 'sqlite') await letShrink(db);
 }

@@ -2,6 +2,7 @@ import type { Kysely, Transaction } from 'kysely';
 import { fail } from '../../src/core/failure.ts';
 import type { RequestRecord, RequestState } from '../../src/core/request.ts';
 import type { Button, MovePatch, NewRequest, RequestFilter } from '../../src/core/store.ts';
+import { countRequests, countVotes } from './counts.ts';
 import { fromRequest, toRequest, toVote } from './rows.ts';
 import { type Tables, text } from './schema.ts';
 
@@ -11,6 +12,8 @@ import { type Tables, text } from './schema.ts';
 const OVER: readonly RequestState[] = ['done', 'failed', 'denied', 'withdrawn', 'expired', 'superseded'];
 /** States in which a request may hold its guest. */
 const MAY_LOCK: readonly RequestState[] = ['approved', 'running', 'undoing'];
+
+const COUNTED = ['cluster', 'command', 'state'] as const;
 
 type Tx = Transaction<Tables>;
 
@@ -46,6 +49,7 @@ export async function create(tx: Tx, { record, buttons, replaces }: NewRequest):
       throw new Taken(name, (await holderOf(tx, name)) ?? 'another request');
   }
   await tx.insertInto('requests').values(fromRequest(record)).execute();
+  await countRequests(tx, [record], 1);
   for (const button of buttons)
     await tx
       .insertInto('buttons')
@@ -70,7 +74,8 @@ async function holderOf(tx: Tx, name: string): Promise<string | undefined> {
 
 /** Moves a request to a state, whatever it was, and gives back what that state may not hold. */
 export async function end(tx: Tx, request: string, to: RequestState, patch: MovePatch): Promise<void> {
-  await tx
+  const before = await tx.selectFrom('requests').select(COUNTED).where('id', '=', request).execute();
+  const after = await tx
     .updateTable('requests')
     .set({
       state: to,
@@ -81,7 +86,10 @@ export async function end(tx: Tx, request: string, to: RequestState, patch: Move
       ...(patch.left === undefined ? {} : { left_json: JSON.stringify(patch.left) }),
     })
     .where('id', '=', request)
+    .returning(COUNTED)
     .execute();
+  await countRequests(tx, before, -1);
+  await countRequests(tx, after, 1);
   if (OVER.includes(to)) await tx.deleteFrom('slots').where('request', '=', request).execute();
   // Back to waiting for votes: the reservations stay, but no other run may wait for its locks.
   else if (to === 'waiting')
@@ -112,13 +120,9 @@ export async function withVotes(db: Kysely<Tables>, rows: readonly Tables['reque
   const keys = ids.map((id) => `card/${id}`);
   const votes = await db.selectFrom('votes').selectAll().where('request', 'in', ids).orderBy('at').execute();
   const posted = await db.selectFrom('messages').select(['key', 'posted_json']).where('key', 'in', keys).execute();
-  return rows.map((row) =>
-    toRequest(
-      row,
-      votes.filter((vote) => vote.request === row.id).map(toVote),
-      posted.find((message) => message.key === `card/${row.id}`)?.posted_json,
-    ),
-  );
+  const votesOf = Map.groupBy(votes, (vote) => vote.request);
+  const postedAs = new Map(posted.map((message) => [message.key, message.posted_json]));
+  return rows.map((row) => toRequest(row, (votesOf.get(row.id) ?? []).map(toVote), postedAs.get(`card/${row.id}`)));
 }
 
 export async function byId(db: Kysely<Tables>, id: string): Promise<RequestRecord | undefined> {
@@ -163,12 +167,10 @@ export async function move(
   if (!current || !from.includes(current)) return false;
   await end(tx, request, to, patch);
   const persons = patch.dropVotes ?? [];
-  if (persons.length > 0)
-    await tx
-      .deleteFrom('votes')
-      .where('request', '=', request)
-      .where('person', 'in', [...persons])
-      .execute();
+  if (persons.length > 0) {
+    const dropped = tx.deleteFrom('votes').where('request', '=', request).where('person', 'in', persons);
+    await countVotes(tx, await dropped.returning('kind').execute(), -1);
+  }
   return true;
 }
 
@@ -179,10 +181,7 @@ export async function forget(tx: Tx, before: number): Promise<void> {
   const over = tx.selectFrom('requests').select('id').where('state', 'in', OVER).where('ended_at', '<', before);
   const ids = (await over.orderBy('ended_at').limit(AT_ONCE).execute()).map(({ id }) => id);
   if (ids.length === 0) return;
-  for (const table of ['steps', 'votes', 'buttons'] as const)
-    await tx.deleteFrom(table).where('request', 'in', ids).execute();
-  const cards = await tx.selectFrom('messages').select('key').where('key', 'like', 'card/%').execute();
-  const theirs = cards.map(({ key }) => key).filter((key) => ids.includes(key.split('/')[1]!));
-  if (theirs.length > 0) await tx.deleteFrom('messages').where('key', 'in', theirs).execute();
-  await tx.deleteFrom('requests').where('id', 'in', ids).execute();
+  for (const table of ['steps', 'buttons'] as const) await tx.deleteFrom(table).where('request', 'in', ids).execute();
+  await countVotes(tx, await tx.deleteFrom('votes').where('request', 'in', ids).returning('kind').execute(), -1);
+  await countRequests(tx, await tx.deleteFrom('requests').where('id', 'in', ids).returning(COUNTED).execute(), -1);
 }

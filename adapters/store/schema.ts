@@ -35,6 +35,8 @@ export interface Tables {
     at: number;
     factor: number;
   };
+  request_counts: { cluster: string; command: string; state: string; count: number };
+  vote_counts: { kind: string; count: number };
   used_codes: { person: string; step: number };
   code_tries: { account: string; person: string; tries: number; locked_until: number };
   /** `typed` is of an older Bascule: what must be typed is found out when the button is pressed. */

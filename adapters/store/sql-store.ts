@@ -20,8 +20,10 @@ import {
 } from '../../src/core/store.ts';
 import { type Append, appender, headOf, isSealed, searchAudit, toEntry } from './audit.ts';
 import { checkAudit, readerOf } from './audit-reader.ts';
+import { countAnew } from './counts.ts';
 import * as incidents from './incidents.ts';
 import * as keptRecords from './kept-records.ts';
+import { forgetLeftovers } from './leftovers.ts';
 import * as messages from './messages.ts';
 import { figures } from './metrics.ts';
 import * as monitoring from './monitoring.ts';
@@ -75,6 +77,7 @@ export class SqlStore implements Store {
     const { rows } = await sql<{
       epoch: number;
     }>`update leader set epoch = epoch + 1 where one = 1 returning epoch`.execute(this.#db);
+    await countAnew(this.#db, this.kind);
     if (gone) return false;
     this.#epoch = Number(rows[0]?.epoch);
     return true;
@@ -178,6 +181,7 @@ export class SqlStore implements Store {
 
   async forgetRequests(at: number): Promise<void> {
     await this.#asLeader((tx) => requests.forget(tx, at));
+    await this.#asLeader((tx) => forgetLeftovers(tx, this.kind, 'requests', at));
   }
 
   button(ref: string) {
@@ -306,6 +310,7 @@ export class SqlStore implements Store {
 
   async forgetIncidents(before: number): Promise<void> {
     await this.#asLeader((tx) => incidents.forgetIncidents(tx, before));
+    await this.#asLeader((tx) => forgetLeftovers(tx, this.kind, 'incidents', before));
   }
 
   watchMemory(cluster: string) {

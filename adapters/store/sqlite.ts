@@ -66,6 +66,8 @@ export function openSqlite(file: string): Kysely<Tables> {
     if (file !== ':memory:') chmodSync(file, 0o600);
     const { v } = db.prepare('select sqlite_version() as v').get() as { v: string };
     demandSqlite(v);
+    // The file shrinks when rows are deleted. It can be asked for only before the first page is written.
+    if (db.prepare('pragma page_count').get()?.['page_count'] === 0) db.exec('pragma auto_vacuum = full');
     db.exec(
       'pragma journal_mode = wal; pragma synchronous = full; pragma foreign_keys = on; pragma busy_timeout = 5000;',
     );

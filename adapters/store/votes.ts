@@ -1,6 +1,7 @@
 import type { Transaction } from 'kysely';
 import type { Vote } from '../../src/core/request.ts';
 import type { VoteMore } from '../../src/core/store.ts';
+import { countVotes } from './counts.ts';
 import { end, stateOf } from './requests.ts';
 import { fromVote } from './rows.ts';
 import type { Tables } from './schema.ts';
@@ -16,6 +17,12 @@ export async function vote(
   if ((await stateOf(tx, request)) !== 'waiting') return false;
   if (code) await useCode(tx, code);
   const row = fromVote(request, one);
+  const { person, kind, fingerprint } = row;
+  const earlier = await tx
+    .selectFrom('votes')
+    .select('at')
+    .where((e) => e.and({ request, person, kind, fingerprint }))
+    .executeTakeFirst();
   const inserted = await tx
     .insertInto('votes')
     .values(row)
@@ -26,6 +33,7 @@ export async function vote(
     )
     .executeTakeFirst();
   if (Number(inserted.numInsertedOrUpdatedRows ?? 0) === 0) return false;
+  if (!earlier) await countVotes(tx, [row], 1);
   if (denied) await end(tx, request, 'denied', denied);
   return true;
 }

@@ -39,7 +39,7 @@ export interface Store extends IncidentRows, MonitoringRows {
   request(id: string): Promise<RequestRecord | undefined>;
   /** Newest first. */
   requests(filter: RequestFilter): Promise<readonly RequestRecord[]>;
-  /** Forgets requests that were over before `at`, with their steps, votes, buttons and cards; the audit stays. */
+  /** Forgets requests that were over before `at`, with their steps, votes, buttons and messages; the audit stays. */
   forgetRequests(at: number): Promise<void>;
   button(ref: string): Promise<Button | undefined>;
   reserved(cluster: string, except?: string): Promise<ReadonlySet<string>>;

@@ -42,8 +42,9 @@ onEachEngine(postgres, () => {
     await store.move('r1', ['waiting'], 'done', { endedAt: 2000 }, []);
     await store.move('r2', ['waiting'], 'failed', { endedAt: 3000 }, []);
     await store.move('r3', ['waiting'], 'in-doubt', { endedAt: 2000 }, []);
+    await create('r10');
     await store.forgetRequests(2500);
-    expect((await store.requests({})).map(({ id }) => id).toSorted()).toEqual(['r2', 'r3', 'r4']);
+    expect((await store.requests({})).map(({ id }) => id).toSorted()).toEqual(['r10', 'r2', 'r3', 'r4']);
     expect(await store.steps('r1')).toEqual([]);
     expect(await store.button('r1-ok')).toBeUndefined();
     expect(await store.message('card/r1')).toBeUndefined();
