@@ -1,5 +1,6 @@
 import type { ArchivedCard, ArchivedDisk, ArchivedGuest } from '../../src/core/backups.ts';
 import { bytesOf } from '../../src/core/pve/volumes.ts';
+import { naturalOrder } from '../../src/core/text/order.ts';
 import { type Config, fromConfig, isBackedUp, parts, tagsOf, volumeKey } from './guest-config.ts';
 
 /** The configuration in a backup: `key: value` lines as its file has them, notes behind `#`, snapshots behind `[name]`. */
@@ -9,7 +10,7 @@ export function archivedIn(file: string): ArchivedGuest {
   const config: Config = Object.fromEntries(lines.map(([, key = '', value = '']) => [key, value]));
   const { mac, unprivileged, devices = [] } = fromConfig(config);
   const name = config['hostname'] ?? config['name'];
-  const keys = Object.keys(config).toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+  const keys = Object.keys(config).toSorted(naturalOrder);
   return {
     ...(name ? { name } : {}),
     ...(mac ? { mac } : {}),

@@ -2,6 +2,7 @@ import type { z } from 'zod';
 import type { BackupJob, RunningBackup } from '../../src/core/cluster.ts';
 import { type Keep, keepFrom } from '../../src/core/pve/retention.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
+import { naturalOrder } from '../../src/core/text/order.ts';
 import type { BackupDefaults, BackupJobs, Tasks } from './schema.ts';
 
 const numbers = (list: string | undefined): readonly number[] =>
@@ -34,7 +35,7 @@ export function backupJobsFrom(rows: z.output<typeof BackupJobs>): readonly Back
       ...(row['next-run'] ? { nextRun: row['next-run'] } : {}),
       ...keepOf(row['prune-backups']),
     }))
-    .sort((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
+    .sort((a, b) => naturalOrder(a.id, b.id));
 }
 
 /** The task id of a backup of several guests names none of them. */

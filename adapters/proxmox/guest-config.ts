@@ -1,4 +1,5 @@
 import type { GuestDetail, NetworkCard, Volume } from '../../src/core/cluster.ts';
+import { naturalOrder } from '../../src/core/text/order.ts';
 
 /** A guest's configuration: text by key, as Proxmox prints it. */
 export type Config = Readonly<Record<string, string>>;
@@ -85,8 +86,7 @@ function devicesOf(entries: readonly (readonly [string, string])[]): Pick<GuestD
   return devices.length > 0 ? { devices } : {};
 }
 
-const byKey = ([a]: readonly [string, string], [b]: readonly [string, string]) =>
-  a.localeCompare(b, 'en', { numeric: true });
+const byKey = ([a]: readonly [string, string], [b]: readonly [string, string]) => naturalOrder(a, b);
 
 /** MAC of net0, the guest's identity; undefined for a guest without a network card. */
 export function macOf(config: Config): string | undefined {

@@ -1,6 +1,7 @@
 import type { z } from 'zod';
 import type { Guest, GuestDetail, Node } from '../../src/core/cluster.ts';
 import type { GuestType } from '../../src/core/plan.ts';
+import { naturalOrder } from '../../src/core/text/order.ts';
 import { type Config, fromConfig, tagsOf } from './guest-config.ts';
 import type { GuestStatus, ResourceRow } from './schema.ts';
 
@@ -18,7 +19,7 @@ export function nodesFrom(rows: readonly ResourceRow[]): readonly Node[] {
       uptime: row.uptime,
       ...(row.hastate ? { hastate: row.hastate } : {}),
     }))
-    .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+    .sort((a, b) => naturalOrder(a.name, b.name));
 }
 
 /**
@@ -27,9 +28,10 @@ export function nodesFrom(rows: readonly ResourceRow[]): readonly Node[] {
  */
 export function guestsFrom(rows: readonly ResourceRow[], names: Map<number, string>): readonly Guest[] {
   const up = new Set(nodesFrom(rows).flatMap((node) => (node.online ? [node.name] : [])));
+  const tags = new Map([...new Set(rows.map((row) => row.tags))].map((text) => [text, tagsOf(text)]));
   return rows
     .filter((row) => isGuest(row) && !row.template)
-    .map((row) => guestFrom(row, up, names))
+    .map((row) => guestFrom(row, up, names, tags.get(row.tags)))
     .sort((a, b) => a.vmid - b.vmid);
 }
 
@@ -40,7 +42,12 @@ export const guestTemplatesFrom = (rows: readonly ResourceRow[]): readonly Guest
     .filter((row) => isGuest(row) && row.template)
     .map((row) => ({ ...guestFrom(row, new Set(), new Map()), template: true }));
 
-function guestFrom(row: ResourceRow, up: ReadonlySet<string>, names: Map<number, string>): Guest {
+function guestFrom(
+  row: ResourceRow,
+  up: ReadonlySet<string>,
+  names: Map<number, string>,
+  tags = tagsOf(row.tags),
+): Guest {
   const vmid = row.vmid!;
   if (row.name) names.set(vmid, row.name);
   return {
@@ -49,7 +56,7 @@ function guestFrom(row: ResourceRow, up: ReadonlySet<string>, names: Map<number,
     name: row.name || (names.get(vmid) ?? ''),
     node: row.node!,
     status: up.has(row.node!) ? statusOf(row.status, undefined) : 'unknown',
-    tags: tagsOf(row.tags),
+    tags,
     pool: row.pool,
     lock: row.lock,
     hastate: row.hastate,

@@ -1,5 +1,6 @@
 import type { z } from 'zod';
 import type { HaHome, HaManager, HaPart, HaRule, HaSetup } from '../../src/core/ha.ts';
+import { naturalOrder } from '../../src/core/text/order.ts';
 import type { HaGroups, HaResources, HaRows, HaRules } from './schema.ts';
 
 /** Where HA lets its guests run: rules in Proxmox VE 9, groups in 8, told alike. */
@@ -20,7 +21,7 @@ const nodesOf = (text: string | undefined): HaHome['nodes'] =>
       const [name = '', priority] = each.split(':');
       return { name, priority: Number(priority ?? 0) || 0 };
     })
-    .sort((a, b) => b.priority - a.priority || a.name.localeCompare(b.name, 'en', { numeric: true }));
+    .sort((a, b) => b.priority - a.priority || naturalOrder(a.name, b.name));
 
 export function homesFrom(
   resources: readonly Resource[],
@@ -47,7 +48,7 @@ export function homesFrom(
         apart: beside('negative'),
       };
     })
-    .sort((a, b) => a.sid.localeCompare(b.sid, 'en', { numeric: true }));
+    .sort((a, b) => naturalOrder(a.sid, b.sid));
 }
 
 export function setupFrom(
@@ -92,7 +93,7 @@ export function managerFrom(rows: z.output<typeof HaRows>): HaManager {
   const fencing = rows.find(({ type }) => type === 'fencing')?.['armed-state'];
   return {
     ...(master ? { master } : {}),
-    nodes: parts('lrm').toSorted((a, b) => a.node.localeCompare(b.node, 'en', { numeric: true })),
+    nodes: parts('lrm').toSorted((a, b) => naturalOrder(a.node, b.node)),
     disarmed: fencing === 'disarmed' || fencing === 'disarming',
   };
 }

@@ -2,6 +2,8 @@ import type { z } from 'zod';
 import type { Clock } from '../../src/core/clock.ts';
 import type { Member, Membership } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
+import { perList } from '../../src/core/per-list.ts';
+import { naturalOrder } from '../../src/core/text/order.ts';
 import type { Asker } from './client.ts';
 import { type Read, reads } from './endpoints.ts';
 import { ClusterNodes, ClusterStatus, Qdevice, readAs } from './schema.ts';
@@ -27,8 +29,9 @@ interface Told {
  * answers 200 with frozen data: when the first one lacks quorum, the other addresses are asked too.
  */
 export async function membership(client: Asker, clock: Clock): Promise<Membership> {
+  const early = askWitness(client);
   const first = await firstToAnswer(client);
-  if (isQuorate(first)) return described(await withQdevice(client, first), clock, []);
+  if (isQuorate(first)) return described(await withQdevice(client, first, early), clock, []);
   const others = client.urls.filter((url) => url !== first.url);
   const answers = await Promise.allSettled(others.map((url) => ask(client, url)));
   const told = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
@@ -36,18 +39,47 @@ export async function membership(client: Asker, clock: Clock): Promise<Membershi
   if (!quorate) return described(first, clock, []);
   client.prefer(quorate.url);
   const cutOff = [first, ...told].filter((one) => !isQuorate(one)).map(localName);
-  return described(await withQdevice(client, quorate), clock, [...new Set(cutOff)].sort());
+  return described(await withQdevice(client, quorate, early), clock, [...new Set(cutOff)].sort());
+}
+
+/** By client: the other address that was needed last time to say whether there is a QDevice. */
+const WITNESSES = new WeakMap<Asker, string>();
+
+interface Opinion {
+  readonly url: string;
+  readonly qdevice: z.output<typeof Qdevice>;
+}
+
+interface Early {
+  readonly url: string;
+  readonly answer: Promise<Opinion | undefined>;
+}
+
+async function opinionOf(client: Asker, url: string): Promise<Opinion | undefined> {
+  const qdevice = await optional(get(client, url, reads.qdevice(), Qdevice), undefined);
+  return qdevice && { url, qdevice };
+}
+
+/** Beside the first node instead of after it. Only whom to ask is remembered, never what it said. */
+function askWitness(client: Asker): Early | undefined {
+  const url = WITNESSES.get(client);
+  WITNESSES.delete(client);
+  return url === undefined ? undefined : { url, answer: firstOf([opinionOf(client, url)]) };
 }
 
 /** Where corosync-qdevice has stopped, a node answers as if there were no QDevice (9.2): the next one to answer decides. */
-async function withQdevice(client: Asker, told: Told): Promise<Told> {
+async function withQdevice(client: Asker, told: Told, early: Early | undefined): Promise<Told> {
   if (told.qdevice === 'unknown' || told.qdevice.State !== undefined || nodeRows(told).length < 2) return told;
   // Nobody shall wait for a node that is known to be off.
   const down = new Set(nodeRows(told).flatMap((row) => (row.online ? [] : [row.name, row.ip])));
   const others = client.urls.filter((url) => url !== told.url && !down.has(new URL(url).hostname));
-  const answers = others.map((url) => optional(get(client, url, reads.qdevice(), Qdevice), undefined));
-  const qdevice = await firstOf(answers);
-  if (!qdevice) return { ...told, aloneInThat: true };
+  // Taken if it is there already; otherwise all are asked, so that one that hangs holds up nothing.
+  const ready = early && others.includes(early.url) ? await Promise.race([early.answer, undefined]) : undefined;
+  const opinion =
+    ready ?? (await firstOf(others.map((url) => (url === early?.url ? early.answer : opinionOf(client, url)))));
+  if (!opinion) return { ...told, aloneInThat: true };
+  const { url, qdevice } = opinion;
+  WITNESSES.set(client, url);
   return qdevice.State === undefined ? told : { ...told, qdevice, withoutDaemon: true };
 }
 
@@ -111,7 +143,7 @@ function described(told: Told, clock: Clock, cutOff: readonly string[]): Members
   const cluster = told.status.find((row) => row.type === 'cluster');
   const members = nodeRows(told)
     .map((row) => member(row, told.votes))
-    .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+    .sort((a, b) => naturalOrder(a.name, b.name));
   const quorate = isQuorate(told);
   const qdevice = qdeviceOf(told, members.length);
   const expected = sum(members) + (qdevice?.votes ?? 0);
@@ -136,7 +168,8 @@ function described(told: Told, clock: Clock, cutOff: readonly string[]): Members
 
 const sum = (members: readonly Member[]) => members.reduce((votes, one) => votes + one.votes, 0);
 
-const voteRow = (name: string, votes: readonly VoteRow[]) => votes.find((row) => (row.name ?? row.node) === name);
+const votesByNode = perList((votes: readonly VoteRow[]) => Map.groupBy(votes, (row) => row.name ?? row.node));
+const voteRow = (name: string, votes: readonly VoteRow[]) => votesByNode(votes).get(name)?.[0];
 
 function member(row: StatusRow, votes: readonly VoteRow[]): Member {
   const configured = voteRow(row.name!, votes);

@@ -2,6 +2,7 @@ import type { z } from 'zod';
 import type { Clock } from '../../src/core/clock.ts';
 import type { Node } from '../../src/core/cluster.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
+import { nodeNamed } from '../../src/core/per-list.ts';
 import type { Asker } from './client.ts';
 import { type Read, reads } from './endpoints.ts';
 import { nothingVisible } from './errors.ts';
@@ -22,8 +23,8 @@ export class Questions {
     this.clock = clock;
   }
 
-  async nodes(): Promise<readonly Node[]> {
-    return nodesFrom(await this.resources());
+  nodes(): Promise<readonly Node[]> {
+    return this.once('nodes', async () => nodesFrom(await this.resources()));
   }
 
   protected resources() {
@@ -33,7 +34,7 @@ export class Questions {
   /** As Proxmox spells it; anything else in a path gives a 596 or a failed name lookup. */
   protected async named(name: string): Promise<Node> {
     const nodes = await this.nodes();
-    const node = nodes.find((one) => one.name.toLowerCase() === name.trim().toLowerCase());
+    const node = nodeNamed(nodes, name);
     if (node) return node;
     return fail('not-found', {
       what: `there is no node ${JSON.stringify(name.slice(0, 80))}`,

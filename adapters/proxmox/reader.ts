@@ -20,6 +20,7 @@ import type {
 } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
 import type { Settings } from '../../src/core/guest-settings.ts';
+import { naturalOrder } from '../../src/core/text/order.ts';
 import { backupJobsFrom, runningBackupsFrom } from './backup-jobs.ts';
 import { cephFrom } from './ceph.ts';
 import type { Asker } from './client.ts';
@@ -86,10 +87,13 @@ export class View extends StorageReader implements ClusterReader {
     return (await this.get(reads.options(), schema.Options)).max_workers;
   }
 
+  #listed(): Promise<readonly Guest[]> {
+    return this.once('guests', async () => guestsFrom(await this.resources(), this.#names));
+  }
+
   async guests(): Promise<readonly Guest[]> {
-    const rows = await this.resources();
-    const guests = guestsFrom(rows, this.#names);
-    if (!rows.some((row) => row.vmid !== undefined))
+    const guests = await this.#listed();
+    if (guests.length === 0 && !(await this.resources()).some((row) => row.vmid !== undefined))
       await this.mustSee(reads.resources(), ['VM.Audit'], ['/vms', '/pool']);
     return guests;
   }
@@ -122,12 +126,12 @@ export class View extends StorageReader implements ClusterReader {
 
   async guestDetail(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<GuestDetail> {
     const { node, type, vmid } = guest;
-    const [status, config, rows] = await Promise.all([
+    const [status, config, listed] = await Promise.all([
       this.get(reads.guestStatus(node, type, vmid), schema.GuestStatus),
       this.get(reads.guestConfig(node, type, vmid), schema.GuestConfig),
-      this.resources(),
+      this.#listed(),
     ]);
-    const row = guestsFrom(rows, this.#names).find((one) => one.vmid === vmid);
+    const row = listed.find((one) => one.vmid === vmid);
     return detailFrom(guest, status, config, row);
   }
 
@@ -166,7 +170,7 @@ export class View extends StorageReader implements ClusterReader {
     const read = reads.replicationJobs();
     const rows = await this.get(read, schema.ReplicationJobs);
     if (rows.length === 0) await this.mustSee(read, ['VM.Audit'], ['/vms', '/pool']);
-    return rows.map(jobFrom).sort((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
+    return rows.map(jobFrom).sort((a, b) => naturalOrder(a.id, b.id));
   }
 
   async replicationState(node: string): Promise<readonly ReplicationState[]> {
@@ -174,7 +178,7 @@ export class View extends StorageReader implements ClusterReader {
     const read = reads.replicationState(name);
     const rows = await this.get(read, schema.ReplicationStates);
     if (rows.length === 0) await this.mustSee(read, ['VM.Audit'], ['/vms', '/pool']);
-    return rows.map(stateFrom).sort((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
+    return rows.map(stateFrom).sort((a, b) => naturalOrder(a.id, b.id));
   }
 
   async haServices(): Promise<readonly HaService[]> {
@@ -188,7 +192,7 @@ export class View extends StorageReader implements ClusterReader {
         state: row.state,
         requested: row.request_state,
       }))
-      .sort((a, b) => a.sid.localeCompare(b.sid, 'en', { numeric: true }));
+      .sort((a, b) => naturalOrder(a.sid, b.sid));
   }
 
   async haHomes(): Promise<readonly HaHome[]> {

@@ -292,9 +292,18 @@ export const count = (value: unknown): number => toNumber(value) ?? 0;
 
 /** Reads an answer or throws Failed; the message says where it is odd and never what it holds. */
 export function readAs<S extends z.ZodType>(schema: S, data: unknown, attempt: Attempt): z.output<S> {
-  const result = schema.safeParse(data);
+  const result = (Array.isArray(data) && data.length > LONG ? compiled(schema) : schema).safeParse(data);
   if (result.success) return result.data;
   const issue = result.error.issues[0];
   const where = ['data', ...(issue?.path ?? [])].map(String).join('.').slice(0, 100);
   throw new Failed(unreadable(attempt, `${where}: ${issue?.message ?? 'odd'}`));
+}
+
+/** Rows from which it pays to compile a schema; a small cluster never does. */
+const LONG = 200;
+const COMPILED = new WeakMap<z.ZodType, z.ZodType>();
+
+function compiled<S extends z.ZodType>(schema: S): S {
+  if (!COMPILED.has(schema)) COMPILED.set(schema, z.compile(schema));
+  return COMPILED.get(schema) as S;
 }

@@ -1,5 +1,6 @@
 import type { z } from 'zod';
 import type { Snapshot, Snapshots } from '../../src/core/cluster.ts';
+import { naturalOrder } from '../../src/core/text/order.ts';
 import type { SnapshotRows } from './schema.ts';
 
 type Row = z.output<typeof SnapshotRows>[number];
@@ -10,8 +11,7 @@ export function snapshotsFrom(rows: readonly Row[]): Snapshots {
   const own = rows.filter((row) => row.name !== 'current').map(snapshotFrom);
   const all = own.toSorted(
     // Two of one second: the one that goes on from the other is the newer.
-    (a, b) =>
-      a.at - b.at || ancestors(a, own) - ancestors(b, own) || a.name.localeCompare(b.name, 'en', { numeric: true }),
+    (a, b) => a.at - b.at || ancestors(a, own) - ancestors(b, own) || naturalOrder(a.name, b.name),
   );
   return { all, ...(base ? { base } : {}) };
 }

@@ -14,6 +14,8 @@ import type { StoredVolume } from '../../src/core/guest-settings.ts';
 import type { BackupSource } from '../../src/core/plan.ts';
 import { type Keep, keepFrom } from '../../src/core/pve/retention.ts';
 import { diskContent } from '../../src/core/pve/volumes.ts';
+import { inSlices } from '../../src/core/slices.ts';
+import { naturalOrder } from '../../src/core/text/order.ts';
 import { weighOnce } from './archive-size.ts';
 import { archivedIn } from './archived-guest.ts';
 import { archiveOfBackup } from './backup-archive.ts';
@@ -27,7 +29,7 @@ import { contentsFrom } from './settings.ts';
 import { backupsOf, offeredTemplateFrom, placesOf, storageFrom, templatesOf } from './storages.ts';
 
 const newestFirst = (a: { readonly name: string }, b: { readonly name: string }): number =>
-  b.name.localeCompare(a.name, 'en', { numeric: true });
+  naturalOrder(b.name, a.name);
 
 /** What storages hold: disks, templates, and backups with what is in them. */
 export class StorageReader extends Questions {
@@ -97,7 +99,8 @@ export class StorageReader extends Questions {
 
   async storedBackups(node: string, storage: string): Promise<readonly Backup[]> {
     const { name } = await this.named(node);
-    return backupsOf(storage, await this.get(reads.storedBackups(name, storage), schema.Content));
+    const rows = await this.get(reads.storedBackups(name, storage), schema.Content);
+    return inSlices(rows, (some) => backupsOf(storage, some), 1000);
   }
 
   async backupPlaces(): Promise<readonly BackupPlace[]> {

@@ -32,7 +32,7 @@ export function placesOf(rows: z.output<typeof StorageConfig>): readonly BackupP
     .sort((a, b) => a.id.localeCompare(b.id, 'en'));
 }
 
-type Rows = z.output<typeof Content>;
+type Rows = Readonly<z.output<typeof Content>>;
 
 export function templatesOf(storage: string, rows: Rows): readonly Template[] {
   return rows

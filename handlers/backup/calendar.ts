@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { calendarPicture, type GuestNights, lastNights } from '../../src/core/backup-calendar.ts';
 import { nightOf, withResults } from '../../src/core/backup-nights.ts';
 import type { Backup, BackupJob } from '../../src/core/backups.ts';
@@ -20,11 +21,14 @@ export const backupCalendar = defineCommand({
   risk: 'read',
   everyCluster: true,
   async answer(_, context) {
-    const { alerts, menu, reader, root, zone } = context;
+    const { alerts, reader, root, zone } = context;
     const [all, look, seen] = await Promise.all([reader.guests(), lookAt(context), alerts.backupNights(reader.name)]);
     if (all.length === 0) return { title: `No guest that you may see: cluster ${reader.name}`, tone: 'plain' };
     // Archives also tell of nights before the bot was there.
-    const { last, guests } = lastNights(withResults(seen, archived(look.backups, zone)), all);
+    const nights = withResults(seen, archived(look.backups, zone));
+    // With thousands of guests each half takes long enough to hold up other commands.
+    await nextTurn();
+    const { last, guests } = lastNights(nights, all);
     const { says, isBad } = lastNight(guests);
     return {
       title: `${says}: cluster ${reader.name}`,
@@ -32,7 +36,7 @@ export const backupCalendar = defineCommand({
       lines: [...(look.blind ? [LACKING] : []), ...(isBad ? [`Next: ${root}backup list`] : [])],
       picture: calendarPicture({ last, guests }),
       offers: offersFor(guests, uncovered(all, look.jobs)).filter(({ command }) =>
-        menu.some(({ name }) => name === command),
+        context.menu.some(({ name }) => name === command),
       ),
     };
   },

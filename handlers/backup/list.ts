@@ -1,8 +1,10 @@
 import type { Card, Fact } from '../../src/core/card.ts';
 import type { Backup, BackupJob, ClusterReader, Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
+import { perList } from '../../src/core/per-list.ts';
 import { covers } from '../../src/core/pve/backup-jobs.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
+import { allInSlices, inSlices } from '../../src/core/slices.ts';
 import { count, dateTime, size, span } from '../../src/core/text/format.ts';
 import { isGood, newestGood, notBackedUp, tooOld } from '../parts/backups.ts';
 import { attempt, findOrGone } from '../parts/guests.ts';
@@ -35,8 +37,10 @@ interface Row {
   readonly uncovered: boolean;
 }
 
+const byGuest = perList((backups: readonly Backup[]) => Map.groupBy(backups, ({ vmid }) => vmid));
+
 function rowOf(guest: Guest, { backups, jobs }: Look, now: number): Row {
-  const last = newestGood(backups.filter((backup) => backup.vmid === guest.vmid));
+  const last = newestGood(byGuest(backups).get(guest.vmid) ?? []);
   const mine = jobs?.filter((job) => covers(job, guest)) ?? [];
   return {
     guest,
@@ -67,11 +71,11 @@ async function everyGuest(look: Look, context: ReadContext): Promise<Card> {
   const now = clock.now() / 1000;
   const guests = await reader.guests();
   const lacking = new Map(
-    await Promise.all(guests.map(async (guest) => [guest.vmid, await lacksOf(guest, reader)] as const)),
+    await allInSlices(guests, async (guest) => [guest.vmid, await lacksOf(guest, reader)] as const),
   );
-  const rows = guests
-    .map((guest) => rowOf(guest, look, now))
-    .sort((a, b) => Number(b.overdue) - Number(a.overdue) || (a.last?.at ?? 0) - (b.last?.at ?? 0));
+  const rows = (await inSlices(guests, (some) => some.map((guest) => rowOf(guest, look, now)))).sort(
+    (a, b) => Number(b.overdue) - Number(a.overdue) || (a.last?.at ?? 0) - (b.last?.at ?? 0),
+  );
   if (rows.length === 0) return { title: `No guest that you may see: cluster ${reader.name}`, tone: 'plain' };
   const uncovered = rows.filter((row) => row.uncovered);
   const none = rows.filter(({ last }) => !last);

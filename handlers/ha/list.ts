@@ -1,7 +1,9 @@
 import type { Fact } from '../../src/core/card.ts';
 import type { GuestDetail, HaHome, HaManager, HaService } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
+import { allInSlices } from '../../src/core/slices.ts';
 import { count } from '../../src/core/text/format.ts';
+import { naturalOrder } from '../../src/core/text/order.ts';
 import { type Failover, failover, type Holdings, homeText, readHoldings } from '../parts/failover.ts';
 import { attempt } from '../parts/guests.ts';
 import { haSid } from '../parts/risks.ts';
@@ -95,27 +97,25 @@ async function rowsOf(
   homes: readonly HaHome[],
   { reader, root }: ReadContext,
 ): Promise<readonly Row[]> {
-  const guests = await reader.guests();
+  const guests = Map.groupBy(await reader.guests(), haSid);
   const holdings = await readHoldings(
     reader,
     services.map(({ node }) => node).filter((name) => name !== ''),
   );
-  const rows = await Promise.all(
-    services.map(async (service): Promise<Row> => {
-      const guest = guests.find((each) => haSid(each) === service.sid);
-      if (!guest) return { rank: 0, cells: [service.sid, 'its guest is gone', '', service.node, ''] };
-      const home = homes.find(({ sid }) => sid === service.sid) ?? { nodes: [], strict: false };
-      const detail = await attempt(() => reader.guestDetail(guest));
-      const seen = 'value' in detail ? outlook(detail.value, failover(detail.value, home, holdings), root) : UNKNOWN;
-      const state = stateOf(service, holdings);
-      return {
-        rank: Math.min(state.rank, seen.rank),
-        cells: [`${guest.vmid} ${guest.name}`, seen.says, state.says, service.node, homeText(home)],
-        ...((state.next ?? seen.next) ? { next: state.next ?? seen.next! } : {}),
-      };
-    }),
-  );
-  return rows.toSorted((a, b) => a.rank - b.rank || a.cells[0]!.localeCompare(b.cells[0]!, 'en', { numeric: true }));
+  const rows = await allInSlices(services, async (service): Promise<Row> => {
+    const guest = guests.get(service.sid)?.[0];
+    if (!guest) return { rank: 0, cells: [service.sid, 'its guest is gone', '', service.node, ''] };
+    const home = homes.find(({ sid }) => sid === service.sid) ?? { nodes: [], strict: false };
+    const detail = await attempt(() => reader.guestDetail(guest));
+    const seen = 'value' in detail ? outlook(detail.value, failover(detail.value, home, holdings), root) : UNKNOWN;
+    const state = stateOf(service, holdings);
+    return {
+      rank: Math.min(state.rank, seen.rank),
+      cells: [`${guest.vmid} ${guest.name}`, seen.says, state.says, service.node, homeText(home)],
+      ...((state.next ?? seen.next) ? { next: state.next ?? seen.next! } : {}),
+    };
+  });
+  return rows.toSorted((a, b) => a.rank - b.rank || naturalOrder(a.cells[0]!, b.cells[0]!));
 }
 
 interface Said {
@@ -153,7 +153,8 @@ function outlook(guest: GuestDetail, { to, astray, later }: Failover, root: stri
         : `make ${vmid} able to run elsewhere: ${lacking.why}`;
     return { rank: 5, says: `does NOT start: ${lacking.why}`, next };
   }
-  const good = to.filter((node) => !astray.some((each) => each.node === node));
+  const bad = new Set(astray.map(({ node }) => node));
+  const good = to.filter((node) => !bad.has(node));
   if (lacking) {
     const next = `${root}ha set vmid:${vmid} nodes:${[guest.node, ...good].join(',')} strict:yes`;
     return { rank: 6, says: `may NOT start: ${lacking.why}`, next };

@@ -13,6 +13,7 @@ export const nodeList = defineCommand({
   async answer(_options, { reader, root }) {
     const [nodes, guests] = await Promise.all([reader.nodes(), reader.guests()]);
     if (nodes.length === 0) return { title: `No node that you may see: cluster ${reader.name}`, tone: 'plain' };
+    const on = Map.groupBy(guests, ({ node }) => node);
     const down = nodes.filter((node) => !node.online);
     return {
       title:
@@ -22,15 +23,14 @@ export const nodeList = defineCommand({
       tone: down.length === 0 ? 'good' : 'warning',
       table: {
         columns: ['Node', 'State', 'CPU', 'Memory', 'Up', 'Guests'],
-        rows: nodes.map((node) => row(node, guests)),
+        rows: nodes.map((node) => row(node, on.get(node.name) ?? [])),
       },
       footer: `${root}node show ${nodes[0]!.name} for more`,
     };
   },
 });
 
-function row(node: Node, guests: readonly Guest[]): readonly string[] {
-  const here = guests.filter((guest) => guest.node === node.name);
+function row(node: Node, here: readonly Guest[]): readonly string[] {
   if (!node.online) return [node.name, 'UNREACHABLE', '', '', '', `${here.length} unknown`];
   const running = here.filter((guest) => guest.status === 'running').length;
   return [

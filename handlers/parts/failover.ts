@@ -7,6 +7,7 @@ import type {
   Storage,
   Volume,
 } from '../../src/core/cluster.ts';
+import { allInSlices } from '../../src/core/slices.ts';
 import { attempt } from './guests.ts';
 import { perNode } from './per-node.ts';
 
@@ -33,8 +34,9 @@ export async function readHoldings(reader: ClusterReader, guestNodes: readonly s
   const [jobs, storages, states] = await Promise.all([
     reader.replicationJobs(),
     perNode(up, (name) => reader.storages(name)),
-    Promise.all(
-      [...new Set(guestNodes)].map(async (name) => [name, await attempt(() => reader.replicationState(name))] as const),
+    allInSlices(
+      [...new Set(guestNodes)],
+      async (name) => [name, await attempt(() => reader.replicationState(name))] as const,
     ),
   ]);
   const seen = states.flatMap(([, answer]) => ('value' in answer ? answer.value : []));
@@ -61,7 +63,8 @@ export interface Landing {
 /** Every node, its own first. */
 export function landings(guest: GuestDetail, holdings: Holdings): readonly Landing[] {
   const others = holdings.nodes.filter(({ name }) => name !== guest.node);
-  return [{ node: guest.node }, ...others.map(({ name }) => landing(guest, name, holdings))];
+  const own = { ...holdings, jobs: holdings.jobs.filter((job) => job.guest === guest.vmid) };
+  return [{ node: guest.node }, ...others.map(({ name }) => landing(guest, name, own))];
 }
 
 function landing(guest: GuestDetail, node: string, holdings: Holdings): Landing {
@@ -121,13 +124,14 @@ export function failover(guest: GuestDetail, home: Home, holdings: Holdings): Fa
   const all = landings(guest, holdings).filter(({ node }) => node !== guest.node);
   const priority = ({ node }: Landing) => priorityOn(home, node);
   const allowed = all.filter(({ node }) => !home.strict || home.nodes.some(({ name }) => name === node));
-  const up = allowed.filter(({ node }) => holdings.nodes.some((each) => each.name === node && takesGuests(each)));
+  const taking = new Set(holdings.nodes.filter(takesGuests).map(({ name }) => name));
+  const up = allowed.filter(({ node }) => taking.has(node));
   const best = Math.max(...up.map(priority));
   const first = up.filter((each) => priority(each) === best);
   return {
     to: first.map(({ node }) => node),
     astray: first.filter(({ lacks }) => lacks),
-    later: allowed.filter((each) => each.lacks && !first.includes(each)),
+    later: allowed.filter((each) => each.lacks && !(taking.has(each.node) && priority(each) === best)),
   };
 }
 

@@ -73,12 +73,8 @@ export function statusOf(guest: Guest, offline: ReadonlySet<string>): string {
 }
 
 function notesOf(guest: Guest): string {
-  const notes = [
-    ...(guest.lock ? [`locked: ${guest.lock}`] : []),
-    ...(guest.hastate ? [`HA ${guest.hastate}`] : []),
-    ...guest.tags,
-  ];
-  return notes.join(' ');
+  const notes = `${guest.lock ? `locked: ${guest.lock} ` : ''}${guest.hastate ? `HA ${guest.hastate} ` : ''}`;
+  return (notes + guest.tags.join(' ')).trimEnd();
 }
 
 export async function showGuest(type: GuestType, wanted: string, context: ReadContext): Promise<Card> {

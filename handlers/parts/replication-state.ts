@@ -1,6 +1,7 @@
 import type { Node, ReplicationJob, ReplicationState } from '../../src/core/cluster.ts';
 import type { ReadContext } from '../../src/core/command.ts';
 import { replicationHealth } from '../../src/core/pve/replication.ts';
+import { allInSlices } from '../../src/core/slices.ts';
 import { attempt } from './guests.ts';
 
 export interface States {
@@ -12,7 +13,7 @@ export interface States {
 /** Only the node a guest is on now knows the state of its jobs (Proxmox VE 9.1). */
 export async function replicationStates(nodes: readonly Node[], { reader }: ReadContext): Promise<States> {
   const up = nodes.filter((node) => node.online);
-  const answers = await Promise.all(up.map((node) => attempt(() => reader.replicationState(node.name))));
+  const answers = await allInSlices(up, (node) => attempt(() => reader.replicationState(node.name)));
   const states = answers.flatMap((answer) => ('value' in answer ? answer.value : []));
   return {
     byJob: new Map(states.map((state) => [state.id, state])),

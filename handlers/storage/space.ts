@@ -2,6 +2,7 @@ import type { Card } from '../../src/core/card.ts';
 import type { Storage } from '../../src/core/cluster.ts';
 import { type Answered, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { allInSlices } from '../../src/core/slices.ts';
 import { percent, size } from '../../src/core/text/format.ts';
 import { knownNode, online } from '../parts/checks.ts';
 import { attempt } from '../parts/guests.ts';
@@ -42,9 +43,10 @@ async function placeOf(wanted: Wanted, { reader }: ReadContext): Promise<Place> 
   const named = wanted.node === undefined ? undefined : knownNode(nodes, wanted.node, what);
   if (named) online(named, nodes, what);
   const asked = named ? [named] : nodes.filter((one) => one.online);
-  const looks = await Promise.all(
-    asked.map(async ({ name }) => ({ name, storages: await attempt(() => reader.storages(name)) })),
-  );
+  const looks = await allInSlices(asked, async ({ name }) => ({
+    name,
+    storages: await attempt(() => reader.storages(name)),
+  }));
   const places = looks.flatMap(({ name, storages }) =>
     'value' in storages ? storages.value.map((each) => ({ node: name, storage: each })) : [],
   );

@@ -15,6 +15,9 @@ export interface Scene {
   readonly readonly: boolean;
 }
 
+/** Of a scene, which a list asks about once for each guest. */
+const READING = new WeakMap<Scene, Pick<Question, 'person' | 'context'>>();
+
 /** Context with nothing approved yet. */
 export function circumstances(scene: Scene, risk: string): Circumstances {
   const local = DateTime.fromMillis(scene.now, { zone: scene.zone });
@@ -42,15 +45,20 @@ export function question(
   action: string,
   risk: string,
   resource: Resource,
-  more: Partial<Circumstances> = {},
+  more?: Partial<Circumstances>,
 ): Question {
+  const { person, context } = reading(scene);
+  return { person, action, resource, context: risk === 'read' && !more ? context : { ...context, risk, ...more } };
+}
+
+/** All that policies know of a scene when somebody only looks: where this is the same, so is what may be seen. */
+export function reading(scene: Scene): Pick<Question, 'person' | 'context'> {
+  const known = READING.get(scene);
+  if (known) return known;
   const { id, roles, automation } = scene.person;
-  return {
-    person: { id, roles, ...(automation ? { automation } : {}) },
-    action,
-    resource,
-    context: { ...circumstances(scene, risk), ...more },
-  };
+  const made = { person: { id, roles, ...(automation ? { automation } : {}) }, context: circumstances(scene, 'read') };
+  READING.set(scene, made);
+  return made;
 }
 
 /** The votes as policy counts them: per person and role, never the requester's, only for this very plan. */

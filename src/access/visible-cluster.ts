@@ -1,6 +1,8 @@
 import { distance } from 'fastest-levenshtein';
-import type { ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
+import type { ClusterReader, Guest, Node, VisibleCluster } from '../core/cluster.ts';
 import { fail } from '../core/failure.ts';
+import { nodeNamed, perList } from '../core/per-list.ts';
+import { inSlices } from '../core/slices.ts';
 import { goneGuests, type Places } from './gone-guests.ts';
 
 /** A view that shows only what `sees` and `seesNode` allow, and of destroyed guests what `seesGone` does. */
@@ -11,20 +13,22 @@ export function scopedView(
   seesGone: (guest: Guest, where: Pick<Places, 'nodes' | 'pools'>) => boolean = () => false,
 ): VisibleCluster {
   const gone = new Set<number>();
-  const guests = async () => (await reader.guests()).filter(sees);
+  const guestsIn = perList((all: readonly Guest[]) => inSlices(all, (some) => some.filter(sees)));
+  const nodesIn = perList((all: readonly Node[]) => inSlices(all, (some) => some.filter(({ name }) => seesNode(name))));
+  const guests = async () => guestsIn(await reader.guests());
+  const nodes = async () => nodesIn(await reader.nodes());
   /** As Proxmox spells it, which is how policies know it; nothing else may tell a hidden node from none. */
   const spelled = async (wanted: string): Promise<string> => {
-    const asked = wanted.trim().toLowerCase();
-    const seen = (await reader.nodes()).map((node) => node.name).filter(seesNode);
-    const found = seen.find((name) => name.toLowerCase() === asked);
+    const seen = await nodes();
+    const found = nodeNamed(seen, wanted)?.name;
     if (found !== undefined || seen.length === 0) return found ?? hidden(`node ${wanted}`);
     return fail('not-found', {
       what: `There is no node ${JSON.stringify(wanted.slice(0, 80))}`,
-      why: `Cluster ${reader.name} has ${seen.join(', ')}`,
+      why: `Cluster ${reader.name} has ${seen.map(({ name }) => name).join(', ')}`,
       next: 'name one of these',
     });
   };
-  const vmids = async () => new Set((await guests()).map((guest) => guest.vmid));
+  const vmids = async () => vmidsOf(await guests());
   /** As HA calls them: `ct:103`. */
   const sids = async () => new Set((await guests()).map(({ type, vmid }) => `${type === 'lxc' ? 'ct' : 'vm'}:${vmid}`));
   const visible = async (vmid: number) => (await vmids()).has(vmid);
@@ -33,7 +37,7 @@ export function scopedView(
     name: reader.name,
     version: () => reader.version(),
     membership: () => reader.membership(),
-    nodes: async () => (await reader.nodes()).filter((node) => seesNode(node.name)),
+    nodes,
     stillAnswers: async (name) => reader.stillAnswers(await spelled(name)),
     node: async (name) => reader.node(await spelled(name)),
     workers: () => reader.workers(),
@@ -44,11 +48,11 @@ export function scopedView(
     findGuest: async (wanted, type) => pickGuest(await guests(), wanted, type),
     async findGone(wanted, type, node) {
       if (await visible(Number(wanted))) return undefined;
-      const nodes = await reader.nodes();
-      const up = nodes.filter(({ name, online }) => online && seesNode(name)).map(({ name }) => name);
+      const every = await reader.nodes();
+      const up = every.filter(({ name, online }) => online && seesNode(name)).map(({ name }) => name);
       const found = await goneGuests(reader, node === undefined ? up : [await spelled(node)], wanted, type);
       const pools = [...new Set((await reader.guests()).flatMap(({ pool }) => pool ?? []))];
-      const mine = found.filter((guest) => seesGone(guest, { nodes: nodes.map(({ name }) => name), pools }));
+      const mine = found.filter((guest) => seesGone(guest, { nodes: every.map(({ name }) => name), pools }));
       if (mine.length > 1) return severalCalled(mine, wanted);
       for (const { vmid } of mine) gone.add(vmid);
       return mine[0];
@@ -59,9 +63,9 @@ export function scopedView(
     settings: async (guest) => ((await visible(guest.vmid)) ? reader.settings(guest) : hidden(`guest ${guest.vmid}`)),
     contents: async (node, storage) => {
       const mine = await vmids();
-      const theirs = new Set((await reader.guests()).map(({ vmid }) => vmid).filter((vmid) => !mine.has(vmid)));
+      const taken = vmidsOf(await reader.guests());
       const all = await reader.contents(await spelled(node), storage);
-      return all.filter(({ vmid }) => vmid === undefined || !theirs.has(vmid));
+      return all.filter(({ vmid }) => vmid === undefined || mine.has(vmid) || !taken.has(vmid));
     },
     storages: async (node) => reader.storages(await spelled(node)),
     templates: async (node) => reader.templates(await spelled(node)),
@@ -157,6 +161,8 @@ export function scopedView(
     permissions: () => reader.permissions(),
   };
 }
+
+const vmidsOf = perList((guests: readonly Guest[]): ReadonlySet<number> => new Set(guests.map(({ vmid }) => vmid)));
 
 /** The guest of a backup on PBS: `pbs:backup/ct/103/2026-11-12T01:00:01Z`; NaN for any other volume. */
 function ownerOf(volid: string): number {

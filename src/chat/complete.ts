@@ -1,8 +1,9 @@
 import { distance } from 'fastest-levenshtein';
-import { guestResource, question } from '../access/questions.ts';
+import { guestResource, question, reading } from '../access/questions.ts';
 import type { Choice, CompletionQuery } from '../core/chat.ts';
 import type { ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
 import { type Option, shownName } from '../core/command.ts';
+import { perList } from '../core/per-list.ts';
 import type { Person } from '../core/person.ts';
 import { stateInWords } from '../core/request.ts';
 import { FileNames, type Inside } from './complete-paths.ts';
@@ -20,18 +21,25 @@ const ANYWHERE = ['cluster', 'command', 'person', 'request', 'incident'] as cons
 type Anywhere = (typeof ANYWHERE)[number];
 const isAnywhere = (source: Source): source is Anywhere => (ANYWHERE as readonly Source[]).includes(source);
 
+interface Look {
+  readonly at: number;
+  readonly reader: ClusterReader;
+  /** By all that policies know of who looks, where and when. */
+  readonly views: Map<string, VisibleCluster>;
+}
+
 /** Values for one option, only what the person may see. */
 export function makeCompleter(parts: ChatParts, contexts: Contexts): Completer {
-  const looks = new Map<string, { readonly at: number; readonly reader: ClusterReader }>();
+  const looks = new Map<string, Look>();
   const files = new FileNames(parts.clock);
 
-  const look = (cluster: string): ClusterReader | undefined => {
+  const look = (cluster: string): Look | undefined => {
     const now = parts.clock.now();
     const known = looks.get(cluster);
-    if (known && now - known.at < LOOK_LASTS) return known.reader;
+    if (known && now - known.at < LOOK_LASTS) return known;
     const reader = parts.clusters.get(cluster)?.reader();
-    if (reader) looks.set(cluster, { at: now, reader });
-    return reader;
+    if (reader) looks.set(cluster, { at: now, reader, views: new Map() });
+    return reader && looks.get(cluster);
   };
 
   return async (query) => {
@@ -49,7 +57,9 @@ export function makeCompleter(parts: ChatParts, contexts: Contexts): Completer {
     const cluster = query.options['cluster']?.toLowerCase() ?? bound ?? seen[0];
     const whole = cluster !== undefined && seen.includes(cluster) ? look(cluster) : undefined;
     if (!whole) return [];
-    const reader = parts.planning.viewFor(person, query.place, whole);
+    const asker = JSON.stringify(reading(parts.planning.scene(person, query.place, whole.reader.name)));
+    const reader = whole.views.get(asker) ?? parts.planning.viewFor(person, query.place, whole.reader);
+    whole.views.set(asker, reader);
     return best(await valuesInCluster[option.completes]({ parts, query, person, reader, files }), query);
   };
 }
@@ -100,9 +110,9 @@ const valuesInCluster: Readonly<Record<Exclude<Source, Anywhere>, (asking: InClu
         label: `${name}${online ? '' : ' (offline)'}`,
         value: name,
       })),
-    guest: async ({ reader }) => (await reader.guests()).map(guestChoice),
-    ct: async ({ reader }) => (await reader.guests()).filter(({ type }) => type === 'lxc').map(guestChoice),
-    vm: async ({ reader }) => (await reader.guests()).filter(({ type }) => type === 'qemu').map(guestChoice),
+    guest: guestChoices(),
+    ct: guestChoices('lxc'),
+    vm: guestChoices('qemu'),
     replication: async ({ reader }) =>
       (await reader.replicationJobs()).map(({ disabled, id, target }) => ({
         label: `${id} → ${target}${disabled ? ' (disabled)' : ''}`,
@@ -141,6 +151,13 @@ const valuesInCluster: Readonly<Record<Exclude<Source, Anywhere>, (asking: InClu
     },
   };
 
+function guestChoices(only?: Guest['type']) {
+  const of = perList((guests: readonly Guest[]) =>
+    guests.filter(({ type }) => !only || type === only).map(guestChoice),
+  );
+  return async ({ reader }: InCluster) => of(await reader.guests());
+}
+
 const guestChoice = ({ name, node, status, vmid }: Guest): Choice => ({
   label: `${vmid} ${name} (${node}, ${status})`,
   value: String(vmid),
@@ -166,22 +183,27 @@ function same(value: string): Choice {
   return { label: value, value };
 }
 
+const inLowerCase = perList((choices: readonly Choice[]) =>
+  choices.map((choice) => ({ choice, label: choice.label.toLowerCase(), value: choice.value.toLowerCase() })),
+);
+
 /** Beginnings first, then anything that contains what was typed, then near misses. */
 function best(choices: readonly Choice[], query: CompletionQuery): readonly Choice[] {
   const whole = query.typed.trim().toLowerCase();
-  const named = choices.some(({ label }) => label.toLowerCase().includes(whole));
+  const rows = inLowerCase(choices);
+  const named = rows.some(({ label }) => label.includes(whole));
   // `CT 102`, as cards write it.
   const typed = named ? whole : whole.replace(/^(?:(?:ct|vm)\s?|#)(?=\d)/, '');
-  const rank = ({ label, value }: Choice): number => {
-    const text = label.toLowerCase();
-    if (typed === '' || value.toLowerCase().startsWith(typed) || text.startsWith(typed)) return 0;
-    if (text.includes(typed)) return 1;
-    return distance(typed, value.toLowerCase()) <= 1 ? 2 : 3;
-  };
-  return choices
-    .map((choice, n) => ({ choice, n, rank: rank(choice) }))
-    .filter((row) => row.rank < 3)
-    .sort((a, b) => a.rank - b.rank || a.n - b.n)
-    .slice(0, query.limit)
-    .map((row) => row.choice);
+  const ways: readonly ((row: Choice) => boolean)[] = [
+    ({ label, value }) => value.startsWith(typed) || label.startsWith(typed),
+    ({ label }) => label.includes(typed),
+    ({ value }) => Math.abs(value.length - typed.length) <= 1 && distance(typed, value) <= 1,
+  ];
+  const found = new Set<Choice>();
+  for (const fits of ways)
+    for (const row of rows) {
+      if (found.size >= query.limit) break;
+      if (fits(row)) found.add(row.choice);
+    }
+  return [...found];
 }

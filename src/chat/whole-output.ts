@@ -1,5 +1,5 @@
 import type { Card, CardFile, Table } from '../core/card.ts';
-import { columnsOf, visible, visibleBlock } from '../core/text/untrusted.ts';
+import { columnsOf, isPlain, visible, visibleBlock } from '../core/text/untrusted.ts';
 
 /** About what Discord shows of one message; Slack takes twice as much. */
 const SHOWN = 3_500;
@@ -16,14 +16,23 @@ export function withWholeOutput(card: Card, command: string): Card {
 
 /** Columns beside each other, however wide: a file can be scrolled. */
 function asText({ columns, rows }: Table): string {
-  const cells = [columns, ...rows].map((row) => columns.map((_, at) => visible(row[at] ?? '')));
-  const widths = columns.map((_, at) => cells.reduce((most, row) => Math.max(most, columnsOf(row[at]!)), 0));
-  return cells
-    .map((row) =>
-      row
-        .map((cell, at) => cell + ' '.repeat(widths[at]! - columnsOf(cell)))
+  const lines = [columns, ...rows];
+  const cells = columns.map((_, at) => padded(lines.map((row) => row[at] ?? '')));
+  return lines
+    .map((_, n) =>
+      cells
+        .map((column) => column[n])
         .join('  ')
         .trimEnd(),
     )
     .join('\n');
+}
+
+/** All as wide as the widest. */
+function padded(column: readonly string[]): readonly string[] {
+  const plain = isPlain(column.join(''));
+  const cells = plain ? column : column.map(visible);
+  const widths = cells.map((cell) => (plain ? cell.length : columnsOf(cell)));
+  const widest = widths.reduce((most, width) => Math.max(most, width), 0);
+  return cells.map((cell, n) => cell + ' '.repeat(widest - widths[n]!));
 }

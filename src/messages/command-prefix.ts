@@ -14,16 +14,19 @@ type NameOf = (id: string) => string;
 
 /** Ids of people who are not listed in the config; in a command (`person:slack:U0…`) they have to stay. */
 const PERSON_ID = /(?<![\w:(])(?:slack:[UW][A-Z0-9]+|discord:\d+|web:[A-Za-z0-9_-]+(?:\.[A-Za-z0-9_-]+)*)/g;
+const mayName = (text: string): boolean => text.includes(':');
 
 /** Not in code: it holds what stands in files. */
 function cardWithPrefix(card: Card, root: string, nameOf: NameOf): Card {
   const { details, facts, footer, lines, progress, table, title } = card;
-  const named = (text: string) => text.replace(PERSON_ID, (id) => nameOf(id));
+  const named = (text: string) => (mayName(text) ? text.replace(PERSON_ID, (id) => nameOf(id)) : text);
   const fill = (text: string) => named(withRoot(text, root));
   const fillText = (text: Text) => withWords(text, fill);
   return {
     ...card,
-    ...(table ? { table: { ...table, rows: table.rows.map((row) => row.map(named)) } } : {}),
+    ...(table
+      ? { table: { ...table, rows: table.rows.map((row) => (row.some(mayName) ? row.map(named) : row)) } }
+      : {}),
     title: fill(title),
     ...(lines ? { lines: lines.map(fillText) } : {}),
     ...(facts ? { facts: facts.map(({ label, value }) => ({ label, value: fillText(value) })) } : {}),

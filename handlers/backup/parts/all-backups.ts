@@ -1,5 +1,6 @@
 import type { Backup, BackupJob, ClusterReader, Storage } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
+import { allInSlices } from '../../../src/core/slices.ts';
 import { jobsIfSeen, takesBackups } from '../../parts/backups.ts';
 import { attempt } from '../../parts/guests.ts';
 import { lacksRight } from './rights.ts';
@@ -46,7 +47,7 @@ export async function lookAt({ reader }: ReadContext): Promise<Look> {
 /** A shared storage is asked once, through a node where it is active. */
 async function placesOf(reader: ClusterReader, unread: string[]): Promise<ReadonlyMap<string, Place>> {
   const up = (await reader.nodes()).filter((node) => node.online);
-  const stores = await Promise.all(up.map((node) => attempt(() => reader.storages(node.name))));
+  const stores = await allInSlices(up, (node) => attempt(() => reader.storages(node.name)));
   const places = new Map<string, Place>();
   for (const [index, store] of stores.entries()) {
     const node = up[index]!.name;

@@ -1,5 +1,6 @@
 import type { GuestDetail, Node } from '../../../src/core/cluster.ts';
 import { size } from '../../../src/core/text/format.ts';
+import { naturalOrder } from '../../../src/core/text/order.ts';
 import { disksToMove } from './disks.ts';
 import { byHa, comesAlong, preference } from './ha.ts';
 import { byDevices, byProcessor, isTied } from './hardware.ts';
@@ -22,7 +23,7 @@ export function migrationTargets(guest: GuestDetail, around: Surroundings): read
   return around.nodes
     .filter(({ name }) => name !== guest.node)
     .map((node) => placeOn(node, guest, around))
-    .toSorted((a, b) => compare(rank(a), rank(b)) || a.node.localeCompare(b.node, 'en', { numeric: true }));
+    .toSorted((a, b) => compare(rank(a), rank(b)) || naturalOrder(a.node, b.node));
 }
 
 function compare(one: readonly number[], other: readonly number[]): number {

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { naturalOrder } from '../../../src/core/text/order.ts';
 import { label, type Plan } from './page.ts';
 
 /** What a plan says of each guest, node and storage for backups, to tell what is new in the next one. */
@@ -28,9 +29,7 @@ export function entriesOf({ state, nodes }: Plan): Entries {
 }
 
 export function changesBetween(before: Entries, now: Entries): readonly string[] {
-  const names = [...new Set([...Object.keys(before), ...Object.keys(now)])].sort((a, b) =>
-    a.localeCompare(b, 'en', { numeric: true }),
-  );
+  const names = [...new Set([...Object.keys(before), ...Object.keys(now)])].sort((a, b) => naturalOrder(a, b));
   return names.flatMap((name) => {
     const [old, current] = [before[name], now[name]];
     if (!current) return [`${name} is gone`];

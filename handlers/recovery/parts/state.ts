@@ -2,6 +2,7 @@ import type { BackupPlace, GuestDetail, HaHome, Membership } from '../../../src/
 import type { ReadContext } from '../../../src/core/command.ts';
 import { scheduleText } from '../../../src/core/pve/calendar-event.ts';
 import { isRealTime, type ReplicationHealth, replicationHealth } from '../../../src/core/pve/replication.ts';
+import { allInSlices } from '../../../src/core/slices.ts';
 import { dateAndTime } from '../../../src/core/text/format.ts';
 import { newestGood } from '../../parts/backups.ts';
 import { type Holdings, readHoldings } from '../../parts/failover.ts';
@@ -67,6 +68,7 @@ export async function readState({ reader, clock: { now }, zone, sites, bot }: So
     const detail = await attempt(() => reader.guestDetail(guest));
     return 'value' in detail ? { detail: detail.value } : { detail: { ...guest, ...UNREAD }, unread: detail.failed };
   });
+  const jobsOf = Map.groupBy(holdings.jobs, ({ guest }) => guest);
   const needed = read.filter(({ detail }) => detail.status !== 'stopped' || detail.onboot);
   return {
     cluster: reader.name,
@@ -85,7 +87,7 @@ export async function readState({ reader, clock: { now }, zone, sites, bot }: So
         detail,
         ...(service?.requested === 'started' ? { home } : {}),
         copies: copies.get(vmid) ?? new Map(),
-        jobs: holdings.jobs.filter((job) => job.guest === vmid && !job.disabled).map(({ id }) => id),
+        jobs: (jobsOf.get(vmid) ?? []).filter((job) => !job.disabled).map(({ id }) => id),
         ...(backup ? { backup } : {}),
         ...(unread === undefined ? {} : { unread }),
       };
@@ -122,7 +124,7 @@ async function copyTexts(
   now: number,
 ): Promise<ReadonlyMap<number, ReadonlyMap<string, string>>> {
   const up = nodes.filter(({ online }) => online);
-  const answers = await Promise.all(up.map(({ name }) => attempt(() => reader.replicationState(name))));
+  const answers = await allInSlices(up, ({ name }) => attempt(() => reader.replicationState(name)));
   const states = new Map(
     answers.flatMap((answer) => ('value' in answer ? answer.value : [])).map((state) => [state.id, state] as const),
   );

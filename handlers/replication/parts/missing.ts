@@ -1,5 +1,6 @@
 import type { ClusterReader, Guest, Storage } from '../../../src/core/cluster.ts';
 import { isRealTime, replicationHealth } from '../../../src/core/pve/replication.ts';
+import { allInSlices } from '../../../src/core/slices.ts';
 import { span } from '../../../src/core/text/format.ts';
 import { attempt } from '../../parts/guests.ts';
 import { serviceOf } from '../../parts/risks.ts';
@@ -25,39 +26,37 @@ export async function missingCopies(reader: ClusterReader, now: number): Promise
     reader.haServices(),
   ]);
   const up = nodes.filter(({ online }) => online).map(({ name }) => name);
-  const looks = await Promise.all(
-    up.map(async (node) => ({
-      node,
-      storages: await attempt(() => reader.storages(node)),
-      states: await attempt(() => reader.replicationState(node)),
-    })),
-  );
-  const rows = await Promise.all(
-    guests.map(async (guest): Promise<readonly NoCopy[]> => {
-      const isHa = serviceOf(guest, services) !== undefined;
-      const row = (state: NoCopy['state'], says: string, canAdd = false) => [{ guest, isHa, state, says, canAdd }];
-      const look = looks.find(({ node }) => node === guest.node);
-      if (!look) return row('unknown', `unknown: ${guest.node} is unreachable`);
-      const own = jobs.filter((job) => job.guest === guest.vmid && !job.removing);
-      if (own.length > 0) {
-        if ('failed' in look.states) return row('unknown', `unknown: ${look.states.failed}`);
-        const states = look.states.value;
-        const each = own.map((job) => {
-          const state = states.find(({ id }) => id === job.id);
-          const health = state ? replicationHealth({ ...job, ...state }, now) : 'never-synced';
-          return { health, lastSync: state?.lastSync ?? 0 };
-        });
-        const isCurrent = each.some(
-          ({ health, lastSync }) => health === 'ok' || (health === 'running' && isRealTime(lastSync)),
-        );
-        return isCurrent ? [] : row('old', oldText(Math.max(...each.map(({ lastSync }) => lastSync)), now));
-      }
-      const disks = await localDisks(guest, look.storages, reader);
-      if ('unread' in disks) return row('unknown', `unknown: ${disks.unread}`);
-      if (!disks.isLocal) return [];
-      return disks.why === undefined ? row('none', 'NO copy', true) : row('none', `NO copy: ${disks.why}`);
-    }),
-  );
+  const looks = await allInSlices(up, async (node) => ({
+    node,
+    storages: await attempt(() => reader.storages(node)),
+    states: await attempt(() => reader.replicationState(node)),
+  }));
+  const lookAt = new Map(looks.map((look) => [look.node, look]));
+  const jobsOf = Map.groupBy(jobs, ({ guest }) => guest);
+  const rows = await allInSlices(guests, async (guest): Promise<readonly NoCopy[]> => {
+    const isHa = serviceOf(guest, services) !== undefined;
+    const row = (state: NoCopy['state'], says: string, canAdd = false) => [{ guest, isHa, state, says, canAdd }];
+    const look = lookAt.get(guest.node);
+    if (!look) return row('unknown', `unknown: ${guest.node} is unreachable`);
+    const own = jobsOf.get(guest.vmid)?.filter((job) => !job.removing) ?? [];
+    if (own.length > 0) {
+      if ('failed' in look.states) return row('unknown', `unknown: ${look.states.failed}`);
+      const states = look.states.value;
+      const each = own.map((job) => {
+        const state = states.find(({ id }) => id === job.id);
+        const health = state ? replicationHealth({ ...job, ...state }, now) : 'never-synced';
+        return { health, lastSync: state?.lastSync ?? 0 };
+      });
+      const isCurrent = each.some(
+        ({ health, lastSync }) => health === 'ok' || (health === 'running' && isRealTime(lastSync)),
+      );
+      return isCurrent ? [] : row('old', oldText(Math.max(...each.map(({ lastSync }) => lastSync)), now));
+    }
+    const disks = await localDisks(guest, look.storages, reader);
+    if ('unread' in disks) return row('unknown', `unknown: ${disks.unread}`);
+    if (!disks.isLocal) return [];
+    return disks.why === undefined ? row('none', 'NO copy', true) : row('none', `NO copy: ${disks.why}`);
+  });
   return rows.flat().toSorted((a, b) => Number(b.isHa) - Number(a.isHa) || a.guest.vmid - b.guest.vmid);
 }
 

@@ -6,6 +6,7 @@ import type {
   Storage,
   VisibleCluster,
 } from '../../../src/core/cluster.ts';
+import { allInSlices } from '../../../src/core/slices.ts';
 import { jobsIfSeen } from '../../parts/backups.ts';
 import { attempt } from '../../parts/guests.ts';
 import { perNode } from '../../parts/per-node.ts';
@@ -31,7 +32,7 @@ export async function readKnown(reader: VisibleCluster): Promise<Known> {
     reader.replicationJobs(),
     jobsIfSeen(() => reader.backupJobs()),
     perNode(up, (name) => reader.storages(name)),
-    Promise.all(all.map((guest) => attempt(() => reader.guestDetail(guest)))),
+    allInSlices(all, (guest) => attempt(() => reader.guestDetail(guest))),
   ]);
   const guests = looks.flatMap((look) => ('value' in look ? [look.value] : []));
   return { guests, unread: all.length - guests.length, services, jobs, backups, storages };

@@ -1,5 +1,6 @@
 import type { VisibleCluster } from '../../../src/core/cluster.ts';
 import type { Defaults } from '../../../src/core/defaults.ts';
+import { inSlices } from '../../../src/core/slices.ts';
 import { count, dateTime } from '../../../src/core/text/format.ts';
 import { type Checked, checkGuest } from './breaches.ts';
 import { type Known, readKnown } from './known.ts';
@@ -23,9 +24,8 @@ export interface Around {
 export async function lookAtGuests({ reader, defaults, clock, zone }: Around): Promise<Look> {
   const known = await readKnown(reader);
   const today = dateTime(clock.now(), zone).slice(0, 10);
-  const checked = known.guests
-    .map((guest) => checkGuest(guest, defaults, known, today))
-    .toSorted((a, b) => b.breaches.length - a.breaches.length || a.guest.vmid - b.guest.vmid);
+  const all = await inSlices(known.guests, (some) => some.map((guest) => checkGuest(guest, defaults, known, today)));
+  const checked = all.toSorted((a, b) => b.breaches.length - a.breaches.length || a.guest.vmid - b.guest.vmid);
   return { known, checked, gaps: gapsOf(known, defaults) };
 }
 

@@ -10,9 +10,14 @@ const JOINED = /(?<=\p{Extended_Pictographic}[\u{1F3FB}-\u{1F3FF}]?\uFE0F?)\u200
 /** Asks for the picture or the letter form of the character before it. */
 const PICTURE = /(?<=[\p{Emoji}])[\uFE0E\uFE0F]/gu;
 
+/** Nearly all text: nothing in it is hidden, and each character takes one column. */
+export const isPlain = (text: string): boolean => !SPECIAL.test(text);
+const SPECIAL = /[^ -~·…→]/;
+
 const spelled = (character: string): string => `\\u{${character.codePointAt(0)?.toString(16).toUpperCase()}}`;
 
 function spell(text: string, keep: string): string {
+  if (isPlain(text)) return text;
   const kept = new Set<number>();
   for (const pattern of [JOINED, PICTURE]) for (const match of text.matchAll(pattern)) kept.add(match.index);
   return text.replace(HIDDEN, (character, at: number) =>
@@ -66,6 +71,7 @@ export function more(count: number, what: 'row' | 'line' | 'fact' | 'block' | 'b
 
 /** Columns a text takes in a fixed-width face: two for East Asian wide characters and pictures, none for accents. */
 export function columnsOf(text: string): number {
+  if (isPlain(text)) return text.length;
   let sum = 0;
   for (const { segment } of graphemes.segment(text)) sum += WIDE.test(segment) ? 2 : 1;
   return sum;

@@ -53,6 +53,21 @@ describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
     expect(told).toMatchObject({ expected: 5, present: 5 });
   });
 
+  test('asks the second node about a QDevice anew at each look, and does without it once it is dead', async () => {
+    const connection = world.connect({ nodes: ['ovh1', 'ovh2'] });
+    const look = () => connection.reader().membership();
+    expect(await look()).not.toHaveProperty('qdevice');
+    world.sim.world.qdevice = { host: '10.0.9.9:5403', connected: true };
+    world.sim.failNext(
+      { path: '/cluster/config/qdevice', node: 'ovh1' },
+      { status: 200, reason: 'OK', body: { data: {} } },
+    );
+    expect((await look()).qdevice).toMatchObject({ connected: true, stoppedOn: 'ovh1' });
+    world.sim.world.qdevice = undefined;
+    await world.sim.unplug('ovh2');
+    expect(await look()).toMatchObject({ qdeviceUnconfirmed: true });
+  });
+
   test('of which only one node can be asked may have a QDevice that this node does not know', async () => {
     const told = await world
       .connect({ nodes: ['ovh1'] })

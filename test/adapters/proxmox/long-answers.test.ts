@@ -1,0 +1,19 @@
+import { expect, test } from 'vitest';
+import { Resources, readAs } from '../../../adapters/proxmox/schema.ts';
+import { failureOf } from '../../fakes/failures.ts';
+
+const attempt = { cluster: 'off', method: 'GET', path: '/cluster/resources', token: 'a@pve!b=secret' } as const;
+const ODD = [1, '1', '0', '', ' 2e3 ', true, null, undefined, [], {}];
+const rows = Array.from({ length: 500 }, (_, n) => {
+  const odd = ODD[n % ODD.length];
+  return { type: 'lxc', node: 'ovh1', vmid: `${100 + n}`, name: odd, template: odd, mem: odd, unknown: odd };
+});
+
+test('a long answer is read exactly as short ones are', () => {
+  expect(readAs(Resources, rows, attempt)).toEqual(rows.flatMap((row) => readAs(Resources, [row], attempt)));
+});
+
+test('one bad row in a long answer is refused, and named', async () => {
+  const read = async () => readAs(Resources, [...rows, { type: 'lxc', node: 'ovh1' }], attempt);
+  expect(JSON.stringify(await failureOf(read()))).toContain('data.500: a guest without vmid');
+});
