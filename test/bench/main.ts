@@ -8,6 +8,7 @@ import { openCluster } from './bots.ts';
 import { type Duel, type Sides, WIDTH } from './duel.ts';
 import { benchFiles } from './files.ts';
 import { footprint, type Kind } from './footprint.ts';
+import { rowsOf } from './in-process.ts';
 import { benchOpenSsh, noOpenSsh } from './openssh.ts';
 import { benchPolicy } from './policy.ts';
 import { quorumAnswer } from './quorum.ts';
@@ -20,7 +21,16 @@ import { type Row, table } from './table.ts';
  */
 const { values } = parseArgs({ options: { quick: { type: 'boolean' }, only: { type: 'string' } } });
 const quick = values.quick === true;
-const parts = { acks, policy, quorum, openssh, files, footprint: footprints };
+const parts = {
+  acks,
+  policy,
+  quorum,
+  store: () => rowsOf('test/bench/store.ts', folder),
+  lists: () => rowsOf('test/bench/lists.ts', folder),
+  openssh,
+  files,
+  footprint: footprints,
+};
 const chosen = (values.only?.split(',') ?? Object.keys(parts)).map((name) => {
   if (!Object.hasOwn(parts, name)) throw new Error(`there is no part ${name}: ${Object.keys(parts).join(', ')}`);
   return parts[name as keyof typeof parts];
@@ -83,7 +93,7 @@ async function quorum(): Promise<Row[]> {
   const [warmUp, count] = quick ? [30, 150] : [200, 1000];
   const at = (ms: number) => quorumAnswer(join(folder, `quorum-${ms}.sqlite`), ms, warmUp, count);
   return [
-    ...spreadRows(`quorum against one API call, ${THINKS_MS} ms per call as recorded`, await at(THINKS_MS), 1.2),
+    ...spreadRows(`quorum against one API call, ${THINKS_MS} ms per call as recorded`, await at(THINKS_MS), 1.1),
     ...spreadRows('quorum against one API call, simulator at full speed', await at(0), 1.2),
   ];
 }
