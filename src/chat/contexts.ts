@@ -157,7 +157,7 @@ export class Contexts {
       const own = { cluster: cluster ?? '', id: '', requester: person.id, command: '', action: '', risk: 'routine' };
       return judge.decide(question(scene, command.action, command.risk, requestResource(own))).answer !== 'denied';
     }
-    return judge.decide(question(scene, command.action, command.risk, resource, { early: true })).answer !== 'denied';
+    return judge.allows(question(scene, command.action, command.risk, resource, { early: true }));
   }
 }
 

@@ -74,9 +74,10 @@ export class Dispatch {
       asked.cluster === undefined || command.needsCluster === false
         ? ({ type: 'Bot' } as const)
         : ({ type: 'Cluster', cluster: asked.cluster } as const);
-    const verdict = judge.decide(
-      question(scene, command.action, command.risk, resource, { early: command.risk !== 'read' }),
-    );
+    const wish = question(scene, command.action, command.risk, resource, { early: command.risk !== 'read' });
+    // A yes is cheap, and needs no reasons.
+    if (judge.allows(wish)) return undefined;
+    const verdict = judge.decide(wish);
     return verdict.answer === 'denied' ? verdict : undefined;
   }
 

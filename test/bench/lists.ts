@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { inProcess, inTurns, rawCall } from './in-process.ts';
 import { openLargeCluster } from './large-cluster.ts';
 import { openListedCluster } from './listed-cluster.ts';
-import { median, spread } from './stats.ts';
+import { spread } from './stats.ts';
 import type { Row } from './table.ts';
 
 /** Lists and completion on large clusters, with the shipped policies. Argument: a folder. Prints rows. */
@@ -42,6 +42,7 @@ const LISTS = {
   'replication missing': /^Every guest/,
   'backup list': /^Backups OK, 2500/,
   'backup calendar': /2500 guests/,
+  'recovery plan': /^Recovery plan/,
   'rules check': /2500 guests/,
 };
 
@@ -61,11 +62,9 @@ async function manyNodes(): Promise<Row[]> {
   const bot = await inProcess(join(folder, 'nodes.sqlite'), cluster);
   const rows: Row[] = [];
   for (const [text, title] of Object.entries(LISTS)) {
-    const blocks: number[] = [];
-    for (let turn = 0; turn < 3; turn++) blocks.push(await longestBlock(() => bot.asks(text, title)));
     rows.push({
-      what: `longest block by ${text}, 500 nodes, 2,500 VMs, p50`,
-      measured: median(blocks),
+      what: `longest block by ${text}, 500 nodes, 2,500 VMs, first time`,
+      measured: await longestBlock(() => bot.asks(text, title)),
       unit: 'ms',
       aim: 50,
     });
