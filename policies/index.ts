@@ -17,6 +17,7 @@ import { type Policy, readPolicies, shippedFiles, siteFiles } from './read.ts';
 import { expandRoles, type RoleConfig } from './roles.ts';
 import { allActions, type BuiltIn, type PolicyAction, schemaFor } from './schema.ts';
 import { mentioned } from './shape.ts';
+import { readUnchanged } from './shipped.ts';
 import { noPermit } from './words.ts';
 import { actionUid, contextFor, entitiesFor, principalUid, resourceUid } from './world.ts';
 
@@ -54,7 +55,9 @@ function load(options: PolicyOptions): Loaded & { readonly site: readonly string
   const actions = allActions(options.actions);
   const schema = schemaFor([...roles.keys()], actions);
   const site = options.siteDir === undefined ? [] : siteFiles(options.siteDir);
-  return { policies: readPolicies(shippedFiles(options.preset), site, schema), roles, actions, schema, site };
+  const shipped = shippedFiles(options.preset);
+  const unchanged = site.length === 0 ? readUnchanged(shipped) : undefined;
+  return { policies: unchanged ?? readPolicies(shipped, site, schema), roles, actions, schema, site };
 }
 
 /** One question's answer: whether, and by which policies; `errors` are evaluation errors, which refuse. */
