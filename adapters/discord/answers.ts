@@ -30,7 +30,12 @@ export function answers(clock: Pick<Clock, 'now'>): Answers {
   return {
     remember(message, answer) {
       const now = clock.now();
-      for (const [old, { until }] of held) if (until <= now) held.delete(old);
+      // Oldest first.
+      for (const [old, { until }] of held) {
+        if (until > now) break;
+        held.delete(old);
+      }
+      held.delete(message);
       held.set(message, { answer, until: now + TOKEN_LIFE_MS });
     },
     of(message) {

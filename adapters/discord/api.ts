@@ -12,6 +12,7 @@ import {
 import { fail } from '../../src/core/failure.ts';
 import type { Draw } from '../../src/core/picture.ts';
 import type { Log } from './events.ts';
+import { firstAnswers } from './first-answers.ts';
 import { illustrated } from './pictures.ts';
 import type { Body } from './render.ts';
 import { closeRest, newRest } from './rest.ts';
@@ -39,9 +40,11 @@ export function discordCalls(apiUrl: string, botToken: string, log: Log, draw?: 
   const parted = async (wanted: Body) => packed(await illustrated(wanted, draw, log));
   const patient = newRest(apiUrl, botToken);
   const once = newRest(apiUrl, botToken, 0);
-  patient.on('rateLimited', ({ route, retryAfter }) =>
-    log({ level: 'info', says: 'Discord asks us to wait', route, retryAfter }),
-  );
+  const first = firstAnswers(apiUrl);
+  for (const rest of [patient, first.rest])
+    rest.on('rateLimited', ({ route, retryAfter }) =>
+      log({ level: 'info', says: 'Discord asks us to wait', route, retryAfter }),
+    );
   /** discord.js forgets the token after any 401 and would stay mute for ever, also when Discord was just confused. */
   async function asBot<T>(call: Promise<unknown>): Promise<T> {
     try {
@@ -56,8 +59,7 @@ export function discordCalls(apiUrl: string, botToken: string, log: Log, draw?: 
   return {
     /** The first answer to an interaction; within 3 s. With `wantMessage` returns the message it made, if any. */
     async answer(to: Handle, body: Answer, wantMessage = false): Promise<APIMessage | undefined> {
-      const query = new URLSearchParams({ with_response: String(wantMessage) });
-      const made = await patient.post(Routes.interactionCallback(to.id, to.token), { ...silent, body, query });
+      const made = await first.post(Routes.interactionCallback(to.id, to.token), `with_response=${wantMessage}`, body);
       return (made as Partial<RESTPostAPIInteractionCallbackWithResponseResult> | undefined)?.resource?.message;
     },
     /** `name`: `@original`, or the id of a follow-up. */
@@ -100,6 +102,7 @@ export function discordCalls(apiUrl: string, botToken: string, log: Log, draw?: 
     close(): void {
       closeRest(patient);
       closeRest(once);
+      closeRest(first.rest);
     },
   };
 }

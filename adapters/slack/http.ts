@@ -1,8 +1,9 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { App, Receiver, ReceiverEvent } from '@slack/bolt';
+import type { ReceiverEvent } from '@slack/bolt';
 import { seldom } from '../../src/core/clock.ts';
+import type { OwnReceiver, Processor } from './ack-first.ts';
 import { onceOnly } from './deduplicate.ts';
 import { type Log, reasonOf } from './log.ts';
 
@@ -19,7 +20,7 @@ export interface HttpOptions {
   readonly now: () => number;
 }
 
-export interface HttpReceiver extends Receiver {
+export interface HttpReceiver extends OwnReceiver {
   /** Where it listens, `http://127.0.0.1:34567/slack/events`; undefined before start. */
   readonly url: string | undefined;
 }
@@ -36,7 +37,7 @@ export function httpReceiver(options: HttpOptions): HttpReceiver {
   const fresh = signatures(now);
   const isWorthALine = seldom(now);
   let refused = 0;
-  let app: App | undefined;
+  let app: Processor | undefined;
   let server: Server | undefined;
 
   const serve = async (request: IncomingMessage, response: ServerResponse) => {
@@ -162,14 +163,16 @@ function signatures(now: () => number): (signature: string) => boolean {
   };
 }
 
-async function bodyOf(request: IncomingMessage): Promise<Buffer | undefined> {
+function bodyOf(request: IncomingMessage): Promise<Buffer | undefined> {
   const chunks: Buffer[] = [];
   let size = 0;
-  for await (const chunk of request as AsyncIterable<Buffer>) {
+  request.on('data', (chunk: Buffer) => {
     size += chunk.length;
     if (size <= MAX_BODY) chunks.push(chunk);
-  }
-  return size > MAX_BODY ? undefined : Buffer.concat(chunks);
+  });
+  return new Promise((resolve, reject) => {
+    request.on('error', reject).on('end', () => resolve(size > MAX_BODY ? undefined : Buffer.concat(chunks)));
+  });
 }
 
 /** Commands come as a form, interactions as JSON inside a form, events as JSON. */

@@ -1,7 +1,8 @@
-import { App, type Receiver } from '@slack/bolt';
+import { App } from '@slack/bolt';
 import type { Chat, Posted } from '../../src/core/chat.ts';
 import { type Failed, fail } from '../../src/core/failure.ts';
 import type { Draw } from '../../src/core/picture.ts';
+import { ackFirst } from './ack-first.ts';
 import { type SlackApi, slackApi } from './api.ts';
 import { editor } from './edits.ts';
 import { type Attach, attacher } from './files.ts';
@@ -68,7 +69,7 @@ export function createSlack(options: SlackOptions): SlackChat {
   const api = slackApi(botToken, apiUrl, log, channels);
   const sockets = appToken === undefined ? undefined : slackApi(appToken, apiUrl, log);
   const http = httpOf(options, now);
-  const receiver: Receiver = http ?? socketReceiver({ address: () => socketAddress(sockets), log, now });
+  const receiver = http ?? socketReceiver({ address: () => socketAddress(sockets), log, now });
   const pictures = new SlackPictures(api, log, options.draw);
   const edits = editor(api, now, editEveryMs, log, pictures);
   const attachFiles = attacher(api, log);
@@ -99,6 +100,7 @@ export function createSlack(options: SlackOptions): SlackChat {
         logger: boltLogger(log),
         clientOptions: CLIENT(apiUrl),
       });
+      receiver.init(ackFirst(app, root));
       app.error(async (error) =>
         log({ level: 'error', says: 'a delivery of Slack was not handled', reason: reasonOf(error) }),
       );

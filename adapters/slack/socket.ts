@@ -1,7 +1,8 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { App, Receiver, ReceiverEvent } from '@slack/bolt';
+import type { ReceiverEvent } from '@slack/bolt';
 import { ping, WebSocket } from 'undici';
+import type { OwnReceiver, Processor } from './ack-first.ts';
 import { onceOnly } from './deduplicate.ts';
 import { type Log, reasonOf } from './log.ts';
 
@@ -37,15 +38,15 @@ const LONGEST_PAUSE_MS = 30_000;
 /** Slack lets a connection live for hours. One that ends sooner than this was of no use. */
 const SHORT_MS = 30_000;
 
-export const socketReceiver = (options: SocketOptions): Receiver => new SocketReceiver(options);
+export const socketReceiver = (options: SocketOptions): OwnReceiver => new SocketReceiver(options);
 
-class SocketReceiver implements Receiver {
+class SocketReceiver implements OwnReceiver {
   readonly #options: SocketOptions;
   readonly #silenceMs: number;
   readonly #once: ReturnType<typeof onceOnly>;
   readonly #links = new Set<Link>();
   readonly #end = new AbortController();
-  #app: App | undefined;
+  #app: Processor | undefined;
   #opening = 0;
   #failures = 0;
   /** Connections in a row that ended right after their hello. */
@@ -59,7 +60,7 @@ class SocketReceiver implements Receiver {
     this.#once = onceOnly(options.now);
   }
 
-  init(bolt: App): void {
+  init(bolt: Processor): void {
     this.#app = bolt;
   }
 

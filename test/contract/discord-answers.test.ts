@@ -118,6 +118,18 @@ test('a lost answer to the acknowledgement does not lose the command', async () 
   expect(room.desk.handled).toEqual(['ct list']);
 });
 
+test.each([
+  { kind: 'rate-limited', retryAfter: 0.01 },
+  { kind: 'reset', stored: false },
+  { kind: 'http', status: 500, stored: false },
+] as const)('an acknowledgement is sent once more after the fault $kind', async (fault) => {
+  room.discord.failNext('callback', fault);
+  alice().uses('ct list');
+  await room.discord.shows('ops', 'echo ct list');
+  expect(room.discord.calls('callback')).toHaveLength(2);
+  expect(room.desk.handled).toEqual(['ct list']);
+});
+
 test('a command whose acknowledgement Discord refused does not run: the person was told that it failed', async () => {
   room.discord.failNext('callback', { kind: 'error', error: 'Unknown interaction' });
   alice().uses('ct list');

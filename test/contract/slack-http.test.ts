@@ -43,6 +43,12 @@ describe('signed HTTP', () => {
     await driver.until(() => desk.asks.length === 1);
   });
 
+  test('a slash command of another name is not acknowledged', async () => {
+    const other = { ...command('t2'), command: '/other' };
+    expect((await driver.slack.deliverHttp(url, 'slash_commands', other)).status).toBe(404);
+    expect(desk.asks).toEqual([]);
+  });
+
   test('a replayed request is answered but not handled again', async () => {
     await driver.says('alice', 'ct list');
     await driver.until(() => desk.handled.length === 1);

@@ -1,0 +1,62 @@
+import { STATUS_CODES } from 'node:http';
+import { DefaultRestOptions, DefaultUserAgent, REST, type ResponseLike, type RouteLike } from 'discord.js';
+import { type Dispatcher, errors, getGlobalDispatcher } from 'undici';
+import { RETRIES, restOptions } from './rest.ts';
+
+const HEADERS = { 'content-type': 'application/json', 'user-agent': DefaultUserAgent };
+const { timeout, version, makeRequest } = DefaultRestOptions;
+
+/**
+ * First answers to interactions, which are in a hurry and need neither the bot's token nor a place in a queue. They are
+ * sent without discord.js. One that fails is handed to it as its own first try: it waits, repeats and throws as ever.
+ */
+export function firstAnswers(apiUrl: string) {
+  const options = restOptions(apiUrl, RETRIES);
+  const base = `${options.api}/v${version}`;
+  const failed = new Map<string, Promise<Dispatcher.ResponseData>>();
+  const rest = new REST({
+    ...options,
+    makeRequest(url, init) {
+      const tried = failed.get(url);
+      failed.delete(url);
+      return tried ? tried.then(asResponse, asError) : makeRequest(url, init);
+    },
+  });
+
+  async function post(route: RouteLike, query: string, body: object): Promise<unknown> {
+    const url = `${base}${route}?${query}`;
+    const { origin, pathname, search } = new URL(url);
+    const tried = getGlobalDispatcher().request({
+      origin,
+      path: pathname + search,
+      method: 'POST',
+      headers: HEADERS,
+      body: JSON.stringify(body),
+      headersTimeout: timeout,
+      bodyTimeout: timeout,
+    });
+    const response = await tried.catch(() => undefined); // discord.js gets the error below
+    if (response && response.statusCode < 300) return await contentOf(response);
+    failed.set(url, tried);
+    return await rest.post(route, { auth: false, body, query: new URLSearchParams(query) });
+  }
+
+  return { post, rest };
+}
+
+const contentOf = ({ headers, body }: Dispatcher.ResponseData): Promise<unknown> =>
+  String(headers['content-type']).startsWith('application/json') ? body.json() : body.dump().then(() => undefined);
+
+/** discord.js knows a call that took too long by this name, and repeats it. */
+function asError(error: unknown): never {
+  throw error instanceof errors.HeadersTimeoutError ? new DOMException('No answer in time', 'AbortError') : error;
+}
+
+async function asResponse({ statusCode: status, headers, body }: Dispatcher.ResponseData): Promise<ResponseLike> {
+  const named = Object.entries(headers).map(([name, value]): [string, string] => [name, String(value)]);
+  return new Response((await body.text()) || null, {
+    status,
+    statusText: STATUS_CODES[status],
+    headers: named,
+  }) as ResponseLike;
+}

@@ -1,0 +1,24 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { App, Receiver } from '@slack/bolt';
+
+/** What a receiver needs of Bolt. */
+export type Processor = Pick<App, 'processEvent'>;
+
+export interface OwnReceiver extends Receiver {
+  init(bolt: Processor): void;
+}
+
+/**
+ * The acknowledgement of our slash command is always empty, so it need not wait for Bolt to find the listener. All
+ * that arrived together are acknowledged before the first is looked at.
+ */
+export function ackFirst(bolt: Processor, root: string): Processor {
+  return {
+    async processEvent(event) {
+      if (event.body.command !== root) return await bolt.processEvent(event);
+      await event.ack();
+      await nextTurn();
+      await bolt.processEvent({ ...event, ack: async () => undefined });
+    },
+  };
+}
