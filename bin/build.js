@@ -4,11 +4,13 @@ import { dirname, join, relative, resolve, sep } from 'node:path';
 
 /**
  * Writes `dist/`, which the package and the image run: Node refuses TypeScript below `node_modules`. The packages that
- * Bascule needs are not bundled, so that npm installs, audits and updates them as any others.
+ * Bascule needs stay outside, so that npm installs, audits and updates them as any others, apart from {@link BUNDLED}.
  */
 const root = resolve(import.meta.dirname, '..');
 const dist = join(root, 'dist');
 const sources = ['src', 'handlers', 'adapters', 'policies'];
+/** Hundreds of small files that every start would look up one by one. They need no other package and open no connection. */
+const BUNDLED = ['kysely', 'yaml', 'zod'];
 
 /** A bundled file finds what is beside its source at the same path below `dist/`. */
 const besideSource = {
@@ -34,11 +36,20 @@ async function build() {
     input: join(root, 'src/main.ts'),
     cwd: root,
     platform: 'node',
-    external: /^[^./]/,
+    external: (id) => /^[^./]/.test(id) && !BUNDLED.includes(id),
     plugins: [besideSource],
   });
-  await bundle.write({ dir: dist, format: 'esm', chunkFileNames: '[name].js', sourcemap: true });
+  await bundle.write({
+    dir: dist,
+    format: 'esm',
+    chunkFileNames: '[name].js',
+    sourcemap: true,
+    // V8 keeps every source in memory, at two bytes a character if one of them needs that. Names and lines stay readable.
+    comments: false,
+    minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
+  });
   await bundle.close();
+  for (const name of BUNDLED) cpSync(join(root, 'node_modules', name, 'LICENSE'), join(dist, 'licenses', name));
   for (const entry of sources.flatMap((name) =>
     readdirSync(join(root, name), { recursive: true, withFileTypes: true }),
   )) {

@@ -3,7 +3,7 @@ import type { Client, ClientChannel } from 'ssh2';
 import type { Clock } from '../../src/core/clock.ts';
 import type { ChangedKey } from '../../src/core/nodes.ts';
 import { NoConnection, words } from './errors.ts';
-import { addressOf, dial, type Host, type Link, type Login } from './login.ts';
+import { addressOf, dial, type Host, type Link, type Login, loadLibrary } from './login.ts';
 import type { Alarms } from './timeouts.ts';
 
 /** Milliseconds. */
@@ -64,6 +64,7 @@ export class Line {
 
   constructor(options: LineOptions) {
     this.#options = options;
+    loadLibrary(); // at the start, where it holds up no command
   }
 
   /** Another number for each connection that was made. */

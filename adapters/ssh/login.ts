@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
+import { createRequire } from 'node:module';
 import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { type Config, NodeSSH } from 'node-ssh';
+import type { Config } from 'node-ssh';
 import type { Client } from 'ssh2';
 import type { Clock } from '../../src/core/clock.ts';
 import { NoConnection, whyNoLogin } from './errors.ts';
@@ -42,6 +43,9 @@ export interface Link {
   drop(): void;
 }
 
+/** Not imported: a bot without SSH is spared its time and memory. */
+export const loadLibrary = (): typeof import('node-ssh') => createRequire(import.meta.url)('node-ssh');
+
 export const addressOf = ({ host, port = 22 }: Host): string => (port === 22 ? host : `${host}:${port}`);
 
 /**
@@ -50,6 +54,7 @@ export const addressOf = ({ host, port = 22 }: Host): string => (port === 22 ? h
  * listener would end the process. What remains to be heard is `close`.
  */
 export async function dial(host: Host, login: Login, how: Dialling): Promise<Link> {
+  const { NodeSSH } = loadLibrary();
   const where = addressOf(host);
   let strange: string | undefined;
   const hostVerifier = (key: Buffer): boolean => {
