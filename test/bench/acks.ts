@@ -14,7 +14,7 @@ import {
   startBareDiscord,
   startOurs,
 } from './bots.ts';
-import { type Bot, type Duel, duel, type Effort } from './duel.ts';
+import { type Bot, type Duel, duel, type Effort, WIDTH } from './duel.ts';
 
 const READY = 'bascule is ready';
 
@@ -55,7 +55,7 @@ export async function slackHttp(folder: string, cluster: Cluster, effort: Effort
   ];
   await Promise.all([bots[0]!.prints(READY), bots[1]!.prints('ready')]);
   // Slack's side is kept as small as it gets: connections that stay open, and a client quicker than fetch.
-  const agent = new Agent({ connections: 32, pipelining: 1 });
+  const agent = new Agent({ connections: WIDTH, pipelining: 1 });
   try {
     return await duel(overHttp(ours, ports[0], agent), overHttp(bare, ports[1], agent), effort);
   } finally {

@@ -1,3 +1,5 @@
+import { setTimeout as pause } from 'node:timers/promises';
+
 /** One command on its way to one bot. */
 export interface Sent {
   /** Milliseconds until the platform had its acknowledgement. */
@@ -26,7 +28,9 @@ export interface Effort {
   readonly crowds: number;
 }
 
-export const WIDTH = 32;
+export const WIDTH = 100;
+/** When its answer stands, a bot has yet to read the platform's reply: without a pause two commands would overlap. */
+const APART_MS = 10;
 
 /**
  * Lets both bots answer in turn, so that whatever else the machine does hits both alike. Who goes first changes
@@ -54,5 +58,6 @@ async function together(bot: Bot, width: number): Promise<number[]> {
   const sent = Array.from({ length: width }, bot);
   const acked = await Promise.all(sent.map((one) => one.acked));
   await Promise.all(sent.map((one) => one.answered));
+  await pause(APART_MS);
   return acked;
 }

@@ -15,41 +15,70 @@ import {
 } from './bots.ts';
 import type { Running } from './processes.ts';
 import { median } from './stats.ts';
+import type { Row } from './table.ts';
 
-export interface Footprint {
+interface Footprint {
   /** Milliseconds from the start of the process to the first answer in a channel. */
   readonly firstAnswer: number;
   /** MB resident after the first answer and a while without work. */
   readonly resident: number;
 }
 
-export type Kind = 'slack' | 'discord' | 'both';
+const KINDS = { slack: 'Slack', discord: 'Discord', both: 'Slack and Discord' } as const;
+type Kind = keyof typeof KINDS;
 
-/** Medians over several starts. `bare` starts the bare handler instead of the bot; there is none for both. */
-export async function footprint(
+/** By then V8 has given back what the start took, and the worker that drew the first picture has ended. */
+const REST_MS = 45_000;
+/** Between one bot's first answer and the start of the next, for its first look at the cluster. */
+const APART_MS = 2000;
+
+/** Medians over several starts, in turn with the bare handler; there is none for both platforms. */
+export async function footprintRows(folder: string, cluster: Cluster, starts: number): Promise<Row[]> {
+  const rows: Row[] = [];
+  for (const kind of Object.keys(KINDS) as Kind[]) {
+    const resting = { ours: [] as Promise<Footprint>[], bare: [] as Promise<Footprint>[] };
+    for (let start = 0; start < starts; start++)
+      for (const side of kind === 'both' ? (['ours'] as const) : (['ours', 'bare'] as const)) {
+        const answered = Promise.withResolvers<void>();
+        const seen = once(join(folder, `${kind}-${start}`), cluster, kind, side === 'bare', answered.resolve);
+        resting[side].push(seen);
+        await Promise.race([answered.promise, seen]);
+        await pause(APART_MS);
+      }
+    rows.push(...rowsOf(kind, await Promise.all(resting.ours), await Promise.all(resting.bare)));
+  }
+  return rows;
+}
+
+function rowsOf(kind: Kind, ours: readonly Footprint[], bare: readonly Footprint[]): Row[] {
+  const row = (what: string, field: keyof Footprint, unit: Row['unit'], ratio: number, most: number): Row => ({
+    what: `${what}, ${KINDS[kind]}`,
+    measured: median(ours.map((one) => one[field])),
+    baseline: bare.length > 0 ? median(bare.map((one) => one[field])) : undefined,
+    unit,
+    ...(kind === 'slack' ? { aim: ratio } : { aim: most, absolute: true }),
+  });
+  return [
+    row('start to first answer', 'firstAnswer', 'ms', 1.5, 3000),
+    row('memory at rest', 'resident', 'MB', 1.15, 150),
+  ];
+}
+
+async function once(
   folder: string,
   cluster: Cluster,
   kind: Kind,
-  effort: { readonly starts: number; readonly idleMs: number },
-  bare = false,
+  bare: boolean,
+  onAnswer: () => void,
 ): Promise<Footprint> {
-  const seen: Footprint[] = [];
-  for (let start = 0; start < effort.starts; start++)
-    seen.push(await once(join(folder, `${kind}-${bare}-${start}`), cluster, kind, effort.idleMs, bare));
-  return {
-    firstAnswer: median(seen.map((one) => one.firstAnswer)),
-    resident: median(seen.map((one) => one.resident)),
-  };
-}
-
-async function once(folder: string, cluster: Cluster, kind: Kind, idleMs: number, bare: boolean): Promise<Footprint> {
   const slack = kind === 'discord' ? undefined : await openSlack();
   const discord = kind === 'slack' ? undefined : await openDiscord();
   const bot = started(folder, cluster, { slack, discord }, bare);
   try {
     const answered = await bot.during(Promise.all([slack && onSlack(slack), discord && onDiscord(discord)]));
     const firstAnswer = Math.max(...answered.map((at) => at ?? 0)) - bot.startedAt;
-    await pause(idleMs);
+    onAnswer();
+    await bot.during(pause(REST_MS));
     return { firstAnswer, resident: bot.resident() };
   } finally {
     await bot.end();

@@ -7,7 +7,7 @@ import { discordAck, slackHttp, slackSocket } from './acks.ts';
 import { openCluster } from './bots.ts';
 import { type Duel, type Sides, WIDTH } from './duel.ts';
 import { benchFiles } from './files.ts';
-import { footprint, type Kind } from './footprint.ts';
+import { footprintRows } from './footprint.ts';
 import { rowsOf } from './in-process.ts';
 import { benchOpenSsh, noOpenSsh } from './openssh.ts';
 import { benchPolicy } from './policy.ts';
@@ -38,8 +38,6 @@ const chosen = (values.only?.split(',') ?? Object.keys(parts)).map((name) => {
 
 /** What Proxmox VE 8.4 and 9.2 took for GET /cluster/status on idle test machines was 21 to 29 ms. */
 const THINKS_MS = 20;
-const P50_AIM = 1.3;
-const P99_AIM = 1.5;
 
 const folder = mkdtempSync(join(tmpdir(), 'bascule-bench-'));
 try {
@@ -53,7 +51,7 @@ try {
 
 async function acks(): Promise<Row[]> {
   const cluster = await openCluster();
-  const effort = quick ? { warmUp: 64, alone: 150, crowds: 10 } : { warmUp: 320, alone: 1000, crowds: 60 };
+  const effort = quick ? { warmUp: 64, alone: 150, crowds: 4 } : { warmUp: 320, alone: 1000, crowds: 20 };
   try {
     return [
       ...ackRows('Slack, Socket Mode', await slackSocket(folder, cluster, effort)),
@@ -67,8 +65,8 @@ async function acks(): Promise<Row[]> {
 
 function ackRows(where: string, { alone, crowd }: Duel): Row[] {
   return [
-    ...spreadRows(`slash to ack, ${where}, one at a time`, alone, P50_AIM, P99_AIM),
-    ...spreadRows(`slash to ack, ${where}, ${WIDTH} at once`, crowd, P50_AIM, P99_AIM),
+    ...spreadRows(`slash to ack, ${where}, one at a time`, alone, 1, 1),
+    ...spreadRows(`slash to ack, ${where}, ${WIDTH} at once`, crowd, 1.3),
   ];
 }
 
@@ -103,7 +101,7 @@ async function openssh(): Promise<Row[]> {
   if (why !== undefined) return leftOut('exec against OpenSSH', why);
   const { ours, bare, master } = await benchOpenSsh(folder, quick ? 10 : 50, quick ? 60 : 500);
   return [
-    ...spreadRows('exec over the pool against raw ssh2, to OpenSSH', { ours, bare }, 1.1),
+    ...spreadRows('exec over the pool against raw ssh2, to OpenSSH', { ours, bare }, 1),
     ...spreadRows('exec over the pool against an OpenSSH ControlMaster', { ours, bare: master }, 1),
   ];
 }
@@ -139,35 +137,8 @@ function leftOut(what: string, why: string): Row[] {
 
 async function footprints(): Promise<Row[]> {
   const cluster = await openCluster();
-  const effort = quick ? { starts: 3, idleMs: 5_000 } : { starts: 5, idleMs: 15_000 };
-  const bareOf = (kind: Kind) => (kind === 'both' ? undefined : footprint(folder, cluster, kind, effort, true));
-  const rows: Row[] = [];
   try {
-    for (const kind of ['slack', 'discord', 'both'] as const) {
-      const ours = await footprint(folder, cluster, kind, effort);
-      const bare = await bareOf(kind);
-      const name = { slack: 'Slack', discord: 'Discord', both: 'Slack and Discord' }[kind];
-      const common = { absolute: true } as const;
-      rows.push(
-        {
-          what: `start to first answer, ${name}`,
-          measured: ours.firstAnswer,
-          baseline: bare?.firstAnswer,
-          unit: 'ms',
-          aim: 3000,
-          ...common,
-        },
-        {
-          what: `resident memory idle, ${name}`,
-          measured: ours.resident,
-          baseline: bare?.resident,
-          unit: 'MB',
-          aim: 150,
-          ...common,
-        },
-      );
-    }
-    return rows;
+    return await footprintRows(folder, cluster, quick ? 3 : 5);
   } finally {
     await cluster.close();
   }

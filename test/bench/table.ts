@@ -23,7 +23,7 @@ function cells(row: Row): readonly string[] {
     amount(measured, unit),
     baseline === undefined ? '' : amount(baseline, unit),
     ratio === undefined ? '' : ratio.toFixed(2),
-    aim === undefined ? '' : `≤ ${byValue ? amount(aim, unit) : aim.toFixed(1)}`,
+    aim === undefined ? '' : `≤ ${byValue ? amount(aim, unit) : aim.toFixed(2)}`,
     aim === undefined ? '' : held <= aim ? 'ok' : 'over',
   ];
 }
