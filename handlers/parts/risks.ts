@@ -1,5 +1,6 @@
 import type { Guest, HaService, Membership } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
+import { perList } from '../../src/core/per-list.ts';
 import type { GuestType, Risk } from '../../src/core/plan.ts';
 import { spareNodes } from './quorum.ts';
 
@@ -15,9 +16,12 @@ export async function haServiceOf(
 
 /** The same where the services have been read. */
 export function serviceOf(guest: Pick<Guest, 'type' | 'vmid'>, services: readonly HaService[]): HaService | undefined {
-  const sid = haSid(guest);
-  return services.find((service) => service.sid === sid && service.requested !== 'ignored');
+  return bySid(services)
+    .get(haSid(guest))
+    ?.find(({ requested }) => requested !== 'ignored');
 }
+
+const bySid = perList((services: readonly HaService[]) => Map.groupBy(services, ({ sid }) => sid));
 
 export function haSid(guest: { readonly type: GuestType; readonly vmid: number }): string {
   return `${guest.type === 'lxc' ? 'ct' : 'vm'}:${guest.vmid}`;

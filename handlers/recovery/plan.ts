@@ -13,6 +13,6 @@ export const recoveryPlan = defineCommand({
   risk: 'read',
   answer: async (_options, context): Promise<Card> => {
     const state = await readState(context);
-    return cardOf(planFrom({ ...state, seenBy: context.asker.name }));
+    return cardOf(await planFrom({ ...state, seenBy: context.asker.name }));
   },
 });

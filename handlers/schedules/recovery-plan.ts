@@ -49,7 +49,7 @@ async function run(context: ScheduleContext): Promise<void> {
   const state = await readState(context);
   // One that does not answer just now is no change.
   if (memory && age < TOO_OLD && state.members.some(({ unread }) => unread)) return;
-  const plan = planFrom(state);
+  const plan = await planFrom(state);
   const entries = entriesOf(plan);
   const shown = hash(entries);
   const changes = memory ? changesBetween(memory.posted, entries) : [];

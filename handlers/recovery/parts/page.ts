@@ -1,3 +1,4 @@
+import { inSlices } from '../../../src/core/slices.ts';
 import { dateTimeWithZone, size } from '../../../src/core/text/format.ts';
 import { asTyped, folderOf } from '../../parts/recovery/by-hand.ts';
 import { backupPart } from './backup-part.ts';
@@ -14,12 +15,15 @@ export interface Plan {
   readonly sites: readonly { readonly name: string; readonly outage: Outage }[];
 }
 
-export function planFrom(state: State): Plan {
+/** Outages that are worked out before other commands get their turn. */
+const AT_ONCE = 20;
+
+export async function planFrom(state: State): Promise<Plan> {
   const outageOf = foresee(state);
   const names = state.membership.members.map(({ name }) => name).sort((a, b) => a.localeCompare(b, 'en'));
   return {
     state,
-    nodes: names.map((name) => outageOf([name])),
+    nodes: await inSlices(names, (some) => some.map((name) => outageOf([name])), AT_ONCE),
     // A site of one node is that node.
     sites: state.sites
       .filter(({ nodes }) => nodes.length > 1 && nodes.length < names.length)
