@@ -146,6 +146,7 @@ readonly: true
 #
 # store: { file: var/bascule.sqlite }
 # store: { url: '${env:DATABASE_URL}' }          # PostgreSQL, to survive the loss of its machine
+# spread: false                                  # true: bots on one PostgreSQL share the clusters
 # keys: var/keys                                 # keys of the bot; back them up, but not beside the store
 # audit:                                         # anchors prove that no audit record is missing: bascule audit verify
 #   anchor: { file: /mnt/elsewhere/bascule-audit.log, chat: { slack: C0123456789 }, every: 1h }

@@ -26,13 +26,13 @@ import { Heartbeat } from './health/heartbeat.ts';
 import { metricsText } from './health/metrics.ts';
 import { Incidents } from './incidents/incidents.ts';
 import { Pagers } from './incidents/pagers.ts';
+import { type Seen, seenBy } from './incidents/seen.ts';
 import { chatWithPrefix } from './messages/command-prefix.ts';
 import { elsewhere } from './messages/fallback.ts';
 import { changedKeyNotice } from './messages/host-key-notice.ts';
 import { linkFinder } from './messages/links.ts';
 import { Notices } from './messages/notices.ts';
 import { Outbox } from './messages/outbox.ts';
-import { guestsToBackUp, lastBackup, oldestBackup } from './monitoring/detectors/backups/last-backups.ts';
 import { Poller } from './monitoring/poller.ts';
 import { serveWebhooks, type Webhooks } from './monitoring/webhooks.ts';
 import { RequestMessages } from './requests/messages.ts';
@@ -45,6 +45,8 @@ import { Alive } from './runs/downtime.ts';
 import type { RunnerSide } from './runs/parts.ts';
 import { Runner } from './runs/runner.ts';
 import { Schedules } from './schedules/schedules.ts';
+import { type LeaderSide, readLeftLetters } from './spread/leader.ts';
+import { Spread } from './spread/spread.ts';
 
 /** How often deadlines are looked at, and how often a standby tries to lead, milliseconds. */
 const TICK = 5000;
@@ -84,7 +86,7 @@ export interface BotParts {
   readonly onBroken: (error: unknown) => void;
 }
 
-/** The whole bot: waits until it leads, resumes what was under way, then opens the chats. */
+/** The whole bot: waits until it leads, resumes what was under way, then opens the chats. With `spread` it has clusters while it waits. */
 export class Bot {
   readonly receiver: ChatReceiver;
   readonly requests: Requests;
@@ -104,6 +106,9 @@ export class Bot {
   readonly #names: SeenNames;
   readonly #heartbeat: Heartbeat | undefined;
   readonly pagers: Pagers;
+  readonly #leader: LeaderSide;
+  /** With it, each cluster has a poller and a runner at its owner, and `poller` rests. */
+  readonly #spread: Spread | undefined;
   #webhooks: Webhooks | undefined;
   /** Platforms that could not be reached yet; undefined before the first try. */
   #away: ReadonlySet<Platform> | undefined;
@@ -139,26 +144,34 @@ export class Bot {
     this.#alive = new Alive(store, clock);
     this.#reminders = new Reminders({ config, store, people, planning, messages, clock });
     this.recheck = new LastCheck({ ...side, store, clock, log });
-    this.runner = new Runner({ ...side, store, clock, log, side: this.#runnerSide(people, planning), onBroken });
-    requests.onApproved = () => void this.runner.wake();
-    this.#anchors = new AuditAnchors({ config, store, outbox, notices, clock, log });
-    messages.onChanged = () => this.#anchors.soon();
-    for (const connection of parts.ssh)
-      connection.onChangedKey?.((changed) => {
-        notices.post(connection.cluster, changedKeyNotice(changed)).catch(onBroken);
-      });
-    const incidents = this.#makeIncidents(side);
-    this.incidents = incidents;
-    this.pagers = new Pagers({ config, store, notices, clock, log, card: (incident) => incidents.card(incident) });
-    incidents.pagers = this.pagers;
-    this.poller = new Poller({
+    const runs = this.#runnerSide(people, planning);
+    const leader = this.#leaderSide(runs, notices);
+    this.#leader = leader;
+    const watching = {
       ...parts,
       clusters: side.clusters,
       pbs: new Map((parts.pbs ?? []).map((connection) => [connection.name, connection])),
       nodes: new Map(parts.ssh.map(({ cluster, reader }) => [cluster, reader])),
-      onNews: (cluster, news) => incidents.take(cluster, news),
-    });
-    const leading = () => this.#leading;
+    };
+    this.poller = new Poller({ ...watching, onNews: leader.news });
+    const owning = { ...watching, ssh: side.ssh, side: runs, leader, loadNames: () => side.names.load() };
+    const spread = config.spread && 'url' in config.store ? new Spread({ ...owning, ...config.store }) : undefined;
+    this.#spread = spread;
+    // Runs of a cluster that nobody has any more are the leader's to end.
+    const leaves = (cluster: string) => spread !== undefined && !spread.isGone(cluster);
+    this.runner = new Runner({ ...side, store, clock, log, side: runs, leaves, onBroken });
+    requests.onApproved = () => void (spread ?? this.runner).wake();
+    this.#anchors = new AuditAnchors({ config, store, outbox, notices, clock, log });
+    messages.onChanged = () => this.#anchors.soon();
+    for (const connection of parts.ssh)
+      connection.onChangedKey?.((changed) => {
+        (spread ?? leader).hostKey(connection.cluster, changed).catch(onBroken);
+      });
+    const incidents = this.#makeIncidents(side, spread?.summaries.seen ?? seenBy(this.poller));
+    this.incidents = incidents;
+    this.pagers = new Pagers({ config, store, notices, clock, log, card: (incident) => incidents.card(incident) });
+    incidents.pagers = this.pagers;
+    const leading = () => this.#leading && !spread?.stalled.length;
     const looks = () => this.#looks();
     this.#heartbeat = config.deadMan && new Heartbeat({ ...config.deadMan, clock, log, leading, looks });
     const working = { ...side, incidents, log };
@@ -184,8 +197,16 @@ export class Bot {
     };
   }
 
-  /** They ask the poller, which is made after them, for what it knows of guests and backups. */
-  #makeIncidents({ people, registry }: Pick<RequestSide, 'people' | 'registry'>): Incidents {
+  #leaderSide(runs: RunnerSide, notices: Notices): LeaderSide {
+    return {
+      ...runs,
+      news: (cluster, news) => this.incidents.take(cluster, news),
+      hostKey: (cluster, changed) => notices.post(cluster, changedKeyNotice(changed)),
+      redraw: (cluster) => this.#messages.redraw(cluster),
+    };
+  }
+
+  #makeIncidents({ people, registry }: Pick<RequestSide, 'people' | 'registry'>, seen: Seen): Incidents {
     const { config, store, clock, log } = this.#parts;
     return new Incidents({
       config,
@@ -195,11 +216,7 @@ export class Bot {
       log,
       known: (command) => registry.commands.has(command),
       nameOf: (id) => people.nameOf(id),
-      lastGood: (cluster, vmid) => lastBackup(this.poller.memory(cluster), vmid),
-      marks: (cluster, vmid) => this.poller.guest(cluster, vmid),
-      size: (cluster) => this.poller.size(cluster),
-      guests: (cluster) => guestsToBackUp(this.poller.memory(cluster)),
-      vitals: (cluster) => ({ ...oldestBackup(this.poller.memory(cluster)), ...this.poller.vitals(cluster) }),
+      ...seen,
     });
   }
 
@@ -218,7 +235,7 @@ export class Bot {
       const failure = chat.ended?.();
       return failure ? [`${chat.platform} is disconnected: ${failure.why}. Next: ${failure.next}`] : [];
     });
-    return [...ended, ...(await this.outbox.status())];
+    return [...ended, ...(this.#spread?.status() ?? []), ...(await this.outbox.status())];
   }
 
   /** Where it takes webhooks, with `hooks:` in the config. */
@@ -234,23 +251,23 @@ export class Bot {
       outbox: this.outbox,
       clock,
       leading: () => this.#leading,
-      watch: this.poller,
+      watch: this.#spread ?? this.poller,
       commands: this.receiver.commands,
       ...(this.#webhooks ? { hooks: this.#webhooks.counts } : {}),
     });
   }
 
   #looks(): number | undefined {
-    const counts = [...this.poller.counts().values()];
+    const counts = [...(this.#spread ?? this.poller).counts().values()];
     return counts.length === 0 ? undefined : counts.reduce((sum, { looks }) => sum + looks, 0);
   }
 
   /** Resolves once this process leads and every chat that can be reached is connected. A standby waits here. */
   async start(): Promise<void> {
-    const { store, clock, log, chats, factors, onBroken } = this.#parts;
+    const { store, clock, log, chats, factors } = this.#parts;
     await factors.ready();
     await this.#openWebhooks();
-    while (!(await store.lead((why) => onBroken(new Error(`this process no longer leads: ${why}`))))) {
+    while (!(await this.#lead())) {
       log.debug({}, 'another process leads; standing by');
       await clock.wait(STANDBY_TRY, this.#stop.signal);
       if (this.#stop.signal.aborted) return;
@@ -261,25 +278,34 @@ export class Bot {
     await store.beginSealing(clock.now());
     await this.#readOnly.load();
     await this.#names.load();
+    await this.#spread?.refresh();
     this.#away = await connectChats({ chats, desk: this.receiver, clock, log, signal: this.#stop.signal });
     await this.#messages.redraw();
     await this.outbox.resume();
     await this.incidents.resume();
     await this.requests.expire();
     await this.requests.recount();
+    if (this.#spread) await this.#spread.lead();
+    else await readLeftLetters({ ...this.#parts, leader: this.#leader }, (heard) => this.poller.hear(heard));
     await this.runner.wake();
     this.#ticking = this.#tick();
     this.pagers.start();
-    if (this.#parts.polls !== 'by hand') this.poller.start();
+    if (!this.#spread && this.#parts.polls !== 'by hand') this.poller.start();
     this.#heartbeat?.start();
     this.#anchors.start();
+  }
+
+  async #lead(): Promise<boolean> {
+    const { store, onBroken } = this.#parts;
+    if (this.#spread && !(await this.#spread.join())) return false;
+    return store.lead((why) => onBroken(new Error(`this process no longer leads: ${why}`)));
   }
 
   /** Also of a standby: a node sends to whatever address it was given, and only once. */
   async #openWebhooks(): Promise<void> {
     const { config, store, clock, log } = this.#parts;
     if (!config.hooks) return;
-    const hear = (observation: Observation) => this.poller.hear(observation);
+    const hear = (observation: Observation) => (this.#spread ?? this.poller).hear(observation);
     this.#webhooks = await serveWebhooks({
       config,
       where: config.hooks,
@@ -306,6 +332,7 @@ export class Bot {
         await this.runner.wake();
         this.automations.tick();
         await this.#webhooks?.takeUp();
+        await this.#spread?.refresh();
         await this.incidents.tick();
         await this.#secondFactor.tick();
         if (clock.now() - forgot >= FORGETS) {
@@ -329,6 +356,7 @@ export class Bot {
     await this.#webhooks?.stop();
     await this.#heartbeat?.stop();
     await this.pagers.stop();
+    await this.#spread?.stop();
     await this.poller.stop();
     await this.automations.stop();
     await this.runner.stop();

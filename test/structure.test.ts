@@ -10,6 +10,7 @@ const FLOORS: Readonly<Record<string, number>> = {
   'bot.ts': 8,
   schedules: 7,
   chat: 6,
+  spread: 6,
   requests: 5,
   access: 4,
   incidents: 4,

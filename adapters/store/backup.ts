@@ -17,8 +17,8 @@ type Row = Record<string, unknown>;
 
 /** Second factors, which rest apart: in a backup they are with the rest. */
 const APART = 'enrolments';
-/** Who leads now is nobody's past. */
-const LEFT_OUT = ['leader', 'schema_version', APART];
+/** Who leads now, and who has which cluster, is nobody's past. */
+const LEFT_OUT = ['leader', 'members', 'owners', 'schema_version', APART];
 const PAGE = 5000;
 /** SQLite takes 32,766 values in one statement. */
 const VALUES = 10_000;

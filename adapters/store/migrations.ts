@@ -268,7 +268,38 @@ const atAnySize: Migration = async (db) => {
   await sql`insert into vote_counts select kind, count(*) from votes group by kind`.execute(db);
 };
 
-const MIGRATIONS: readonly Migration[] = [first, second, third, fourth, sealed, factors, votePlaces, atAnySize];
+/** Bots that share the clusters: who is there, who has which, and what they tell each other. */
+const spread: Migration = async ({ schema }) => {
+  await schema
+    .createTable('members')
+    .addColumn('id', 'bigint', (c) => c.primaryKey())
+    .addColumn('clusters_json', 'text', (c) => c.notNull())
+    .execute();
+  await schema
+    .createTable('owners')
+    .addColumn('cluster', 'text', (c) => c.primaryKey())
+    .addColumn('member', 'bigint', (c) => c.notNull())
+    .addColumn('pulse_json', 'text', (c) => c.notNull())
+    .addColumn('guests_json', 'text', (c) => c.notNull())
+    .addColumn('edition', 'bigint', (c) => c.notNull())
+    .execute();
+  await schema
+    .createTable('letters')
+    .addColumn('id', 'text', (c) => c.primaryKey())
+    .addColumn('seq', 'bigint', (c) => c.notNull())
+    .addColumn('reader', 'text', (c) => c.notNull())
+    .addColumn('cluster', 'text', (c) => c.notNull())
+    .addColumn('topic', 'text', (c) => c.notNull())
+    .addColumn('body_json', 'text', (c) => c.notNull())
+    .execute();
+};
+
+const eighth: Migration = async (db) => {
+  await atAnySize(db);
+  await spread(db);
+};
+
+const MIGRATIONS: readonly Migration[] = [first, second, third, fourth, sealed, factors, votePlaces, eighth];
 
 /** Advisory lock of the process that migrates; not the leader's. */
 const MIGRATION_LOCK = 0x6261_736d; // "basm"

@@ -83,6 +83,9 @@ export interface Tables {
   audit_head: { one: number; seq: number; hash: string; seal: string };
   settings: { name: string; value: string };
   leader: { one: number; epoch: number };
+  members: { id: number; clusters_json: string };
+  owners: { cluster: string; member: number; pulse_json: string; guests_json: string; edition: number };
+  letters: { id: string; seq: number; reader: 'leader' | 'owner'; cluster: string; topic: string; body_json: string };
   books: { shelf: string; key: string; value_json: string; run: string; at: number };
   offers: { ref: string; notice: string; cluster: string; command: string; options_json: string; at: number };
   schedules: { name: string; due: number };

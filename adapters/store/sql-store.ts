@@ -6,6 +6,7 @@ import type { Incident, IncidentFilter } from '../../src/core/incident.ts';
 import type { Hint, StoredMonitoring } from '../../src/core/news.ts';
 import type { KeptRecord } from '../../src/core/records-kept.ts';
 import type { RequestState, Vote } from '../../src/core/request.ts';
+import type { Joining, LetterRows } from '../../src/core/spread.ts';
 import {
   type CodeBy,
   LostLead,
@@ -24,6 +25,8 @@ import { countAnew } from './counts.ts';
 import * as incidents from './incidents.ts';
 import * as keptRecords from './kept-records.ts';
 import { forgetLeftovers } from './leftovers.ts';
+import { letterRows } from './letters.ts';
+import type { Fence, Joined } from './members.ts';
 import * as messages from './messages.ts';
 import { figures } from './metrics.ts';
 import * as monitoring from './monitoring.ts';
@@ -43,13 +46,17 @@ export type Hold = (lost: (why: string) => void) => Promise<{ release(): void | 
 /** One query code for both databases. */
 export class SqlStore implements Store {
   readonly kind: 'sqlite' | 'postgres';
+  readonly letters: LetterRows;
   readonly #db: Kysely<Tables>;
   readonly #hold: Hold;
   readonly #closed: () => void;
   readonly #sealer: Sealer | undefined;
-  readonly #append: Append;
+  #append: Append;
   #held: { release(): void | Promise<void> } | undefined;
   #epoch = -1;
+  #joined: Joined | undefined;
+  /** Of a store that writes as the owner of a cluster, not as the leader. */
+  #fence: Fence | undefined;
 
   constructor(
     kind: 'sqlite' | 'postgres',
@@ -62,11 +69,17 @@ export class SqlStore implements Store {
     this.#sealer = sealer;
     this.#append = appender(sealer);
     this.#db = db;
+    this.letters = letterRows(db);
     this.#hold = hold;
     this.#closed = closed;
   }
 
   async lead(lost: (why: string) => void): Promise<boolean> {
+    if (this.#joined) {
+      if (!(await this.#joined.lead())) return false;
+      this.#epoch = await this.#beginEpoch();
+      return true;
+    }
     let gone = false;
     this.#held = await this.#hold((why) => {
       gone = true;
@@ -74,21 +87,61 @@ export class SqlStore implements Store {
       lost(why);
     });
     if (!this.#held || gone) return false;
-    const { rows } = await sql<{
-      epoch: number;
-    }>`update leader set epoch = epoch + 1 where one = 1 returning epoch`.execute(this.#db);
-    await countAnew(this.#db, this.kind);
+    const epoch = await this.#beginEpoch();
+    // An owner may not know yet that its session has ended.
+    await this.#db.deleteFrom('owners').execute();
     if (gone) return false;
-    this.#epoch = Number(rows[0]?.epoch);
+    this.#epoch = epoch;
     return true;
+  }
+
+  async #beginEpoch(): Promise<number> {
+    const next = sql<{ epoch: number }>`update leader set epoch = epoch + 1 where one = 1 returning epoch`;
+    const { rows } = await next.execute(this.#db);
+    await countAnew(this.#db, this.kind);
+    return Number(rows[0]?.epoch);
+  }
+
+  async join(joining: Joining) {
+    const { join } = await import('./members.ts');
+    const lost = (why: string) => {
+      this.#epoch = -1;
+      joining.lost(why);
+    };
+    this.#joined = await join(this.#db, { ...joining, lost }, (fence) => {
+      const store = new SqlStore(this.kind, this.#db, async () => undefined, undefined, this.#sealer);
+      store.#append = this.#append;
+      store.#fence = fence;
+      return store;
+    });
+    return this.#joined?.membership;
+  }
+
+  /** Leader and owners queue behind the lock of one row, so that what a verb has read still holds when it writes. */
+  async #mayWrite(tx: Tx): Promise<void> {
+    if (this.#fence) {
+      // An owner that hangs here must not hold up all the others for good.
+      await sql`set local idle_in_transaction_session_timeout = '30s'`.execute(tx);
+      await sql`select 1 from leader for update`.execute(tx);
+      return this.#fence(tx);
+    }
+    const { rows } =
+      await sql`update leader set epoch = epoch where one = 1 and epoch = ${this.#epoch} returning epoch`.execute(tx);
+    if (rows.length === 0) throw new LostLead('another process leads now; this one stops writing');
+  }
+
+  /** For what monitoring remembers: only the owner writes it, so it need not queue with the others. */
+  #asWatcher(work: (tx: Tx) => Promise<void>): Promise<void> {
+    return this.#db.transaction().execute(async (tx) => {
+      await (this.#fence ? this.#fence(tx) : this.#mayWrite(tx));
+      await work(tx);
+    });
   }
 
   /** Every write that a deposed leader must not make goes through here; the audit tells of it unless it was refused. */
   async #asLeader<T>(work: (tx: Tx) => Promise<T>, audit: readonly NewAudit[] = []): Promise<T> {
     return this.#db.transaction().execute(async (tx) => {
-      const { rows } =
-        await sql`update leader set epoch = epoch where one = 1 and epoch = ${this.#epoch} returning epoch`.execute(tx);
-      if (rows.length === 0) throw new LostLead('another process leads now; this one stops writing');
+      await this.#mayWrite(tx);
       const done = await work(tx);
       if (done !== false) await this.#append(tx, audit);
       return done;
@@ -318,11 +371,11 @@ export class SqlStore implements Store {
   }
 
   async saveWatch(cluster: string, stored: StoredMonitoring): Promise<void> {
-    await this.#asLeader((tx) => monitoring.saveWatch(tx, cluster, stored));
+    await this.#asWatcher((tx) => monitoring.saveWatch(tx, cluster, stored));
   }
 
   async newsTaken(cluster: string): Promise<void> {
-    await this.#asLeader((tx) => monitoring.newsTaken(tx, cluster));
+    await this.#asWatcher((tx) => monitoring.newsTaken(tx, cluster));
   }
 
   keepHint(hint: Hint, most: number) {
@@ -358,6 +411,7 @@ export class SqlStore implements Store {
     this.#epoch = -1;
     await this.#db.destroy();
     await this.#held?.release();
+    await this.#joined?.leave();
     this.#closed();
   }
 }

@@ -38,6 +38,7 @@ export function crossCheck(config: Config): string[] {
   for (const platform of ['slack', 'discord'] as const)
     if (chat && platform in chat && !config[platform])
       wrong.push(`audit.anchor.chat: it needs ${platform}: in the config`);
+  if (config.spread && 'file' in config.store) wrong.push('spread: it needs PostgreSQL, as store.url in the config');
   wrong.push(...crossCheckSchedules(config));
   return wrong;
 }

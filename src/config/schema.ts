@@ -274,6 +274,12 @@ export const configSchema = z.strictObject({
     )
     .default({ file: 'var/bascule.sqlite' })
     .describe('Where the bot stores its data: a file, or a PostgreSQL URL if it must survive the loss of its machine.'),
+  spread: z
+    .boolean()
+    .default(false)
+    .describe(
+      'Bots on one PostgreSQL share the clusters among them. Without it, one does everything and the others stand by.',
+    ),
   keys: z
     .string()
     .default('var/keys')

@@ -5,6 +5,7 @@ import type { IncidentRows } from './incident.ts';
 import type { MonitoringRows } from './news.ts';
 import type { KeptRecord } from './records-kept.ts';
 import type { AuditEntry, RequestRecord, RequestState, StepRecord, Vote } from './request.ts';
+import type { Joining, LetterRows, Membership } from './spread.ts';
 
 /**
  * What the bot remembers. Every verb is one transaction, and audit entries go into the same transaction as the
@@ -18,6 +19,12 @@ export interface Store extends IncidentRows, MonitoringRows {
    * refused for as long as the first lives.
    */
   lead(lost: (why: string) => void): Promise<boolean>;
+  /**
+   * PostgreSQL only: becomes one of the bots that share the clusters, and `lead` then chooses among those. Undefined
+   * while a process leads that has not joined; no such process gets the lead while one that has joined lives.
+   */
+  join(joining: Joining): Promise<Membership<Store> | undefined>;
+  readonly letters: LetterRows;
 
   /** True the first time a delivery id is seen, false for every repeat. */
   firstSeen(delivery: string, at: number): Promise<boolean>;

@@ -7,7 +7,7 @@ export interface HeartbeatParts {
   readonly url: string;
   readonly clock: Clock;
   readonly log: Log;
-  /** Whether this process leads. */
+  /** Whether this process leads, and no other bot has stopped monitoring its clusters. */
   readonly leading: () => boolean;
   /** Checks of clusters since the start; undefined: none is monitored. */
   readonly looks: () => number | undefined;

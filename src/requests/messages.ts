@@ -24,7 +24,9 @@ import { type Planning, rootOf } from './planning.ts';
 import { refusedToAll } from './refused-to-all.ts';
 
 /** Log lines edit the card at most this often, milliseconds; changes of state always do. */
-const LOG_EDIT = 1000;
+export const LOG_EDIT = 1000;
+/** The last lines of a step's log that its thread shows. */
+export const LOG_LINES = 40;
 /** Cards of requests that ended longer ago are not looked at again when the bot starts, milliseconds. */
 const REDRAWN = 24 * 3_600_000;
 const OPEN = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'] as const;
@@ -100,10 +102,10 @@ export class RequestMessages {
    * Draws again what may have changed while nobody could say so: a process can die between a change and the wish for
    * its card. A card that looks as it did is not sent.
    */
-  async redraw(): Promise<void> {
+  async redraw(cluster?: string): Promise<void> {
     const { clock, store } = this.#parts;
-    const open = await store.requests({ states: OPEN, limit: 500 });
-    const over = await store.requests({ states: OVER, limit: 100 });
+    const open = await store.requests({ states: OPEN, cluster, limit: 500 });
+    const over = await store.requests({ states: OVER, cluster, limit: 100 });
     const since = clock.now() - REDRAWN;
     for (const { id } of [...over.filter((request) => (request.endedAt ?? request.createdAt) > since), ...open])
       await this.draw(id);
@@ -237,7 +239,7 @@ export class RequestMessages {
       title: `${step.says}: ${ENDED[step.state] ?? step.state}`,
       tone: step.state === 'done' ? 'plain' : 'bad',
       lines: step.note.split('\n').slice(0, 5),
-      ...(log.length > 0 ? { code: [log.slice(-40).join('\n')] } : {}),
+      ...(log.length > 0 ? { code: [log.slice(-LOG_LINES).join('\n')] } : {}),
       ...(step.upid === undefined ? {} : { footer: step.upid }),
     };
     await this.#parts.outbox.show(`thread/${request.id}/${step.n}`, threadOf(posted), card);

@@ -36,6 +36,10 @@ export interface RunnerParts {
   readonly clock: Clock;
   readonly log: Log;
   readonly side: RunnerSide;
+  /** Only the requests of this cluster are looked at. */
+  readonly cluster?: string;
+  /** Whether the requests of a cluster are left to another runner. */
+  readonly leaves?: (cluster: string) => boolean;
   /** The journal can no longer be written (another leader, disk gone): the process must end. */
   readonly onBroken: (error: unknown) => void;
 }

@@ -44,9 +44,10 @@ export class Runner {
 
   async #startReady(): Promise<void> {
     if (this.#stop.signal.aborted) return;
-    const ready = await this.#parts.store.requests({ states: ['running', 'undoing', 'approved'], limit: 200 });
+    const { store, cluster, leaves } = this.#parts;
+    const ready = await store.requests({ states: ['running', 'undoing', 'approved'], cluster, limit: 200 });
     for (const request of [...ready].reverse()) {
-      if (this.#running.has(request.id) || this.#running.size >= MOST_RUNS) continue;
+      if (leaves?.(request.cluster) || this.#running.has(request.id) || this.#running.size >= MOST_RUNS) continue;
       const holder = await this.#parts.store.lock(request.id, request.plan.locks);
       if (holder !== undefined) {
         await this.#note(request, `waits for run ${holder} on the same guest`);

@@ -70,7 +70,10 @@ export async function openStage(taskMs = 60, strangers = 0): Promise<Stage> {
       const config = configFor(simulator, slack, github, store, hookSecret);
       const whole = strangers > 0 ? withNodes(config, simulator, names) : config;
       writeFileSync(file, JSON.stringify(whole), { mode: 0o600 });
-      const bot = launch(file, { NODE_COMPILE_CACHE: join(folder, 'compiled'), ...env });
+      const bot = launch([join(import.meta.dirname, 'child.ts'), file], {
+        NODE_COMPILE_CACHE: join(folder, 'compiled'),
+        ...env,
+      });
       started.push(bot);
       await Promise.race([bot.prints('ready'), bot.ended]);
       return bot;
@@ -146,8 +149,9 @@ function withNodes(config: ReturnType<typeof configFor>, simulator: Simulator, n
   };
 }
 
-function launch(file: string, env: Readonly<Record<string, string>>): BotProcess {
-  const child = spawn(process.execPath, [join(import.meta.dirname, 'child.ts'), file], {
+/** `args`: of Node. */
+export function launch(args: readonly string[], env: Readonly<Record<string, string>>): BotProcess {
+  const child = spawn(process.execPath, args, {
     env: { ...process.env, ...env },
     stdio: ['ignore', 'pipe', 'pipe'],
   });

@@ -1,0 +1,27 @@
+import { randomUUID } from 'node:crypto';
+import { type Kysely, sql } from 'kysely';
+import type { Address, LetterRows } from '../../src/core/spread.ts';
+import type { Tables } from './schema.ts';
+
+/** What bots that share the clusters tell each other. */
+
+/** Numbered behind all that wait: the clocks of two machines give no order. */
+export async function keepLetter(db: Kysely<Tables>, address: Address, body: object): Promise<void> {
+  const seq = sql<number>`(select coalesce(max(seq), 0) + 1 from letters)`;
+  await db
+    .insertInto('letters')
+    .values({ id: randomUUID(), seq, ...address, body_json: JSON.stringify(body) })
+    .execute();
+}
+
+export const letterRows = (db: Kysely<Tables>): LetterRows => ({
+  addresses: () => db.selectFrom('letters').select(['reader', 'cluster', 'topic']).distinct().execute(),
+  async next(address) {
+    const there = db.selectFrom('letters').where((e) => e.and(address));
+    const row = await there.select(['id', 'body_json']).orderBy('seq').limit(1).executeTakeFirst();
+    return row && { id: row.id, body: JSON.parse(row.body_json) };
+  },
+  async forget(id) {
+    await db.deleteFrom('letters').where('id', '=', id).execute();
+  },
+});

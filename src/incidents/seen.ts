@@ -1,0 +1,14 @@
+import { guestsToBackUp, lastBackup, oldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
+import type { Poller } from '../monitoring/poller.ts';
+import type { IncidentParts } from './parts.ts';
+
+/** What incidents ask of monitoring, besides its news. */
+export type Seen = Required<Pick<IncidentParts, 'lastGood' | 'marks' | 'size' | 'guests' | 'vitals'>>;
+
+export const seenBy = (poller: Poller): Seen => ({
+  lastGood: (cluster, vmid) => lastBackup(poller.memory(cluster), vmid),
+  marks: (cluster, vmid) => poller.guest(cluster, vmid),
+  size: (cluster) => poller.size(cluster),
+  guests: (cluster) => guestsToBackUp(poller.memory(cluster)),
+  vitals: (cluster) => ({ ...oldestBackup(poller.memory(cluster)), ...poller.vitals(cluster) }),
+});

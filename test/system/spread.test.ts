@@ -1,0 +1,177 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { openStore, type SqlStore } from '../../adapters/store/index.ts';
+import { startPostgres } from '../fakes/postgres.ts';
+import { type Estate, type EstateBot, HOOK_SECRET, openEstate } from './estate.ts';
+import { openStage, type Stage, until } from './stage.ts';
+
+const CLUSTERS = ['lille', 'nantes', 'paris'];
+const postgres = await startPostgres();
+afterAll(() => postgres?.stop());
+
+let stage: Stage;
+let estate: Estate;
+/** Only looked into. */
+let store: SqlStore;
+let leader: EstateBot;
+let second: EstateBot;
+let third: EstateBot;
+
+describe.skipIf(!postgres)('three bots that share three clusters', () => {
+  beforeEach(async () => {
+    const url = await postgres!.fresh();
+    stage = await openStage();
+    estate = await openEstate(stage, url, CLUSTERS);
+    store = await openStore({ url });
+    leader = await estate.bot();
+    await until('the first one leads', () => leader.leads());
+    await shared(leader);
+    [second, third] = await Promise.all([estate.bot(), estate.bot()]);
+    await shared(leader, second, third);
+    await until('all are monitored', () => CLUSTERS.every((name) => told('Monitoring started', name).length > 0));
+  });
+
+  afterEach(async () => {
+    const errors = estate.log().filter((line) => /"level":(50|"error")/.test(line));
+    await store.close();
+    await estate.close();
+    await stage.close();
+    expect(errors).toEqual([]);
+  });
+
+  test('one is killed in a run: another finishes it, and what happened before and meanwhile is told once', async () => {
+    const cluster = await clusterOf(second);
+    expect((await second.get('/metrics')).match(/^bascule_polls_total\S+/gm)).toEqual([
+      `bascule_polls_total{cluster="${cluster}"}`,
+    ]);
+    await estate.simulator(cluster).unplug('ovh2');
+    await until('the lost node is told', async () => (await alerts(cluster, 'node/ovh2')).length > 0);
+    const id = await creating(cluster);
+    await second.kill();
+    estate.simulator(cluster).fillStorage('ovh3', 'local');
+
+    await shared(leader, third);
+    await createdOnce(cluster, id);
+    await until('the full storage is told', async () => (await alerts(cluster, 'storage/')).length > 0);
+    await allTold();
+    expect(await alerts(cluster, 'node/ovh2')).toHaveLength(1);
+    expect(await alerts(cluster, 'storage/')).toHaveLength(1);
+    await shared(leader, third, await estate.bot());
+    for (const name of CLUSTERS) expect(told('Monitoring started', name, 'The bot sees 3 nodes')).toHaveLength(1);
+  });
+
+  test('the leader is killed: runs go on, and the next one tells what it had not read yet', async () => {
+    const [own, other] = [await clusterOf(leader), await clusterOf(second)];
+    const runs = [await creating(other), await creating(own)] as const;
+    leader.process.kill('SIGSTOP');
+    estate.simulator(other).fillStorage('ovh3', 'local');
+    await until('the news waits for a leader', async () =>
+      (await store.letters.addresses()).some(({ cluster, topic }) => cluster === other && topic === 'news'),
+    );
+    await leader.kill();
+
+    await shared(second, third);
+    await createdOnce(other, runs[0]);
+    await createdOnce(own, runs[1]);
+    await until('the full storage is told', async () => (await alerts(other, 'storage/')).length > 0);
+    await allTold();
+    expect(await alerts(other, 'storage/')).toHaveLength(1);
+    expect([await second.leads(), await third.leads()].sort()).toEqual([false, true]);
+  });
+
+  test('a leaver goes from the clusters of all bots in one run, and a webhook may reach any bot', async () => {
+    const accounts = () => CLUSTERS.filter((name) => passwd(name).includes('lea-hub'));
+    for (const name of CLUSTERS) await done(await approved(`ssh grant person:lea vmid:103 cluster:${name}`));
+    expect(accounts()).toEqual(CLUSTERS);
+    const cluster = await clusterOf(second);
+    await done(await approved(`person remove person:lea cluster:${cluster}`));
+    expect(accounts()).toEqual([]);
+    expect(await store.requests({ requester: 'oscar' })).toHaveLength(CLUSTERS.length + 1);
+
+    const fencing = {
+      type: 'fencing',
+      severity: 'error',
+      title: "Trying to fence node 'ovh2' ",
+      message: "Status:    Try to fence node 'ovh2'\n",
+      fields: { hostname: 'ovh2' },
+    } as const;
+    const hook = `${third.hooks}/hooks/pve/${cluster}`;
+    expect(await estate.simulator(cluster).notify(hook, HOOK_SECRET, fencing)).toBe(202);
+    await until('the fencing is told', async () => (await alerts(cluster, 'node/ovh2')).length > 0);
+  });
+
+  test('a bot without spread waits until the last of them has stopped, and then finishes their run', async () => {
+    const alone = await estate.bot(false);
+    await stopped(leader);
+    await until('another one leads', async () => (await second.leads()) || (await third.leads()));
+    await shared(second, third);
+    const id = await creating('paris');
+    expect(await alone.leads()).toBe(false);
+    await Promise.all([stopped(second), stopped(third)]);
+    await createdOnce('paris', id);
+    await allTold();
+    expect(await alone.leads()).toBe(true);
+  });
+});
+
+const told = (...parts: string[]) => stage.seen().filter((text) => parts.every((part) => text.includes(part)));
+const clusterOf = async (bot: EstateBot) => (await bot.clusters())[0]!;
+const passwd = (cluster: string) => readFileSync(join(estate.simulator(cluster).files(103), 'etc/passwd'), 'utf8');
+
+/** Each cluster is with exactly one of them, and each of them has one. */
+const shared = (...bots: EstateBot[]) =>
+  until(`${bots.length} bots share the clusters`, async () => {
+    const each = await Promise.all(bots.map((bot) => bot.clusters()));
+    return each.every(({ length }) => length > 0) && each.flat().sort().join() === CLUSTERS.join();
+  });
+
+const allTold = () =>
+  until(
+    'nothing waits to be told',
+    async () => (await store.letters.addresses()).length + (await store.undelivered()).length === 0,
+  );
+
+/** The cards in the channel of all incidents about that. */
+async function alerts(cluster: string, about: string): Promise<string[]> {
+  const incidents = (await store.incidents({ cluster })).filter(({ key }) => key.includes(about));
+  return incidents.flatMap(({ id }) => stage.seen().filter((text) => text.toLowerCase().includes(`alert ${id}`)));
+}
+
+async function stopped(bot: EstateBot): Promise<void> {
+  bot.process.kill('SIGTERM');
+  await bot.ended;
+  expect(bot.process.exitCode).toBe(0);
+}
+
+async function approved(command: string): Promise<string> {
+  await stage.says('oscar', command);
+  const waiting = async () => (await store.requests({ states: ['waiting'], requester: 'oscar' }))[0];
+  const { id } = await until(`${command} is asked for`, waiting, 30).catch((error: Error) => {
+    throw new Error(`${error.message}\n${stage.seen('oscar').at(-1)}`);
+  });
+  await stage.clicks('alice', 'Approve', id);
+  return id;
+}
+
+/** Resolves while the first of its steps is under way. */
+async function creating(cluster: string): Promise<string> {
+  estate.simulator(cluster).onTask({ type: 'vzcreate' }, { delayMs: 5000 });
+  const id = await approved(`ct create hostname:new-${cluster} node:ovh1 cluster:${cluster}`);
+  await until('its task has begun', async () => (await store.steps(id)).some(({ upid }) => upid));
+  return id;
+}
+
+async function done(id: string): Promise<void> {
+  await until(`${id} ends`, async () => (await store.request(id))?.endedAt);
+  expect(await store.request(id)).toMatchObject({ state: 'done', note: '' });
+}
+
+async function createdOnce(cluster: string, id: string): Promise<void> {
+  await done(id);
+  expect(estate.simulator(cluster).effects.count('create')).toBe(1);
+  await until('its card tells the end', () => told(`${id} · `).some((text) => /created/i.test(text.split('\n')[0]!)));
+  expect(told(`${id} · `)).toHaveLength(1);
+  expect((await store.auditOf(id)).filter(({ kind }) => kind === 'outcome')).toHaveLength(1);
+  expect(await store.brokenLink()).toBeUndefined();
+}
