@@ -7,6 +7,7 @@ import { placeKey } from '../messages/places.ts';
 import type { KeptNights } from './backup-nights.ts';
 import { type BackupTest, type DailyReportScene, dailyReportCard, isWeekly } from './daily-report-card.ts';
 import { afterReport, blankNotes, type Notes, noted, notesSchema } from './daily-report-notes.ts';
+import { givingWay } from './giving-way.ts';
 import type { IncidentParts } from './parts.ts';
 import { nextTime } from './quiet-hours.ts';
 import { routesOf } from './routes.ts';
@@ -24,7 +25,10 @@ export class DailyReport {
   }
 
   async note(cluster: string, news: readonly News[], at: number): Promise<void> {
-    if (news.length > 0) await this.#keep(cluster, noted(await this.#notes(cluster, at), news));
+    if (news.length === 0) return;
+    let notes = await this.#notes(cluster, at);
+    for await (const one of givingWay(news)) notes = noted(notes, [one]);
+    await this.#keep(cluster, notes);
   }
 
   /** Posts the daily report if it is due; what was missed while the bot was down comes once. */

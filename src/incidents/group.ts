@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { canonical } from '../core/plan.ts';
+import { givingWay } from './giving-way.ts';
 import { badGuests, groupOf, isDigest, isFailedBackup, isMoment, isNote, weight } from './kinds.ts';
 
 /** News become incidents: pure, and the same news twice change nothing. Times: epoch milliseconds. */
@@ -31,17 +32,32 @@ export interface Grouped {
 
 /** `known`: every open incident of the cluster, and those resolved within {@link FLAPPING}. */
 export function fold(known: readonly Incident[], news: readonly News[], at: number): Grouped {
+  const { add, grouped } = folding(known, at);
+  for (const one of news) add(one);
+  return grouped();
+}
+
+/** The same, for news that may come by the hundred. */
+export async function foldGivingWay(known: readonly Incident[], news: readonly News[], at: number): Promise<Grouped> {
+  const { add, grouped } = folding(known, at);
+  for await (const one of givingWay(news)) add(one);
+  return grouped();
+}
+
+function folding(known: readonly Incident[], at: number) {
   const all = new Map(known.map((incident) => [incident.id, incident]));
   const told = new Map<string, News[]>();
   const notes: News[] = [];
-  for (const one of news) {
-    const next = take([...all.values()], one, at);
-    if (next === 'note' || (next !== 'known' && isDigest(one))) notes.push(one);
-    if (typeof next === 'string') continue;
-    all.set(next.id, next);
-    told.set(next.id, [...(told.get(next.id) ?? []), one]);
-  }
-  return { changed: [...told.keys()].map((id) => all.get(id)!), told, notes };
+  return {
+    add(one: News): void {
+      const next = take([...all.values()], one, at);
+      if (next === 'note' || (next !== 'known' && isDigest(one))) notes.push(one);
+      if (typeof next === 'string') return;
+      all.set(next.id, next);
+      told.set(next.id, [...(told.get(next.id) ?? []), one]);
+    },
+    grouped: (): Grouped => ({ changed: [...told.keys()].map((id) => all.get(id)!), told, notes }),
+  };
 }
 
 function take(known: readonly Incident[], news: News, at: number): Incident | 'note' | 'known' {
@@ -143,7 +159,7 @@ const about = ({ incident, kind, phase, guest, node, jobId, from }: News): strin
   canonical([incident, kind, phase, guest?.vmid ?? null, node ?? null, jobId ?? null, from ?? null]);
 /** The same words about it, whenever they were said. */
 const alike = (a: News, b: News): boolean =>
-  about(a) === about(b) && a.text === b.text && a.startedAt === b.startedAt && a.endedAt === b.endedAt;
+  a.text === b.text && a.startedAt === b.startedAt && a.endedAt === b.endedAt && about(a) === about(b);
 
 function repeats({ news }: Incident, now: News): boolean {
   return sinceItEnded(news, now.incident).some((other) => alike(other, now));

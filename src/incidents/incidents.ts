@@ -8,7 +8,8 @@ import { messageKey, noticeOf } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
 import { KeptNights } from './backup-nights.ts';
 import { DailyReport } from './daily-report.ts';
-import { FLAPPING, fold, settle } from './group.ts';
+import { givingWay } from './giving-way.ts';
+import { FLAPPING, fold, foldGivingWay, settle } from './group.ts';
 import { badGuests } from './kinds.ts';
 import { replicasAtRisk } from './lost-changes.ts';
 import { IncidentMessages } from './messages.ts';
@@ -58,18 +59,18 @@ export class Incidents implements Alerts {
       const at = clock.now();
       const baseline = await this.#monitoringStarted.of(cluster, at);
       if (news.length > 0) {
-        const open = await store.incidents({ cluster, states: ['open'] });
-        const over = await store.incidents({ cluster, states: ['resolved'], since: at - FLAPPING });
-        const { changed, told, notes } = fold([...open, ...over], news, at);
+        const open = await store.incidents({ cluster, states: ['open'], limit: 5000 });
+        const over = await store.incidents({ cluster, states: ['resolved'], since: at - FLAPPING, limit: 5000 });
+        const { changed, told, notes } = await foldGivingWay([...open, ...over], news, at);
         const silences = changed.length > 0 ? await this.silences(cluster) : [];
-        for (const incident of changed) {
+        for await (const incident of givingWay(changed)) {
           const before = [...open, ...over].find(({ id }) => id === incident.id);
           const held = heldSinceStart(incident, before, baseline, at) ?? silencedBy(incident, silences);
           await this.#save(withHeld(incident, held));
         }
         await this.#dailyReport.note(cluster, notes, at);
         await this.#nights.note(cluster, news, at);
-        for (const { id } of changed) {
+        for await (const { id } of givingWay(changed)) {
           const incident = await store.incident(id);
           if (!incident) continue;
           await this.#messages.show(incident);
@@ -85,7 +86,7 @@ export class Incidents implements Alerts {
 
   /** Deadlines: silences and snoozes that end, quiet hours, reminders, flapping, daily reports. */
   async tick(): Promise<void> {
-    for (const cluster of Object.keys(this.#parts.config.clusters))
+    for await (const cluster of givingWay(Object.keys(this.#parts.config.clusters)))
       await this.#turns.run(cluster, () => this.#pass(cluster));
   }
 
@@ -94,8 +95,10 @@ export class Incidents implements Alerts {
     const at = this.#parts.clock.now();
     const open = await this.#parts.store.incidents({ cluster, states: ['open'], limit: 5000 });
     const silences = open.length > 0 ? await this.silences(cluster) : [];
-    for (const incident of open) await this.#alone(incident.id, () => this.#look(incident, silences, at));
-    for (const id of this.#messages.waiting) await this.#alone(id, () => this.#showResolved(id, cluster));
+    for await (const incident of givingWay(open))
+      await this.#alone(incident.id, () => this.#look(incident, silences, at));
+    for await (const id of givingWay(this.#messages.waiting))
+      await this.#alone(id, () => this.#showResolved(id, cluster));
     await this.#alone('the first look', () => this.#monitoringStarted.show(cluster, at));
     await this.#alone('quiet hours', () => this.#quietSummary.pass(cluster, at));
     await this.#alone('the backups of the night', () => this.#nights.pass(cluster, at));
@@ -238,12 +241,16 @@ export class Incidents implements Alerts {
 
   /** After a start: threads that had fallen behind when the process before ended. */
   async resume(): Promise<void> {
-    for (const incident of await this.#parts.store.incidents({ states: ['open'], limit: 5000 })) {
-      await this.#messages.show(incident);
-      await this.#messages.thread(incident, incident.news);
-    }
-    for (const incident of await this.#parts.store.incidents({ states: ['resolved'], limit: 5000 }))
-      if (replicasAtRisk(incident).length > 0) await this.#messages.show(incident);
+    const { store } = this.#parts;
+    const open = await store.incidents({ states: ['open'], limit: 5000 });
+    const over = await store.incidents({ states: ['resolved'], limit: 5000 });
+    for await (const { id, cluster } of givingWay([...open, ...over.filter((one) => replicasAtRisk(one).length > 0)]))
+      await this.#turns.run(cluster, async () => {
+        // Somebody may have acknowledged it meanwhile.
+        const incident = await this.get(id);
+        await this.#messages.show(incident);
+        if (incident.state === 'open') await this.#messages.thread(incident, incident.news);
+      });
   }
 
   settled(): Promise<void> {

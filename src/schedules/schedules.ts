@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { badPattern, nextDue } from '../config/cron.ts';
 import type { Config } from '../config/schema.ts';
 import { fail } from '../core/failure.ts';
@@ -25,6 +26,8 @@ export class Schedules {
   #round: Promise<void> | undefined;
   /** Names of those that look again before they are due. */
   readonly #soon = new Set<string>();
+  /** By row: between which times it was found not to be due, so that most ticks ask nothing of the store. */
+  readonly #rests = new Map<string, { readonly from: number; readonly until: number }>();
 
   /** Throws Failed bad-input for names or patterns in the config that do not exist or are never due. */
   constructor(parts: SchedulesParts) {
@@ -86,7 +89,9 @@ export class Schedules {
 
   async #runDue(): Promise<void> {
     const { automations, clusters, config } = this.#parts;
-    for (const cluster of clusters.keys()) {
+    for (const [n, cluster] of [...clusters.keys()].entries()) {
+      // Commands of people go first.
+      if (n > 0) await nextTurn();
       if (places(config, cluster).length === 0) continue;
       for (const automation of automations) {
         if (this.#stopped) return;
@@ -106,12 +111,19 @@ export class Schedules {
     const zone = config.clusters[cluster]?.zone ?? 'UTC';
     const name = `automation/${cluster}/${automation.name}/${pattern}/${zone}`;
     const now = clock.now();
+    const rest = this.#rests.get(name);
+    if (rest && rest.from <= now && now < rest.until) return false;
     const due = await store.due(name);
-    if (due !== undefined && due > now && due - now < LONG) return false;
+    if (due !== undefined && due > now && due - now < LONG) return this.#rest(name, now, due);
     const next = nextDue(pattern, zone, now);
     if (due === undefined || due <= now) return store.advance(name, due ?? now, next);
     // Further ahead than any next time: our clock was, when this one was last due.
     if (due > next) await store.advance(name, due, next);
+    return this.#rest(name, now, Math.min(due, next));
+  }
+
+  #rest(name: string, from: number, until: number): false {
+    this.#rests.set(name, { from, until });
     return false;
   }
 }
