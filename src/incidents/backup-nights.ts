@@ -2,6 +2,7 @@ import { DateTime } from 'luxon';
 import { z } from 'zod';
 import { type BackupNights, movedTo, type NightResult, nightOf, withResults } from '../core/backup-nights.ts';
 import type { News } from '../core/news.ts';
+import { givingWay } from './giving-way.ts';
 import type { IncidentParts } from './parts.ts';
 
 /** Keeps how the backups of each guest went, for the calendar: Proxmox forgets its tasks, and storages their archives. */
@@ -11,6 +12,8 @@ const kept = z.strictObject({ last: z.string(), guests: z.record(z.string(), z.s
 /** By then the backups of a night have mostly ended, and who has none is told. */
 const MORNING = 6;
 const NOON = 12;
+/** Results that take about a millisecond. */
+const FEW = 20;
 
 export class KeptNights {
   readonly #parts: IncidentParts;
@@ -24,12 +27,13 @@ export class KeptNights {
   /** What the news of backup runs say of each guest. */
   async note(cluster: string, news: readonly News[], at: number): Promise<void> {
     const runs = news.filter(({ kind }) => /^backup-(succeeded|partial|failed|aborted|node-died)/.test(kind));
-    const results = runs.flatMap((run) => {
+    const results: NightResult[] = [];
+    for await (const run of givingWay(runs)) {
       const when = run.startedAt ?? run.endedAt ?? run.at;
       const night = nightOf(when === undefined ? at : when * 1000, this.#zone(cluster));
-      return (run.guests ?? []).map((guest) => ({ vmid: guest.vmid, night, result: resultOf(guest) }));
-    });
-    if (results.length > 0) await this.#keep(cluster, withResults(await this.of(cluster, at), results));
+      for (const guest of run.guests ?? []) results.push({ vmid: guest.vmid, night, result: resultOf(guest) });
+    }
+    if (results.length > 0) await this.#keep(cluster, await this.of(cluster, at), results);
   }
 
   /** Once each morning: guests without a backup. Where none of any guest can be seen, nobody knows. */
@@ -46,12 +50,13 @@ export class KeptNights {
     // A number is given out again: what is gone leaves nothing to its successor.
     const present = Object.fromEntries(there.flatMap((vmid) => (known[vmid] ? [[vmid, known[vmid]]] : [])));
     const unseen = there.filter((vmid) => (known[vmid]?.at(-1) ?? ' ') === ' ');
-    const results = unseen.map((vmid) => {
+    const results: NightResult[] = [];
+    for await (const vmid of givingWay(unseen)) {
       const good = last.get(vmid);
       const isThere = good !== undefined && nightOf(good * 1000, zone) === night;
-      return { vmid, night, result: isThere ? ('f' as const) : ('-' as const) };
-    });
-    await this.#keep(cluster, withResults({ last: newest, guests: present }, results));
+      results.push({ vmid, night, result: isThere ? 'f' : '-' });
+    }
+    await this.#keep(cluster, { last: newest, guests: present }, results);
     this.#closed.set(cluster, night);
   }
 
@@ -61,8 +66,11 @@ export class KeptNights {
     return movedTo(read ?? { last: '', guests: {} }, nightOf(at, this.#zone(cluster)));
   }
 
-  #keep(cluster: string, nights: BackupNights): Promise<void> {
-    return keepNights(this.#parts.store, cluster, nights);
+  async #keep(cluster: string, before: BackupNights, results: readonly NightResult[]): Promise<void> {
+    let nights = before;
+    const few = Map.groupBy(results, (_, n) => Math.floor(n / FEW));
+    for await (const some of givingWay([...few.values()])) nights = withResults(nights, some);
+    await keepNights(this.#parts.store, cluster, nights);
   }
 
   #zone(cluster: string): string {

@@ -79,7 +79,7 @@ export class Incidents implements Alerts {
       }
       await this.#monitoringStarted.show(cluster, at);
       if (news.length > 0) return;
-      this.#monitoringStarted.looked(cluster, at);
+      await this.#monitoringStarted.looked(cluster, at);
       this.#looked.add(cluster);
     });
   }

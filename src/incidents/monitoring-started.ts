@@ -105,16 +105,19 @@ export class MonitoringStarted {
     const { store } = this.#parts;
     const text = await store.setting(`incidents/${cluster}/baseline`);
     const kept = baselineSchema.safeParse(text === undefined ? undefined : JSON.parse(text)).data;
-    const baseline = kept ?? { since: at, until: at + FIRST_LOOK };
+    const looked = kept && (Number(await store.setting(`incidents/${cluster}/looked`)) || undefined);
+    const baseline = kept ? { ...kept, looked } : { since: at, until: at + FIRST_LOOK };
     if (!kept) await store.saveSetting(`incidents/${cluster}/baseline`, JSON.stringify(baseline));
     this.#known.set(cluster, baseline);
     return baseline;
   }
 
-  /** Everything was asked once. */
-  looked(cluster: string, at: number): void {
+  /** Everything was asked once. Stored while it lasts, so that the next leader too can tell what began later. */
+  async looked(cluster: string, at: number): Promise<void> {
     const baseline = this.#known.get(cluster);
-    if (baseline && baseline.looked === undefined) this.#known.set(cluster, { ...baseline, looked: at });
+    if (!baseline || baseline.looked !== undefined) return;
+    this.#known.set(cluster, { ...baseline, looked: at });
+    if (at < baseline.until) await this.#parts.store.saveSetting(`incidents/${cluster}/looked`, String(at));
   }
 
   /** While it lasts; from then on the card stands as it is. */

@@ -15,6 +15,8 @@ export interface SchedulesParts extends ScheduleParts {
 
 /** Sooner than this nothing is worth a second look, milliseconds. */
 const LONG = 3_600_000;
+/** How long a row is believed without reading it again. */
+const BELIEVED = 60_000;
 
 /**
  * The bot's own schedules. When each is due is a row, advanced by compare-and-set, so that a restart neither repeats nor
@@ -123,7 +125,7 @@ export class Schedules {
   }
 
   #rest(name: string, from: number, until: number): false {
-    this.#rests.set(name, { from, until });
+    this.#rests.set(name, { from, until: Math.min(until, from + BELIEVED) });
     return false;
   }
 }

@@ -160,7 +160,7 @@ describe('a config that is wrong says where and what was meant', () => {
       ['2:30: people.b.slack: U1 already belongs to a']],
     ['a channel of two clusters', ['clusters:', '  a: {urls: [https://a], token: x, channels: [C1]}',
       '  b: {urls: [https://b], token: x, channels: [C1]}'], ['3:36: clusters.b.channels: C1 is already bound to a']],
-    ['clusters spread over bots on a file', ['spread: true'], ['1:1: spread: it needs PostgreSQL, as store.url in the config']],
+    ['clusters spread over bots on a file', ['spread: true', 'clusters: {}'], ['1:1: spread: it needs PostgreSQL, as store.url in the config']],
     ['tabs', ['clusters:', '\thome: 1'], ['2:1: Tabs are not allowed as indentation']],
     ['a key twice', ['clusters: {}', 'clusters: {}'], ['2:1: Map keys must be unique']],
     ['a second document', ['clusters: {}', '---', 'a: 1'], ['2:1: a second document begins here (---); the config must be one document']],

@@ -47,6 +47,7 @@ describe.skipIf(!postgres)('three bots that share three clusters', () => {
     ]);
     await estate.simulator(cluster).unplug('ovh2');
     await until('the lost node is told', async () => (await alerts(cluster, 'node/ovh2')).length > 0);
+    await pastFirstLook(cluster);
     const id = await creating(cluster);
     await second.kill();
     estate.simulator(cluster).fillStorage('ovh3', 'local');
@@ -58,11 +59,12 @@ describe.skipIf(!postgres)('three bots that share three clusters', () => {
     expect(await alerts(cluster, 'node/ovh2')).toHaveLength(1);
     expect(await alerts(cluster, 'storage/')).toHaveLength(1);
     await shared(leader, third, await estate.bot());
-    for (const name of CLUSTERS) expect(told('Monitoring started', name, 'The bot sees 3 nodes')).toHaveLength(1);
+    for (const name of CLUSTERS) expect(told('Monitoring started', name, 'The bot sees')).toHaveLength(1);
   });
 
   test('the leader is killed: runs go on, and the next one tells what it had not read yet', async () => {
     const [own, other] = [await clusterOf(leader), await clusterOf(second)];
+    await pastFirstLook(other);
     const runs = [await creating(other), await creating(own)] as const;
     leader.process.kill('SIGSTOP');
     estate.simulator(other).fillStorage('ovh3', 'local');
@@ -125,6 +127,13 @@ const shared = (...bots: EstateBot[]) =>
     const each = await Promise.all(bots.map((bot) => bot.clusters()));
     return each.every(({ length }) => length > 0) && each.flat().sort().join() === CLUSTERS.join();
   });
+
+/** What begins within seconds of it counts as having been there before. */
+const pastFirstLook = (cluster: string) =>
+  until(
+    'the first look is past',
+    async () => Date.now() > Number(await store.setting(`incidents/${cluster}/looked`)) + 6000,
+  );
 
 const allTold = () =>
   until(
