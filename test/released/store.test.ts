@@ -72,6 +72,7 @@ describe.each(stores.flatMap((store) => engines.map((engine) => ({ store, engine
     await look(0.97);
     expect(shown()).toContain('97');
     await oscar.clicks('Ack', card);
+    await slack.waitFor(async () => (await incident())?.acknowledged);
     await settled();
     expect(await incident()).toMatchObject({ state: 'open', severity: 'error', acknowledged: { by: 'oscar' } });
     await look(0.3);
