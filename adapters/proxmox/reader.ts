@@ -20,6 +20,7 @@ import type {
 } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
 import type { Settings } from '../../src/core/guest-settings.ts';
+import { perList } from '../../src/core/per-list.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import { backupJobsFrom, runningBackupsFrom } from './backup-jobs.ts';
 import { cephFrom } from './ceph.ts';
@@ -131,7 +132,7 @@ export class View extends StorageReader implements ClusterReader {
       this.get(reads.guestConfig(node, type, vmid), schema.GuestConfig),
       this.#listed(),
     ]);
-    const row = listed.find((one) => one.vmid === vmid);
+    const row = byVmid(listed).get(vmid)?.[0];
     return detailFrom(guest, status, config, row);
   }
 
@@ -273,3 +274,5 @@ export class View extends StorageReader implements ClusterReader {
     return new Map(Object.entries(paths).map(([path, privileges]) => [path, new Set(Object.keys(privileges))]));
   }
 }
+
+const byVmid = perList((guests: readonly Guest[]) => Map.groupBy(guests, ({ vmid }) => vmid));

@@ -56,12 +56,12 @@ async function run(context: ScheduleContext): Promise<void> {
   const since = memory && date(memory.at, zone);
   if (!memory || isDue) {
     const key = `recovery-plan/${stamp(now)}`;
-    await tell({ whole: true, key, card: cardOf(plan, changes, since) });
+    await tell({ whole: true, key, card: await cardOf(plan, changes, since) });
     await remember({ key, at: now, posted: entries, shown, brief, readAt: now });
     if (memory) await tell({ whole: true, key: memory.key, card: outdated(cluster, date(now, zone)) });
     return;
   }
-  if (memory.shown !== shown) await tell({ whole: true, key: memory.key, card: cardOf(plan, changes, since) });
+  if (memory.shown !== shown) await tell({ whole: true, key: memory.key, card: await cardOf(plan, changes, since) });
   await remember({ ...memory, shown, brief, readAt: now });
 }
 

@@ -7,12 +7,12 @@ import { awayOf, type Plan, pageOf, titleOf } from './page.ts';
 const SHOWN = 10;
 
 /** In short, with the plan as files that can be saved and printed. */
-export function cardOf(plan: Plan, changes: readonly string[] = [], since = ''): Card {
+export async function cardOf(plan: Plan, changes: readonly string[] = [], since = ''): Promise<Card> {
   const { state, nodes } = plan;
   const total = (which: 'byHa' | 'byHand' | 'stuck') => nodes.reduce((all, outage) => all + outage[which].length, 0);
   const [ha, hand, stuck] = [total('byHa'), total('byHand'), total('stuck')];
   const away = awayOf(state).join(', ');
-  const page = pageOf(plan, changes, since);
+  const page = await pageOf(plan, changes, since);
   const name = `recovery-plan-${state.cluster.replace(/[^\w-]/g, '-')}`;
   return {
     title: titleOf(plan),
@@ -35,8 +35,8 @@ export function cardOf(plan: Plan, changes: readonly string[] = [], since = ''):
       ]),
     },
     files: [
-      { name: `${name}.html`, type: 'text/html', text: toHtml(titleOf(plan), page) },
-      { name: `${name}.md`, type: 'text/markdown', text: toMarkdown(page) },
+      { name: `${name}.html`, type: 'text/html', text: await toHtml(titleOf(plan), page) },
+      { name: `${name}.md`, type: 'text/markdown', text: await toMarkdown(page) },
     ],
   };
 }

@@ -1,3 +1,4 @@
+import { inSlices } from '../../../src/core/slices.ts';
 import { visible } from '../../../src/core/text/untrusted.ts';
 
 /** A document as plain data, and how it is written as Markdown and as a page to print. No text is ever markup. */
@@ -19,8 +20,9 @@ export const strong = (text: string): Word => ({ strong: text });
 
 const wordsOf = (text: Text): readonly Word[] => (typeof text === 'string' ? [text] : text);
 
-export function toMarkdown(blocks: readonly Block[]): string {
-  return `${blocks.map(markdownOf).join('\n\n')}\n`;
+export async function toMarkdown(blocks: readonly Block[]): Promise<string> {
+  const parts = await inSlices(blocks, (some) => some.map(markdownOf));
+  return `${parts.join('\n\n')}\n`;
 }
 
 function markdownOf(block: Block): string {
@@ -52,7 +54,8 @@ const inMarkdown = (text: Text): string =>
     })
     .join('');
 
-export function toHtml(title: string, blocks: readonly Block[]): string {
+export async function toHtml(title: string, blocks: readonly Block[]): Promise<string> {
+  const parts = await inSlices(blocks, (some) => some.map(htmlOf));
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -63,7 +66,7 @@ export function toHtml(title: string, blocks: readonly Block[]): string {
 <style>${STYLE}</style>
 </head>
 <body>
-${blocks.map(htmlOf).join('\n')}
+${parts.join('\n')}
 </body>
 </html>
 `;

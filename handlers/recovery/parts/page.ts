@@ -16,7 +16,7 @@ export interface Plan {
 }
 
 /** Outages that are worked out before other commands get their turn. */
-const AT_ONCE = 20;
+const AT_ONCE = 10;
 
 export async function planFrom(state: State): Promise<Plan> {
   const outageOf = foresee(state);
@@ -36,8 +36,9 @@ export const label = ({ detail }: Member): string =>
 
 export const titleOf = ({ state }: Plan): string => `Recovery plan: cluster ${state.cluster}`;
 
-export function pageOf(plan: Plan, changes: readonly string[], since: string): readonly Block[] {
+export async function pageOf(plan: Plan, changes: readonly string[], since: string): Promise<readonly Block[]> {
   const { state, nodes, sites } = plan;
+  const ofNode = (outage: Outage) => part(`If ${outage.down[0]} fails`, outage, state);
   return [
     { heading: titleOf(plan), level: 1 },
     {
@@ -46,7 +47,7 @@ export function pageOf(plan: Plan, changes: readonly string[], since: string): r
     ...awayNow(state),
     ...(changes.length > 0 ? [{ heading: `Changed since ${since}`, level: 2 } as const, { items: changes }] : []),
     ...first(plan),
-    ...nodes.flatMap((outage) => part(`If ${outage.down[0]} fails`, outage, state)),
+    ...(await inSlices(nodes, (some) => some.flatMap(ofNode), AT_ONCE)),
     ...sites.flatMap(({ name, outage }) => part(`If all of ${name} fails: ${outage.down.join(', ')}`, outage, state)),
     ...whenBack(plan),
     ...backupPart(state),

@@ -69,6 +69,7 @@ export async function readState({ reader, clock: { now }, zone, sites, bot }: So
     return 'value' in detail ? { detail: detail.value } : { detail: { ...guest, ...UNREAD }, unread: detail.failed };
   });
   const jobsOf = Map.groupBy(holdings.jobs, ({ guest }) => guest);
+  const homesOf = Map.groupBy(homes, ({ sid }) => sid);
   const needed = read.filter(({ detail }) => detail.status !== 'stopped' || detail.onboot);
   return {
     cluster: reader.name,
@@ -81,7 +82,7 @@ export async function readState({ reader, clock: { now }, zone, sites, bot }: So
     members: needed.map(({ detail, unread }): Member => {
       const { vmid } = detail;
       const service = serviceOf(detail, services);
-      const home = homes.find(({ sid }) => sid === haSid(detail)) ?? { nodes: [], strict: false };
+      const home = homesOf.get(haSid(detail))?.[0] ?? { nodes: [], strict: false };
       const backup = backups.get(vmid);
       return {
         detail,

@@ -42,7 +42,7 @@ function cluster(size: number): State {
 }
 
 test('500 nodes with 30 guests each: every guest has its lines, in files that Discord still takes', async () => {
-  const { files = [] } = cardOf(await planFrom(cluster(500)));
+  const { files = [] } = await cardOf(await planFrom(cluster(500)));
   expect(files[1]!.text.match(/^ {2}pct start \d+$/gm)).toHaveLength(15_000);
   for (const { text } of files) expect(Buffer.byteLength(text)).toBeLessThan(10 * 1024 ** 2);
 });
