@@ -40,7 +40,7 @@ const MORNING = 8;
 const MOST_BUTTONS = 5;
 const MOST_LINES = 15;
 
-/** Every guest is read only when there may be news: most rounds are two calls. */
+/** Every guest is read only for the list, else those of which there may be news: most rounds are two calls. */
 async function look(context: ScheduleContext): Promise<void> {
   const { clock, reader, zone } = context;
   const now = DateTime.fromMillis(clock.now(), { zone });
@@ -50,14 +50,14 @@ async function look(context: ScheduleContext): Promise<void> {
   const memory = memorySchema.safeParse(await context.recall()).data;
   // What was so before the bot came is no news; the first Monday lists it.
   if (!memory) return context.remember({ week, ha, open: {} });
-  const jobs = await reader.replicationJobs();
-  const isListOld = memory.list?.vmids.some((vmid) => jobs.some(({ guest }) => guest === vmid)) ?? false;
-  const isNew = ha.some((vmid) => !memory.ha.includes(vmid));
+  const replicated = new Set((await reader.replicationJobs()).map(({ guest }) => guest));
+  const isListOld = memory.list?.vmids.some((vmid) => replicated.has(vmid)) ?? false;
   const isDue = memory.week !== week;
-  const isOpen = Object.keys(memory.open).length > 0;
-  if (!isListOld && !isNew && !isDue && !isOpen) return context.remember({ ...memory, ha });
+  const watched = new Set([...ha.filter((vmid) => !memory.ha.includes(vmid)), ...Object.keys(memory.open).map(Number)]);
+  const only = isListOld || isDue ? undefined : watched;
+  if (only?.size === 0) return context.remember({ ...memory, ha });
   // Where there is one node, nobody can have a copy elsewhere.
-  const found = (await reader.nodes()).length < 2 ? [] : await missingCopies(reader, clock.now() / 1000);
+  const found = (await reader.nodes()).length < 2 ? [] : await missingCopies(reader, clock.now() / 1000, only);
   const open = await underHa(found, memory, context);
   const unread = found.filter(({ state }) => state === 'unknown').map(({ guest }) => guest.vmid);
   const seen = ha.filter((vmid) => memory.ha.includes(vmid) || !unread.includes(vmid));

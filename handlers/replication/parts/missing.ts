@@ -17,15 +17,21 @@ export interface NoCopy {
   readonly canAdd: boolean;
 }
 
-/** Those under HA first: HA starts them elsewhere, copy or not. */
-export async function missingCopies(reader: ClusterReader, now: number): Promise<readonly NoCopy[]> {
-  const [guests, nodes, jobs, services] = await Promise.all([
+/** Those under HA first: HA starts them elsewhere, copy or not. `only`: of these guests, not of all. */
+export async function missingCopies(
+  reader: ClusterReader,
+  now: number,
+  only?: ReadonlySet<number>,
+): Promise<readonly NoCopy[]> {
+  const [all, nodes, jobs, services] = await Promise.all([
     reader.guests(),
     reader.nodes(),
     reader.replicationJobs(),
     reader.haServices(),
   ]);
-  const up = nodes.filter(({ online }) => online).map(({ name }) => name);
+  const guests = only ? all.filter(({ vmid }) => only.has(vmid)) : all;
+  const hosts = new Set(guests.map(({ node }) => node));
+  const up = nodes.filter(({ name, online }) => online && hosts.has(name)).map(({ name }) => name);
   const looks = await allInSlices(up, async (node) => ({
     node,
     storages: await attempt(() => reader.storages(node)),

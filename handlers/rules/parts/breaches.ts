@@ -1,5 +1,6 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import type { Defaults, GuestRule } from '../../../src/core/defaults.ts';
+import { perList } from '../../../src/core/per-list.ts';
 import { covers } from '../../../src/core/pve/backup-jobs.ts';
 import { mebibytes } from '../../../src/core/text/format.ts';
 import { bareIp, deriveAddress } from '../../parts/address.ts';
@@ -81,11 +82,16 @@ function addressOf({ networks, vmid }: GuestDetail, pattern: string): Breach | u
     : undefined;
 }
 
+const byGuest = perList((jobs: Known['jobs']) => Map.groupBy(jobs, ({ guest }) => guest));
+
 /** Only ZFS disks of a node itself can be replicated. */
 function replicationOf({ vmid, node, volumes }: GuestDetail, { jobs, storages }: Known): Breach | undefined {
   const local = (storages.get(node) ?? []).filter(({ shared, type }) => !shared && type === 'zfspool');
   if (!volumes.some(({ replicate, storage }) => replicate && local.some(({ id }) => id === storage))) return undefined;
-  const own = jobs.filter(({ guest, removing }) => guest === vmid && !removing);
+  const own =
+    byGuest(jobs)
+      .get(vmid)
+      ?.filter(({ removing }) => !removing) ?? [];
   if (own.length === 0) return { rule: 'replication', says: 'not replicated', fixable: true };
   // Somebody may have disabled it to save what only the other node still has: that is for people to decide.
   return own.every(({ disabled }) => disabled)

@@ -20,18 +20,20 @@ export interface Known {
   readonly jobs: readonly ReplicationJob[];
   /** Undefined: our token may not see them. */
   readonly backups: readonly BackupJob[] | undefined;
-  /** By node; one that did not answer has none. */
+  /** By node; one that did not answer has none. Empty, without asking, where no guest can lack replication. */
   readonly storages: ReadonlyMap<string, readonly Storage[]>;
 }
 
-export async function readKnown(reader: VisibleCluster): Promise<Known> {
-  const [all, nodes] = await Promise.all([reader.guests(), reader.nodes()]);
+/** `replicates`: the rules ask for replication. */
+export async function readKnown(reader: VisibleCluster, replicates: boolean): Promise<Known> {
+  const [all, nodes, jobs] = await Promise.all([reader.guests(), reader.nodes(), reader.replicationJobs()]);
   const up = nodes.filter(({ online }) => online).map(({ name }) => name);
-  const [services, jobs, backups, storages, looks] = await Promise.all([
+  const copied = new Set(jobs.filter(({ disabled, removing }) => !disabled && !removing).map(({ guest }) => guest));
+  const inQuestion = new Set(all.filter(({ vmid }) => replicates && !copied.has(vmid)).map(({ node }) => node));
+  const [services, backups, storages, looks] = await Promise.all([
     reader.haServices(),
-    reader.replicationJobs(),
     jobsIfSeen(() => reader.backupJobs()),
-    perNode(up, (name) => reader.storages(name)),
+    perNode(up, async (name) => (inQuestion.has(name) ? reader.storages(name) : [])),
     allInSlices(all, (guest) => attempt(() => reader.guestDetail(guest))),
   ]);
   const guests = looks.flatMap((look) => ('value' in look ? [look.value] : []));

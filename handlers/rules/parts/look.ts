@@ -22,20 +22,21 @@ export interface Around {
 }
 
 export async function lookAtGuests({ reader, defaults, clock, zone }: Around): Promise<Look> {
-  const known = await readKnown(reader);
+  const known = await readKnown(reader, replicates(defaults));
   const today = dateTime(clock.now(), zone).slice(0, 10);
   const all = await inSlices(known.guests, (some) => some.map((guest) => checkGuest(guest, defaults, known, today)));
   const checked = all.toSorted((a, b) => b.breaches.length - a.breaches.length || a.guest.vmid - b.guest.vmid);
   return { known, checked, gaps: gapsOf(known, defaults) };
 }
 
-function gapsOf({ backups, guests, storages, unread }: Known, { ct, rules }: Defaults): readonly string[] {
+const replicates = ({ ct, rules }: Defaults): boolean => rules.replication && ct.replicateTo.length > 0;
+
+function gapsOf({ backups, guests, storages, unread }: Known, defaults: Defaults): readonly string[] {
   const blind = [...new Set(guests.map(({ node }) => node))].filter((node) => !storages.has(node));
-  const replicates = rules.replication && ct.replicateTo.length > 0;
   return [
     ...(unread > 0 ? [`${count(unread, 'guest')} could not be checked: no answer from the node.`] : []),
-    ...(rules.backup && !backups ? ['Backup jobs could not be checked: the token may not see them.'] : []),
-    ...(replicates && blind.length > 0
+    ...(defaults.rules.backup && !backups ? ['Backup jobs could not be checked: the token may not see them.'] : []),
+    ...(replicates(defaults) && blind.length > 0
       ? [`Replication could not be checked on ${blind.join(', ')}: its storages could not be read.`]
       : []),
   ];

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { replicationMissingWeekly } from '../../../handlers/schedules/replication-missing.ts';
 import type { Json } from '../../../src/core/plan.ts';
 import type { Notice, ScheduleContext } from '../../../src/core/schedule.ts';
@@ -45,10 +45,10 @@ describe('replication missing', () => {
 
 describe('the schedule', () => {
   /** Sunday 15 November, 14:02 in Paris. */
-  const looks = async (four: FakeWorld, at: number, memory: { value?: Json }) => {
+  const looks = async (four: FakeWorld, at: number, memory: { value?: Json }, reader = fakeView(four)) => {
     const notices: Notice[] = [];
     const context = {
-      ...{ cluster: 'off', root: '/pve ', zone: 'Europe/Paris', defaults, reader: fakeView(four) },
+      ...{ cluster: 'off', root: '/pve ', zone: 'Europe/Paris', defaults, reader },
       clock: { now: () => at, wait: async () => undefined },
       recall: async () => memory.value,
       remember: async (value: Json) => void Object.assign(memory, { value }),
@@ -80,6 +80,19 @@ describe('the schedule', () => {
     expect(await looks(four, MONDAY, memory)).toEqual([]);
     four.services = [ha(117)];
     expect(await looks(four, MONDAY + 300_000, memory)).toEqual([['HA without a copy: CT 117 wiki is only on ovh2']]);
+  });
+
+  test('reads only that guest and its node while a notice stands open', async () => {
+    const memory = {};
+    const four = onZfs();
+    await looks(four, NOW, memory);
+    four.services = [ha(117)];
+    await looks(four, NOW + 300_000, memory);
+    const reader = fakeView(four);
+    const [details, storages] = [vi.spyOn(reader, 'guestDetail'), vi.spyOn(reader, 'storages')];
+    await looks(four, NOW + 600_000, memory, reader);
+    expect(details.mock.calls.map(([{ vmid }]) => vmid)).toEqual([117]);
+    expect(storages.mock.calls).toEqual([['ovh2']]);
   });
 
   test('says at once that a guest came under HA without a copy, and when that has ended', async () => {
