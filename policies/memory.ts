@@ -15,6 +15,8 @@ const KEPT = 256;
 export class Memory {
   readonly #blind: ReadonlySet<string>;
   readonly #answers = new Map<string, boolean>();
+  /** A list asks with the very same person and context for each guest, so its key is made once. */
+  #last: { readonly question: Question; readonly key: string } | undefined;
 
   constructor(policies: readonly Policy[], actions: readonly PolicyAction[]) {
     const looking = policies.filter(({ json }) => looksAtResource(json)).map(({ json }) => json.action);
@@ -26,14 +28,24 @@ export class Memory {
   }
 
   /** The remembered answer, or that of `ask`. */
-  answer({ person, action, resource, context }: Question, ask: () => boolean): boolean {
-    if (!this.#blind.has(action)) return ask();
-    const key = JSON.stringify([person.id, person.automation, person.roles, action, resource.type, context]);
+  answer(question: Question, ask: () => boolean): boolean {
+    if (!this.#blind.has(question.action)) return ask();
+    const key = this.#keyOf(question);
     const known = this.#answers.get(key);
     if (known !== undefined) return known;
     const answer = ask();
     if (this.#answers.size >= KEPT) this.#answers.clear();
     this.#answers.set(key, answer);
     return answer;
+  }
+
+  #keyOf(question: Question): string {
+    const { person, action, resource, context } = question;
+    const last = this.#last?.question;
+    const same = last?.person === person && last.context === context && last.action === action;
+    if (this.#last && same && last.resource.type === resource.type) return this.#last.key;
+    const key = JSON.stringify([person.id, person.automation, person.roles, action, resource.type, context]);
+    this.#last = { question, key };
+    return key;
   }
 }

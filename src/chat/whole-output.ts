@@ -17,22 +17,17 @@ export function withWholeOutput(card: Card, command: string): Card {
 /** Columns beside each other, however wide: a file can be scrolled. */
 function asText({ columns, rows }: Table): string {
   const lines = [columns, ...rows];
-  const cells = columns.map((_, at) => padded(lines.map((row) => row[at] ?? '')));
-  return lines
-    .map((_, n) =>
-      cells
-        .map((column) => column[n])
-        .join('  ')
-        .trimEnd(),
-    )
-    .join('\n');
+  const writers = columns.map((_, at) => padder(lines.map((row) => row[at] ?? '')));
+  return lines.map((_, n) => writers.reduce((line, write) => line + write(n), '').trimEnd()).join('\n');
 }
 
-/** All as wide as the widest. */
-function padded(column: readonly string[]): readonly string[] {
+const GAP = 2;
+
+/** Gives the cell of a line, with blanks up to where the next column begins. */
+function padder(column: readonly string[]): (line: number) => string {
   const plain = isPlain(column.join(''));
   const cells = plain ? column : column.map(visible);
   const widths = cells.map((cell) => (plain ? cell.length : columnsOf(cell)));
-  const widest = widths.reduce((most, width) => Math.max(most, width), 0);
-  return cells.map((cell, n) => cell + ' '.repeat(widest - widths[n]!));
+  const blanks = ' '.repeat(widths.reduce((most, width) => Math.max(most, width), 0) + GAP);
+  return (line) => cells[line] + blanks.slice(widths[line]);
 }
