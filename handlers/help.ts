@@ -25,9 +25,10 @@ export const help = defineCommand({
   needsCluster: false,
   async answer({ command }, context) {
     const wanted = (command ?? '').toLowerCase().replace(/\s+/g, ' ').trim();
-    if (wanted === '') return overview(context);
-    const exact = context.menu.find((entry) => entry.name === wanted);
-    const same = context.menu.filter((entry) => nounOf(entry) === wanted);
+    const menu = await context.menu();
+    if (wanted === '') return overview(menu, context);
+    const exact = menu.find((entry) => entry.name === wanted);
+    const same = menu.filter((entry) => nounOf(entry) === wanted);
     if (exact && same.length <= 1) return details(exact, context);
     if (same.length > 0) return noun(wanted, same, context);
     return fail('not-found', {
@@ -40,7 +41,7 @@ export const help = defineCommand({
 
 const nounOf = (entry: MenuEntry): string => entry.name.split(' ')[0]!;
 
-function overview({ menu, root, asker }: ReadContext): Card {
+function overview(menu: readonly MenuEntry[], { root, asker }: ReadContext): Card {
   const nouns = new Map<string, string[]>();
   for (const entry of menu) {
     const [first, ...rest] = entry.name.split(' ');

@@ -13,9 +13,10 @@ export const whoami = defineCommand({
   needsCluster: false,
   async answer(_options, { asker, menu, clusters, factor, root, zone }) {
     const enrolled = await factor(asker.id);
+    const entries = await menu();
     const accounts = Object.entries(asker.accounts).map(([platform, id]) => `${platform} ${id}`);
     const commands = (risks: readonly string[]) =>
-      menu.filter((entry) => risks.includes(entry.risk)).map((entry) => entry.name);
+      entries.filter((entry) => risks.includes(entry.risk)).map((entry) => entry.name);
     const reads = commands(['read']);
     const changes = commands(['routine', 'disruptive', 'destructive']);
     return {

@@ -35,9 +35,7 @@ export const backupCalendar = defineCommand({
       tone: isBad ? 'warning' : 'good',
       lines: [...(look.blind ? [LACKING] : []), ...(isBad ? [`Next: ${root}backup list`] : [])],
       picture: calendarPicture({ last, guests }),
-      offers: offersFor(guests, uncovered(all, look.jobs)).filter(({ command }) =>
-        context.menu.some(({ name }) => name === command),
-      ),
+      offers: offersFor(guests, uncovered(all, look.jobs)).filter(({ command }) => context.mayRun(command)),
     };
   },
 });

@@ -91,12 +91,12 @@ const OFFERED = 2;
 function offersFor(
   each: readonly (readonly [Version, string])[],
   { guest, path, contents }: { readonly guest: Guest; readonly path: FilePath; readonly contents: boolean },
-  { menu, nodes }: ReadContext,
+  { mayRun, nodes }: ReadContext,
 ): readonly Offer[] {
   const [current] = each;
   const older = each.filter(([{ source, type }, mark]) => source !== 'live' && type !== 'unread' && mark !== '');
   const canCompare = contents && current?.[0].source === 'live';
-  const canRestore = nodes.has(guest.node) && menu.some(({ name }) => name === 'file restore');
+  const canRestore = nodes.has(guest.node) && mayRun('file restore');
   return older.slice(0, OFFERED).flatMap(([{ name }, mark]) => {
     const version = older.length > 1 ? ` ${mark.replace('?', '')}` : '';
     const options = {

@@ -26,12 +26,12 @@ export const rulesCheck = defineCommand({
 const NOTHING: NodeLook = { checked: [], gaps: [] };
 
 function cardOf(look: Look, nodes: NodeLook, addresses: readonly string[], context: ReadContext): Answered {
-  const { menu, reader, root } = context;
+  const { mayRun, reader, root } = context;
   const { checked, gaps } = look;
   const broken = checked.filter(isBroken);
   const open = nodes.checked.filter(({ breaches }) => breaches.length > 0);
   const fixable = broken.find(({ breaches }) => breaches.some((breach) => breach.fixable));
-  const offers = menu.some(({ name }) => name === 'rules fix') ? offersFor(broken) : [];
+  const offers = mayRun('rules fix') ? offersFor(broken) : [];
   const details = [
     ...exceptionsIn(checked),
     ...(nodes.blind ? ['Logins to the nodes are not checked: the bot has no SSH access to them.'] : []),

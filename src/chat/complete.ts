@@ -74,11 +74,9 @@ const valuesAnywhere: Readonly<
   Record<Anywhere, (asking: Asking & { readonly contexts: Contexts }) => Promise<readonly Choice[]>>
 > = {
   cluster: async ({ contexts, person, query }) => contexts.clusters(person, query.place).map(same),
-  async command({ contexts, parts, person, query }) {
+  async command({ contexts, person, query }) {
     const [first] = contexts.clusters(person, query.place);
-    return [...parts.registry.commands.values()]
-      .filter((command) => contexts.mayRun(command, person, query.place, first))
-      .map((command) => same(shownName(command)));
+    return (await contexts.runnable(person, query.place, first)).map((command) => same(shownName(command)));
   },
   async person({ contexts, parts: { config, people }, person, query }) {
     // Who there is, is told only to those who see some cluster.

@@ -1,6 +1,6 @@
 import { anyGuest, verdictFor } from '../access/explain.ts';
 import { everybody, finder, recordsOf } from '../access/github-links.ts';
-import { guestResource, question, requestResource } from '../access/questions.ts';
+import { guestResource, question, reading, requestResource, type Scene } from '../access/questions.ts';
 import { menuEntry } from '../commands/registry.ts';
 import { botHome } from '../config/bot-home.ts';
 import { sitesOf } from '../config/sites.ts';
@@ -11,12 +11,18 @@ import { fail } from '../core/failure.ts';
 import type { Alerts, Incident } from '../core/incident.ts';
 import type { Person } from '../core/person.ts';
 import type { Resource } from '../core/policy.ts';
+import { inSlices } from '../core/slices.ts';
 import { rootOf } from '../requests/planning.ts';
 import type { ChatParts } from './parts.ts';
+
+const COMMANDS_AT_ONCE = 5;
+/** All are dropped beyond: each is of use for one minute of the clock. */
+const MENUS_KEPT = 64;
 
 /** What a handler is given to work with: only what this person, in this place, may see. */
 export class Contexts {
   readonly #parts: ChatParts;
+  readonly #menus = new Map<string, readonly Command[]>();
 
   constructor(parts: ChatParts) {
     this.#parts = parts;
@@ -71,9 +77,6 @@ export class Contexts {
       return judge.decide(question(scene, action, 'read', about, { early: guest === undefined })).answer !== 'denied';
     };
     const seen = once(() => this.clusters(person, place));
-    const menu = once(() =>
-      [...registry.commands.values()].filter((entry) => this.mayRun(entry, person, place, name)).map(menuEntry),
-    );
     let reader: VisibleCluster | undefined;
     const named = (): ClusterConnection =>
       clusters.get(cluster ?? '') ??
@@ -93,9 +96,10 @@ export class Contexts {
       },
       sites: sitesOf(config, cluster ?? ''),
       bot: botHome(config),
-      // Asked for by few and one policy question per command: `quorum` need not wait for thirty answers.
-      get menu() {
-        return menu();
+      menu: async () => (await this.runnable(person, place, name)).map(menuEntry),
+      mayRun: (asked) => {
+        const found = registry.commands.get(asked);
+        return found !== undefined && this.mayRun(found, person, place, name);
       },
       may,
       could: async (asked, who, guest) => {
@@ -139,9 +143,27 @@ export class Contexts {
     return this.#parts.planning.clusters(person, place);
   }
 
-  mayRun(command: Command, person: Person, place: Place, cluster: string | undefined): boolean {
-    const { judge, planning } = this.#parts;
+  /** One question to the policies per command, so the answer is kept under all that they are told. */
+  async runnable(person: Person, place: Place, cluster: string | undefined): Promise<readonly Command[]> {
+    const { planning, registry } = this.#parts;
     const scene = planning.scene(person, place, cluster ?? '');
+    const key = JSON.stringify([reading(scene), cluster]);
+    const known = this.#menus.get(key);
+    if (known) return known;
+    const allowed = (some: readonly Command[]) => some.filter((command) => this.#mayRun(command, scene, cluster));
+    const commands = await inSlices([...registry.commands.values()], allowed, COMMANDS_AT_ONCE);
+    if (this.#menus.size >= MENUS_KEPT) this.#menus.clear();
+    this.#menus.set(key, commands);
+    return commands;
+  }
+
+  mayRun(command: Command, person: Person, place: Place, cluster: string | undefined): boolean {
+    return this.#mayRun(command, this.#parts.planning.scene(person, place, cluster ?? ''), cluster);
+  }
+
+  #mayRun(command: Command, scene: Scene, cluster: string | undefined): boolean {
+    const { judge } = this.#parts;
+    const { person } = scene;
     const resource =
       (command.needsCluster === false && !('turn' in command)) || cluster === undefined
         ? ({ type: 'Bot' } as const)

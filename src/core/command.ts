@@ -190,7 +190,9 @@ export interface ReadContext extends AskContext {
   readonly sites: readonly Site[];
   readonly bot: BotHome;
   /** Commands the asker may run. */
-  readonly menu: readonly MenuEntry[];
+  menu(): Promise<readonly MenuEntry[]>;
+  /** Whether this command is among them. */
+  mayRun(command: string): boolean;
   /** Whether the asker may take a Cedar action that looks, on the cluster without looking at details, or on this guest. */
   readonly may: (action: string, guest?: Guest) => boolean;
   /** What policy would answer that person here and now, if they gave this command, about this guest or any. */
