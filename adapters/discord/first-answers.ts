@@ -1,10 +1,13 @@
 import { STATUS_CODES } from 'node:http';
+import { setTimeout as delay } from 'node:timers/promises';
 import { DefaultRestOptions, DefaultUserAgent, REST, type ResponseLike, type RouteLike } from 'discord.js';
 import { type Dispatcher, errors, getGlobalDispatcher } from 'undici';
 import { RETRIES, restOptions } from './rest.ts';
 
 const HEADERS = { 'content-type': 'application/json', 'user-agent': DefaultUserAgent };
 const { timeout, version, makeRequest } = DefaultRestOptions;
+/** The longest that the work behind one answer waits for the answers to others. */
+const GIVES_WAY_MS = 100;
 
 /**
  * First answers to interactions, which are in a hurry and need neither the bot's token nor a place in a queue. They are
@@ -14,6 +17,7 @@ export function firstAnswers(apiUrl: string) {
   const options = restOptions(apiUrl, RETRIES);
   const base = `${options.api}/v${version}`;
   const failed = new Map<string, Promise<Dispatcher.ResponseData>>();
+  const giveWay = together();
   const rest = new REST({
     ...options,
     makeRequest(url, init) {
@@ -35,13 +39,28 @@ export function firstAnswers(apiUrl: string) {
       headersTimeout: timeout,
       bodyTimeout: timeout,
     });
-    const response = await tried.catch(() => undefined); // discord.js gets the error below
+    const response = await giveWay(tried.catch(() => undefined)); // discord.js gets the error below
     if (response && response.statusCode < 300) return await contentOf(response);
     failed.set(url, tried);
     return await rest.post(route, { auth: false, body, query: new URLSearchParams(query) });
   }
 
   return { post, rest };
+}
+
+/** Calls that are under way at once end at once, so that no command works while another waits to be acknowledged. */
+function together(): <T>(call: Promise<T>) => Promise<T> {
+  let underWay = 0;
+  let none = Promise.withResolvers<void>();
+  return async (call) => {
+    if (underWay++ === 0) none = Promise.withResolvers();
+    try {
+      return await call;
+    } finally {
+      if (--underWay === 0) none.resolve();
+      await Promise.race([none.promise, delay(GIVES_WAY_MS, undefined, { ref: false })]);
+    }
+  };
 }
 
 const contentOf = ({ headers, body }: Dispatcher.ResponseData): Promise<unknown> =>

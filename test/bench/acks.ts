@@ -130,8 +130,11 @@ function onDiscord(discord: FakeDiscord): Bot {
       if (status !== 'ok' || type !== 5) throw new Error(`a command was not deferred: ${status} ${type}`);
       return performance.now() - begin;
     });
-    const first = () => discord.world.messages.findLast((message) => message.id === interaction.originalId);
-    const answered = discord.waitFor(() => first()?.loading === false, 'an answer', 60_000).then(() => undefined);
+    // Looked up once: a search at every change would cost more than what is measured.
+    const answered = acked.then(async () => {
+      const first = discord.world.messages.findLast((message) => message.id === interaction.originalId);
+      await discord.waitFor(() => first?.loading === false, 'an answer', 60_000);
+    });
     return { acked, answered };
   };
 }

@@ -27,8 +27,8 @@ interface Footprint {
 const KINDS = { slack: 'Slack', discord: 'Discord', both: 'Slack and Discord' } as const;
 type Kind = keyof typeof KINDS;
 
-/** By then V8 has given back what the start took, and the worker that drew the first picture has ended. */
-const REST_MS = 45_000;
+/** By then V8 has given back what the start took. */
+const REST_MS = 30_000;
 /** Between one bot's first answer and the start of the next, for its first look at the cluster. */
 const APART_MS = 2000;
 

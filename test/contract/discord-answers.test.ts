@@ -130,6 +130,13 @@ test.each([
   expect(room.desk.handled).toEqual(['ct list']);
 });
 
+test('commands that come together are all acknowledged and answered, each once', async () => {
+  const asked = Array.from({ length: 10 }, () => alice().uses('quorum'));
+  await room.discord.waitFor(() => asked.every(({ answers }) => answers.some(({ loading }) => !loading)));
+  expect(room.discord.calls('callback')).toHaveLength(10);
+  expect(room.desk.asks).toHaveLength(10);
+});
+
 test('a command whose acknowledgement Discord refused does not run: the person was told that it failed', async () => {
   room.discord.failNext('callback', { kind: 'error', error: 'Unknown interaction' });
   alice().uses('ct list');
