@@ -67,7 +67,12 @@ function packaged(): string {
 }
 
 /** The product as people start it, with a config file and a store on disk of its own. */
-export function startOurs(folder: string, cluster: Cluster, platforms: Platforms): Running {
+export function startOurs(
+  folder: string,
+  cluster: Cluster,
+  platforms: Platforms,
+  more: { readonly config?: object; readonly flags?: readonly string[] } = {},
+): Running {
   mkdirSync(folder, { recursive: true });
   const file = join(folder, 'bascule.yaml');
   const { urls, fingerprint, token } = cluster;
@@ -82,8 +87,8 @@ export function startOurs(folder: string, cluster: Cluster, platforms: Platforms
     },
   };
   // JSON is YAML.
-  writeFileSync(file, JSON.stringify(config));
-  return run(packaged(), ['start', '--config', file], {}, flags());
+  writeFileSync(file, JSON.stringify({ ...config, ...more.config }));
+  return run(packaged(), ['start', '--config', file], {}, [...flags(), ...(more.flags ?? [])]);
 }
 
 const slackWay = (slack: FakeSlack, port: number | undefined) =>

@@ -13,6 +13,9 @@ export interface Running {
   prints(part: string): Promise<string>;
   /** Resident memory, MB (10^6 bytes), as the kernel counts it. */
   resident(): number;
+  /** Milliseconds of CPU so far, of all its threads. */
+  cpu(): number;
+  signal(name: NodeJS.Signals): void;
   end(): Promise<void>;
 }
 
@@ -77,6 +80,11 @@ export function run(
       const kilobytes = /^VmRSS:\s*(\d+) kB/m.exec(readFileSync(`/proc/${child.pid}/status`, 'utf8'))?.[1];
       return (Number(kilobytes) * 1024) / 1e6;
     },
+    cpu() {
+      const [user, system] = readFileSync(`/proc/${child.pid}/stat`, 'utf8').split(') ')[1]!.split(' ').slice(11, 13);
+      return (Number(user) + Number(system)) * 10;
+    },
+    signal: (name) => void child.kill(name),
     async end() {
       ending = true;
       child.kill('SIGTERM');

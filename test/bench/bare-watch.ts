@@ -1,0 +1,29 @@
+import { setTimeout } from 'node:timers/promises';
+import { Agent, request } from 'undici';
+import { Calendar, nothingKnown, questions, STATUS } from '../../src/monitoring/endpoints.ts';
+
+/** The requests of the first release at its pace, and `JSON.parse`: nothing is checked, judged or stored. */
+const { url, clusters, nodes, watch } = JSON.parse(process.argv[2]!);
+
+const known = {
+  ...nothingKnown,
+  nodes: Object.fromEntries(Array.from({ length: nodes }, (_, n) => [`node${n + 1}`, true])),
+  backups: [{ node: 'node1', storage: 'backups' }],
+};
+const ASKED_THEN = /^\/cluster\/|\/(replication|disks\/zfs|tasks|certificates\/info|apt\/update|content)(\?|$)/;
+const all = questions(known, watch).filter(({ endpoint }) => ASKED_THEN.test(endpoint));
+
+async function watchOne(): Promise<never> {
+  const dispatcher = new Agent({ connections: 16, allowH2: false, connect: { rejectUnauthorized: false } });
+  const get = async ({ endpoint }: { readonly endpoint: string }) =>
+    JSON.parse(await (await request(`${url}/api2/json${endpoint}`, { dispatcher })).body.text());
+  const calendar = new Calendar();
+  for (;;) {
+    const next = setTimeout(watch.status * 1000 * (1 - 0.05 * Math.random()));
+    await get({ endpoint: STATUS });
+    await Promise.all(calendar.take(all, Date.now()).map(get));
+    await next;
+  }
+}
+
+await Promise.all(Array.from({ length: clusters }, watchOne));

@@ -1,0 +1,104 @@
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { configSchema } from '../../src/config/schema.ts';
+import type { Size } from '../fakes/calm-cluster.ts';
+import type { FakeSlack } from '../platforms/slack.ts';
+import { ALICE, type Cluster, OPS, openSlack, startBareBolt, startOurs } from './bots.ts';
+import { openLargeCluster } from './large-cluster.ts';
+import { run } from './processes.ts';
+import { spread } from './stats.ts';
+import type { Row } from './table.ts';
+
+/** The whole bot in real time over HTTPS, watching large estates at the default intervals. */
+
+const READY = 'bascule is ready';
+const SMALL: Size = { nodes: 10, guests: 250, type: 'lxc' };
+const LARGE: Size = { nodes: 500, guests: 2500, type: 'qemu' };
+
+function settings({ urls, token, fingerprint }: Cluster, count: number) {
+  const one = { urls, token, fingerprints: [fingerprint], alerts: [{ slack: OPS }] };
+  const clusters = Object.fromEntries(Array.from({ length: count }, (_, n) => [`c${n + 1}`, one]));
+  return { clusters };
+}
+
+/** After the first look, and before the questions that come every 15 minutes or less often. */
+export function watching(folder: string, quick: boolean): Promise<Row[]> {
+  const minutes = quick ? 1 : 5;
+  return Promise.all([cpuOf(folder, 10, SMALL, minutes), cpuOf(folder, 1, LARGE, minutes)]);
+}
+
+async function cpuOf(folder: string, clusters: number, size: Size, minutes: number): Promise<Row> {
+  const [cluster, slack] = [await openLargeCluster(size), await openSlack()];
+  const config = settings(cluster, clusters);
+  const { watch } = configSchema.parse({ clusters: { c1: { urls: cluster.urls, token: cluster.token } }, people: {} })
+    .clusters['c1']!;
+  const ours = startOurs(join(folder, `watch-${size.nodes}`), cluster, { slack }, { config });
+  const bare = run('test/bench/bare-watch.ts', [JSON.stringify({ url: cluster.urls[0], clusters, ...size, watch })]);
+  const passes = (ms: number) => ours.during(bare.during(setTimeout(ms)));
+  try {
+    await ours.prints(READY);
+    await passes(85_000);
+    const before = { ours: ours.cpu(), bare: bare.cpu() };
+    await passes(minutes * 60_000);
+    return {
+      what: `CPU a minute of watching ${clusters} × ${size.nodes} nodes, ${size.guests} guests each`,
+      measured: (ours.cpu() - before.ours) / minutes,
+      baseline: (bare.cpu() - before.bare) / minutes,
+      unit: 'ms',
+      aim: 1.5,
+    };
+  } finally {
+    await Promise.all([ours.end(), bare.end()]);
+    await Promise.all([cluster.close(), slack.stop()]);
+  }
+}
+
+/** From the moment the bot is ready, through its first look at 500 nodes and the rounds of a minute. */
+export async function firstLook(folder: string, quick: boolean): Promise<Row[]> {
+  const ms = quick ? 15_000 : 70_000;
+  const [cluster, slack, bareSlack] = [await openLargeCluster(LARGE), await openSlack(), await openSlack()];
+  const flags = ['--import', join(import.meta.dirname, 'block-probe.js')];
+  const ours = startOurs(join(folder, 'first-look'), cluster, { slack }, { config: settings(cluster, 1), flags });
+  try {
+    await ours.prints(READY);
+    ours.signal('SIGUSR2');
+    const before = ours.cpu();
+    const acks = await ours.during(commands(slack, ms));
+    const share = (ours.cpu() - before) / ms;
+    await ours.end();
+    const longest = Number((await ours.prints('longest block')).split(' ').at(-1));
+    const [measured, baseline] = [spread(acks), spread(await besideNeighbour(bareSlack, share, ms))];
+    const what = `slash to ack meanwhile, none of ${acks.length} lost`;
+    return [
+      { what: 'longest block at 500 nodes, first look included', measured: longest, unit: 'ms', aim: 50 },
+      { what: `${what}, p50`, measured: measured.p50, baseline: baseline.p50, unit: 'ms' },
+      { what: `${what}, p99`, measured: measured.p99, baseline: baseline.p99, unit: 'ms', aim: 1.5 },
+    ];
+  } finally {
+    await ours.end();
+    await Promise.all([cluster.close(), slack.stop(), bareSlack.stop()]);
+  }
+}
+
+async function besideNeighbour(slack: FakeSlack, share: number, ms: number): Promise<number[]> {
+  const [bolt, neighbour] = [startBareBolt(slack), run('test/bench/neighbour.js', [String(share)])];
+  try {
+    await bolt.prints('ready');
+    return await bolt.during(commands(slack, ms));
+  } finally {
+    await Promise.all([bolt.end(), neighbour.end()]);
+  }
+}
+
+/** Ten a second, whether the last was acknowledged or not. Slack gives one up after 3 s. */
+async function commands(slack: FakeSlack, ms: number): Promise<number[]> {
+  const one = async (_: unknown, index: number) => {
+    await setTimeout(index * 100);
+    const begin = performance.now();
+    const { status } = await slack.user(ALICE.slack).says('/pve approval list', { channel: OPS }).acked();
+    const took = performance.now() - begin;
+    if (status !== 'ok' || took > 3000) throw new Error(`a command was lost: ${status} after ${took} ms`);
+    return took;
+  };
+  return Promise.all(Array.from({ length: ms / 100 }, one));
+}
