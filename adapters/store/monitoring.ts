@@ -1,4 +1,5 @@
 import type { Kysely } from 'kysely';
+import { givingWay, stringified } from '../../src/core/give-way.ts';
 import type { Hint, StoredMonitoring } from '../../src/core/news.ts';
 import { type Tables, text } from './schema.ts';
 
@@ -13,13 +14,17 @@ export async function saveWatch(db: Kysely<Tables>, cluster: string, { at, memor
   const row = {
     cluster: text(cluster),
     at,
-    memory_json: JSON.stringify(memory),
+    memory_json: await givingWay(stringified(memory, 2)),
     untaken_json: JSON.stringify(untaken),
   };
   await db
     .insertInto('watch_memory')
     .values(row)
-    .onConflict((c) => c.column('cluster').doUpdateSet(row))
+    .onConflict((c) =>
+      c
+        .column('cluster')
+        .doUpdateSet((e) => ({ at, memory_json: e.ref('excluded.memory_json'), untaken_json: row.untaken_json })),
+    )
     .execute();
 }
 

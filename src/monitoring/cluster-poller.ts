@@ -149,7 +149,8 @@ export class ClusterPoller {
     for (const coming of inTurn(asked, ({ endpoint }) => this.#connection.look(endpoint))) {
       const answer = await coming;
       if (performance.now() - begun >= AT_A_TIME) {
-        // Commands of people go first.
+        // Commands of people go first. Right after an answer, the first turn comes before any socket is read again.
+        await setImmediate();
         await setImmediate();
         begun = performance.now();
       }

@@ -1,14 +1,15 @@
 import type { MonitoringRules } from '../config/schema.ts';
+import { givingWay, type Stepwise } from '../core/give-way.ts';
 import type { MonitoringLimits, News, Observation } from '../core/news.ts';
 import { LostLead } from '../core/store.ts';
 import {
   blankMemory,
   DEFAULT_LIMITS,
   type DetectorMemory,
-  pass,
+  passing,
   readMemory,
   type Watched,
-  watch,
+  watching,
 } from './detectors/index.ts';
 import type { PollCounts, PollerParts } from './parts.ts';
 
@@ -23,10 +24,12 @@ export class ClusterMemory {
   readonly #counts: PollCounts;
   #memory: DetectorMemory | undefined;
   #fresh: News[] = [];
+  /** The first of the fresh ones, which the store has. */
+  #stored: readonly News[] = [];
   #keptAt = Number.NEGATIVE_INFINITY;
   #newsAt = Number.NEGATIVE_INFINITY;
   #dirty = false;
-  #saving: Promise<unknown> | undefined;
+  #changing: Promise<void> = Promise.resolve();
   #writing: Promise<void> = Promise.resolve();
 
   constructor(cluster: string, parts: PollerParts, counts: PollCounts) {
@@ -41,29 +44,32 @@ export class ClusterMemory {
   }
 
   see(observation: Observation): Promise<void> {
-    return this.#step((memory, onDefect) => watch(memory, observation, this.#limits, onDefect), observation);
+    return this.#step((memory, onDefect) => watching(memory, observation, this.#limits, onDefect), observation);
   }
 
   /** Time passes: silence is news too. */
   pass(): Promise<void> {
-    return this.#step((memory, onDefect) => pass(memory, this.#parts.clock.now() / 1000, this.#limits, onDefect));
+    return this.#step((memory, onDefect) => passing(memory, this.#parts.clock.now() / 1000, this.#limits, onDefect));
   }
 
-  async #step(
-    take: (memory: DetectorMemory, onDefect: (error: unknown) => void) => Watched,
+  #step(
+    take: (memory: DetectorMemory, onDefect: (error: unknown) => void) => Stepwise<Watched>,
     observation?: Observation,
   ): Promise<void> {
-    // Memory changes in place: the store must not get it ahead of the news that came of it.
-    while (this.#saving) await this.#saving;
     const onDefect = (error: unknown) => this.#defect(error, observation);
-    this.#dirty = true;
-    try {
-      const { news } = take(this.#memory!, onDefect);
+    return this.#alone(async () => {
+      this.#dirty = true;
+      const { news } = await givingWay(take(this.#memory!, onDefect));
       this.#fresh.push(...news);
       if (news.length > 0) this.#newsAt = this.#parts.clock.now();
-    } catch (error) {
-      onDefect(error);
-    }
+    }).catch(onDefect);
+  }
+
+  /** Memory changes in place: no other answer meets it half changed, and the store never gets it ahead of its news. */
+  #alone(work: () => Promise<void>): Promise<void> {
+    const mine = this.#changing.then(work);
+    this.#changing = mine.catch(() => undefined);
+    return mine;
   }
 
   /** A watcher that cannot bear an answer is our defect, and must not end the watch. */
@@ -81,8 +87,8 @@ export class ClusterMemory {
     return this.#written(async () => {
       if (this.#fresh.length === 0) return;
       const { store, onNews, log } = this.#parts;
-      const untaken = [...this.#fresh];
       await this.#save();
+      const untaken = this.#stored;
       try {
         await onNews(this.#cluster, untaken);
       } catch (error) {
@@ -93,6 +99,7 @@ export class ClusterMemory {
       }
       await store.newsTaken(this.#cluster);
       this.#fresh = this.#fresh.slice(untaken.length);
+      this.#stored = [];
       this.#counts.news += untaken.length;
     });
   }
@@ -107,16 +114,15 @@ export class ClusterMemory {
     if (now - this.#keptAt >= KEPT_EVERY || now - this.#newsAt < RESTLESS) await this.keep();
   }
 
-  async #save(): Promise<void> {
+  #save(): Promise<void> {
     const { store, clock } = this.#parts;
-    if (!this.#memory || !this.#dirty) return;
-    this.#dirty = false;
-    this.#keptAt = clock.now();
-    const saved = store.saveWatch(this.#cluster, { at: this.#keptAt, memory: this.#memory, untaken: [...this.#fresh] });
-    this.#saving = Promise.allSettled([saved]).then(() => {
-      this.#saving = undefined;
+    return this.#alone(async () => {
+      if (!this.#memory || !this.#dirty) return;
+      this.#dirty = false;
+      this.#keptAt = clock.now();
+      this.#stored = [...this.#fresh];
+      await store.saveWatch(this.#cluster, { at: this.#keptAt, memory: this.#memory, untaken: this.#stored });
     });
-    await saved;
   }
 
   #written(work: () => Promise<void>): Promise<void> {
@@ -131,7 +137,8 @@ export class ClusterMemory {
     const kept = await this.#parts.store.watchMemory(this.#cluster);
     if (this.#memory) return;
     this.#memory = kept ? readMemory(kept.memory, this.#cluster) : blankMemory(this.#cluster);
-    this.#fresh = [...(kept?.untaken ?? []), ...this.#fresh];
+    this.#stored = kept?.untaken ?? [];
+    this.#fresh = [...this.#stored, ...this.#fresh];
   }
 
   get #limits() {

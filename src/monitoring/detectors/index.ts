@@ -1,3 +1,4 @@
+import { inOneGo, type Stepwise } from '../../core/give-way.ts';
 import type { Detector, DetectorWorld, MonitoringLimits, News, Observation } from '../../core/news.ts';
 import { blankWorld, seeWorld, type WorldMemory } from './cluster-state.ts';
 import { otherDetectors } from './detector-list.ts';
@@ -68,20 +69,34 @@ const giveUp: OnDefect = (error) => {
  * What one answer means. An answer through a node without quorum describes a frozen past (pve-ha-manager 5.2): only watchers
  * that ask for such answers (`frozen`) see it.
  */
-export function watch(memory: DetectorMemory, seen: Observation, limits = DEFAULT_LIMITS, onDefect = giveUp): Watched {
+export const watch = (...given: Parameters<typeof watching>): Watched => inOneGo(watching(...given));
+
+export function* watching(
+  memory: DetectorMemory,
+  seen: Observation,
+  limits = DEFAULT_LIMITS,
+  onDefect = giveUp,
+): Stepwise<Watched> {
   // Whole seconds, as Proxmox counts them.
   const observation = Number.isInteger(seen.at) ? seen : { ...seen, at: Math.floor(seen.at) };
   const said = quorumSaid(observation);
   if (said !== undefined) memory.quorate[observation.via] = said;
   const frozen = memory.quorate[observation.via] === false;
   if (!frozen) seeWorld(memory.world, observation);
-  return step(memory, limits, onDefect, wanting(observation.endpoint), (watcher, part, world) =>
+  return yield* step(memory, limits, onDefect, wanting(observation.endpoint), (watcher, part, world) =>
     !frozen || watcher.frozen ? watcher.see(part, observation, world) : undefined,
   );
 }
 
 /** What it means that it is now `at`, epoch seconds. */
-export function pass(memory: DetectorMemory, at: number, limits = DEFAULT_LIMITS, onDefect = giveUp): Watched {
+export const pass = (...given: Parameters<typeof passing>): Watched => inOneGo(passing(...given));
+
+export function passing(
+  memory: DetectorMemory,
+  at: number,
+  limits = DEFAULT_LIMITS,
+  onDefect = giveUp,
+): Stepwise<Watched> {
   return step(memory, limits, onDefect, timed, (watcher, part, world) => watcher.pass?.(part, Math.floor(at), world));
 }
 
@@ -102,17 +117,18 @@ function wanting(endpoint: string): readonly Detector[] {
 
 type Told = (watcher: Detector, part: object, world: DetectorWorld) => ReturnType<Detector['see']> | undefined;
 
-function step(
+function* step(
   memory: DetectorMemory,
   limits: MonitoringLimits,
   onDefect: OnDefect,
   watchers: readonly Detector[],
   tell: Told,
-): Watched {
+): Stepwise<Watched> {
   const { parts } = memory;
   const world = new World(memory, limits);
   const news: News[] = [];
   for (const watcher of watchers) {
+    yield;
     try {
       const told = tell(watcher, parts[watcher.name] ?? structuredClone(watcher.blank), world);
       if (!told) continue;
