@@ -6,6 +6,7 @@ import { notHere } from '../system/node/stage.ts';
 import { discordAck, slackHttp, slackSocket } from './acks.ts';
 import { openCluster } from './bots.ts';
 import { type Duel, type Sides, WIDTH } from './duel.ts';
+import { firstLook, watching } from './estates.ts';
 import { benchFiles } from './files.ts';
 import { footprintRows } from './footprint.ts';
 import { rowsOf } from './in-process.ts';
@@ -27,6 +28,8 @@ const parts = {
   quorum,
   store: () => rowsOf('test/bench/store.ts', folder),
   lists: () => rowsOf('test/bench/lists.ts', folder),
+  watching: () => watching(folder, quick),
+  'first-look': () => firstLook(folder, quick),
   openssh,
   files,
   footprint: footprints,
