@@ -1,7 +1,8 @@
+import type { Clock } from '../core/clock.ts';
 import type { News, Observation } from '../core/news.ts';
 import type { ChangedKey } from '../core/nodes.ts';
 import type { Address } from '../core/spread.ts';
-import type { StoredStep } from '../core/store.ts';
+import type { Store, StoredStep } from '../core/store.ts';
 import type { RunnerSide } from '../runs/parts.ts';
 
 /** What the owner of a cluster and the leader tell each other. Letters rest in the store: they are part of its format. */
@@ -32,3 +33,16 @@ export const toOwner = (cluster: string, letter: ToOwner): [Address, ToOwner] =>
   { reader: 'owner', cluster, topic: letter.kind },
   letter,
 ];
+
+const LOOK = 250;
+
+/** Waits until the leader has dealt with all news of the cluster. False: `signal` came first. */
+export async function newsAreRead(
+  cluster: string,
+  { store, clock }: { readonly store: Pick<Store, 'letters'>; readonly clock: Clock },
+  signal: AbortSignal,
+): Promise<boolean> {
+  const [address] = toLeader(cluster, { kind: 'news', news: [] });
+  while (!signal.aborted && (await store.letters.next(address))) await clock.wait(LOOK, signal);
+  return !signal.aborted;
+}

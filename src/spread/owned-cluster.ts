@@ -12,7 +12,7 @@ import type { RunnerParts, RunnerSide } from '../runs/parts.ts';
 import { Runner } from '../runs/runner.ts';
 import { Interrupted } from '../runs/step.ts';
 import { Inbox } from './inbox.ts';
-import { type Checked, type ToLeader, type ToOwner, toLeader } from './letters.ts';
+import { type Checked, newsAreRead, type ToLeader, type ToOwner, toLeader } from './letters.ts';
 import { summaryOf } from './summaries.ts';
 
 export interface OwnerParts extends Omit<PollerParts, 'onNews'>, Pick<RunnerParts, 'ssh'> {
@@ -24,6 +24,7 @@ export interface OwnerParts extends Omit<PollerParts, 'onNews'>, Pick<RunnerPart
 
 /** Milliseconds between two summaries, while there are no news. */
 const PUBLISHED = 10_000;
+const HANDED_OVER = 'the cluster is handed over; its next owner asks again';
 
 /** Monitors one cluster and runs its requests, for as long as this bot has it. What people must see goes to the leader. */
 export class OwnedCluster {
@@ -52,7 +53,11 @@ export class OwnedCluster {
     const own = { ...parts, clusters, store: ownership.store };
     this.poller = new Poller({ ...own, onNews: (_, news) => this.#tell(news) });
     const side: RunnerSide = {
-      mayRunAgain: parts.side.mayRunAgain,
+      mayRunAgain: async (...asked) => {
+        // That a node was there again is known from incidents, which the leader writes.
+        if (await newsAreRead(cluster, parts, this.#stop.signal)) return parts.side.mayRunAgain(...asked);
+        throw new Interrupted(HANDED_OVER);
+      },
       nameOf: parts.side.nameOf,
       lastCheck: ({ id }) => this.#lastCheck(id),
       changed: (run, line) => this.#changed(run, line),
@@ -107,7 +112,7 @@ export class OwnedCluster {
     else await this.#send({ kind: 'check', run, question });
     const answer = await promise;
     this.#asked.delete(question);
-    if (!answer) throw new Interrupted('the cluster is handed over; its next owner asks again');
+    if (!answer) throw new Interrupted(HANDED_OVER);
     await this.#parts.loadNames();
     return answer;
   }

@@ -6,6 +6,7 @@ import { fromRequest } from '../../adapters/store/rows.ts';
 import { makeLog } from '../../src/core/log.ts';
 import { LostLead } from '../../src/core/store.ts';
 import { Inbox } from '../../src/spread/inbox.ts';
+import { newsAreRead } from '../../src/spread/letters.ts';
 import { record, step } from '../adapters/store/world.ts';
 import { startPostgres } from '../fakes/postgres.ts';
 import { until } from '../system/stage.ts';
@@ -104,6 +105,16 @@ describe.skipIf(!postgres)('bots that share a store that was of format 7', () =>
       expect(moved.sort()).toEqual([false, true]);
       await leader.store.move('r1', ['running', 'withdrawn'], 'approved', {}, []);
     }
+  });
+
+  test('an owner can wait until the leader has read all its news, unless it stops', async () => {
+    const { store, send } = await member();
+    for (const n of [1, 2]) await send(NEWS, { n });
+    const readsOne = async () => store.letters.forget((await store.letters.next(NEWS))!.id);
+    const parts = { store, clock: { now: () => 0, wait: readsOne } };
+    expect(await newsAreRead('off', parts, AbortSignal.abort())).toBe(false);
+    expect(await newsAreRead('off', parts, new AbortController().signal)).toBe(true);
+    expect(await store.letters.addresses()).toEqual([]);
   });
 
   test('a letter that cannot be dealt with is logged and kept, and those behind it keep their order', async () => {
