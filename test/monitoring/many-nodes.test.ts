@@ -23,8 +23,9 @@ function watching(nodes: number, instead: Record<string, unknown> = {}) {
     asked.push(endpoint);
     return answer(endpoint, instead[endpoint] ?? calm(endpoint, at));
   };
+  const writing = Promise.withResolvers<void>();
   const saveWatch = async (_: string, { memory, untaken }: StoredMonitoring) => {
-    await setImmediate();
+    writing.resolve();
     await setImmediate();
     stored.push([JSON.stringify(memory), JSON.stringify(untaken)]);
   };
@@ -46,7 +47,7 @@ function watching(nodes: number, instead: Record<string, unknown> = {}) {
     at += 60;
     return poller.round();
   };
-  return { poller, asked, news, stored, answer, minute };
+  return { poller, asked, news, stored, answer, minute, writing: writing.promise };
 }
 
 test('the first look at a hundred nodes reaches the data errors in the pool of the last one', async () => {
@@ -69,9 +70,9 @@ test('no node is asked about replication until the look that finds the first job
 });
 
 test('what is heard while the store writes is never stored as told without its news', async () => {
-  const { poller, stored, answer } = watching(3);
+  const { poller, stored, answer, writing } = watching(3);
   const degraded = (name: string) => poller.hear(answer('/nodes/node1/disks/zfs', [{ name, health: 'DEGRADED' }]));
-  await Promise.all([degraded('first'), setImmediate().then(() => degraded('later'))]);
+  await Promise.all([degraded('first'), writing.then(() => degraded('later'))]);
   expect(stored.map((pair) => pair.map((json) => json.includes('node1/later')))).toEqual([
     [false, false],
     [true, true],
