@@ -41,6 +41,7 @@ const subjects: Readonly<Record<string, string | undefined>> = {
   'ct.script':      'run the setup script',
   'node.maintenance': 'switch the maintenance mode',
   'node.logins':    'who can log in to the node',
+  'system.facts':   'storage, network and services',
   'guest.lost':     'the settings of the guest',
   'guest.adopt':    'take over the guest',
   'guest.return':   'give the guest back',

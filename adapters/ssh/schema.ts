@@ -112,6 +112,17 @@ const user: z.ZodType<CtUser> = z.object({
 export const users = z.object({ users: list(user) });
 
 const rootLogin = z.enum(['no', 'command', 'key', 'password']);
+/** What the facts must be, each system says itself. */
+export const systemFacts = z.object({
+  answers: z.record(
+    z.string(),
+    z.union([
+      z.object({ state: z.literal('ok'), facts: z.unknown() }),
+      z.object({ state: z.enum(['absent', 'hangs', 'failed']), why: text(4000) }),
+    ]),
+  ),
+});
+
 export const nodeLogins: z.ZodType<NodeLogins> = z.object({
   outside: rootLogin,
   nodes: list(z.object({ node: name, address: text(45), login: rootLogin })),

@@ -62,6 +62,7 @@ export class Contexts {
       },
       card: (incident) => incidents.card(incident),
       silences: (cluster) => incidents.silences(cluster),
+      systems: (cluster) => incidents.systems(cluster),
       backupNights: (cluster) => incidents.backupNights(cluster),
     };
   }

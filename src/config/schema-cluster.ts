@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { alertKind, fingerprint, hostKey, tags, timeOfDay } from './copied.ts';
 import { counted } from './counted.ts';
 import { duration, longDuration, period } from './durations.ts';
+import { systems } from './schema-systems.ts';
 
 /** What the config says of one cluster (`clusters:`), and the kinds of values that other settings share. */
 export const secret = (about: string) =>
@@ -204,6 +205,7 @@ const monitoringRules = z
       600,
     ).prefault('1min'),
     health: period('How often ZFS pools and Ceph are checked.', 86_400).prefault('15min'),
+    systems: period('How often Ceph, SAN, network, VPN, shares and Kubernetes are checked.', 3600).prefault('1min'),
     links: period('How often Corosync links are checked. This needs shell:.', 86_400).prefault('5min'),
     backups: period('How often backup jobs and backups are checked.', 86_400).prefault('1h'),
     slow: period('How often certificates and updates are checked.', 7 * 86_400).prefault('1d'),
@@ -288,6 +290,7 @@ export const cluster = z
       .describe('The daily report.'),
     approvals: approvals.prefault({}),
     watch: monitoringRules.prefault({}),
+    systems: systems.prefault({}),
     shell: shell.optional(),
     house: z
       .strictObject({

@@ -5,6 +5,7 @@ import type { News, NewsKind, Severity } from './news.ts';
 import { stampTime } from './plan.ts';
 import type { KeptRecords } from './records-kept.ts';
 import { endStamp, readRecords } from './records-kept.ts';
+import type { SystemReport } from './systems.ts';
 
 /** The button that says that somebody takes care of an alert; Slack also offers it on the message. */
 export const ACKNOWLEDGE = 'Acknowledge';
@@ -123,6 +124,8 @@ export interface Alerts {
   silences(cluster: string): Promise<readonly Silence[]>;
   /** How the backups of each guest went, as far as monitoring saw it. */
   backupNights(cluster: string): Promise<BackupNights>;
+  /** Those that monitoring has found; undefined: it has not looked. */
+  systems(cluster: string): readonly SystemReport[] | undefined;
 }
 
 /** Acting on the one incident a command was judged for. */

@@ -1,4 +1,7 @@
 import type { Json } from './plan.ts';
+import type { Severity } from './severity.ts';
+import type { SystemReport, SystemSettings } from './systems.ts';
+import type { Site } from './where.ts';
 
 /**
  * What was seen from outside, when, and through whom: one answer (or none) of one call. The same shape as a recorded
@@ -21,7 +24,7 @@ export interface Observation {
   readonly zone?: string;
 }
 
-export type Severity = 'info' | 'notice' | 'warning' | 'error' | 'critical';
+export type { Severity };
 
 /** Released names: people have them in `alerts:` and in silences. */
 export const NEWS_KINDS = [
@@ -88,6 +91,20 @@ export const NEWS_KINDS = [
   'zfs-ok',
   'ceph-health',
   'ceph-ok',
+  'san-trouble',
+  'san-ok',
+  'network-trouble',
+  'network-ok',
+  'vpn-trouble',
+  'vpn-ok',
+  'share-trouble',
+  'share-ok',
+  'kubernetes-trouble',
+  'kubernetes-ok',
+  'host-trouble',
+  'host-ok',
+  'system-backup-missing',
+  'system-backup-ok',
   'certificate-expiring',
   'certificate-ok',
   'updates-available',
@@ -235,6 +252,8 @@ export interface DetectorWorld {
   >;
   /** Nodes with an open node incident, and since when: others fold their follow-ups into it. */
   readonly trouble: Readonly<Record<string, number>>;
+  /** Each as it was last judged. */
+  readonly systems: readonly SystemReport[];
 }
 
 export interface MonitoringLimits {
@@ -248,6 +267,12 @@ export interface MonitoringLimits {
   /** Misses or seconds before a failing replication is an incident. */
   readonly replicationMisses: number;
   readonly replicationSeconds: number;
+  /** Seconds between two questions: about what can break any minute, what changes slowly, and what hardly ever does. */
+  readonly pace: { readonly systems: number; readonly health: number; readonly slow: number };
+  readonly systems: SystemSettings;
+  readonly sites: readonly Site[];
+  /** Nodes that can be asked over SSH. */
+  readonly withAgent: readonly string[];
 }
 
 /** What is remembered of a cluster, and the news that came of it and that nobody has taken yet. */

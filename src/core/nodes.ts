@@ -1,5 +1,6 @@
 import type { Answer, ProbeAnswer } from './cluster.ts';
 import type { GuestType, Json, NodeCall } from './plan.ts';
+import type { NodeAnswer, NodeQuestions } from './systems.ts';
 
 /** dry-run looks and answers what it would do; probe says what became of a change (adapters/ssh/agent/README.md). */
 export type Mode = 'run' | 'probe' | 'dry-run';
@@ -105,6 +106,8 @@ export interface NodeReader {
   ports(node: string, vmid: number): Promise<readonly number[]>;
   /** Who can log in to that node as root, or with a password and use sudo. */
   logins(node: string): Promise<NodeLogins>;
+  /** By question. */
+  systemFacts(node: string, ask: NodeQuestions): Promise<Readonly<Record<string, NodeAnswer>>>;
   /** A guest of the node `from` that is off, as `node` has its settings: the API tells them only through `from`. */
   lostGuest(node: string, guest: LostGuestArgs): Promise<LostGuest>;
   /** What the nginx of a container serves. */

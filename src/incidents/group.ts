@@ -78,7 +78,8 @@ function take(known: readonly Incident[], news: News, at: number): Incident | 'n
     const { resolvedAt: _, ...again } = before;
     return appended({ ...again, state: 'open', flaps }, news, at);
   }
-  const group = flaps === 0 ? (failedFor(known, news) ?? groupFor(known, news, at)) : undefined;
+  const group =
+    flaps === 0 ? (failedFor(known, news) ?? sameWire(known, news) ?? groupFor(known, news, at)) : undefined;
   if (group) return appended(group, news, at);
   return {
     id: idOf(news, at, known),
@@ -119,11 +120,11 @@ export function latest(news: readonly News[]): readonly News[] {
 
 function groupFor(known: readonly Incident[], news: News, at: number): Incident | undefined {
   const group = groupOf(news.kind);
-  if (group === undefined || isDamage(news.incident)) return undefined;
+  if (group === undefined || isDamage(news) || news.facts?.['nature'] === 'wire') return undefined;
   return known.find(
-    ({ state, key, kind, changedAt, openedAt, held, news: told }) =>
+    ({ state, kind, changedAt, openedAt, held, news: told }) =>
       state === 'open' &&
-      !isDamage(key) &&
+      !told.some(isDamage) &&
       held === undefined &&
       (groupOf(kind) === group || told.some((one) => haveOneStorage(one, news))) &&
       at - changedAt <= GROUPED &&
@@ -131,8 +132,35 @@ function groupFor(known: readonly Incident[], news: News, at: number): Incident 
   );
 }
 
-/** Lost data must not be one line among full disks: each pool has a card of its own. */
-const isDamage = (incident: string): boolean => /^zfs\/.+\/data$/.test(incident);
+/** Data that stand still or are lost must not be one line among full disks: each such matter has a card of its own. */
+const isDamage = ({ incident, facts }: News): boolean =>
+  facts?.['nature'] === 'data' || /^zfs\/.+\/data$/.test(incident);
+
+/** Seconds: a VPN server misses a client four minutes after a bond misses its leg. */
+const AT_ONCE = 300;
+
+const isOnWire = ({ kind, facts }: News): boolean =>
+  facts?.['nature'] === 'wire' || kind === 'link-down' || kind === 'storage-offline';
+
+/**
+ * A dead switch takes legs, paths, links and tunnels of many nodes at once. What is critical is never a mere row of a
+ * card that woke nobody.
+ */
+function sameWire(known: readonly Incident[], news: News): Incident | undefined {
+  if (!isOnWire(news)) return undefined;
+  const began = ({ startedAt, at = 0 }: News) => startedAt ?? at;
+  const isWith = (one: News) =>
+    isOnWire(one) &&
+    (one.facts?.['nature'] ?? news.facts?.['nature']) === 'wire' &&
+    Math.abs(began(one) - began(news)) <= AT_ONCE;
+  return known.find(
+    (incident) =>
+      incident.state === 'open' &&
+      incident.held === undefined &&
+      (news.severity !== 'critical' || incident.severity === 'critical') &&
+      openMembers(incident).some(isWith),
+  );
+}
 
 /** A guest whose backup failed soon has none that is recent: that is told already, with the last good one. */
 function failedFor(known: readonly Incident[], news: News): Incident | undefined {

@@ -230,6 +230,10 @@ export class Incidents implements Alerts {
     return silencesOf({ entries: (shelf) => store.keptRecords(shelf) }, cluster, clock.now());
   }
 
+  systems(cluster: string) {
+    return this.#parts.systems?.(cluster);
+  }
+
   backupNights(cluster: string) {
     return this.#nights.of(cluster, this.#parts.clock.now());
   }

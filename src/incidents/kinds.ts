@@ -1,9 +1,8 @@
 import type { Incident } from '../core/incident.ts';
 import type { News, NewsKind, Severity } from '../core/news.ts';
+import { SEVERITIES } from '../core/severity.ts';
 
 /** What belongs together, what is worth a card, and how grave it is. */
-
-const SEVERITIES: readonly Severity[] = ['info', 'notice', 'warning', 'error', 'critical'];
 
 export const weight = (severity: Severity): number => SEVERITIES.indexOf(severity);
 export const atLeast = (severity: Severity, least: Severity): boolean => weight(severity) >= weight(least);
@@ -38,7 +37,11 @@ const GROUPS: readonly (readonly [RegExp, string])[] = [
   [/^backup-/, 'backup'],
   [/^datastore-/, 'datastore'],
   [/^replication-/, 'replication'],
-  [/^(storage|zfs)-/, 'storage'],
+  [/^(storage|zfs|share|san)-/, 'storage'],
+  [/^(network|vpn)-/, 'network'],
+  [/^kubernetes-/, 'kubernetes'],
+  [/^host-/, 'host'],
+  [/^system-backup-/, 'system-backup'],
   [/^certificate-/, 'certificate'],
   [/^guest-(?!runs-twice)/, 'guest'],
 ];
@@ -49,9 +52,9 @@ export const isFailedBackup = (kind: NewsKind): boolean => /^backup-(partial|fai
 
 /** What stands until somebody mends it, however long it has: on the first look it is no change. */
 const STANDING =
-  /^(backup-(not-covered|too-old)|storage-|zfs-|ceph-|certificate-|updates-|replication-|votes-|qdevice-|link-|ha-disarmed|node-maintenance|guest-(down|locked))/;
+  /^(backup-(not-covered|too-old)|storage-|zfs-|ceph-|\w+-trouble|system-backup-|certificate-|updates-|replication-|votes-|qdevice-|link-|ha-disarmed|node-maintenance|guest-(down|locked))/;
 /** Of these the first look sees all, so that what is first seen later has begun later. */
-const SEEN_AT_ONCE = /^(storage-|zfs-|ceph-|certificate-|qdevice-|link-)/;
+const SEEN_AT_ONCE = /^(storage-|zfs-|ceph-|\w+-trouble|certificate-|qdevice-|link-)/;
 /** Milliseconds: answers over SSH are not waited for. */
 const MARGIN = 5000;
 

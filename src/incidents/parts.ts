@@ -1,6 +1,7 @@
 import type { Config } from '../config/schema.ts';
 import type { Log } from '../core/log.ts';
 import type { Store } from '../core/store.ts';
+import type { SystemReport } from '../core/systems.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import type { OldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
 import type { GuestMarks } from './routes.ts';
@@ -34,6 +35,7 @@ export interface IncidentParts extends IncidentMessagesParts {
   readonly guests?: (cluster: string) => readonly { readonly vmid: number; readonly name?: string }[];
   /** The oldest copies of a cluster, as monitoring knows them. */
   readonly vitals?: (cluster: string) => Vitals | undefined;
+  readonly systems?: (cluster: string) => readonly SystemReport[] | undefined;
   /** How many there are; undefined before the first look has ended. */
   readonly size?: (cluster: string) => { readonly nodes: number; readonly guests: number } | undefined;
 }

@@ -3,11 +3,12 @@ import type { Poller } from '../monitoring/poller.ts';
 import type { IncidentParts } from './parts.ts';
 
 /** What incidents ask of monitoring, besides its news. */
-export type Seen = Required<Pick<IncidentParts, 'lastGood' | 'marks' | 'size' | 'guests' | 'vitals'>>;
+export type Seen = Required<Pick<IncidentParts, 'lastGood' | 'marks' | 'size' | 'guests' | 'vitals' | 'systems'>>;
 
 export const seenBy = (poller: Poller): Seen => ({
   lastGood: (cluster, vmid) => lastBackup(poller.memory(cluster), vmid),
   marks: (cluster, vmid) => poller.guest(cluster, vmid),
+  systems: (cluster) => poller.systems(cluster),
   size: (cluster) => poller.size(cluster),
   guests: (cluster) => guestsToBackUp(poller.memory(cluster)),
   vitals: (cluster) => ({ ...oldestBackup(poller.memory(cluster)), ...poller.vitals(cluster) }),

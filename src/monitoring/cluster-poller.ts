@@ -22,6 +22,7 @@ import { ClusterMemory } from './memory.ts';
 import { MissingNodes } from './missing-nodes.ts';
 import { NodeLinks } from './node-links.ts';
 import type { PollCounts, PollerParts } from './parts.ts';
+import { SystemLooks } from './system-looks.ts';
 
 /** What was seen may make something else worth a look, and that again. */
 const DEPTH = 3;
@@ -38,6 +39,7 @@ export class ClusterPoller {
   readonly counts: PollCounts = { looks: 0, missed: 0, seenAt: 0, lag: 0, broken: 0, news: 0 };
   /** Looks in a row without an answer. */
   misses = 0;
+  readonly systems: SystemLooks;
   readonly #connection: ClusterConnection;
   readonly #parts: PollerParts;
   readonly #calendar = new Calendar();
@@ -56,6 +58,7 @@ export class ClusterPoller {
     this.#connection = connection;
     this.#parts = parts;
     this.#seen = new ClusterMemory(cluster, parts, this.counts);
+    this.systems = new SystemLooks(cluster, connection, parts, this.#seen);
     this.#missing = new MissingNodes(connection, parts.clock, async (answer) => {
       if (!this.#ended) await this.#seen.see(answer);
     });
@@ -98,6 +101,7 @@ export class ClusterPoller {
     await this.#lookAtPbs();
     this.#lookAtNodes();
     await this.#seen.pass();
+    this.systems.begin();
     await this.#seen.tell();
     await this.#seen.keepIfDue();
     if (this.#looked) return;
@@ -226,6 +230,7 @@ export class ClusterPoller {
   /** Writes what is remembered; whatever is answered later is not heard. */
   end(): Promise<void> {
     this.#ended = true;
+    this.systems.end();
     return this.#seen.keep();
   }
 }

@@ -1,8 +1,9 @@
-import type { MonitoringRules } from '../config/schema.ts';
+import type { Config } from '../config/schema.ts';
 import { givingWay, type Stepwise } from '../core/give-way.ts';
 import type { MonitoringLimits, News, Observation } from '../core/news.ts';
 import { LostLead } from '../core/store.ts';
 import {
+  asks,
   blankMemory,
   DEFAULT_LIMITS,
   type DetectorMemory,
@@ -22,6 +23,7 @@ export class ClusterMemory {
   readonly #cluster: string;
   readonly #parts: PollerParts;
   readonly #counts: PollCounts;
+  readonly #limits: MonitoringLimits;
   #memory: DetectorMemory | undefined;
   #fresh: News[] = [];
   /** The first of the fresh ones, which the store has. */
@@ -36,6 +38,7 @@ export class ClusterMemory {
     this.#cluster = cluster;
     this.#parts = parts;
     this.#counts = counts;
+    this.#limits = limitsOf(parts.config.clusters[cluster]!);
   }
 
   /** Undefined before {@link recall}. */
@@ -50,6 +53,16 @@ export class ClusterMemory {
   /** Time passes: silence is news too. */
   pass(): Promise<void> {
     return this.#step((memory, onDefect) => passing(memory, this.#parts.clock.now() / 1000, this.#limits, onDefect));
+  }
+
+  /** What the systems want to know. */
+  asks(): ReturnType<typeof asks> {
+    try {
+      return asks(this.#memory!, this.#parts.clock.now() / 1000, this.#limits);
+    } catch (error) {
+      this.#defect(error);
+      return [];
+    }
   }
 
   #step(
@@ -140,15 +153,14 @@ export class ClusterMemory {
     this.#stored = kept?.untaken ?? [];
     this.#fresh = [...this.#stored, ...this.#fresh];
   }
-
-  get #limits() {
-    return limitsOf(this.#parts.config.clusters[this.#cluster]!.watch);
-  }
 }
 
-const limitsOf = (watch: MonitoringRules): MonitoringLimits => ({
-  hysteresis: DEFAULT_LIMITS.hysteresis,
-  replicationMisses: DEFAULT_LIMITS.replicationMisses,
+const limitsOf = ({ watch, systems, sites, shell }: Config['clusters'][string]): MonitoringLimits => ({
+  ...DEFAULT_LIMITS,
+  pace: { systems: watch.systems, health: watch.health, slow: watch.slow },
+  systems,
+  sites: Object.entries(sites).map(([name, nodes]) => ({ name, nodes })),
+  withAgent: Object.keys(shell?.nodes ?? {}),
   storageFull: watch.storageFull / 100,
   backupTooOld: watch.backupTooOld,
   certificate: watch.certificate,

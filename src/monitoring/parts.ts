@@ -3,6 +3,7 @@ import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection } from '../core/cluster.ts';
 import type { Log } from '../core/log.ts';
 import type { News } from '../core/news.ts';
+import type { NodeReader } from '../core/nodes.ts';
 import type { PbsConnection } from '../core/pbs.ts';
 import type { Store } from '../core/store.ts';
 import type { LinkView } from './node-links.ts';
@@ -12,7 +13,7 @@ export interface PollerParts {
   readonly clusters: ReadonlyMap<string, ClusterConnection>;
   readonly pbs: ReadonlyMap<string, PbsConnection>;
   /** By cluster, where its nodes can be asked over SSH. */
-  readonly nodes?: ReadonlyMap<string, LinkView>;
+  readonly nodes?: ReadonlyMap<string, LinkView & Pick<NodeReader, 'systemFacts'>>;
   readonly store: Store;
   readonly clock: Clock;
   readonly log: Log;

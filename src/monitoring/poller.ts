@@ -2,6 +2,7 @@ import type { Observation } from '../core/news.ts';
 import { LostLead } from '../core/store.ts';
 import { ClusterPoller } from './cluster-poller.ts';
 import type { DetectorMemory } from './detectors/index.ts';
+import { systemReports } from './detectors/systems/index.ts';
 import type { PollCounts, PollerParts } from './parts.ts';
 
 /** Longest wait between two looks, while nothing is due: silence is news too. Milliseconds. */
@@ -39,6 +40,7 @@ export class Poller {
   /** One look at whatever is due, now. */
   async poll(cluster: string): Promise<void> {
     await this.#watches.get(cluster)?.round();
+    await this.#watches.get(cluster)?.systems.settled();
   }
 
   /** Something was said of it from outside: that is told at once, and the cluster is looked at. */
@@ -50,6 +52,12 @@ export class Poller {
   /** What is known of a cluster now; undefined before the first look. */
   memory(cluster: string): DetectorMemory | undefined {
     return this.#watches.get(cluster)?.memory;
+  }
+
+  /** Undefined before the first look. */
+  systems(cluster: string) {
+    const memory = this.memory(cluster);
+    return memory && systemReports(memory.parts);
   }
 
   /** A guest as it was last seen. */

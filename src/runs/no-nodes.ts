@@ -17,6 +17,7 @@ export function noNodes(cluster: string): NodeReader {
     jumpKeys: lacks('seeing the keys of the jump account'),
     quorumFacts: lacks('seeing the votes as a node counts them'),
     ports: lacks('comparing a restored copy with its original'),
+    systemFacts: lacks('seeing storage, network and services of the nodes'),
     logins: lacks('seeing who can log in to the nodes'),
     lostGuest: lacks('starting the guests of a node that is off'),
     webSites: lacks('publishing web sites'),

@@ -10,6 +10,7 @@ import type { Poller } from '../monitoring/poller.ts';
 interface Pulse {
   readonly looks?: number;
   readonly size?: ReturnType<Seen['size']>;
+  readonly systems?: ReturnType<Seen['systems']>;
   readonly vitals?: ReturnType<Seen['vitals']>;
 }
 
@@ -31,7 +32,12 @@ export function summaryOf(poller: Poller, cluster: string): { pulse: string; gue
     return { vmid, name, node, tags, pool, lastGood: seen.lastGood(cluster, vmid), template };
   });
   const looks = poller.counts().get(cluster)?.looks;
-  const pulse: Pulse = { looks, size: seen.size(cluster), vitals: seen.vitals(cluster) };
+  const pulse: Pulse = {
+    looks,
+    size: seen.size(cluster),
+    vitals: seen.vitals(cluster),
+    systems: seen.systems(cluster),
+  };
   return { pulse: JSON.stringify(pulse), guests: JSON.stringify(guests) };
 }
 
@@ -58,6 +64,7 @@ export class Summaries {
     marks: (cluster, vmid) => this.#known.get(cluster)?.guests.get(vmid),
     size: (cluster) => this.#known.get(cluster)?.pulse.size,
     guests: (cluster) => [...(this.#known.get(cluster)?.guests.values() ?? [])].filter(({ template }) => !template),
+    systems: (cluster) => this.#known.get(cluster)?.pulse.systems,
     vitals: (cluster) => this.#known.get(cluster)?.pulse.vitals,
   };
 

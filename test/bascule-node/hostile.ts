@@ -101,6 +101,7 @@ const NORMAL: Record<string, readonly unknown[]> = {
   address: ['10.1.0.117'],
   port: [8080],
   template: ['server { server_name {domain}; }\n'],
+  ask: [{}],
   https: [true, false],
 };
 
@@ -141,6 +142,7 @@ const FIELDS: Record<string, string> = {
   'file.unpack': 'vmid run path from overwrite stamp bytes sha256',
   'setup.facts': 'account jump',
   'node.logins': '',
+  'system.facts': 'ask',
   'node.maintenance': 'on',
   'backup.cover': 'job vmids join',
   'backup.retention': 'job keep was',

@@ -139,6 +139,7 @@ const noAlerts: Alerts = {
   get: async (id) => Promise.reject(new Error(`no incident ${id}`)),
   card: async ({ id }) => ({ title: id, tone: 'plain' }),
   silences: async () => [],
+  systems: () => [],
   backupNights: async () => ({ last: '', guests: {} }),
 };
 const noBooks: KeptRecords = { entries: async () => [], entry: async () => undefined };

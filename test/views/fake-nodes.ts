@@ -18,6 +18,7 @@ export function fakeNodes(names: readonly string[], answers: Partial<Omit<NodeRe
     users: missing('users'),
     jumpKeys: missing('jumpKeys'),
     quorumFacts: missing('quorumFacts'),
+    systemFacts: missing('systemFacts'),
     logins: missing('logins'),
     ports: missing('ports'),
     lostGuest: missing('lostGuest'),

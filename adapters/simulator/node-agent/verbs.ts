@@ -17,6 +17,7 @@ import { restoreVerbs } from './restore.ts';
 import { scriptVerbs } from './script.ts';
 import { setupVerbs } from './setup.ts';
 import { siteVerbs } from './sites.ts';
+import { systemVerbs } from './systems.ts';
 import { userVerbs } from './users.ts';
 
 /** Every verb that the stand-in of bascule-node knows. */
@@ -49,6 +50,7 @@ export const verbs: Verbs = {
   ...quorumVerbs,
   ...quotaVerbs,
   ...loginVerbs,
+  ...systemVerbs,
   ...maintenanceVerbs,
   ...recoverVerbs,
   ...backupJobVerbs,

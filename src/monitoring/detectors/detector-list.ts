@@ -16,6 +16,7 @@ import { restartsDetector } from './restarted-guests.ts';
 import { copiesToAsk, twiceDetector } from './running-twice.ts';
 import { type GuestsMemory, guestsDetector, guestsToAsk } from './stopped-guests.ts';
 import { cephDetector } from './systems/ceph.ts';
+import { systemDetectors } from './systems/index.ts';
 import { storageDetector } from './systems/storage.ts';
 import { poolsToAsk, zfsDetector } from './systems/zfs.ts';
 import { updatesDetector, versionsToAsk } from './updates.ts';
@@ -38,6 +39,7 @@ export const otherDetectors: readonly Detector[] = [
   pbsDetector,
   certificatesDetector,
   updatesDetector,
+  ...systemDetectors,
   noAnswerDetector,
 ].map((one) => one as unknown as Detector);
 

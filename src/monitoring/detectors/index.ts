@@ -6,6 +6,7 @@ import { quorumSaid } from './ha/answers.ts';
 import { haDetector, nodesOf, troubleOf } from './ha/index.ts';
 import type { HaMemory } from './ha/memory.ts';
 import { quorumDetector } from './quorum.ts';
+import { systemAsks, systemReports } from './systems/index.ts';
 
 /**
  * The watch: memory × observation → memory × news, with no clock and no wire. Memory is plain JSON and changes in place;
@@ -40,6 +41,10 @@ export const DEFAULT_LIMITS: MonitoringLimits = {
   blind: 120,
   replicationMisses: 3,
   replicationSeconds: 900,
+  pace: { systems: 60, health: 900, slow: 86_400 },
+  systems: { ignore: [], peers: {}, mustAnswer: {} },
+  sites: [],
+  withAgent: [],
 };
 
 export function blankMemory(cluster: string): DetectorMemory {
@@ -99,6 +104,9 @@ export function passing(
 ): Stepwise<Watched> {
   return step(memory, limits, onDefect, timed, (watcher, part, world) => watcher.pass?.(part, Math.floor(at), world));
 }
+
+export const asks = (memory: DetectorMemory, at: number, limits = DEFAULT_LIMITS) =>
+  systemAsks(memory.parts, { at: Math.floor(at), world: new World(memory, limits) });
 
 const timed = detectors.filter((watcher) => watcher.pass);
 const wanted = new Map<string, readonly Detector[]>();
@@ -168,6 +176,10 @@ class World implements DetectorWorld {
 
   get trouble() {
     return troubleOf(this.#ha);
+  }
+
+  get systems() {
+    return systemReports(this.#parts);
   }
 
   get #ha() {

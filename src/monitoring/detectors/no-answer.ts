@@ -39,7 +39,7 @@ export const noAnswerDetector: Detector<NoAnswerMemory> = {
   blank: {},
   // A node without quorum still answers; what that means others say.
   frozen: true,
-  wants: (endpoint) => !isWebhook(endpoint) && endpoint !== QUORUM_FACTS,
+  wants: (endpoint) => endpoint.startsWith('/') && !isWebhook(endpoint) && endpoint !== QUORUM_FACTS,
   see(before, observation, world) {
     const { at, via, endpoint } = observation;
     if (via.startsWith('pbs:')) return { memory: before, news: [] };

@@ -74,6 +74,7 @@ describe('an answer', () => {
       'file.pack',
       'guest.lost',
       'node.logins',
+      'system.facts',
       'proxy.sites',
       'proxy.reach',
     ];

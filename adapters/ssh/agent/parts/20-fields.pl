@@ -77,8 +77,7 @@ sub lines {
 
 # Checks args against a verb's table {name => [check, needed?]}: every field known, every needed one there.
 sub checked_args {
-    my ($verb, $args) = @_;
-    my $table = $VERB{$verb}{args};
+    my ($verb, $table, $args) = @_;
     for my $name (keys %{$args}) {
         bad_input("$verb has no field named " . one_line(bytes_of($name))) if !exists $table->{$name};
     }

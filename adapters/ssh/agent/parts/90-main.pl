@@ -57,7 +57,7 @@ sub handle {
     my $mode = exists $request->{mode} ? a_text('mode', $request->{mode}, qr/\A(run|probe|dry-run)\z/x, 'run, probe or dry-run') : 'run';
     $CALL{mode} = $mode;
     bad_input('args is not an object') if ref $request->{args} ne 'HASH';
-    my $args = checked_args($verb, $request->{args});
+    my $args = checked_args($verb, $VERB{$verb}{args}, $request->{args});
     $CALL{vmid} = $args->{vmid} if defined $args->{vmid};
     $CALL{user} = $args->{user} if defined $args->{user};
     return judged($verb, $mode, $args);

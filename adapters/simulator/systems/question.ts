@@ -1,0 +1,12 @@
+import type { NodeAnswer } from '../../../src/core/systems.ts';
+import type { AgentState } from '../node-agent/call.ts';
+import type { Checks } from '../node-agent/fields.ts';
+
+/** One question of the verb `system.facts`, answered as the real program would. */
+export interface Question {
+  readonly needs?: Checks;
+  readonly may?: Checks;
+  answer(agent: AgentState, fields: Readonly<Record<string, unknown>>): NodeAnswer;
+}
+
+export type Questions = Readonly<Record<string, Question>>;

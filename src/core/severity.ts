@@ -1,0 +1,3 @@
+/** By rising gravity. */
+export const SEVERITIES = ['info', 'notice', 'warning', 'error', 'critical'] as const;
+export type Severity = (typeof SEVERITIES)[number];

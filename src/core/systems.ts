@@ -1,0 +1,79 @@
+import type { Table } from './card.ts';
+import type { Json } from './json.ts';
+import type { Severity } from './severity.ts';
+
+/** What the guests stand on, besides Proxmox: how it is, as monitoring last saw it. Times: epoch seconds. */
+
+/** As people type them after `system show`, in the order of `system list`. */
+export const SYSTEM_NAMES = ['ceph', 'san', 'network', 'vpn', 'storage', 'kubernetes', 'nodes', 'backups'] as const;
+export type SystemName = (typeof SYSTEM_NAMES)[number];
+
+/** One thing that is wrong. Its texts name no guest: who may see which is decided where it is shown. */
+export interface SystemTrouble {
+  /** Of its incident, the same for as long as it is the same matter: `network/ovh1/bond0`. */
+  readonly key: string;
+  readonly severity: Severity;
+  /** What happened, to what. */
+  readonly title: string;
+  /** What that means for guests and data now. */
+  readonly means: readonly string[];
+  /** Without `Next:`, with its full stop. */
+  readonly next: string;
+  /** Lines to type on a node. */
+  readonly commands?: readonly string[];
+  readonly nodes?: readonly string[];
+  /** Those that suffer, and the words before their names: `Disks on it`. */
+  readonly guests?: {
+    readonly says: string;
+    readonly all: readonly { readonly vmid: number; readonly name?: string }[];
+  };
+  readonly since: number;
+}
+
+/** Something that works today and will be regretted: no alert, but a line in `rules check`. */
+export interface SystemAdvice {
+  readonly key: string;
+  readonly says: string;
+  readonly next: string;
+}
+
+export interface SystemReport {
+  readonly system: SystemName;
+  /** `Ceph`; `Shares` and `ZFS` are two reports of `storage`. */
+  readonly title: string;
+  /** In at most 30 characters, for a phone: `1 of 6 disks DOWN`. */
+  readonly state: string;
+  /** The oldest of the answers that say how it is now. */
+  readonly seenAt: number;
+  /** The gravest first. */
+  readonly troubles: readonly SystemTrouble[];
+  /** What could not be read, and why: neither well nor broken. */
+  readonly unknown?: readonly string[];
+  /** What a person would look for first. */
+  readonly lines?: readonly string[];
+  /** Rows that are not well come first: a long one is cut. */
+  readonly table?: Table;
+  /** Lines that only a person runs. */
+  readonly commands?: readonly string[];
+  readonly advice?: readonly SystemAdvice[];
+  /** For `recovery plan`: how it is built, what it bears, what comes first after an outage. Nothing that changes by itself. */
+  readonly recovery?: readonly string[];
+}
+
+/** What the config says of them, without secrets. */
+export interface SystemSettings {
+  /** Systems, or keys of troubles and advice or their first parts, that are gone or wanted so. */
+  readonly ignore: readonly string[];
+  /** By WireGuard's public key or OpenVPN's common name: what people call that peer. */
+  readonly peers: Readonly<Record<string, string>>;
+  /** By name: an IP address that every node must reach. */
+  readonly mustAnswer: Readonly<Record<string, string>>;
+}
+
+/** Of one question to a node. absent: it has no such program or device. */
+export type NodeAnswer =
+  | { readonly state: 'ok'; readonly facts: unknown }
+  | { readonly state: 'absent' | 'hangs' | 'failed'; readonly why: string };
+
+/** By question, its fields. */
+export type NodeQuestions = Readonly<Record<string, { readonly [field: string]: Json }>>;

@@ -1,0 +1,159 @@
+import type { Detector, News } from '../../../core/news.ts';
+import { SEVERITIES, type Severity } from '../../../core/severity.ts';
+import type { SystemReport, SystemTrouble } from '../../../core/systems.ts';
+import { guestNames } from '../guest-names.ts';
+import { stepped } from '../step.ts';
+import type { Judged, Scene, System, Trouble } from './system.ts';
+
+/** What a system finds wrong becomes news: after it has lasted, once, and again when it is over. */
+
+export interface SystemMemory {
+  readonly own: object;
+  /** By key. */
+  readonly open: Record<string, Open>;
+  /** None: an answer came since. */
+  judgedAt?: number;
+  report?: SystemReport;
+}
+
+interface Open {
+  readonly since: number;
+  told?: Pick<Trouble, 'title' | 'severity' | 'over' | 'subject'> & { readonly node?: string };
+}
+
+type Untold = Omit<News, 'cluster'>;
+
+/** Rows of a report’s table. */
+const MOST = 40;
+
+export const memoryName = ({ title }: System): string => `system ${title}`;
+
+export const detectorOf = (system: System): Detector<SystemMemory> => ({
+  name: memoryName(system),
+  blank: { own: system.blank, open: {} },
+  frozen: system.frozen,
+  wants: system.wants,
+  see(memory, observation, world) {
+    system.see(memory.own, observation, { at: observation.at, world });
+    memory.judgedAt = undefined;
+    return { memory, news: [] };
+  },
+  pass: (before, at, world) =>
+    stepped(before, world, (memory) => {
+      if (memory.judgedAt !== undefined && Math.abs(at - memory.judgedAt) < 60) return [];
+      memory.judgedAt = at;
+      return judged(system, memory, { at, world });
+    }),
+});
+
+export function isIgnored(key: string, { world }: Scene): boolean {
+  return world.limits.systems.ignore.some((one) => `${key}/`.toLowerCase().startsWith(`${one}/`.toLowerCase()));
+}
+
+function judged(system: System, memory: SystemMemory, scene: Scene): Untold[] {
+  const isOff = isIgnored(system.system, scene);
+  const found = isOff ? undefined : system.judge(memory.own, scene);
+  const troubles = (found?.troubles ?? [])
+    .filter(({ key }) => !isIgnored(key, scene))
+    .sort((a, b) => gravity(b) - gravity(a));
+  const news = troubles.flatMap((trouble) => ripened(system, memory, trouble, scene.at));
+  const standing = new Set(troubles.map(({ key }) => key));
+  for (const [key, { told, since }] of Object.entries(memory.open)) {
+    if (standing.has(key)) continue;
+    delete memory.open[key];
+    if (!told) continue;
+    const { subject, node, over } = told;
+    const why = found ? (found.ended?.[key] ?? over) : `${subject} is no longer there`;
+    const text = isOff || isIgnored(key, scene) ? `${subject} is ignored in the config` : why;
+    const times = { at: scene.at, startedAt: since, endedAt: scene.at };
+    const facts = { system: system.system, subject };
+    news.push({
+      kind: system.kinds.ok,
+      severity: 'info',
+      phase: 'ends',
+      incident: key,
+      ...(node ? { node } : {}),
+      ...times,
+      text,
+      facts,
+    });
+  }
+  memory.report =
+    found &&
+    reportOf(
+      system,
+      found,
+      troubles.map((one) => shown(one, memory.open[one.key]!)),
+      scene,
+    );
+  return [...news, ...(found?.news ?? [])];
+}
+
+const gravity = ({ severity }: { readonly severity: Severity }): number => SEVERITIES.indexOf(severity);
+
+function ripened(system: System, memory: SystemMemory, trouble: Trouble, at: number): Untold[] {
+  const { key, severity, title, over, subject, after, seenAt, nature, guests, commands = [], nodes = [] } = trouble;
+  memory.open[key] ??= { since: Math.min(trouble.since ?? seenAt, seenAt) };
+  const open = memory.open[key];
+  const { told, since } = open;
+  if (after === 'shown' || (told ? told.title === title && told.severity === severity : seenAt - since < after))
+    return [];
+  const where = nodes.length === 1 ? { node: nodes[0]! } : {};
+  open.told = { title, severity, over, subject, ...where };
+  const suffering = guests?.all.length ? [`${guests.says}: ${guestNames(guests.all, 8)}`] : [];
+  const lines = [title, ...trouble.means, ...suffering, `Next: ${trouble.next}`, ...commands];
+  return [
+    {
+      kind: system.kinds.bad,
+      severity,
+      phase: told ? 'goes-on' : 'opens',
+      incident: key,
+      ...where,
+      ...(guests?.all.length ? { guests: guests.all.map(named) } : {}),
+      at,
+      startedAt: since,
+      // A name with a line break must not become a line of ours.
+      text: lines.map((line) => line.replace(/[\r\n]+/g, ' ')).join('\n'),
+      facts: {
+        ...trouble.facts,
+        system: system.system,
+        subject,
+        ...(nature ? { nature } : {}),
+        ...(commands.length > 0 ? { commands: [...commands] } : {}),
+      },
+    },
+  ];
+}
+
+const named = ({ vmid, name }: NonNullable<News['guest']>) => ({ vmid, ...(name ? { name } : {}) });
+
+function shown(
+  { key, severity, title, means, next, commands, nodes, guests }: Trouble,
+  { since }: Open,
+): SystemTrouble {
+  return {
+    key,
+    severity,
+    title,
+    means,
+    next,
+    commands,
+    nodes,
+    since,
+    guests: guests && { ...guests, all: guests.all.map(named) },
+  };
+}
+
+function reportOf({ system, title }: System, found: Judged, troubles: SystemTrouble[], scene: Scene): SystemReport {
+  const { news: _, ended: __, table, advice = [], ...rest } = found;
+  const left = (table?.rows.length ?? 0) - MOST;
+  const more = table && left > 0 ? [table.columns.map((_, column) => (column === 0 ? `… ${left} more` : ''))] : [];
+  return {
+    ...rest,
+    system,
+    title,
+    troubles,
+    advice: advice.filter(({ key }) => !isIgnored(key, scene)),
+    table: table && { ...table, rows: [...table.rows.slice(0, MOST), ...more] },
+  };
+}

@@ -1,0 +1,62 @@
+import type { DetectorWorld, News, NewsKind, Observation } from '../../../core/news.ts';
+import type { NodeQuestions, SystemName, SystemReport, SystemTrouble } from '../../../core/systems.ts';
+
+/** One of the systems that guests stand on: what to ask, what to keep of the answers, and what they mean. No clock, no wire. */
+export interface System<M extends object = object> {
+  readonly system: SystemName;
+  /** Also the name of its memory. */
+  readonly title: string;
+  readonly kinds: { readonly bad: NewsKind; readonly ok: NewsKind };
+  readonly blank: M;
+  /** Besides what monitoring asks anyway (`endpoints.ts`). Called at every look, also with hundreds of nodes. */
+  asks(memory: M, scene: Scene): readonly Ask[];
+  wants(endpoint: string): boolean;
+  /** Sees also what a node without quorum answers. */
+  readonly frozen?: boolean;
+  /** Changes `memory` in place. An answer that fails or cannot be read leaves the last good one there. */
+  see(memory: M, observation: Observation, scene: Scene): void;
+  /** After a look that brought answers, and each minute. Undefined: there is none here, or no more. */
+  judge(memory: M, scene: Scene): Judged | undefined;
+}
+
+export interface Scene {
+  /** Epoch seconds. */
+  readonly at: number;
+  readonly world: DetectorWorld;
+}
+
+/** Due `every` seconds after it was last asked; at once if it was not among those of the look before. */
+export interface Ask {
+  readonly endpoint: string;
+  readonly every: number;
+  /** Of a question to the program on a node. */
+  readonly fields?: NodeQuestions[string];
+}
+
+export interface Judged extends Omit<SystemReport, 'system' | 'title' | 'troubles'> {
+  /** One that is no longer among them is over. Told again only when its title or severity changes. */
+  readonly troubles: readonly Trouble[];
+  /** By key, where a trouble is over for another reason than its `over` says: it was removed, or became a worse one. */
+  readonly ended?: Readonly<Record<string, string>>;
+  /** What only happens, and is posted as it is. */
+  readonly news?: readonly Omit<News, 'cluster'>[];
+}
+
+export interface Trouble extends Omit<SystemTrouble, 'since'> {
+  /** Where the system itself knows it; else it is when it was first seen. */
+  readonly since?: number;
+  /** Of the answer that shows it: one that only grows old ripens no alert. */
+  readonly seenAt: number;
+  /** Seconds that it must last before it is posted. `shown`: another alert tells of it, or of its cause. */
+  readonly after: number | 'shown';
+  /** In a few words, for a card of many: `bond0 on ovh1`. */
+  readonly subject: string;
+  /** The title of its end. */
+  readonly over: string;
+  /**
+   * wire: a dead switch or line can do that, and what begins with it shares its card. data: they stand still or are lost,
+   * which has a card of its own, and so a key of its own. Else it shares one with its kind.
+   */
+  readonly nature?: 'wire' | 'data';
+  readonly facts?: News['facts'];
+}
