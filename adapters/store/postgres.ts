@@ -1,5 +1,6 @@
+import { createRequire } from 'node:module';
 import { CompiledQuery, type DatabaseConnection, Kysely, PostgresDialect } from 'kysely';
-import pg from 'pg';
+import type pg from 'pg';
 import type { Tables } from './schema.ts';
 
 /** Session advisory lock of the leading process. Needs direct or session-mode connections: a transaction pooler would lose it. */
@@ -11,11 +12,16 @@ const NOTICE_SILENCE =
   // While something is on its way to that machine, only this counts. PostgreSQL has it since 12.
   "select set_config(name, '25000', false) from pg_settings where name = 'tcp_user_timeout'";
 
-// bigint columns hold epoch milliseconds and counters, all well below 2^53.
-pg.types.setTypeParser(20, Number);
+/** Loaded when it is needed: most bots have SQLite. */
+function library(): typeof pg {
+  const loaded: typeof pg = createRequire(import.meta.url)('pg');
+  // bigint columns hold epoch milliseconds and counters, all well below 2^53.
+  loaded.types.setTypeParser(20, Number);
+  return loaded;
+}
 
 export function openPostgres(url: string): { db: Kysely<Tables>; pool: pg.Pool } {
-  const pool = new pg.Pool({ connectionString: url, max: 8, connectionTimeoutMillis: 5000 });
+  const pool = new (library().Pool)({ connectionString: url, max: 8, connectionTimeoutMillis: 5000 });
   // A dropped idle connection is replaced by the pool; the query that meets it reports it.
   pool.on('error', () => undefined);
   const onCreateConnection = async (connection: DatabaseConnection) => {
@@ -45,7 +51,7 @@ export async function openSession(
   enter: (session: Session) => Promise<boolean>,
   lost: (why: string) => void,
 ): Promise<Session | undefined> {
-  const client = new pg.Client({
+  const client = new (library().Client)({
     connectionString: url,
     keepAlive: true,
     keepAliveInitialDelayMillis: 10_000,
