@@ -2,6 +2,7 @@ import { accessRoutes } from './api/access.ts';
 import { applianceRoutes } from './api/appliances.ts';
 import { backupRoutes } from './api/backup.ts';
 import type { Route } from './api/call.ts';
+import { cephRoutes } from './api/ceph.ts';
 import { clusterRoutes } from './api/cluster.ts';
 import { fileRestoreRoutes } from './api/file-restore.ts';
 import { guestRoutes } from './api/guest.ts';
@@ -109,6 +110,7 @@ export const routes = (certificates?: Certificates): Route[] => [
   ...resizeRoutes,
   ...qemuRestoreRoutes,
   ...fileRestoreRoutes,
+  ...cephRoutes,
   ...healthRoutes(() => (certificates ? [certificates.authority, certificates.node.cert] : [])),
 ];
 

@@ -124,29 +124,4 @@ export const healthRoutes = (pems: () => readonly string[]): Route[] => [
     may: needs((params) => `/nodes/${params.node}`, 'Sys.Audit'),
     run: versions,
   },
-  {
-    method: 'GET',
-    path: '/cluster/ceph/status',
-    rules: {},
-    may: audit,
-    run: (call) => call.world.ceph ?? fail(),
-  },
-  {
-    method: 'GET',
-    path: '/nodes/{node}/ceph/pool',
-    rules: { node },
-    may: audit,
-    run: (call) => call.world.cephPools ?? fail(),
-  },
-  {
-    method: 'GET',
-    path: '/nodes/{node}/ceph/crush',
-    rules: { node },
-    may: audit,
-    run: (call) => call.world.cephMap ?? fail(),
-  },
 ];
-
-function fail(): never {
-  throw broken('binary not installed: /usr/bin/ceph-mon\n');
-}

@@ -1,5 +1,4 @@
 import { backupsQuestions } from '../systems/backups.ts';
-import { cephQuestions } from '../systems/ceph.ts';
 import { hostsQuestions } from '../systems/hosts.ts';
 import { kubernetesQuestions } from '../systems/kubernetes.ts';
 import { networkQuestions } from '../systems/network.ts';
@@ -19,7 +18,6 @@ const questions: Questions = {
   ...sanQuestions,
   ...sharesQuestions,
   ...poolsQuestions,
-  ...cephQuestions,
   ...kubernetesQuestions,
   ...backupsQuestions,
   ...hostsQuestions,

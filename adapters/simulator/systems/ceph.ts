@@ -1,3 +1,51 @@
-import type { Questions } from './question.ts';
+import type { World } from '../cluster/world.ts';
+import { perWorld } from './state.ts';
 
-export const cephQuestions: Questions = {};
+/** A Ceph on the first three nodes: each has a monitor, a manager and two disks, and holds one copy of all data. */
+
+export type CephDisk = 'ok' | 'full' | 'down';
+
+interface Ceph {
+  /** None: the cluster has no Ceph. */
+  hosts: readonly string[];
+  /** How the last of its disks is. */
+  disk: CephDisk;
+  readonly flags: Set<string>;
+}
+
+export const cephOf = perWorld<Ceph>(() => ({ hosts: [], disk: 'ok', flags: new Set() }));
+
+export function addCeph(world: World): void {
+  cephOf(world).hosts = [...world.nodes.keys()].slice(0, 3);
+}
+
+export function setCephDisk(world: World, disk: CephDisk): void {
+  cephOf(world).disk = disk;
+}
+
+export const cephDisk = (world: World): CephDisk => cephOf(world).disk;
+
+export const monitorsSeen = (world: World, from: string): string[] =>
+  cephOf(world).hosts.filter((host) => world.node(host).powered && world.reaches(from, host));
+
+/** What Proxmox says instead of an answer on that node. */
+export function cephComplaint(world: World, from: string): string | undefined {
+  const { hosts } = cephOf(world);
+  if (hosts.length === 0) return 'binary not installed: /usr/bin/ceph-mon\n';
+  return monitorsSeen(world, from).length * 2 > hosts.length ? undefined : 'got timeout\n';
+}
+
+export function cephDisks(world: World, from: string) {
+  const { hosts, disk } = cephOf(world);
+  const seen = monitorsSeen(world, from);
+  return hosts
+    .flatMap((host) => [host, host])
+    .map((host, id, all) => {
+      const own = id === all.length - 1 ? disk : 'ok';
+      return { id, host, state: seen.includes(host) ? own : 'down', used: own === 'full' ? 95.2 : 41 + id };
+    });
+}
+
+export function setCephFlag(world: World, flag: string, on: boolean): void {
+  cephOf(world).flags[on ? 'add' : 'delete'](flag);
+}
