@@ -1,3 +1,66 @@
-import type { Questions } from './question.ts';
+import { isIP } from 'node:net';
+import type { World } from '../cluster/world.ts';
+import { badInput } from '../node-agent/answer.ts';
+import type { Question, Questions } from './question.ts';
+import { perWorld } from './state.ts';
 
-export const networkQuestions: Questions = {};
+/** On each node one LACP bond of two legs, with a storage address for 9000-byte frames on it. */
+const stateOf = perWorld(() => ({ added: false, pulled: new Set<string>() }));
+
+export function addBonds(world: World): void {
+  stateOf(world).added = true;
+}
+
+export function setBondLeg(world: World, node: string, up: boolean): void {
+  stateOf(world).pulled[up ? 'delete' : 'add'](world.node(node).name);
+}
+
+export const isBondLegUp = (world: World, node: string): boolean => !stateOf(world).pulled.has(node);
+
+const storageAddress = ({ nodeid }: { readonly nodeid: number }) => `172.22.${nodeid >> 8}.${nodeid & 255}`;
+
+function targets(name: string, value: unknown): readonly { readonly address: string }[] {
+  if (!Array.isArray(value) || value.length > 40) return badInput(`${name} is not a list of at most 40`);
+  return value.map((one) => (isIP(one?.address) ? one : badInput('address is not an IP address')));
+}
+
+const whereAdded =
+  (facts: (world: World, node: string, fields: Readonly<Record<string, unknown>>) => unknown): Question['answer'] =>
+  ({ world, node }, fields) =>
+    stateOf(world).added
+      ? { state: 'ok', facts: facts(world, node, fields) }
+      : { state: 'absent', why: 'this cluster has no simulated network' };
+
+function corosyncLink(world: World, node: string, link: number) {
+  const reached = [...world.nodes.keys()].filter((other) => other !== node && world.reaches(node, other));
+  const cut = reached.filter((other) => [node, other].some((end) => world.cutLinks.has(`${end}/${link}`))).length;
+  return { link, cut, microseconds: cut < reached.length ? 400 + 500 * link : null };
+}
+
+export const networkQuestions: Questions = {
+  bonds: {
+    answer: whereAdded((world, node) => {
+      const legs = [
+        { name: 'eno1', state: 'up' },
+        { name: 'eno2', state: isBondLegUp(world, node) ? 'up' : 'down' },
+      ];
+      return [{ name: 'bond0', mode: '802.3ad', lacp: true, carries: true, legs }];
+    }),
+  },
+  ovsbonds: { answer: () => ({ state: 'absent', why: 'ovs-vsctl is not installed' }) },
+  addresses: {
+    answer: whereAdded((world, node) => [
+      { device: 'bond0', address: storageAddress(world.node(node)), network: '172.22.0.0/16', mtu: 9000, servers: [] },
+    ]),
+  },
+  corosync: { answer: whereAdded((world, node) => [0, 1].map((link) => corosyncLink(world, node, link))) },
+  pings: {
+    needs: { to: targets },
+    answer: whereAdded((world, node, { to }) =>
+      targets('to', to).map((target) => {
+        const owner = [...world.nodes.values()].find((one) => [one.ip, storageAddress(one)].includes(target.address));
+        return { ...target, result: !owner || world.reaches(node, owner.name) ? 'ok' : 'silent' };
+      }),
+    ),
+  },
+};
