@@ -1,3 +1,34 @@
+import type { World } from '../cluster/world.ts';
 import type { Questions } from './question.ts';
+import { perWorld } from './state.ts';
 
-export const poolsQuestions: Questions = {};
+/** The two disks of each node, and what ZFS last did with them. */
+
+export const disksOfNode = (node: string) =>
+  ['A', 'B'].map((letter, slot) => ({
+    dev: `sd${letter.toLowerCase()}`,
+    id: `ata-ST4000-${node}-${letter}`,
+    serial: `ZC1${node.toUpperCase()}${letter}`,
+    bay: String(slot + 1),
+  }));
+
+/** By node, what `zpool status` says after `scan:` in place of the monthly scrub. */
+export const scans = perWorld(() => new Map<string, string>());
+
+export function scanOf(world: World, node: string): string {
+  const first = new Date(new Date(world.clock.now()).setUTCDate(1));
+  const [weekday, , month, year] = first.toUTCString().split(/,? /);
+  const monthly = `scrub repaired 0B in 00:41:07 with 0 errors on ${weekday} ${month}  1 00:00:00 ${year}`;
+  return scans(world).get(node) ?? monthly;
+}
+
+export const poolsQuestions: Questions = {
+  disks: {
+    answer: ({ node }) => ({
+      state: 'ok',
+      facts: {
+        disks: disksOfNode(node).map(({ dev, id, serial, bay }) => ({ ids: [id], places: [dev], serial, bay })),
+      },
+    }),
+  },
+};

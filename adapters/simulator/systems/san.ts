@@ -1,3 +1,48 @@
-import type { Questions } from './question.ts';
+import type { World } from '../cluster/world.ts';
+import type { Question, Questions } from './question.ts';
+import { perWorld } from './state.ts';
 
-export const sanQuestions: Questions = {};
+/** One iSCSI volume that every node reaches over two switches, with a volume group on it. */
+
+const PORTALS = ['10.20.1.10', '10.20.2.10'];
+
+const stateOf = perWorld(() => ({ isThere: false, cut: new Set<string>() }));
+
+export function addSan(world: World): void {
+  stateOf(world).isThere = true;
+}
+
+export function setSanPath(world: World, node: string, path: 0 | 1, up: boolean): void {
+  stateOf(world).cut[up ? 'delete' : 'add'](`${node}/${path}`);
+}
+
+/** `facts` gives none where the question would hang. */
+const question = (facts: (up: boolean[]) => object | undefined): Question => ({
+  answer({ world, node }) {
+    const { isThere, cut } = stateOf(world);
+    if (!isThere) return { state: 'absent', why: 'there is no SAN' };
+    const found = facts(PORTALS.map((_, path) => !cut.has(`${node}/${path}`)));
+    return found ? { state: 'ok', facts: found } : { state: 'hangs', why: 'vgs hangs' };
+  },
+});
+
+const group = { name: 'san', uuid: 'Zq3vKe-san', size: 4 * 2 ** 40, free: 2.5 * 2 ** 40, missing: 0, autoactivated: 0 };
+
+export const sanQuestions: Questions = {
+  multipath: question((up) => {
+    const paths = up.map((isUp, path) => ({
+      dev: `sd${'cd'[path]}`,
+      kernel: isUp ? 'active' : 'failed',
+      check: isUp ? 'ready' : 'faulty',
+    }));
+    return { maps: [{ name: 'san-vms', uuid: '36001405a1b2c3d4e5f60718293a4b5c6', queueing: 'on', paths }] };
+  }),
+  iscsi: question((up) => ({
+    sessions: PORTALS.map((portal, path) => ({
+      target: 'iqn.2020-01.org.example:san',
+      portal,
+      state: up[path] ? 'LOGGED_IN' : 'FAILED',
+    })),
+  })),
+  lvm: question((up) => (up.includes(true) ? { groups: [group], thin: [] } : undefined)),
+};

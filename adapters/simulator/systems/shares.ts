@@ -1,3 +1,60 @@
+import type { Storage } from '../cluster/state.ts';
+import type { World } from '../cluster/world.ts';
 import type { Questions } from './question.ts';
+import { perWorld } from './state.ts';
 
-export const sharesQuestions: Questions = {};
+/** One NFS storage as the nodes have mounted it. */
+
+const stateOf = perWorld((): { id?: string; hangs: boolean } => ({ hangs: false }));
+const shareOf = (world: World): Storage | undefined => world.state.storages.get(stateOf(world).id ?? '');
+
+/** The cluster's first NFS storage, or a new one where it has none. */
+export function addShare(world: World): void {
+  const { storages } = world.state;
+  const share = [...storages.values()].find(({ type }) => type === 'nfs') ?? {
+    id: 'nas',
+    type: 'nfs',
+    content: ['backup'],
+    shared: true,
+    total: 2 ** 42,
+    used: 2 ** 40,
+    path: '/mnt/pve/nas',
+  };
+  storages.set(share.id, share);
+  stateOf(world).id = share.id;
+}
+
+/** Its server stops answering: to Proxmox, too. */
+export function setShareHanging(world: World, hangs: boolean): void {
+  const share = shareOf(world);
+  if (!share) throw new Error('this cluster has no share');
+  stateOf(world).hangs = hangs;
+  share.offline = hangs;
+  if (hangs) share.offlineSince ??= world.clock.now();
+  else delete share.offlineSince;
+}
+
+export const isShareHanging = (world: World): boolean => stateOf(world).hangs && shareOf(world)?.offline === true;
+
+export const sharesQuestions: Questions = {
+  shares: {
+    answer({ world, node }) {
+      const share = shareOf(world);
+      if (!share || share.nodes?.includes(node) === false) return { state: 'absent', why: 'there is no share' };
+      const { id, place, path = `/mnt/pve/${id}` } = share;
+      const guests = world
+        .volumesOn(node, id)
+        .flatMap(({ content, vmid }) => (vmid && content !== 'backup' && world.guest(vmid)?.node === node ? vmid : []));
+      const mount = {
+        path,
+        source: `${place?.['server'] ?? '10.0.0.9'}:${place?.['export'] ?? `/export/${id}`}`,
+        state: isShareHanging(world) ? 'hangs' : 'ok',
+        soft: false,
+        storages: [id],
+        unguarded: [],
+        guests: [...new Set(guests)],
+      };
+      return { state: 'ok', facts: { mounts: [mount] } };
+    },
+  },
+};
