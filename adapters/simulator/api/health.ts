@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
+import { disksOfNode, scanOf } from '../systems/pools.ts';
 import { audit, broken, type Call, needs, type Route } from './call.ts';
-import { node } from './verify.ts';
+import { flag, node } from './verify.ts';
 
 /** What tells of a node's health: its pools, certificates and updates. Shapes after the API descriptions of 8.4 and 9.2. */
 
@@ -21,15 +22,28 @@ function pool(call: Call): unknown {
   const faulted = call.node.faulted?.get(found.name);
   const damaged = call.node.damaged?.get(found.name) ?? 0;
   const errors = damaged === 0 ? 'No known data errors' : `${damaged} data errors, use '-v' for a list`;
-  const disks = [`ata-ST4000-${call.node.name}-A`, `ata-ST4000-${call.node.name}-B`].map((name) => ({
+  const disks = disksOfNode(call.node.name).map(({ id: name }) => ({
     name,
     state: name === faulted ? 'FAULTED' : 'ONLINE',
     leaf: 1,
   }));
   const mirror = { name: 'mirror-0', state: found.health, leaf: 0, children: disks };
   const pool = { name: found.name, state: found.health, leaf: 0, children: [mirror] };
-  return { name: found.name, state: found.health, errors, children: [pool] };
+  return { name: found.name, state: found.health, scan: scanOf(call.world, call.node.name), errors, children: [pool] };
 }
+
+const disks = (call: Call): unknown[] =>
+  disksOfNode(call.node.name).map(({ dev, id, serial }) => ({
+    devpath: `/dev/${dev}`,
+    by_id_link: `/dev/disk/by-id/${id}`,
+    serial,
+    model: 'ST4000',
+    size: 4e12,
+    gpt: 1,
+    mounted: 0,
+    osdid: -1,
+    'osdid-list': [],
+  }));
 
 const epoch = (text: string): number => Math.floor(Date.parse(text) / 1000);
 
@@ -97,6 +111,7 @@ const versions = (call: Call): unknown[] => {
 /** `pems`: the authority, then the certificate of the nodes. */
 export const healthRoutes = (pems: () => readonly string[]): Route[] => [
   { method: 'GET', path: '/nodes/{node}/disks/zfs', rules: { node }, may: audit, run: pools },
+  { method: 'GET', path: '/nodes/{node}/disks/list', rules: { node, skipsmart: flag }, may: audit, run: disks },
   {
     method: 'GET',
     path: '/nodes/{node}/disks/zfs/{name}',
