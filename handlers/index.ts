@@ -99,6 +99,8 @@ import { sshRevoke } from './ssh/revoke.ts';
 import { sshSync } from './ssh/sync.ts';
 import { sshWho } from './ssh/who.ts';
 import { storageSpace } from './storage/space.ts';
+import { systemList } from './system/list.ts';
+import { systemShow } from './system/show.ts';
 import { vmList } from './vm/list.ts';
 import { vmMigrate } from './vm/migrate.ts';
 import { vmReboot } from './vm/reboot.ts';
@@ -205,6 +207,8 @@ export const commands: readonly Command[] = [
   sshSync,
   sshWho,
   storageSpace,
+  systemList,
+  systemShow,
   vmList,
   vmMigrate,
   vmReboot,

@@ -13,6 +13,7 @@ import type { Person } from '../core/person.ts';
 import type { Resource } from '../core/policy.ts';
 import { inSlices } from '../core/slices.ts';
 import { rootOf } from '../requests/planning.ts';
+import { monitored } from './monitored.ts';
 import type { ChatParts } from './parts.ts';
 
 const COMMANDS_AT_ONCE = 5;
@@ -130,6 +131,7 @@ export class Contexts {
       factor: this.#parts.factor,
       kept,
       alerts: this.alerts(person, place),
+      monitoring: monitored(config.clusters[cluster ?? '']),
       get holds() {
         return readOnly.holds.filter(({ cluster }) => cluster === undefined || seen().includes(cluster));
       },

@@ -16,6 +16,7 @@ import type { KeptRecords } from './records-kept.ts';
 import type { AuditEntry, RequestRecord, RunRecord } from './request.ts';
 import type { Offer } from './schedule.ts';
 import type { Enrolment } from './second-factors.ts';
+import type { SystemName } from './systems.ts';
 import type { BotHome, Site } from './where.ts';
 
 export type { BotHome, Site } from './where.ts';
@@ -184,6 +185,13 @@ export interface AskContext {
   readonly zone: string;
 }
 
+export interface Monitored {
+  /** `systems.ignore`, in lower case. */
+  readonly ignored: readonly string[];
+  /** Seconds between two answers that say how a system is now, at most. */
+  readonly every: Readonly<Record<SystemName, number>>;
+}
+
 export interface ReadContext extends AskContext {
   /** Only what the asker may see. Throws when the command has needsCluster false and reads it. */
   readonly reader: VisibleCluster;
@@ -209,6 +217,8 @@ export interface ReadContext extends AskContext {
   readonly kept: KeptRecords;
   /** Incidents of the clusters and about the guests the asker may see. */
   readonly alerts: Alerts;
+  /** Undefined: it is off for this cluster. */
+  readonly monitoring?: Monitored;
   /** Where nothing may be changed now, as far as the asker may see it. */
   readonly holds: readonly ToldHold[];
   findPerson: FindPerson;

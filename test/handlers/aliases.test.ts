@@ -101,7 +101,7 @@ describe('habits', () => {
     'qm destroy 200',
     'pct',
     'zfs list',
-    'zpool status',
+    'zpool list',
     'vzdump 103 --all',
     'pvesh get /nodes',
     'pvecm expected 1',

@@ -129,12 +129,13 @@ export interface Around {
   readonly github?: Pick<Github, 'keys'>;
   readonly findPerson?: FindPerson;
   readonly alerts?: Alerts;
+  readonly monitoring?: ReadContext['monitoring'];
   readonly people?: Awaited<ReturnType<PlanContext['people']>>;
   readonly factors?: Readonly<Record<string, Enrolment>>;
   readonly roles?: readonly RoleSource[];
 }
 
-const noAlerts: Alerts = {
+export const noAlerts: Alerts = {
   list: async () => [],
   get: async (id) => Promise.reject(new Error(`no incident ${id}`)),
   card: async ({ id }) => ({ title: id, tone: 'plain' }),
@@ -232,6 +233,7 @@ export async function answerOf(
     nodes: around.nodes ?? fakeNodes([]),
     kept: around.kept ?? noBooks,
     alerts: around.alerts ?? noAlerts,
+    monitoring: around.monitoring,
     asker: around.asker ?? alice,
     clock,
     root: '/pve ',

@@ -1,0 +1,69 @@
+import { SYSTEM_NAMES, type SystemName } from '../../../src/core/systems.ts';
+import { option, shown } from '../../parts/options.ts';
+
+interface Known {
+  readonly title: string;
+  /** What else people type for it. */
+  readonly words: string;
+  /** What it takes to be found. */
+  readonly foundBy: string;
+}
+
+const BY_SSH = 'The bot needs SSH access to the nodes for that: shell: in its config.';
+
+export const SYSTEMS: Readonly<Record<SystemName, Known>> = {
+  ceph: {
+    title: 'Ceph',
+    words: 'osd osds rbd cephfs',
+    foundBy: 'It is found where Proxmox manages it, and the bot’s token has Sys.Audit.',
+  },
+  san: {
+    title: 'SAN',
+    words: 'iscsi multipath fc lun luns lvm thin',
+    foundBy: `It is found where a node has multipath, iSCSI sessions or LVM. ${BY_SSH}`,
+  },
+  network: {
+    title: 'Network',
+    words: 'net bond bonds lacp ovs openvswitch switch mtu corosync',
+    foundBy: `Bonds and Corosync links are read on the nodes. ${BY_SSH}`,
+  },
+  vpn: {
+    title: 'VPN',
+    words: 'wireguard wg openvpn tunnel tunnels',
+    foundBy: `It is found where a node itself runs WireGuard or OpenVPN, not a guest. ${BY_SSH}`,
+  },
+  storage: {
+    title: 'Storage',
+    words: 'zfs zpool pool pools nfs cifs smb share shares mounts',
+    foundBy: `ZFS pools are found through Proxmox. NFS and CIFS mounts are read on the nodes. ${BY_SSH}`,
+  },
+  kubernetes: {
+    title: 'Kubernetes',
+    words: 'k8s k3s kube pod pods etcd',
+    foundBy: 'It cannot be found by itself: the config needs its address and a read-only token, in systems.kubernetes.',
+  },
+  nodes: {
+    title: 'Nodes',
+    words: 'node host hosts services clocks ntp updates kernel',
+    foundBy: `Services, clocks and kernels are read on the nodes. ${BY_SSH}`,
+  },
+  backups: {
+    title: 'Backups',
+    words: 'backup',
+    foundBy: 'These are the backups that Proxmox does not make. Those of guests: {root}backup list',
+  },
+};
+
+const MEANT = new Map(
+  SYSTEM_NAMES.flatMap((name) => [name, ...SYSTEMS[name].words.split(' ')].map((word) => [word, name] as const)),
+);
+
+export const system = option<SystemName>({
+  summary: 'Which one; storage is ZFS and shares',
+  example: 'system:ceph',
+  choices: SYSTEM_NAMES,
+  read(text) {
+    const value = MEANT.get(text.toLowerCase());
+    return value ? { value } : { problem: `system is one of ${SYSTEM_NAMES.join(', ')}, not ${shown(text)}` };
+  },
+});

@@ -1,0 +1,62 @@
+import type { Card } from '../../../src/core/card.ts';
+import type { ReadContext } from '../../../src/core/command.ts';
+import { SEVERITIES } from '../../../src/core/severity.ts';
+import { SYSTEM_NAMES, type SystemReport, type SystemTrouble } from '../../../src/core/systems.ts';
+import { span } from '../../../src/core/text/format.ts';
+
+/** How far a report can be trusted now: what was well when the answers stopped is not known to be well. */
+
+/** The worst first. */
+const GRADES = ['broken', 'limps', 'unknown', 'well'] as const;
+type Grade = (typeof GRADES)[number];
+
+export const TONES = { broken: 'bad', limps: 'warning', unknown: 'warning', well: 'good' } as const;
+
+export interface Standing {
+  readonly report: SystemReport;
+  readonly grade: Grade;
+  /** The report’s state, with what is not known of it. */
+  readonly says: string;
+  /** Seconds. */
+  readonly age: number;
+  readonly isOld: boolean;
+}
+
+/** The worst first. Undefined: monitoring has not looked. */
+export function standings({ alerts, clock, monitoring, reader }: ReadContext): readonly Standing[] | undefined {
+  if (!monitoring) return undefined;
+  const place = ({ report }: Standing) => SYSTEM_NAMES.indexOf(report.system);
+  return alerts
+    .systems(reader.name)
+    ?.map((report) => {
+      const age = Math.max(0, clock.now() / 1000 - report.seenAt);
+      const isOld = age > Math.max(300, 3 * monitoring.every[report.system]);
+      return { report, age, isOld, grade: gradeOf(report, isOld), says: stateOf(report, isOld ? age : undefined) };
+    })
+    .sort((a, b) => GRADES.indexOf(a.grade) - GRADES.indexOf(b.grade) || place(a) - place(b));
+}
+
+export const gravity = ({ severity }: Pick<SystemTrouble, 'severity'>): number => SEVERITIES.indexOf(severity);
+
+function gradeOf({ troubles, unknown = [] }: SystemReport, isOld: boolean): Grade {
+  if (troubles.some((one) => gravity(one) >= gravity({ severity: 'error' }))) return 'broken';
+  if (troubles.length > 0) return 'limps';
+  return isOld || unknown.length > 0 ? 'unknown' : 'well';
+}
+
+function stateOf({ state, troubles, unknown = [] }: SystemReport, oldBy: number | undefined): string {
+  if (oldBy !== undefined) return troubles.length > 0 ? `${state}, ${span(oldBy)} ago` : `UNKNOWN for ${span(oldBy)}`;
+  return troubles.length === 0 && unknown.length > 0 && !/unknown/i.test(state) ? 'partly UNKNOWN' : state;
+}
+
+export function notLooked({ monitoring, reader, root }: ReadContext, what: string): Card {
+  return {
+    title: `${what} UNKNOWN, ${monitoring ? 'not checked yet' : 'monitoring is off'}: cluster ${reader.name}`,
+    tone: 'warning',
+    lines: [
+      monitoring
+        ? `Next: ask again in a minute. If it stays so, ${root}cluster status shows whether the cluster answers.`
+        : 'Next: set watch.enabled of this cluster to true in the config.',
+    ],
+  };
+}
