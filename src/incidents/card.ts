@@ -14,6 +14,8 @@ import { groupCard } from './group-card.ts';
 import { badGuests, isFailedBackup } from './kinds.ts';
 import { returnOffers, type Since } from './lost-changes.ts';
 import { recoveredCard, recoveredOf, recoverOffers } from './recovered-card.ts';
+import { isOfSystem } from './system-groups.ts';
+import { systemOffers, systemsCard } from './systems-card.ts';
 
 /** The one card of an incident, in whatever state it is. */
 
@@ -66,7 +68,7 @@ function bodyOf(incident: Incident, scene: CardScene): Body {
   }
   if (recoveredOf(incident).length > 0) return recoveredCard(incident, zone, scene);
   const members = withoutBackedUp(headlines(incident), incident.news);
-  if (members.length > 1) return groupCard(incident, members);
+  if (members.length > 1) return members.some(isOfSystem) ? systemsCard(members) : groupCard(incident, members);
   const news = members[0] ?? incident.news[0]!;
   return incident.state === 'resolved' ? resolvedBody(incident, news) : openBody(incident, news, scene);
 }
@@ -207,6 +209,7 @@ export function offersFor(
   if (incident.state === 'resolved') return returnOffers(incident, scene).filter(({ command }) => known(command));
   const { id, acknowledged, snoozed } = incident;
   return [
+    ...systemOffers(openMembers(incident)),
     ...helpful(incident, scene),
     ...(acknowledged ? [] : [{ label: ACKNOWLEDGE, command: 'alert ack', options: { id } }]),
     ...(snoozed && snoozed.until > now

@@ -3,6 +3,7 @@ import type { Card, Text } from '../core/card.ts';
 import { type Incident, type Silence, silenceText } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import type { BackupCalendar } from '../core/picture.ts';
+import type { SystemReport } from '../core/systems.ts';
 import { count, date, dayAndTime, dayNear, duration } from '../core/text/format.ts';
 import { said } from '../core/text/said.ts';
 import { guestName, guestNames } from '../monitoring/detectors/guest-names.ts';
@@ -41,6 +42,7 @@ export interface DailyReportScene {
   readonly tests?: readonly BackupTest[];
   /** On Mondays. */
   readonly backups?: BackupCalendar | undefined;
+  readonly systems?: readonly SystemReport[] | undefined;
   readonly nameOf: (person: string) => string;
 }
 
@@ -57,7 +59,7 @@ export function dailyReportCard(scene: DailyReportScene): Card {
       ...backupLines(scene),
       ...testLines(scene),
       ...silenceLines(scene),
-      ...(isWeekly(now, zone) ? Object.values(notes.updates) : []),
+      ...(isWeekly(now, zone) ? [...Object.values(notes.updates), ...adviceLines(scene)] : []),
       ...(open.length > 0 ? ['Next: {root}alert list'] : []),
     ],
     details: [...resolvedLines(resolved, scene), ...new Set(Object.values(notes.lines)), ...oldestLines(scene)],
@@ -132,6 +134,11 @@ function testLines({ tests = [], zone }: DailyReportScene): readonly string[] {
       return `${guest} ${result} (${dayAndTime(at, zone)})`;
     });
   return results.length > 0 ? [`Backup tests: ${results.join(', ')}`] : [];
+}
+
+function adviceLines({ systems = [] }: DailyReportScene): readonly string[] {
+  const some = systems.flatMap(({ title, advice = [] }) => (advice.length > 0 ? [`${title} (${advice.length})`] : []));
+  return some.length > 0 ? [`Advice on ${some.join(', ')}: {root}rules check`] : [];
 }
 
 /** What would be lost if everything failed now. */

@@ -65,6 +65,7 @@ export class DailyReport {
     return {
       ...found,
       tests: await this.#tests(cluster, notes.since),
+      systems: this.#parts.systems?.(cluster),
       ...(oldest ? { vitals: oldest } : {}),
       ...(isWeekly(now, zone) ? { backups: await this.#calendar(cluster, now) } : {}),
     };

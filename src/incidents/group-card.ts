@@ -1,9 +1,10 @@
-import type { Card } from '../core/card.ts';
+import type { Card, Table } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import type { News, NewsKind } from '../core/news.ts';
 import { sentence } from '../core/text/format.ts';
 import { guestName, someOf } from '../monitoring/detectors/guest-names.ts';
 import { badGuests, isFailedBackup } from './kinds.ts';
+import { isOfSystem } from './system-groups.ts';
 
 /** The card of many that have one cause, so far as can be seen: one title, one table. */
 
@@ -32,14 +33,14 @@ export function groupCard(
               causes.flatMap(([cause, count]) => (count > 1 ? [`${count} × ${cause}`] : [])).slice(0, 3)),
           ...(step ? [step] : []),
         ],
-    table: {
-      columns: ['What', 'State'],
-      rows: [...rows, ...over.map((news) => [rowName(news), 'OK again'])]
-        .slice(0, ROWS)
-        .concat(rows.length + over.length > ROWS ? [[`… ${rows.length + over.length - ROWS} more`, '']] : []),
-    },
+    table: tableOf([...rows, ...over.map((news) => [rowName(news), 'OK again'])]),
   };
 }
+
+export const tableOf = (rows: Table['rows']): Table => ({
+  columns: ['What', 'State'],
+  rows: rows.slice(0, ROWS).concat(rows.length > ROWS ? [[`… ${rows.length - ROWS} more`, '']] : []),
+});
 
 /** `Storage NOT AVAILABLE: nfs; backup FAILED: 103, 117 and 5 more`: the cause stands first. */
 function titleOf(bad: readonly News[], over: number): string {
@@ -81,6 +82,8 @@ function titleOfNews({ kind, facts }: News): string {
 }
 
 function subjects(news: News): readonly string[] {
+  if (isOfSystem(news)) return [String(news.facts?.['subject'])];
+  if (news.kind.startsWith('link-')) return [news.incident.replace('link/', 'corosync link ')];
   const guests = isCause(news) ? [] : badGuests(news);
   if (guests.length > 0) return guests.map(guestName);
   const { facts, incident, jobId, node } = news;
@@ -89,7 +92,7 @@ function subjects(news: News): readonly string[] {
   return [datastoreWork(news)?.[1] ?? jobId ?? incident.replace(/^[a-z-]+\//, '')];
 }
 
-const subject = (news: News): string => someOf(subjects(news), 2);
+export const subject = (news: News): string => someOf(subjects(news), 2);
 
 /** Of `Sync FAILED: datastore backups to offsite` the work and what it was done to. */
 function datastoreWork({ facts, text }: News): readonly [work: string, datastore: string] | undefined {

@@ -4,6 +4,7 @@ import type { News } from '../core/news.ts';
 import { canonical } from '../core/plan.ts';
 import { givingWay } from './giving-way.ts';
 import { badGuests, groupOf, isDigest, isFailedBackup, isMoment, isNote, weight } from './kinds.ts';
+import { haveOneWire, isDamage, isOfSystem, isOnWire, outgrows, saysWire, wouldHide } from './system-groups.ts';
 
 /** News become incidents: pure, and the same news twice change nothing. Times: epoch milliseconds. */
 
@@ -50,7 +51,12 @@ function folding(known: readonly Incident[], at: number) {
   const notes: News[] = [];
   return {
     add(one: News): void {
-      const next = take([...all.values()], one, at);
+      const [left, moved] = isOfSystem(one) ? (parted([...all.values()], one, at) ?? []) : [];
+      if (left) {
+        all.set(left.id, left);
+        told.set(left.id, told.get(left.id) ?? []);
+      }
+      const next = moved ?? take([...all.values()], one, at);
       if (next === 'note' || (next !== 'known' && isDigest(one))) notes.push(one);
       if (typeof next === 'string') return;
       all.set(next.id, next);
@@ -60,9 +66,26 @@ function folding(known: readonly Incident[], at: number) {
   };
 }
 
+/** A member that outgrows a card of several leaves it, with all that was said of it: that card, and its new one. */
+function parted(known: readonly Incident[], news: News, at: number): readonly [Incident, Incident] | undefined {
+  const from = known.find((one) => one.state === 'open' && outgrows(one, news, at));
+  if (!from || repeats(from, news)) return undefined;
+  const { own = [], rest = [] } = Object.groupBy(from.news, (one) => (one.incident === news.incident ? 'own' : 'rest'));
+  if (openMembers({ news: rest }).length === 0) return undefined;
+  const left = { ...from, ...gravest(rest, rest[0]!), key: rest[0]!.incident, news: rest, changedAt: at };
+  const to = sameWire(known, news, at) ?? { ...opened(known, news, at, 0), news: [] };
+  return [left, appended({ ...to, news: [...to.news, ...own] }, news, at)];
+}
+
+/** Who took up a warning has not taken up what became of it. */
+function roused(incident: Incident, news: News, at: number): Incident {
+  const { acknowledged: _, snoozed: __, ...loud } = incident;
+  return outgrows(incident, news, at) && incident.severity !== 'critical' ? loud : incident;
+}
+
 function take(known: readonly Incident[], news: News, at: number): Incident | 'note' | 'known' {
   const open = known.find(({ state, key, news: told }) => state === 'open' && isOf(key, told, news.incident));
-  if (open) return repeats(open, news) ? 'known' : appended(open, news, at);
+  if (open) return repeats(open, news) ? 'known' : appended(roused(open, news, at), news, at);
   if (news.phase === 'ends' || isNote(news)) {
     const said = known.some((one) => one.news.some((other) => alike(other, news)));
     return said ? 'known' : 'note';
@@ -74,13 +97,17 @@ function take(known: readonly Incident[], news: News, at: number): Incident | 'n
   // A late word about what is over, such as the exact time a guest ran again, opens nothing.
   if (before && news.phase === 'goes-on') return { ...before, news: bounded([...before.news, news]), changedAt: at };
   const flaps = before && at - (before.resolvedAt ?? before.changedAt) <= FLAPPING ? before.flaps + 1 : 0;
-  if (before && flaps > HELD_DOWN) {
+  if (before && flaps > HELD_DOWN && (before.severity === 'critical' || !wouldHide(before, news, at))) {
     const { resolvedAt: _, ...again } = before;
     return appended({ ...again, state: 'open', flaps }, news, at);
   }
+  // A switch that fails a second time is one card again.
   const group =
-    flaps === 0 ? (failedFor(known, news) ?? sameWire(known, news) ?? groupFor(known, news, at)) : undefined;
-  if (group) return appended(group, news, at);
+    sameWire(known, news, at) ?? (flaps === 0 ? (failedFor(known, news) ?? groupFor(known, news, at)) : undefined);
+  return group ? appended(group, news, at) : opened(known, news, at, flaps);
+}
+
+function opened(known: readonly Incident[], news: News, at: number, flaps: number): Incident {
   return {
     id: idOf(news, at, known),
     cluster: news.cluster,
@@ -120,46 +147,28 @@ export function latest(news: readonly News[]): readonly News[] {
 
 function groupFor(known: readonly Incident[], news: News, at: number): Incident | undefined {
   const group = groupOf(news.kind);
-  if (group === undefined || isDamage(news) || news.facts?.['nature'] === 'wire') return undefined;
-  return known.find(
-    ({ state, kind, changedAt, openedAt, held, news: told }) =>
-      state === 'open' &&
-      !told.some(isDamage) &&
-      held === undefined &&
-      (groupOf(kind) === group || told.some((one) => haveOneStorage(one, news))) &&
-      at - changedAt <= GROUPED &&
-      at - openedAt <= GROUP_LASTS,
-  );
+  if (group === undefined || isDamage(news)) return undefined;
+  return known.find((incident) => {
+    const { kind, changedAt, openedAt, news: told } = incident;
+    if (at - changedAt > GROUPED || at - openedAt > GROUP_LASTS || !takesIn(incident, news, at)) return false;
+    const isAlike = groupOf(kind) === group && !saysWire(news) && !told.some(saysWire);
+    return isAlike || told.some((one) => haveOneStorage(one, news));
+  });
 }
 
-/** Data that stand still or are lost must not be one line among full disks: each such matter has a card of its own. */
-const isDamage = ({ incident, facts }: News): boolean =>
-  facts?.['nature'] === 'data' || /^zfs\/.+\/data$/.test(incident);
+const takesIn = (incident: Incident, news: News, at: number): boolean =>
+  incident.state === 'open' &&
+  incident.held === undefined &&
+  !incident.news.some(isDamage) &&
+  !wouldHide(incident, news, at);
 
-/** Seconds: a VPN server misses a client four minutes after a bond misses its leg. */
-const AT_ONCE = 300;
-
-const isOnWire = ({ kind, facts }: News): boolean =>
-  facts?.['nature'] === 'wire' || kind === 'link-down' || kind === 'storage-offline';
-
-/**
- * A dead switch takes legs, paths, links and tunnels of many nodes at once. What is critical is never a mere row of a
- * card that woke nobody.
- */
-function sameWire(known: readonly Incident[], news: News): Incident | undefined {
+function sameWire(known: readonly Incident[], news: News, at: number): Incident | undefined {
   if (!isOnWire(news)) return undefined;
-  const began = ({ startedAt, at = 0 }: News) => startedAt ?? at;
-  const isWith = (one: News) =>
-    isOnWire(one) &&
-    (one.facts?.['nature'] ?? news.facts?.['nature']) === 'wire' &&
-    Math.abs(began(one) - began(news)) <= AT_ONCE;
-  return known.find(
-    (incident) =>
-      incident.state === 'open' &&
-      incident.held === undefined &&
-      (news.severity !== 'critical' || incident.severity === 'critical') &&
-      openMembers(incident).some(isWith),
-  );
+  return known.find((incident) => {
+    const members = takesIn(incident, news, at) ? latest(incident.news) : [];
+    // Of more members than are kept, the end would be missed.
+    return members.length < MEMBERS && members.some((one) => one.phase !== 'ends' && haveOneWire(one, news));
+  });
 }
 
 /** A guest whose backup failed soon has none that is recent: that is told already, with the last good one. */

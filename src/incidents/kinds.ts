@@ -52,7 +52,7 @@ export const isFailedBackup = (kind: NewsKind): boolean => /^backup-(partial|fai
 
 /** What stands until somebody mends it, however long it has: on the first look it is no change. */
 const STANDING =
-  /^(backup-(not-covered|too-old)|storage-|zfs-|ceph-|\w+-trouble|system-backup-|certificate-|updates-|replication-|votes-|qdevice-|link-|ha-disarmed|node-maintenance|guest-(down|locked))/;
+  /^(backup-(not-covered|too-old)|storage-|zfs-|ceph-|(san|network|vpn|share|kubernetes|host)-|system-backup-|certificate-|updates-|replication-|votes-|qdevice-|link-|ha-disarmed|node-maintenance|guest-(down|locked))/;
 /** Of these the first look sees all, so that what is first seen later has begun later. */
 const SEEN_AT_ONCE = /^(storage-|zfs-|ceph-|\w+-trouble|certificate-|qdevice-|link-)/;
 /** Milliseconds: answers over SSH are not waited for. */
@@ -66,6 +66,8 @@ export interface Start {
 
 /** Whether it happened before monitoring began, or cannot be told from that. */
 export function stoodBefore(news: News, start: Start): boolean {
+  // Data that stand still must wake somebody, since whenever they do.
+  if (news.facts?.['nature'] === 'data' && news.severity === 'critical') return false;
   if (STANDING.test(news.kind)) return !beganLater(news, start);
   const when = news.endedAt ?? news.at ?? news.startedAt;
   // Proxmox counts whole seconds: one that ended in the same second may have ended later.

@@ -16,6 +16,7 @@ import { replicasAtRisk, type Since } from './lost-changes.ts';
 import type { IncidentMessagesParts } from './parts.ts';
 import { READABLE, remindersLeft } from './reminders.ts';
 import { heldThere, type Route, routesFor, routesOf } from './routes.ts';
+import { saysWire } from './system-groups.ts';
 
 /** An incident where it belongs: one message at each place, edited in place, and its thread. */
 export class IncidentMessages {
@@ -125,8 +126,11 @@ export class IncidentMessages {
   async thread(incident: Incident, news: readonly News[]): Promise<void> {
     const [first] = incident.news;
     const isFirst = (one: News) => first !== undefined && printOf(one) === printOf(first);
+    const isShared = incident.news.some(saysWire) && incident.news.some((one) => one.incident !== incident.key);
     const lines =
-      groupOf(incident.kind) === undefined ? news.filter((one) => !isFirst(one) && !isEcho(incident, one)) : [];
+      groupOf(incident.kind) === undefined && !isShared
+        ? news.filter((one) => !isFirst(one) && !isEcho(incident, one))
+        : [];
     const all = [...(this.#behind.get(incident.id) ?? []), ...lines];
     this.#behind.delete(incident.id);
     if (all.length === 0) return;

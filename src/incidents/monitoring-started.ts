@@ -8,6 +8,7 @@ import { openMembers } from './group.ts';
 import { badGuests, type Start, stoodBefore } from './kinds.ts';
 import type { IncidentParts } from './parts.ts';
 import { routesOf } from './routes.ts';
+import { isOfSystem } from './system-groups.ts';
 
 /**
  * When monitoring of a cluster starts, it finds what has been so for days. That is one card, not one each; from then on
@@ -62,8 +63,17 @@ const TRY = 'Try: {root}quorum, {root}backup list, {root}help';
 
 type Size = ReturnType<NonNullable<IncidentParts['size']>>;
 
+/** Troubles of systems that share a card are different things all the same. */
+function problemsOf(incident: Incident): readonly (Pick<Incident, 'id'> & Pick<News, 'severity' | 'text'>)[] {
+  const { id, severity, news } = incident;
+  const open = openMembers(incident);
+  if (open.some(isOfSystem)) return open.map((one) => ({ id, severity: one.severity, text: one.text }));
+  // A good word about another guest or node may be the last one.
+  return [{ id, severity, text: (open.at(-1) ?? news.at(-1)!).text }];
+}
+
 function firstCard(cluster: string, incidents: readonly Incident[], size: Size): Card {
-  const found = incidents.filter(hasExisted);
+  const found = incidents.filter(hasExisted).flatMap(problemsOf);
   const seen = size ? [`The bot sees ${count(size.nodes, 'node')} and ${count(size.guests, 'guest')}.`] : [];
   const [first] = found;
   if (!first) {
@@ -71,8 +81,7 @@ function firstCard(cluster: string, incidents: readonly Incident[], size: Size):
     return { title, tone: 'good', lines: [...seen, ONLY_CHANGES, TRY] };
   }
   const title = `Monitoring started: ${count(found.length, 'existing problem')} on cluster ${cluster}`;
-  // A good word about another guest or node may be the last one.
-  const texts = found.map((one) => (openMembers(one).at(-1) ?? one.news.at(-1)!).text.split('\n'));
+  const texts = found.map(({ text }) => text.split('\n'));
   // A single one is said whole, with its own next step.
   if (found.length === 1) return { title, tone: 'warning', lines: [...texts[0]!, ...seen, ONLY_CHANGES, TRY] };
   return {

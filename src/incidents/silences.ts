@@ -2,6 +2,7 @@ import { type Incident, type Silence, silenceText } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { openMembers } from './group.ts';
 import { badGuests } from './kinds.ts';
+import { isOfSystem } from './system-groups.ts';
 
 /** Why nothing is told of it now; undefined: no silence covers all of it. */
 export function silencedBy(incident: Incident, silences: readonly Silence[]): string | undefined {
@@ -18,7 +19,8 @@ export function silencedBy(incident: Incident, silences: readonly Silence[]): st
 export function covers({ node, vmid, storage, kind }: Silence, news: News): boolean {
   if (kind !== undefined && kind !== news.kind) return false;
   if (node !== undefined && ![news.node, news.from, nodeOf(news.incident)].includes(node)) return false;
-  if (storage !== undefined && storage !== storageOf(news.incident)) return false;
+  if (storage !== undefined && storage !== (isOfSystem(news) ? news.facts?.['storage'] : storageOf(news.incident)))
+    return false;
   if (vmid === undefined) return true;
   const guests = badGuests(news);
   return guests.length > 0 && guests.every((guest) => guest.vmid === vmid);

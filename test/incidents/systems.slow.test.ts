@@ -1,0 +1,175 @@
+import { afterEach, describe, expect, test } from 'vitest';
+import type { Incident } from '../../src/core/incident.ts';
+import type { News } from '../../src/core/news.ts';
+import { incidentCard, offersFor } from '../../src/incidents/card.ts';
+import { dailyReportCard } from '../../src/incidents/daily-report-card.ts';
+import { blankNotes } from '../../src/incidents/daily-report-notes.ts';
+import { fold } from '../../src/incidents/group.ts';
+import { silencedBy } from '../../src/incidents/silences.ts';
+import { cards, close, MINUTE, open, openNew, take, world } from './news-world.ts';
+import { scene, T } from './samples.ts';
+
+/** Troubles of the systems under the guests, as their detectors word them, become cards. */
+
+function trouble(system: string, thing: string, node: string, facts: News['facts'] = { nature: 'wire' }): News {
+  const subject = `${thing} on ${node}`;
+  return {
+    kind: (system === 'ceph' ? 'ceph-health' : `${system}-trouble`) as News['kind'],
+    severity: 'warning',
+    cluster: 'off',
+    incident: `${system}/${node}/${thing}`,
+    phase: 'opens',
+    node,
+    startedAt: T,
+    text: `${subject} is DOWN\nNo spare for ${thing}.\nNext: repair ${thing}.`,
+    facts: { system, subject, ...facts },
+  };
+}
+const leg = (node: string) => trouble('network', 'bond0', node, { nature: 'wire', bond: 'bond0' });
+const critical = (news: News): News => ({ ...news, severity: 'critical', text: `ALL of ${news.text}` });
+const worse = (news: News): News => ({ ...critical(news), phase: 'goes-on' });
+const ended = ({ facts, ...news }: News): News => ({
+  ...news,
+  kind: news.kind.replace(/-.*/, '-ok') as News['kind'],
+  severity: 'info',
+  phase: 'ends',
+  endedAt: 2 * T,
+  text: `${facts!.subject} is up`,
+  facts: { system: facts!.system!, subject: facts!.subject! },
+});
+const deadSwitch = ['ovh1', 'ovh2', 'ovh3'].flatMap((node) => [
+  trouble('ceph', 'osd', node),
+  trouble('san', 'path', node),
+  trouble('vpn', 'wg0', node),
+  trouble('kubernetes', 'kubelet', node),
+  leg(node),
+]);
+const stillData = critical(trouble('ceph', 'data', 'ovh1', { nature: 'data' }));
+
+/** A second apart. */
+function after(news: readonly News[], known: readonly Incident[] = []): Incident[] {
+  const all = new Map(known.map((one) => [one.id, one]));
+  const from = Math.max(T * 1000, ...known.map(({ changedAt }) => changedAt));
+  for (const [n, one] of news.entries())
+    for (const next of fold([...all.values()], [one], from + (n + 1) * 1000).changed) all.set(next.id, next);
+  return [...all.values()];
+}
+const titles = (all: readonly Incident[]) => all.map((one) => incidentCard(one, scene).title);
+
+test('a dead switch is one card: the cause, a line for each system, one step, and a button to the network', () => {
+  const link: News = { ...leg('ovh1'), kind: 'link-down', incident: 'link/1', text: 'Link 1 DOWN', facts: {} };
+  const all = after([link, ...deadSwitch]);
+  expect(titles(all)).toEqual(['Likely the network: bond0 on ovh1 is DOWN, and 15 more problems']);
+  const { lines, table } = incidentCard(all[0]!, scene);
+  expect(lines).toEqual([
+    'These began together. Likely cause: a switch or line that ovh1, ovh2, ovh3 share.',
+    'bond0 on ovh1 is DOWN (and 2 more). No spare for bond0.',
+    'wg0 on ovh1 is DOWN (and 2 more). No spare for wg0.',
+    'Link 1 DOWN.',
+    'osd on ovh1 is DOWN (and 2 more). No spare for osd.',
+    'path on ovh1 is DOWN (and 2 more). No spare for path.',
+    'kubelet on ovh1 is DOWN (and 2 more). No spare for kubelet.',
+    'Next: check that switch or line first. Do not reboot nodes or replace disks for this.',
+  ]);
+  expect(table?.rows).toHaveLength(16);
+  expect(offersFor(all[0]!, scene, () => true)[0]).toMatchObject({
+    command: 'system show',
+    options: { system: 'network' },
+  });
+});
+
+test('a cut tunnel is the cause of what lies behind it', () => {
+  const all = after([trouble('ceph', 'osd', 'ovh3'), trouble('vpn', 'wg0', 'ovh3')]);
+  expect(titles(all)).toEqual(['Likely the VPN: wg0 on ovh3 is DOWN, and 1 more problem']);
+});
+
+test('two disks blame no network, and each says what it means and needs', () => {
+  const [both] = after([trouble('ceph', 'osd.1', 'ovh1'), trouble('ceph', 'osd.2', 'ovh1')]);
+  expect(incidentCard(both!, scene).lines).toEqual([
+    'osd.1 on ovh1 is DOWN. No spare for osd.1.',
+    'osd.2 on ovh1 is DOWN. No spare for osd.2.',
+    'Next: repair osd.1.',
+    'Next: repair osd.2.',
+  ]);
+});
+
+test('what begins much later, or is no matter of a wire, has its own card', () => {
+  const later = { ...leg('ovh2'), startedAt: T + 600 };
+  expect(after([trouble('san', 'path', 'ovh1'), later, trouble('san', 'thin pool', 'ovh1', {})])).toHaveLength(3);
+});
+
+test('a switch that fails a second time is one card again', () => {
+  const again = deadSwitch.map((one) => ({ ...one, startedAt: T + 60 }));
+  const all = after([...deadSwitch, ...deadSwitch.map(ended), ...again]);
+  expect(all.map(({ state }) => state)).toEqual(['resolved', 'open']);
+});
+
+test('the legs of 700 nodes leave nothing open when they are back', () => {
+  const legs = Array.from({ length: 700 }, (_, n) => leg(`n${n}`));
+  expect(after([...legs, ...legs.map(ended)]).map(({ state }) => state)).toEqual(['resolved', 'resolved']);
+});
+
+test('data that stand still have their own card, also beside a critical one', () => {
+  const all = after([critical(leg('ovh1')), stillData, leg('ovh2')]);
+  expect(all.map(({ news }) => news.length)).toEqual([2, 1]);
+});
+
+test.each([{ nature: 'wire' }, {}])('what is critical joins no warning, and no acknowledged card: %o', (facts) => {
+  const [a, b] = ['ovh1', 'ovh2'].map((node) => trouble('san', 'path', node, facts as News['facts'])) as [News, News];
+  expect(after([a, critical(b)])).toHaveLength(2);
+  const [loud] = after([critical(a)]);
+  expect(after([critical(b)], [loud!])).toHaveLength(1);
+  expect(after([critical(b)], [{ ...loud!, acknowledged: { by: 'oscar', at: 0 } }])).toHaveLength(2);
+});
+
+test('an acknowledged warning that turns critical waits for somebody again', () => {
+  const taken = { ...after([leg('ovh1')])[0]!, acknowledged: { by: 'oscar', at: 0 } };
+  expect(after([worse(leg('ovh1'))], [taken])[0]).not.toHaveProperty('acknowledged');
+});
+
+test('the same news twice change nothing, also of a member that left its card', () => {
+  const news = [leg('ovh1'), leg('ovh2'), worse(leg('ovh1'))];
+  expect(after(news, after(news))).toEqual(after(news));
+});
+
+test('a silence holds by node, kind or storage, and not for a card with others on it', () => {
+  const silence = { id: 's', cluster: 'off', reason: 'works', by: 'oscar' };
+  const [share] = after([trouble('share', 'nas', 'ovh1', { storage: 'nas' })]);
+  for (const what of [{ node: 'ovh1' }, { kind: 'share-trouble' as const }, { storage: 'nas' }])
+    expect(silencedBy(share!, [{ ...silence, ...what }])).toContain('silenced');
+  expect(silencedBy(after(deadSwitch)[0]!, [{ ...silence, node: 'ovh1' }])).toBeUndefined();
+});
+
+test('only the report of Monday has a line of advice', () => {
+  const advice = [{ key: 'ceph/size', says: 'Two copies', next: 'keep three.' }];
+  const systems = [{ system: 'ceph' as const, title: 'Ceph', state: 'OK', seenAt: T, troubles: [], advice }];
+  const calm = { ...scene, cluster: 'off', notes: blankNotes(0), incidents: [], silences: [], systems };
+  const on = (day: number) => dailyReportCard({ ...calm, now: Date.UTC(2026, 10, day, 8) }).lines;
+  expect(on(16)).toEqual([...on(17)!, 'Advice on Ceph (1): {root}rules check']);
+});
+
+describe('in the channel', () => {
+  afterEach(close);
+
+  test('a dead switch is one message; its first member turns critical in a new one; both end', async () => {
+    await open();
+    for (const one of deadSwitch) await take(one);
+    expect(cards()).toHaveLength(1);
+    world.clock.passes(MINUTE);
+    await take(worse(deadSwitch[0]!));
+    await world.oscar.reads('Likely the network', 'and 13 more problems');
+    await world.oscar.reads('ALL of osd on ovh1 is DOWN', 'critical');
+    await take(...deadSwitch.map(ended));
+    await world.oscar.reads('Resolved: bond0 on ovh1, bond0 on ovh2 and 12 more');
+    expect(await world.store.incidents({ states: ['open'] })).toEqual([]);
+  });
+
+  test('the first card lists each that stood before, and only data that stand still alarm', async () => {
+    await openNew();
+    await take(leg('ovh1'), leg('ovh2'), stillData);
+    await world.oscar.reads('2 existing problems', 'bond0 on ovh1', 'bond0 on ovh2');
+    world.clock.passes(10 * MINUTE);
+    await take(ended(leg('ovh1')));
+    expect(cards()).toEqual([expect.stringContaining('ALL of data')]);
+  });
+});
