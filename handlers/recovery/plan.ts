@@ -3,6 +3,7 @@ import { defineCommand } from '../../src/core/command.ts';
 import { cardOf } from './parts/card.ts';
 import { planFrom } from './parts/page.ts';
 import { readState } from './parts/state.ts';
+import { brokenNow } from './parts/systems-part.ts';
 
 export const recoveryPlan = defineCommand({
   name: 'recovery plan',
@@ -12,7 +13,10 @@ export const recoveryPlan = defineCommand({
   action: 'recovery.plan',
   risk: 'read',
   answer: async (_options, context): Promise<Card> => {
-    const state = await readState(context);
-    return cardOf(await planFrom({ ...state, seenBy: context.asker.name }));
+    const { alerts, asker, may, reader } = context;
+    const state = await readState(context, may('system.show') ? alerts.systems(reader.name) : []);
+    const card = await cardOf(await planFrom({ ...state, seenBy: asker.name }));
+    const broken = brokenNow(state);
+    return broken.length > 0 ? { ...card, tone: 'warning', lines: [...broken, ...(card.lines ?? [])] } : card;
   },
 });

@@ -6,6 +6,7 @@ import { isBroken, offersFor, tableOf } from './parts/cards.ts';
 import { loginLines } from './parts/login-lines.ts';
 import { type Look, lookAtGuests } from './parts/look.ts';
 import { lookAtNodes, type NodeLook } from './parts/nodes.ts';
+import { adviceOf, advised } from './parts/systems.ts';
 
 export const rulesCheck = defineCommand({
   name: 'rules check',
@@ -26,7 +27,9 @@ export const rulesCheck = defineCommand({
 const NOTHING: NodeLook = { checked: [], gaps: [] };
 
 function cardOf(look: Look, nodes: NodeLook, addresses: readonly string[], context: ReadContext): Answered {
-  const { mayRun, reader, root } = context;
+  const { alerts, may, mayRun, reader, root } = context;
+  const systems = may('system.show') ? advised(alerts.systems(reader.name)) : [];
+  const advice = adviceOf(systems, root);
   const { checked, gaps } = look;
   const broken = checked.filter(isBroken);
   const open = nodes.checked.filter(({ breaches }) => breaches.length > 0);
@@ -34,17 +37,19 @@ function cardOf(look: Look, nodes: NodeLook, addresses: readonly string[], conte
   const offers = mayRun('rules fix') ? offersFor(broken) : [];
   const details = [
     ...exceptionsIn(checked),
+    ...advice.details,
     ...(nodes.blind ? ['Logins to the nodes are not checked: the bot has no SSH access to them.'] : []),
   ];
   const logins = loginLines(nodes.checked);
   const isWrong = broken.length > 0 || open.length > 0;
   const code = [...(addresses.length > 0 ? [addresses.join('\n')] : []), ...(logins ? [logins.code] : [])];
   return {
-    title: titleOf([broken.length, checked.length], [open.length, nodes.checked.length], reader.name),
-    tone: isWrong || gaps.length > 0 ? 'warning' : 'good',
+    title: titleOf([broken.length, checked.length], [open.length, nodes.checked.length], systems.length, reader.name),
+    tone: isWrong || gaps.length > 0 || systems.length > 0 ? 'warning' : 'good',
     lines: [
       ...gaps,
       ...nodes.gaps,
+      ...advice.lines,
       ...(fixable ? [`Next: ${root}rules fix vmid:${fixable.guest.vmid}, or a button for all guests`] : []),
       ...(addresses.length > 0 ? ['A wrong address is changed by hand. Connections to the guest break.'] : []),
       ...(logins?.says ?? []),
@@ -67,12 +72,13 @@ function cardOf(look: Look, nodes: NodeLook, addresses: readonly string[], conte
 
 type Share = readonly [wrong: number, all: number];
 
-function titleOf([guests, allGuests]: Share, [nodes, allNodes]: Share, cluster: string): string {
+function titleOf([guests, allGuests]: Share, [nodes, allNodes]: Share, systems: number, cluster: string): string {
   const wrong = [
     ...(guests > 0 ? [`${guests} of ${count(allGuests, 'guest')}`] : []),
     ...(nodes > 0 ? [`${nodes} of ${count(allNodes, 'node')}`] : []),
   ];
   if (wrong.length > 0) return `${wrong.join(' and ')} NOT as the house rules say: cluster ${cluster}`;
+  if (systems > 0) return `House rules followed, ${count(systems, 'system')} to improve: cluster ${cluster}`;
   const all = [count(allGuests, 'guest'), ...(allNodes > 0 ? [count(allNodes, 'node')] : [])].join(' and ');
   return `${all} checked, all as the house rules say: cluster ${cluster}`;
 }

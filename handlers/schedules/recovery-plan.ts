@@ -8,6 +8,7 @@ import { cardOf } from '../recovery/parts/card.ts';
 import { changesBetween, type Entries, entriesOf } from '../recovery/parts/changes.ts';
 import { planFrom } from '../recovery/parts/page.ts';
 import { readState } from '../recovery/parts/state.ts';
+import { builtOf } from '../recovery/parts/systems-part.ts';
 
 export const recoveryPlans = defineSchedule({
   name: 'recovery-plan',
@@ -46,7 +47,7 @@ async function run(context: ScheduleContext): Promise<void> {
   const brief = await briefly(context);
   const isDue = age >= WEEK;
   if (memory && !isDue && memory.brief === brief && now - memory.readAt < DAY) return;
-  const state = await readState(context);
+  const state = await readState(context, context.systems);
   // One that does not answer just now is no change.
   if (memory && age < TOO_OLD && state.members.some(({ unread }) => unread)) return;
   const plan = await planFrom(state);
@@ -76,7 +77,7 @@ const hash = (value: Entries | readonly unknown[]): string =>
   createHash('sha256').update(canonical(value)).digest('base64url');
 
 /** A few questions, however many guests there are; what only a guest's configuration tells is read once a day. */
-async function briefly({ reader }: ScheduleContext): Promise<string> {
+async function briefly({ reader, systems }: ScheduleContext): Promise<string> {
   const [guests, jobs, homes, services] = await Promise.all([
     reader.guests(),
     reader.replicationJobs(),
@@ -88,5 +89,6 @@ async function briefly({ reader }: ScheduleContext): Promise<string> {
     jobs.map(({ id, target, disabled, removing, schedule }) => [id, target, disabled, removing, schedule]),
     homes.map(({ sid, nodes, strict }) => [sid, nodes.map(({ name, priority }) => `${name}:${priority}`), strict]),
     services.map(({ sid, requested = '' }) => [sid, requested]),
+    ...builtOf(systems),
   ]);
 }

@@ -3,6 +3,7 @@ import { dateTime } from '../../src/core/text/format.ts';
 import { isBroken, offersFor, openText, tableOf } from '../rules/parts/cards.ts';
 import { lookAtGuests } from '../rules/parts/look.ts';
 import { lookAtNodes } from '../rules/parts/nodes.ts';
+import { adviceCounts, advised } from '../rules/parts/systems.ts';
 
 export const rulesWeekly = defineSchedule({
   name: 'rules-weekly',
@@ -18,7 +19,8 @@ async function run(context: ScheduleContext): Promise<void> {
   const [guests, nodes] = await Promise.all([lookAtGuests(context), lookAtNodes(context)]);
   const broken = guests.checked.filter(isBroken);
   const open = nodes.checked.filter(({ breaches }) => breaches.length > 0);
-  const all = broken.length + open.length;
+  const systems = advised(context.systems);
+  const all = broken.length + open.length + systems.length;
   if (all === 0) return;
   const [first] = broken;
   const rows = open.flatMap(({ node, breaches }) => breaches.map((breach) => [node, breach.open]));
@@ -31,10 +33,11 @@ async function run(context: ScheduleContext): Promise<void> {
       lines: [
         ...guests.gaps,
         ...nodes.gaps,
+        ...adviceCounts(systems),
         `Next: ${root}rules check shows how to fix each`,
         ...(first ? [`If a guest is meant to differ: ${root}rules except vmid:${first.guest.vmid}`] : []),
       ],
-      table: tableOf(broken, openText, rows),
+      ...(all > systems.length ? { table: tableOf(broken, openText, rows) } : {}),
     },
     offers: offersFor(broken),
   });

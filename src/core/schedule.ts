@@ -7,6 +7,7 @@ import type { NodeReader } from './nodes.ts';
 import type { Json } from './plan.ts';
 import type { KeptRecords } from './records-kept.ts';
 import type { RequestRecord } from './request.ts';
+import type { SystemReport } from './systems.ts';
 import type { BotHome, Site } from './where.ts';
 
 /**
@@ -42,6 +43,8 @@ export interface ScheduleContext {
   readonly defaults: Defaults;
   readonly sites: readonly Site[];
   readonly bot: BotHome;
+  /** As monitoring last saw them; undefined: it has not looked. */
+  readonly systems?: readonly SystemReport[];
   /** Of this cluster, still open or ended a short while ago. */
   requests(states: readonly RequestRecord['state'][]): Promise<readonly RequestRecord[]>;
   /** Everybody listed or linked. */

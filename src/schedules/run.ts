@@ -88,6 +88,7 @@ class Work {
       defaults: planning.defaults(cluster),
       sites: sitesOf(config, cluster),
       bot: botHome(config),
+      systems: this.#parts.incidents.systems(cluster),
       requests: (states) => store.requests({ states, cluster, limit: 500 }),
       people: () => everybody(people, kept),
       ask: (command, options) => this.#ask(command, options),

@@ -4,6 +4,7 @@ import type { Json } from '../../src/core/plan.ts';
 import type { Notice, ScheduleContext } from '../../src/core/schedule.ts';
 import { BOT, defaults } from '../views/ask.ts';
 import { fakeNodes } from '../views/fake-nodes.ts';
+import { report, trouble } from '../views/fake-systems.ts';
 import { type FakeWorld, fakeView, fourNodes, NOW } from '../views/fake-view.ts';
 
 const HOUR = 3_600_000;
@@ -13,10 +14,12 @@ let world: FakeWorld;
 let now: number;
 let kept: Json | undefined;
 let notices: Notice[];
+let systems: ScheduleContext['systems'];
 beforeEach(() => {
   world = fourNodes();
   now = NOW;
   kept = undefined;
+  systems = undefined;
   notices = [];
 });
 
@@ -36,6 +39,7 @@ async function after(ms: number): Promise<readonly Notice[]> {
     defaults,
     sites: [],
     bot: BOT,
+    systems,
     requests: async () => [],
     people: async () => [],
     recall: async () => kept,
@@ -96,4 +100,17 @@ test('guests that cannot be read just now are no change', async () => {
   await after(0);
   world.broken = { guestDetail: 'Connection timed out' };
   expect(await after(DAY)).toEqual([]);
+});
+
+test('a system that breaks and heals leaves the plan alone; one that is built otherwise is in it within the hour', async () => {
+  const recovery = ['3 monitors, 2 are needed.'];
+  systems = [report({ recovery })];
+  const [first] = await after(0);
+  systems = [report({ recovery, state: '1 disk DOWN', troubles: [trouble()], unknown: ['Pools: no answer'] })];
+  expect([...(await after(HOUR)), ...(await after(DAY))]).toEqual([]);
+  systems = [report({ recovery: ['5 monitors, 3 are needed.'] })];
+  const [second] = await after(HOUR);
+  expect(second?.key).toBe(first?.key);
+  expect(second?.card.lines?.[0]).toContain('Ceph: its lines are different');
+  expect(second?.card.files?.[1]?.text).toContain('5 monitors');
 });

@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import { naturalOrder } from '../../../src/core/text/order.ts';
 import { label, type Plan } from './page.ts';
+import { builtOf } from './systems-part.ts';
 
-/** What a plan says of each guest, node and storage for backups, to tell what is new in the next one. */
+/** What a plan says of each guest, node, system and storage for backups, to tell what is new in the next one. */
 export type Entries = Readonly<Record<string, { readonly says: string /** Of its lines. */; readonly mark: string }>>;
 
 const markOf = (lines: readonly string[]): string =>
@@ -24,6 +25,10 @@ export function entriesOf({ state, nodes }: Plan): Entries {
     ...state.places.map(({ id, settings }) => [
       `Backup storage ${id}`,
       { says: Object.values(settings).join(' '), mark: '' },
+    ]),
+    ...builtOf(state.systems).map(({ title, recovery }) => [
+      title,
+      { says: 'it has a part on the page', mark: markOf(recovery) },
     ]),
   ]);
 }

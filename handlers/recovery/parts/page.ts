@@ -6,6 +6,7 @@ import { botPart } from './bot-part.ts';
 import { type Block, code, strong, type Text, type Word } from './document.ts';
 import { foresee, type Outage } from './outage.ts';
 import type { Member, State } from './state.ts';
+import { systemsPart } from './systems-part.ts';
 
 /** The recovery plan as people read it: first what to do first, then one part for each node and site. */
 
@@ -52,6 +53,7 @@ export async function pageOf(plan: Plan, changes: readonly string[], since: stri
     ...whenBack(plan),
     ...backupPart(state),
     ...botPart(state),
+    ...systemsPart(state),
   ];
 }
 

@@ -3,6 +3,7 @@ import type { ReadContext } from '../../../src/core/command.ts';
 import { scheduleText } from '../../../src/core/pve/calendar-event.ts';
 import { isRealTime, type ReplicationHealth, replicationHealth } from '../../../src/core/pve/replication.ts';
 import { allInSlices } from '../../../src/core/slices.ts';
+import type { SystemReport } from '../../../src/core/systems.ts';
 import { dateAndTime } from '../../../src/core/text/format.ts';
 import { newestGood } from '../../parts/backups.ts';
 import { type Holdings, readHoldings } from '../../parts/failover.ts';
@@ -47,9 +48,13 @@ export interface State {
   readonly places: readonly BackupPlace[];
   /** Why the storages for backups could not be read. */
   readonly placesUnread?: string;
+  readonly systems: readonly SystemReport[];
 }
 
-export async function readState({ reader, clock: { now }, zone, sites, bot }: Sources): Promise<State> {
+export async function readState(
+  { reader, clock: { now }, zone, sites, bot }: Sources,
+  systems: State['systems'] = [],
+): Promise<State> {
   const guests = await reader.guests();
   const [membership, services, homes, manager, holdings, places] = await Promise.all([
     reader.membership(),
@@ -79,6 +84,7 @@ export async function readState({ reader, clock: { now }, zone, sites, bot }: So
     holdings,
     sites: sites.map(({ name, nodes }) => ({ name, nodes: nodes.filter((node) => isMember(membership, node)) })),
     bot,
+    systems,
     members: needed.map(({ detail, unread }): Member => {
       const { vmid } = detail;
       const service = serviceOf(detail, services);

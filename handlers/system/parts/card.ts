@@ -7,7 +7,7 @@ import { gravity, type Standing, TONES } from './standing.ts';
 
 /** The answer to `system show`: the gravest trouble in full, some more by name, then how the rest is. */
 
-const MOST = { troubles: 6, guests: 8, unknown: 4, lines: 10, advice: 3, rows: 12, commands: 8 };
+const MOST = { troubles: 6, guests: 8, unknown: 4, lines: 10, advice: 8, rows: 12, commands: 8 };
 
 /** Guests that the asker may see; undefined: the cluster did not list them. */
 type Visible = ReadonlySet<number> | undefined;
@@ -50,7 +50,7 @@ export function cardOf(found: readonly Standing[], visible: Visible, context: Re
     details: [
       ...others.map((one) => [`${one.title}.`, ...meaning(one, visible), `Next: ${one.next}`].join(' ')),
       ...some(
-        advice.map(({ says, next }) => `Advice: ${says} Next: ${next}`),
+        advice.map(({ says, next }) => `To improve: ${says.replace(/\.$/, '')}. To fix: ${next}`),
         MOST.advice,
       ),
       ...(keys.length > 0 ? [`Wanted so? Keys for systems.ignore in the config: ${keys.join(', ')}`] : []),

@@ -25,7 +25,7 @@ function cluster(size: number): State {
   const zfs = { id: 'local-zfs', type: 'zfspool', content: ['rootdir'], shared: false, active: true };
   return {
     ...{ cluster: 'large', at: NOW, zone: 'UTC', sites: [], bot: BOT, members, places: [] },
-    ...{ off: 0, disarmed: false },
+    ...{ off: 0, disarmed: false, systems: [] },
     membership: {
       ...{ asked: 'node0', at: NOW, quorate: true, expected: size, present: size, needed: Math.floor(size / 2) + 1 },
       ...{ votesKnown: true, cutOff: [] },
