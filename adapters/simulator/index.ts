@@ -36,6 +36,11 @@ import { Listener, type SeenRequest } from './server.ts';
 import { Simulation } from './simulation.ts';
 import { Simulator } from './simulator.ts';
 import type { SshOptions, SshSide } from './ssh-nodes.ts';
+import { addCeph } from './systems/ceph.ts';
+import { addBonds } from './systems/network.ts';
+import { addSan } from './systems/san.ts';
+import { addShare } from './systems/shares.ts';
+import { addTunnels } from './systems/vpn.ts';
 
 export { HandClock } from './cluster/clock.ts';
 export { basculeRights, demoWorld } from './cluster/demo-world.ts';
@@ -86,6 +91,8 @@ export interface SimulatorOptions {
   pbs?: boolean;
   /** The containers have a past: snapshots that no API shows, and accounts that somebody made by hand. */
   past?: boolean;
+  /** Ceph, bonds, tunnels, a share and a SAN, all healthy. */
+  systems?: boolean;
 }
 
 /** Everything that is served, for both versions. */
@@ -122,6 +129,7 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
   const faults = new Faults();
   const effects = new Effects();
   if (options.pbs) addPbs(world);
+  if (options.systems) for (const add of [addCeph, addBonds, addTunnels, addShare, addSan]) add(world);
   if (options.past) addHiddenSnapshots(world);
   const github = options.github ? await (await import('./github.ts')).startGithub() : undefined;
   const disks = new Disks(world, options.past ? ({ vmid }) => handMade(vmid, github) : undefined);

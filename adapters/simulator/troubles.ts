@@ -1,5 +1,10 @@
 import { stateOn } from './cluster/replication.ts';
+import type { World } from './cluster/world.ts';
 import type { Simulator } from './simulator.ts';
+import { addCeph, cephDisk, setCephDisk } from './systems/ceph.ts';
+import { addBonds, isBondLegUp, setBondLeg } from './systems/network.ts';
+import { addShare, isShareHanging, setShareHanging } from './systems/shares.ts';
+import { addTunnels, isTunnelUp, setTunnel } from './systems/vpn.ts';
 
 /** What goes wrong on an ordinary day, each with the way back. They name nodes and guests of the demo's world. */
 export interface Trouble {
@@ -178,4 +183,50 @@ const network: readonly Trouble[] = [
   },
 ];
 
-export const troubles: readonly Trouble[] = [...backups, ...disks, ...network];
+/** A cluster that lacks the system gets it, or there would be nothing to break. */
+function ofSystem(add: (world: World) => void, set: (world: World, isWell: boolean) => void) {
+  const turn =
+    (isWell: boolean) =>
+    ({ world }: Simulator) => {
+      add(world);
+      set(world, isWell);
+    };
+  return { group: 'What the guests stand on', begin: turn(false), end: turn(true) };
+}
+
+const systems: readonly Trouble[] = [
+  {
+    id: 'bond-leg',
+    label: 'Bond of ovh1',
+    breaks: 'Pull one of its two cables',
+    mends: 'Pulled. Plug it in again',
+    isWell: ({ world }) => isBondLegUp(world, 'ovh1'),
+    ...ofSystem(addBonds, (world, isWell) => setBondLeg(world, 'ovh1', isWell)),
+  },
+  {
+    id: 'ceph-disk',
+    label: 'Ceph disk of ovh3',
+    breaks: 'Fill it to 95 %',
+    mends: 'Full. Free the space again',
+    isWell: ({ world }) => cephDisk(world) === 'ok',
+    ...ofSystem(addCeph, (world, isWell) => setCephDisk(world, isWell ? 'ok' : 'full')),
+  },
+  {
+    id: 'tunnel',
+    label: 'VPN between the two sites',
+    breaks: 'Cut the tunnel. Quorum does not need it',
+    mends: 'Cut. Connect it again',
+    isWell: ({ world }) => isTunnelUp(world, 'ovh3'),
+    ...ofSystem(addTunnels, (world, isWell) => setTunnel(world, 'ovh3', isWell)),
+  },
+  {
+    id: 'share',
+    label: 'NFS share for backups',
+    breaks: 'Let its server hang',
+    mends: 'Hangs. Let it answer again',
+    isWell: ({ world }) => !isShareHanging(world),
+    ...ofSystem(addShare, (world, isWell) => setShareHanging(world, !isWell)),
+  },
+];
+
+export const troubles: readonly Trouble[] = [...backups, ...disks, ...network, ...systems];

@@ -61,6 +61,7 @@ export async function startDemo(options: DemoOptions = {}) {
     github: true,
     pbs: true,
     past: true,
+    systems: true,
   });
   // What is due when it begins would count as late for its first minute.
   simulator.replicationRound();
@@ -126,6 +127,7 @@ function demoConfig(simulator: Simulator, hookSecret: string): Config {
           replication: '10s',
           replicationFailing: '1min',
           health: '10s',
+          systems: '10s',
           links: '15s',
           backups: '30s',
           slow: '10s',
