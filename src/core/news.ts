@@ -103,6 +103,7 @@ export const NEWS_KINDS = [
   'kubernetes-ok',
   'host-trouble',
   'host-ok',
+  'host-back',
   'system-backup-missing',
   'system-backup-ok',
   'certificate-expiring',

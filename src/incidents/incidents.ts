@@ -6,6 +6,7 @@ import type { Resource } from '../core/policy.ts';
 import { LostLead, type StoredOffer } from '../core/store.ts';
 import { messageKey, noticeOf } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
+import { postAllBack } from './all-back.ts';
 import { KeptNights } from './backup-nights.ts';
 import { DailyReport } from './daily-report.ts';
 import { givingWay } from './giving-way.ts';
@@ -76,6 +77,8 @@ export class Incidents implements Alerts {
           await this.#messages.show(incident);
           await this.#messages.thread(incident, told.get(id) ?? []);
         }
+        for (const one of notes.filter(({ kind }) => kind === 'host-back'))
+          await postAllBack(this.#parts, this.#messages, one, [...open, ...over], await this.silences(cluster));
       }
       await this.#monitoringStarted.show(cluster, at);
       if (news.length > 0) return;

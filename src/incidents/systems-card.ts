@@ -74,7 +74,7 @@ function causeOf(bad: readonly News[]): { title: string; why: string; next: stri
   const why = (cause: string) => `These began together. Likely cause: ${cause}.`;
   const isOneKind = wired.every(({ kind }) => kind === wired[0]!.kind);
   // Addresses and links fall silent behind a cut tunnel too; the leg of a bond does not.
-  const legs = wired.filter(({ kind, facts }) => kind === 'network-trouble' && facts?.['bond'] !== undefined);
+  const legs = wired.filter(({ incident, node }) => incident.startsWith(`network/${node}/`));
   if (legs.length === 0 && wired.some(({ kind }) => kind === 'vpn-trouble'))
     return {
       title: 'Likely the VPN',

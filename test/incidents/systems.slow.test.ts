@@ -25,7 +25,7 @@ function trouble(system: string, thing: string, node: string, facts: News['facts
     facts: { system, subject, ...facts },
   };
 }
-const leg = (node: string) => trouble('network', 'bond0', node, { nature: 'wire', bond: 'bond0' });
+const leg = (node: string) => trouble('network', 'bond0', node);
 const critical = (news: News): News => ({ ...news, severity: 'critical', text: `ALL of ${news.text}` });
 const worse = (news: News): News => ({ ...critical(news), phase: 'goes-on' });
 const ended = ({ facts, ...news }: News): News => ({

@@ -1,4 +1,5 @@
 import { seconds } from '../cluster/clock.ts';
+import { hostOf } from '../systems/hosts.ts';
 import { type Call, needs, type Route } from './call.ts';
 import { versions } from './cluster.ts';
 import { nodeRow, nodeStatus } from './node-rows.ts';
@@ -54,6 +55,26 @@ function cards({ node: { name, strays }, world }: Call): unknown[] {
     );
 }
 
+const SERVICES = [
+  'chrony',
+  'corosync',
+  'pve-cluster',
+  'pve-ha-lrm',
+  'pvedaemon',
+  'pveproxy',
+  'pvescheduler',
+  'pvestatd',
+];
+
+function services({ world, node: of }: Call): unknown[] {
+  return SERVICES.map((name) => {
+    const [active, state] = hostOf(world, of.name).failed.includes(`${name}.service`)
+      ? ['failed', 'failed']
+      : ['active', 'running'];
+    return { name, service: name, desc: `${name}.service`, state, 'active-state': active, 'unit-state': 'enabled' };
+  });
+}
+
 /** No task, and an answer before anything happens: the node begins two seconds later. */
 function powerCommand({ caller, effects, node: to, params, world }: Call): null {
   const command = params.command === 'reboot' ? 'reboot' : 'shutdown';
@@ -96,6 +117,13 @@ export const nodeRoutes = (fingerprint: () => string): Route[] => [
     path: '/nodes/{node}/time',
     rules: { node },
     run: ({ world: { clock } }) => ({ timezone: 'UTC', time: seconds(clock), localtime: seconds(clock) }),
+    may: needs((params) => `/nodes/${params.node}`, 'Sys.Audit'),
+  },
+  {
+    method: 'GET',
+    path: '/nodes/{node}/services',
+    rules: { node },
+    run: services,
     may: needs((params) => `/nodes/${params.node}`, 'Sys.Audit'),
   },
   { method: 'GET', path: '/nodes/{node}/version', rules: { node }, run: (call) => versions[call.world.pve] },

@@ -14,6 +14,8 @@ export interface UpdatesMemory {
   told: Record<string, { at: number; count: number }>;
   /** Nodes that refused their list: what they have installed says it as well, for the packages of Proxmox. */
   refused?: string[];
+  /** By node: it gives its whole list, of which the versions are only a part. */
+  listed?: Record<string, boolean>;
 }
 
 const PATH = /^\/nodes\/([^/]+)\/apt\/update$/;
@@ -33,7 +35,9 @@ export const updatesDetector: Detector<UpdatesMemory> = {
     const versionsOf = VERSIONS.exec(pathOf(endpoint))?.[1];
     const others = (before.refused ?? []).filter((one) => one !== (node ?? versionsOf));
     const memory = { ...before, refused: node && status === 403 ? [...others, node] : others };
-    if (status !== 200) return { memory, news: [] };
+    memory.listed ??= {};
+    if (node && (status === 200 || status === 403)) memory.listed[node] = status === 200;
+    if (status !== 200 || (versionsOf && memory.listed[versionsOf])) return { memory, news: [] };
     if (versionsOf) {
       const newer = rows(versionRow, data).filter((one) => one.Version !== one.OldVersion);
       return told(

@@ -1,0 +1,98 @@
+import { z } from 'zod';
+import type { Observation } from '../../../../core/news.ts';
+import { flag } from '../../read.ts';
+import { GUEST_CONFIG, type GuestRow, guestRows, nodeRows, storageRows } from '../../resources.ts';
+import type { Ask, Trouble } from '../system.ts';
+
+/** Which nodes have just booted, and what `/cluster/resources` says of them since. Times: epoch seconds. */
+
+export interface RebootsMemory {
+  /** By node. */
+  readonly up: Record<string, { readonly at: number; readonly uptime: number; readonly away: Away }>;
+  /** By node, until all is back. */
+  readonly reboots: Record<string, Reboot>;
+}
+
+/** By storage that is not available on a node: since when. */
+export type Away = Readonly<Record<string, number>>;
+
+export interface Reboot {
+  /** Last seen before it, first seen after it, and last seen. */
+  readonly leftAt: number;
+  readonly backAt: number;
+  seenAt: number;
+  /** Not seen running since: one that ran and stopped is no matter of the reboot. */
+  waiting: Pick<GuestRow, 'vmid' | 'type' | 'name' | 'hastate'>[];
+  /** By vmid. */
+  readonly onboot: Record<number, boolean>;
+  /** Keys of what was missing when time was up. */
+  missed?: string[];
+  trouble?: Trouble;
+}
+
+/** Seconds that a node has for all to come up; and so long before their end it is asked. */
+export const GRACE = 300;
+export const FRESH = 120;
+/** Seconds by which what two nodes know of a third may differ. */
+const LAG = 60;
+/** A reboot that the bot slept through is no news. */
+const LONG_AGO = 3600;
+
+export function seeResources({ up, reboots }: RebootsMemory, { data, at }: Observation): void {
+  const back: string[] = [];
+  const storages = Map.groupBy(
+    storageRows(data).filter(({ status }) => status !== 'available'),
+    ({ node }) => node,
+  );
+  for (const { node, status, uptime } of nodeRows(data)) {
+    if (status !== 'online' || !uptime) continue;
+    const before = up[node];
+    const away = (storages.get(node) ?? []).map(({ storage }) => [storage, before?.away[storage] ?? at]);
+    up[node] = { at, uptime, away: Object.fromEntries(away) };
+    if (before && uptime < Math.min(before.uptime, at - before.at + LAG, LONG_AGO)) {
+      const { leftAt = before.at, trouble } = reboots[node] ?? {};
+      reboots[node] = { leftAt, backAt: at, seenAt: at, waiting: [], onboot: {}, trouble };
+    }
+    if (reboots[node]) back.push(node);
+  }
+  if (back.length === 0) return;
+  const guests = Map.groupBy(guestRows(data), ({ node }) => node);
+  for (const node of back) {
+    const reboot = reboots[node]!;
+    const waited = new Set(reboot.waiting.map(({ vmid }) => vmid));
+    reboot.seenAt = at;
+    reboot.waiting = (guests.get(node) ?? [])
+      .filter(({ status, template }) => !template && /^(stopped|unknown)$/.test(status))
+      // At first a guest may still be listed as it was before.
+      .filter(({ vmid }) => at - reboot.backAt <= LAG || waited.has(vmid))
+      .map(({ vmid, type, name, hastate }) => ({ vmid, type, name, hastate }));
+  }
+}
+
+const bootSetting = z.object({ onboot: flag.default(false) });
+
+export function seeGuestConfig(
+  { reboots }: RebootsMemory,
+  node: string,
+  { endpoint, status, data }: Observation,
+): void {
+  const reboot = reboots[node];
+  const read = reboot && status === 200 ? bootSetting.safeParse(data).data : undefined;
+  if (reboot && read) reboot.onboot[Number(GUEST_CONFIG.exec(endpoint)?.[2])] = read.onboot;
+}
+
+/** Undefined: nobody knows. HA does not go by “Start at boot”. */
+export function shouldRun({ onboot }: Reboot, { vmid, hastate }: Reboot['waiting'][number]): boolean | undefined {
+  return hastate && hastate !== 'ignored' ? !/^(stopped|disabled|request_stop)$/.test(hastate) : onboot[vmid];
+}
+
+export const isNearlyDue = ({ backAt }: Reboot, at: number): boolean => at >= backAt + GRACE - FRESH;
+
+/** Again now and then: somebody may decide that a guest stays off. */
+export const guestAsks = (node: string, reboot: Reboot): Ask[] =>
+  reboot.waiting
+    .filter((guest) => shouldRun(reboot, guest) === undefined || reboot.onboot[guest.vmid])
+    .map(({ type, vmid }) => ({
+      endpoint: `/nodes/${node}/${type}/${vmid}/config`,
+      every: reboot.missed ? GRACE : 60,
+    }));

@@ -1,0 +1,83 @@
+import { z } from 'zod';
+import type { Observation } from '../../../../core/news.ts';
+import type { SystemName } from '../../../../core/systems.ts';
+import { name } from '../../read.ts';
+import { ANSWERED, keep, nodeEndpoint, type Reading, type Readings } from '../readings.ts';
+import type { Trouble } from '../system.ts';
+
+/** Units of systemd that have failed: all of them over SSH, and some twenty that Proxmox needs through the API. */
+
+export interface ServicesMemory {
+  readonly units: Readings<string[]>;
+  readonly apiUnits: Readings<string[]>;
+}
+
+/** Guests have alerts of their own, which not everybody may see; a scope is a VM or somebody's login. */
+const OF_OTHERS = /^(pve-container(-debug)?|lxc)@|\.scope$/;
+
+export const unitsSchema = z
+  .object({ failed: z.array(name) })
+  .transform(({ failed }) => failed.filter((unit) => !OF_OTHERS.test(unit)));
+
+/** One that is not installed, masked or disabled is `dead`, which is no fault (PVE 8.4). */
+export const apiUnitsSchema = z
+  .array(z.object({ name, state: z.string(), 'active-state': z.string().optional() }))
+  .min(1)
+  .transform((all) =>
+    all.filter((one) => (one['active-state'] ?? one.state) === 'failed').map((one) => `${one.name}.service`),
+  );
+
+/** An answer of the API about one node is kept like one of the node itself. */
+export function keepOfApi<T>(readings: Readings<T>, schema: z.ZodType<T>, node: string, seen: Observation): void {
+  const error = seen.status === 200 ? {} : { error: seen.error ?? `Proxmox answered HTTP ${seen.status}` };
+  keep(readings, schema, { ...seen, ...error, endpoint: nodeEndpoint(node, 'api') });
+}
+
+export const isRefused = (reading: Reading<unknown> | undefined): boolean =>
+  reading?.failed?.status === ANSWERED.refused;
+
+/** While SSH is only out of order its last answer stands: the API would call well what it does not know. */
+export const knowsAllUnits = ({ units }: ServicesMemory, node: string): boolean =>
+  units[node]?.good !== undefined && !isRefused(units[node]);
+
+export const unitsOf = (memory: ServicesMemory, node: string): Reading<string[]> | undefined =>
+  (knowsAllUnits(memory, node) ? memory.units : memory.apiUnits)[node];
+
+/** Seconds: systemd or an upgrade starts most of them again before. */
+const FAILED_FOR = 300;
+
+const MEANS: readonly (readonly [RegExp, string, SystemName?])[] = [
+  [/^pvestatd\./, 'Guests run on, but Proxmox no longer knows how they and the storages of this node are.'],
+  [/^pvescheduler\./, 'No backup job and no replication starts on this node.'],
+  [/^(pve-ha-lrm|watchdog-mux)\./, 'HA cannot start or move guests on this node.'],
+  [/^(pveproxy|pvedaemon)\./, 'Guests run on, but cannot be managed through the web interface or the bot.'],
+  [/^(pve|proxmox)-firewall\./, 'Firewall rules may not be in force on this node.'],
+  [/^postfix/, 'This node sends no mail.'],
+  [/^ceph-/, 'Ceph has to do without it.', 'ceph'],
+  [/^(openvpn|wg-quick)/, 'Its tunnel may be down.', 'vpn'],
+  [/^(multipathd|iscsid|open-iscsi)\./, 'Lost paths to the SAN may not come back.', 'san'],
+  [/\.mount$/, 'What it mounts may be missing.', 'storage'],
+];
+
+/** `troubled`: the systems that have an alert about this node, and say it better. */
+export function serviceTroubles(memory: ServicesMemory, node: string, troubled: readonly SystemName[]): Trouble[] {
+  const { at = 0, facts = [] } = unitsOf(memory, node)?.good ?? {};
+  return facts.map((unit) => {
+    const [, means, system] = MEANS.find(([units]) => units.test(unit)) ?? [];
+    const short = unit.replace(/\.service$/, '');
+    const typed = /^\w[\w@.:-]*$/.test(unit) ? unit : `-- '${unit.replaceAll("'", "'\\''")}'`;
+    return {
+      key: `nodes/${node}/service/${short}`,
+      severity: 'warning',
+      title: `Service FAILED: ${short} on ${node}`,
+      means: [means ?? 'It ended with an error and does not run now.'],
+      next: `read on ${node} why it failed, fix that, then start it again.`,
+      commands: [`systemctl status ${typed}`],
+      nodes: [node],
+      seenAt: at,
+      after: system && troubled.includes(system) ? 'shown' : FAILED_FOR,
+      subject: `${short} on ${node}`,
+      over: `${short} on ${node} is no longer failed`,
+    };
+  });
+}
