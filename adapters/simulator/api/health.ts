@@ -32,8 +32,9 @@ function pool(call: Call): unknown {
   return { name: found.name, state: found.health, scan: scanOf(call.world, call.node.name), errors, children: [pool] };
 }
 
+/** Both are in use, whole: none is unused or fit for a journal. */
 const disks = (call: Call): unknown[] =>
-  disksOfNode(call.node.name).map(({ dev, id, serial }) => ({
+  (call.params['type'] ? [] : disksOfNode(call.node.name)).map(({ dev, id, serial }) => ({
     devpath: `/dev/${dev}`,
     by_id_link: `/dev/disk/by-id/${id}`,
     serial,
@@ -111,7 +112,18 @@ const versions = (call: Call): unknown[] => {
 /** `pems`: the authority, then the certificate of the nodes. */
 export const healthRoutes = (pems: () => readonly string[]): Route[] => [
   { method: 'GET', path: '/nodes/{node}/disks/zfs', rules: { node }, may: audit, run: pools },
-  { method: 'GET', path: '/nodes/{node}/disks/list', rules: { node, skipsmart: flag }, may: audit, run: disks },
+  {
+    method: 'GET',
+    path: '/nodes/{node}/disks/list',
+    rules: {
+      node,
+      skipsmart: flag,
+      'include-partitions': flag,
+      type: { type: 'string', optional: true, values: ['unused', 'journal_disks'] },
+    },
+    may: audit,
+    run: disks,
+  },
   {
     method: 'GET',
     path: '/nodes/{node}/disks/zfs/{name}',

@@ -51,7 +51,6 @@ sub san_report {
 
 sub san_lvm {
     my @found = san_report('vg', 'vg_name,vg_uuid,vg_size,vg_free,vg_missing_pv_count,vg_autoactivation');
-    absent('there is no volume group') if !@found;
     my (@thin, @groups, %autoactivated);
     for my $volume (san_report('lv', 'vg_name,vg_uuid,lv_name,lv_attr,lv_size,data_percent,metadata_percent,lv_autoactivation')) {
         $autoactivated{ $volume->{vg_uuid} }++ if $volume->{lv_name} =~ /\Avm-[0-9]+-/x && $volume->{lv_autoactivation};

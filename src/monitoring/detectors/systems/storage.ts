@@ -4,6 +4,8 @@ import { sentence, size } from '../../../core/text/format.ts';
 import { maybe, name, num, pathOf, rows, text } from '../read.ts';
 import { onlineNodes, type StorageRow, storageRows } from '../resources.ts';
 import { stepped } from '../step.ts';
+import { type Absence, isHabit } from './habit.ts';
+import { isToldAsShare } from './shares/trouble.ts';
 
 /** Storages: nearly full, gone, well again. A shared one is one storage, on however many nodes. */
 
@@ -18,17 +20,9 @@ export interface StorageMemory {
   absences?: Record<string, Absence>;
 }
 
-interface Absence {
-  readonly from: number;
-  readonly to: number;
-}
-
 /** Seconds and looks before a storage that is not available counts as offline: a mount may take its time. */
 const AWAY = 180;
 const LOOKS = 3;
-const DAY = 86_400;
-/** Seconds that a backup server which runs for some hours a night may be earlier or later than the day before. */
-const HABIT = 3600;
 
 export const storageDetector: Detector<StorageMemory> = {
   name: 'storage',
@@ -225,12 +219,6 @@ interface Look {
   readonly online: Readonly<Record<string, boolean>>;
 }
 
-function isHabit({ from, to }: Absence, since: number, at: number): boolean {
-  const apart = (((since - from) % DAY) + DAY) % DAY;
-  const isSameHour = Math.min(apart, DAY - apart) <= HABIT && since - from >= DAY / 2;
-  return isSameHour && to - from < DAY && at - since <= to - from + HABIT;
-}
-
 /** `unknown` is what a dead node's storages say, too: only nodes that are well can miss a storage. */
 function availability(
   memory: StorageMemory,
@@ -240,6 +228,10 @@ function availability(
 ): Omit<News, 'cluster'>[] {
   if (!memory.away[key] && !memory.offline[key] && group.every(({ status }) => status === 'available')) return [];
   const { at, world, online } = look;
+  if (!memory.offline[key] && isToldAsShare(group[0]!.storage, world)) {
+    delete memory.away[key];
+    return [];
+  }
   const well = ({ node }: StorageRow) =>
     online[node] !== false && world.nodes[node]?.online !== false && !(node in world.trouble);
   const seen = group.filter(well);

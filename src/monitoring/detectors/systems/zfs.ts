@@ -2,9 +2,21 @@ import { z } from 'zod';
 import type { Detector, News, Observation } from '../../../core/news.ts';
 import { count } from '../../../core/text/format.ts';
 import { isWebhook, readNotification } from '../notification-text.ts';
-import { maybe, name, pathOf, rows, text } from '../read.ts';
+import { name, pathOf, rows, text } from '../read.ts';
 import { stepped } from '../step.ts';
 import { diskName } from './disk-mail.ts';
+import { type Labels, labelledNode, labelOf, seeLabels } from './pools/labels.ts';
+import {
+  disksIn,
+  errorsIn,
+  hasFailed,
+  isResilvering,
+  LIST,
+  POOL,
+  type PoolDisk,
+  progressOf,
+  secondsLeft,
+} from './pools/status.ts';
 import { readZedMail, type ZedMail } from './zed-mail.ts';
 
 /** ZFS pools: their health, the disks that fail in them, and data that is damaged; from polls and the mails of ZED. */
@@ -22,13 +34,14 @@ export interface ZfsMemory {
   pools?: Record<string, string[]>;
   /** Pools whose state in full is to be read. */
   ask?: string[];
+  labels?: Labels;
+  /** By node/pool: the labels told, and whether the time of a resilver was. */
+  details?: Record<string, string[]>;
 }
 
 type Kept = Required<ZfsMemory>;
 type Untold = Omit<News, 'cluster' | 'at'>;
 
-const LIST = /^\/nodes\/([^/]+)\/disks\/zfs$/;
-const POOL = /^\/nodes\/([^/]+)\/disks\/zfs\/([^/]+)$/;
 const poolRow = z.object({ name, health: name });
 /** Seconds that a pool may be shown as ONLINE after a mail said that a disk of it failed. */
 const MAIL_HOLDS = 3600;
@@ -36,9 +49,13 @@ const MAIL_HOLDS = 3600;
 export const zfsDetector: Detector<ZfsMemory> = {
   name: 'zfs',
   blank: { bad: {} },
-  wants: (endpoint) => isWebhook(endpoint) || LIST.test(pathOf(endpoint)) || POOL.test(pathOf(endpoint)),
+  wants: (endpoint) =>
+    isWebhook(endpoint) ||
+    LIST.test(pathOf(endpoint)) ||
+    POOL.test(pathOf(endpoint)) ||
+    labelledNode(endpoint) !== undefined,
   see(before, observation, world) {
-    const whole: Kept = { disks: {}, mailed: {}, damaged: {}, pools: {}, ask: [], ...before };
+    const whole: Kept = { disks: {}, mailed: {}, damaged: {}, pools: {}, ask: [], labels: {}, details: {}, ...before };
     return stepped(whole, world, (memory) => seen(memory, observation).map((one) => ({ ...one, at: observation.at })));
   },
 };
@@ -55,13 +72,18 @@ const split = (key: string): [node: string, pool: string] => {
   return [key.slice(0, at), key.slice(at + 1)];
 };
 
-function seen(memory: Kept, { endpoint, status, data, at }: Observation): Untold[] {
+function seen(memory: Kept, observation: Observation): Untold[] {
+  const { endpoint, status, data, at } = observation;
+  if (labelledNode(endpoint)) {
+    seeLabels(memory.labels, observation);
+    return [];
+  }
   if (isWebhook(endpoint)) return mailed(memory, data, at);
   const [, node, pool] = POOL.exec(pathOf(endpoint)) ?? [];
   if (node && pool) {
     const key = `${node}/${decodeURIComponent(pool)}`;
     memory.ask = memory.ask.filter((one) => one !== key);
-    return status === 200 ? detailed(memory, key, data) : [];
+    return status === 200 ? detailed(memory, key, data, at) : [];
   }
   return status === 200 ? listed(memory, LIST.exec(pathOf(endpoint))![1]!, data, at) : [];
 }
@@ -86,10 +108,12 @@ function changed(memory: Kept, key: string, health: string, at: number): Untold[
   if (health === (before ?? 'ONLINE') || at - (memory.mailed[key] ?? Number.NEGATIVE_INFINITY) < MAIL_HOLDS) return [];
   if (health !== 'ONLINE') {
     memory.bad[key] = health;
+    delete memory.details[key];
     return [unwell(memory, key, before !== undefined)];
   }
   delete memory.bad[key];
   delete memory.disks[key];
+  delete memory.details[key];
   delete memory.mailed[key];
   const common = { incident: `zfs/${key}`, node, facts: { pool, health } };
   return [
@@ -97,17 +121,28 @@ function changed(memory: Kept, key: string, health: string, at: number): Untold[
   ];
 }
 
-function unwell({ bad, disks }: Kept, key: string, isKnown: boolean): Untold {
+function unwell(
+  { bad, disks }: Kept,
+  key: string,
+  isKnown: boolean,
+  labels: readonly string[] = [],
+  resilver?: string,
+): Untold {
   const [node, pool] = split(key);
   const health = bad[key]!;
   const failed = disks[key] ?? [];
   const isLost = health !== 'DEGRADED';
+  const next =
+    failed.length > 0
+      ? `Next: check ${failed.length === 1 ? 'this disk' : 'these disks'}, and replace what is broken.`
+      : `Next: run zpool status ${pool} on ${node}, and replace the disk it names.`;
   const text = [
     `ZFS pool ${health}: ${pool} on ${node}${failed.length > 0 ? `, ${failed.join(', ')} failed` : ''}`,
     isLost ? 'Its data cannot be used.' : 'The pool works, but is less protected if another disk fails.',
-    failed.length > 0
-      ? `Next: check ${failed.length === 1 ? 'this disk' : 'these disks'}, and replace what is broken.`
-      : `Next: run zpool status ${pool} on ${node}, and replace the disk it names.`,
+    ...labels,
+    ...(resilver && !isLost
+      ? [resilver, 'Next: wait for the resilver, and pull no other disk until it ends.']
+      : [next]),
   ].join('\n');
   return {
     kind: 'zfs-degraded',
@@ -147,10 +182,13 @@ function diskFailed(memory: Kept, key: string, { disk, state }: ZedMail, at: num
   if (isKnown && (!disk || known.includes(disk))) return [];
   memory.bad[key] ??= 'DEGRADED';
   memory.disks[key] = disk ? [...known, disk] : known;
+  const labels = disk ? labelLines(memory, node, [{ path: disk, state: state ?? '' }], at) : [];
+  memory.details[key] = [...(memory.details[key] ?? []), ...labels];
   const isGone = state === 'REMOVED' || state === 'UNAVAIL';
   const text = [
     `ZFS disk ${state}: ${disk || 'one disk'} in pool ${pool} on ${node}`,
     'If another disk fails, data may be lost.',
+    ...labels,
     `Next: ${isGone ? 'check its cable and power, or replace it.' : 'check this disk and replace it.'}`,
   ].join('\n');
   const facts = { pool, state, ...(disk ? { disks: memory.disks[key] } : {}) };
@@ -210,26 +248,34 @@ function happened(memory: Kept, key: string, mail: ZedMail, at: number): Untold[
   ];
 }
 
-const detail = z.object({ errors: text.catch(''), children: z.unknown().optional() });
-const vdev = z.object({ name, state: maybe(text), children: z.unknown().optional() });
+const detail = z.object({ errors: text.catch(''), scan: text.catch(''), children: z.unknown().optional() });
 
 /** A pool can be ONLINE and hold data that no copy could mend. */
-function detailed(memory: Kept, key: string, data: unknown): Untold[] {
+function detailed(memory: Kept, key: string, data: unknown, at: number): Untold[] {
   const read = detail.safeParse(data);
   if (!read.success) return [];
-  const { errors, children } = read.data;
+  const { errors, scan, children } = read.data;
   const news = damage(memory, key, errorsIn(errors));
-  const failed = failedDisks(children);
-  if (!(key in memory.bad) || memory.disks[key]?.length || failed.length === 0) return news;
-  memory.disks[key] = failed;
-  return [unwell(memory, key, true), ...news];
+  if (!(key in memory.bad)) return news;
+  const failed = disksIn(children).filter(hasFailed);
+  const labels = labelLines(memory, split(key)[0], failed, at);
+  const resilver = isResilvering(scan) ? progressOf(scan) : undefined;
+  // The time left changes with every look: it is posted once.
+  const details = [...labels, ...(resilver && secondsLeft(scan) !== undefined ? ['resilver'] : [])];
+  const told = memory.details[key] ?? [];
+  // A label that has only lost its bay is no news.
+  const untold = details.filter((one) => !told.some((said) => said.startsWith(one.slice(0, -1))));
+  if (untold.length === 0 && (memory.disks[key]?.length || failed.length === 0)) return news;
+  memory.details[key] = [...told, ...untold];
+  if (failed.length > 0) memory.disks[key] = failed.map(({ path, was }) => diskName(was ?? path));
+  return [unwell(memory, key, true, labels, resilver), ...news];
 }
 
-/** Undefined: it does not say. */
-function errorsIn(said: string): number | undefined {
-  if (/^No known data errors/i.test(said)) return 0;
-  const counted = /^(\d+) data errors?/i.exec(said)?.[1];
-  return counted ? Number(counted) : /^Permanent errors/i.test(said) ? 1 : undefined;
+function labelLines({ labels }: Kept, node: string, disks: readonly PoolDisk[], at: number): string[] {
+  return disks.flatMap((disk) => {
+    const label = labelOf(labels[node], disk, at);
+    return label ? `Disk ${diskName(disk.was ?? disk.path)}: ${label}.` : [];
+  });
 }
 
 function damage(
@@ -255,12 +301,4 @@ function damage(
     `Next: run zpool status -v ${pool} on ${node}, and restore what it names from an older backup.`,
   ].join('\n');
   return [{ kind: 'zfs-degraded', severity: 'critical', phase: before ? 'goes-on' : 'opens', text, ...common }];
-}
-
-/** The disks, not the mirrors they are in. */
-function failedDisks(children: unknown): string[] {
-  return rows(vdev, children).flatMap(({ name: called, state, children: below }) => {
-    if (Array.isArray(below) && below.length > 0) return failedDisks(below);
-    return state && /^(FAULTED|DEGRADED|REMOVED|UNAVAIL|OFFLINE)$/.test(state) ? [diskName(called)] : [];
-  });
 }

@@ -1,0 +1,104 @@
+import { z } from 'zod';
+import type { Observation } from '../../../../core/news.ts';
+import { name, num, pathOf, text } from '../../read.ts';
+import { storageRows } from '../../resources.ts';
+import { keep, nodeEndpoint, nodeQuestion, type Readings } from '../readings.ts';
+
+/** What the nodes say of their SAN, and what they had before: a path that the kernel removed is in no list. */
+
+const path = z
+  .object({ dev: text, kernel: z.enum(['active', 'failed', 'undef']), check: text })
+  // A ghost is the passive half of an array, and takes over when needed.
+  .transform(({ dev, kernel, check }) => ({ dev, up: kernel === 'active' && !/faulty|shaky|timeout/.test(check) }));
+const multipath = z.object({ maps: z.array(z.object({ name, uuid: name, queueing: text, paths: z.array(path) })) });
+const iscsi = z.object({
+  sessions: z.array(z.object({ target: name, portal: name, state: z.enum(['LOGGED_IN', 'FAILED', 'FREE']) })),
+});
+const lvm = z.object({
+  groups: z.array(z.object({ name, uuid: name, size: num, free: num, missing: num, autoactivated: num })),
+  thin: z.array(
+    z.object({ group: name, name, size: num, health: text, data: num.optional(), metadata: num.optional() }),
+  ),
+});
+export type Lvm = z.output<typeof lvm>;
+export type Multipath = z.output<typeof multipath>;
+
+const lvmOfApi = z
+  .array(z.object({ vg: name, lv: name, lv_size: num, used: num, metadata_size: num, metadata_used: num }))
+  .transform(
+    (pools): Lvm => ({
+      groups: [],
+      thin: pools.map(({ vg, lv, lv_size, used, metadata_size, metadata_used }) => ({
+        group: vg,
+        name: lv,
+        size: lv_size,
+        health: '-',
+        ...(lv_size > 0 && { data: (100 * used) / lv_size }),
+        ...(metadata_size > 0 && { metadata: (100 * metadata_used) / metadata_size }),
+      })),
+    }),
+  );
+
+/** How many ways led to a volume or a target, and when there were last so many. */
+export type Had = Record<string, { readonly ways: number; readonly at: number }>;
+
+export interface SanMemory {
+  readonly multipath: Readings<Multipath>;
+  readonly iscsi: Readings<z.output<typeof iscsi>>;
+  readonly lvm: Readings<Lvm>;
+  /** By node; then by the uuid of a volume or group, or by target. */
+  readonly had: Record<string, Had>;
+  /** By node, its storages on LVM. */
+  storages: Record<string, { readonly thin: boolean; readonly size: number }[]>;
+  /** By key, how grave a filling was when last judged. */
+  levels: Record<string, 'warning' | 'critical'>;
+  /** By key, the subjects of the troubles then. */
+  standing: Record<string, string>;
+  /** Nodes of which a missing path or volume was forgotten since then. */
+  forgetful: string[];
+}
+
+/** Seconds after which what is gone without a trace counts as removed on purpose. */
+export const FORGOTTEN = 7 * 86_400;
+
+const THIN = /^\/nodes\/([A-Za-z0-9][\w.-]*)\/disks\/lvmthin$/;
+
+export const wants = (endpoint: string): boolean =>
+  pathOf(endpoint) === '/cluster/resources' ||
+  THIN.test(endpoint) ||
+  ['multipath', 'iscsi', 'lvm'].includes(nodeQuestion(endpoint)?.question ?? '');
+
+export function see(memory: SanMemory, seen: Observation): void {
+  const { node, question } = nodeQuestion(seen.endpoint) ?? {};
+  const ofApi = THIN.exec(seen.endpoint)?.[1];
+  if (node) remember(memory, node, waysIn(memory, question, seen), seen.at);
+  else if (ofApi) keep(memory.lvm, lvmOfApi, { ...seen, endpoint: nodeEndpoint(ofApi, 'lvm') });
+  else seeStorages(memory, seen.data);
+}
+
+function waysIn(memory: SanMemory, question: string | undefined, seen: Observation): [string, number][] {
+  if (question === 'lvm') return keep(memory.lvm, lvm, seen)?.groups.map(({ uuid }) => [uuid, 1]) ?? [];
+  if (question === 'multipath')
+    return keep(memory.multipath, multipath, seen)?.maps.map(({ uuid, paths }) => [uuid, paths.length]) ?? [];
+  const targets = Map.groupBy(keep(memory.iscsi, iscsi, seen)?.sessions ?? [], ({ target }) => target);
+  return [...targets].map(([target, sessions]) => [target, sessions.length]);
+}
+
+function remember(memory: SanMemory, node: string, now: readonly [string, number][], at: number): void {
+  const had = new Map(Object.entries(memory.had[node] ?? {}).filter(([, one]) => at - one.at < FORGOTTEN));
+  if (had.size < Object.keys(memory.had[node] ?? {}).length) memory.forgetful.push(node);
+  for (const [id, ways] of now) if (ways >= (had.get(id)?.ways ?? 0)) had.set(id, { ways, at });
+  if (had.size > 0) memory.had[node] = Object.fromEntries(had);
+  else delete memory.had[node];
+}
+
+function seeStorages(memory: SanMemory, data: unknown): void {
+  const all = storageRows(data);
+  if (all.length === 0) return;
+  memory.storages = {};
+  for (const { node, plugintype, maxdisk = 0 } of all) {
+    if (!plugintype?.startsWith('lvm')) continue;
+    memory.storages[node] ??= [];
+    memory.storages[node].push({ thin: plugintype === 'lvmthin', size: maxdisk });
+  }
+}

@@ -1,0 +1,127 @@
+import { count } from '../../../../core/text/format.ts';
+import { someOf } from '../../guest-names.ts';
+import { lastGood } from '../readings.ts';
+import type { Scene, Trouble } from '../system.ts';
+import type { SanMemory } from './memory.ts';
+
+/** The ways from each node to its SAN. One cable carries a path of every volume, so a node has one trouble for all. */
+
+/** Seconds that a switch may take to reboot. */
+export const REBOOT = 300;
+
+/** A volume with its paths, or an iSCSI target with its sessions. */
+export interface Reach {
+  readonly name: string;
+  readonly up: number;
+  readonly of: number;
+  /** Devices or portals. */
+  readonly failed: readonly string[];
+  readonly queues?: boolean;
+}
+
+export interface NodePaths {
+  readonly node: string;
+  readonly at: number;
+  readonly volumes: readonly Reach[];
+  readonly targets: readonly Reach[];
+}
+
+export function pathsOf(memory: SanMemory, scene: Scene): NodePaths[] {
+  const all = new Map<string, NodePaths>();
+  const reach = (node: string, id: string, ways: readonly { dev: string; up: boolean }[]) => ({
+    up: ways.filter(({ up }) => up).length,
+    of: Math.max(ways.length, memory.had[node]?.[id]?.ways ?? 0),
+    failed: ways.filter(({ up }) => !up).map(({ dev }) => dev),
+  });
+  for (const { node, at, facts } of lastGood(memory.iscsi, scene)) {
+    const targets = [...Map.groupBy(facts.sessions, ({ target }) => target)].map(([name, sessions]) => {
+      const ways = sessions.map(({ portal, state }) => ({ dev: portal, up: state === 'LOGGED_IN' }));
+      return { name, ...reach(node, name, ways) };
+    });
+    if (targets.length > 0) all.set(node, { node, at, targets, volumes: [] });
+  }
+  for (const { node, at, facts } of lastGood(memory.multipath, scene)) {
+    const volumes = facts.maps.map(({ name, uuid, queueing, paths }) => ({
+      name,
+      queues: /^(on|\d+ )/.test(queueing),
+      ...reach(node, uuid, paths),
+    }));
+    if (volumes.length > 0) all.set(node, { targets: [], ...all.get(node), node, at, volumes });
+  }
+  return [...all.values()];
+}
+
+export function pathTroubles(paths: NodePaths, memory: SanMemory): Trouble[] {
+  const { node, volumes, targets } = paths;
+  const sessions = { ...paths, at: memory.iscsi[node]?.good?.at ?? paths.at };
+  // Many arrays have a target for each port: below multipath, a lost target is only a lost path.
+  const asOne = { name: 'the SAN', up: sum(targets, 'up'), of: sum(targets, 'of'), failed: [] };
+  const reached = volumes.length > 0 && targets.length > 0 ? [asOne] : targets;
+  return [
+    ...[...cutOff(paths, volumes, 'path'), ...cutOff(sessions, reached, 'session')].slice(0, 1),
+    ...[...weakened(paths, volumes, 'path'), ...weakened(sessions, reached, 'session')].slice(0, 1),
+  ];
+}
+
+export const sum = (all: readonly Reach[], what: 'up' | 'of'): number => all.reduce((n, one) => n + one[what], 0);
+
+type Way = 'path' | 'session';
+
+const LOOK = { path: 'multipath -ll', session: 'iscsiadm -m session -P 1' };
+const few = (names: readonly string[]) => someOf([...new Set(names)], 3);
+
+function whatFailed({ targets }: NodePaths, lost: readonly Reach[]): string[] {
+  const portals = targets.flatMap(({ failed }) => failed);
+  const devices = lost.flatMap(({ failed }) => failed);
+  if (portals.length > 0) return [`No iSCSI session with ${few(portals)}.`];
+  return devices.length > 0 ? [`Failed: ${few(devices)}.`] : [];
+}
+
+function cutOff(paths: NodePaths, all: readonly Reach[], way: Way): Trouble[] {
+  const { node, at } = paths;
+  const lost = all.filter(({ up }) => up === 0);
+  if (lost.length === 0) return [];
+  const fate = lost.every(({ queues }) => queues) ? 'freeze until a path is back' : 'cannot read or write';
+  return [
+    {
+      key: `san/${node}/cut-off`,
+      severity: 'critical',
+      nature: 'data',
+      title: `SAN CUT OFF: ${node} has no ${way} to ${few(lost.map(({ name }) => name))}`,
+      means: [`Guests on ${node} with disks there ${fate}.`, ...whatFailed(paths, lost)],
+      next: `check the SAN, its switches and the cables of ${node}.`,
+      commands: [LOOK[way]],
+      nodes: [node],
+      seenAt: at,
+      // A session logs in again by itself within seconds.
+      after: way === 'path' ? 0 : 30,
+      subject: `SAN at ${node}`,
+      over: `${node} is no longer cut off from the SAN`,
+    },
+  ];
+}
+
+function weakened(paths: NodePaths, all: readonly Reach[], way: Way): Trouble[] {
+  const { node, at } = paths;
+  const lost = all.filter(({ up, of }) => up > 0 && up < of).sort((a, b) => a.up - b.up);
+  if (!lost[0]) return [];
+  const { up, of } = lost[0];
+  const left = `${node} still reaches ${few(lost.map(({ name }) => name))} by ${count(up, way)}.`;
+  return [
+    {
+      key: `san/${node}/paths`,
+      severity: 'warning',
+      nature: 'wire',
+      title: `SAN ${way}s DOWN: ${of - up} of ${of} on ${node}`,
+      means: [up === 1 ? `${left} If that fails too, guests with disks there stop.` : left, ...whatFailed(paths, lost)],
+      next: `check cable, switch and SAN port of the failed ${way}. Reboot no other switch until then.`,
+      commands: [LOOK[way]],
+      nodes: [node],
+      seenAt: at,
+      after: REBOOT,
+      subject: `SAN paths of ${node}`,
+      over: `No SAN path of ${node} is down any more`,
+      facts: { up, of },
+    },
+  ];
+}

@@ -1,0 +1,60 @@
+import { someOf } from '../../guest-names.ts';
+import { lastGood } from '../readings.ts';
+import type { Scene, Trouble } from '../system.ts';
+import type { SanMemory } from './memory.ts';
+import { REBOOT } from './paths.ts';
+
+/** A node that sees fewer volumes, or volume groups, than the others. They are compared by uuid: names differ. */
+
+interface View {
+  readonly node: string;
+  readonly at: number;
+  readonly sees: readonly { readonly uuid: string; readonly name: string }[];
+}
+
+const byUuid = (views: readonly View[]) =>
+  Map.groupBy(
+    views.flatMap(({ sees }) => sees),
+    ({ uuid }) => uuid,
+  );
+
+/**
+ * A node should see what it saw before and others still do, and what most nodes on the same SAN see. Nodes are on the same
+ * SAN if the most widely seen of their volumes is the same; what only one node sees, such as its boot disk, is its own.
+ */
+function missing(views: readonly View[], { had }: SanMemory, { world: { nodes } }: Scene) {
+  const witnesses = (some: readonly View[]) => some.filter(({ node }) => nodes[node]?.online !== false);
+  const seen = byUuid(witnesses(views));
+  const reach = (uuid: string) => seen.get(uuid)?.length ?? 0;
+  const sanOf = ({ sees }: View) =>
+    sees.map(({ uuid }) => uuid).sort((a, b) => reach(b) - reach(a) || (a < b ? -1 : 1))[0];
+  return [...Map.groupBy(views, sanOf).values()].flatMap((peers) => {
+    const usual = [...byUuid(witnesses(peers))].flatMap(([uuid, by]) => (by.length > peers.length / 2 ? uuid : []));
+    return peers.flatMap(({ node, at, sees }) => {
+      const lacks = new Set([...usual, ...Object.keys(had[node] ?? {})]);
+      for (const { uuid } of sees) lacks.delete(uuid);
+      const names = [...lacks].flatMap((uuid) => seen.get(uuid)?.[0]?.name ?? []).sort();
+      return names.length > 0 ? [{ node, at, names }] : [];
+    });
+  });
+}
+
+export function volumeTroubles(memory: SanMemory, scene: Scene, cutOff: ReadonlySet<string>): Trouble[] {
+  const volumes = lastGood(memory.multipath, scene).map(({ facts, ...view }) => ({ ...view, sees: facts.maps }));
+  const groups = lastGood(memory.lvm, scene).map(({ facts, ...view }) => ({ ...view, sees: facts.groups }));
+  // Of a node that misses both, the volume is the cause.
+  const found = [...missing(groups, memory, scene), ...missing(volumes, memory, scene)];
+  return [...new Map(found.map((one) => [one.node, one])).values()].map(({ node, at, names }) => ({
+    key: `san/${node}/volumes`,
+    severity: 'warning',
+    title: `SAN volume MISSING on ${node}: ${someOf(names, 3)}`,
+    means: [`Other nodes see it. Guests with disks on it cannot start on ${node} or move there.`],
+    next: `check that the SAN gives ${node} access, then scan for new volumes there.`,
+    commands: memory.iscsi[node]?.good ? ['iscsiadm -m session --rescan'] : [],
+    nodes: [node],
+    seenAt: at,
+    after: cutOff.has(node) ? 'shown' : REBOOT,
+    subject: `SAN volumes of ${node}`,
+    over: `${node} sees the same SAN volumes as the other nodes`,
+  }));
+}

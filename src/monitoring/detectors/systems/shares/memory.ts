@@ -1,0 +1,104 @@
+import { z } from 'zod';
+import type { Observation } from '../../../../core/news.ts';
+import { type BackupJob, readJobs } from '../../backups/jobs.ts';
+import { name, pathOf, text } from '../../read.ts';
+import { storageRows } from '../../resources.ts';
+import type { Absence } from '../habit.ts';
+import { keep, lastGood, nodeQuestion, type Readings } from '../readings.ts';
+import type { Scene } from '../system.ts';
+
+/** Each share as its nodes see it: by their own answer where there is one, else by what Proxmox lists. */
+
+const mount = z.object({
+  path: name,
+  source: text,
+  state: z.enum(['ok', 'hangs', 'stale', 'failed', 'unmounted']),
+  why: text.optional(),
+  soft: z.boolean(),
+  storages: z.array(name),
+  /** Directory storages on it without `is_mountpoint`. */
+  unguarded: z.array(name),
+  guests: z.array(z.number()),
+});
+const answer = z.object({ mounts: z.array(mount) });
+export type Mount = z.output<typeof mount>;
+
+export interface SharesMemory {
+  readonly nodes: Readings<z.output<typeof answer>>;
+  listed: { readonly storage: string; readonly ok: string[]; readonly away: string[] }[];
+  listedAt: number;
+  jobs: BackupJob[];
+  /** By key, the shares in trouble when last judged. */
+  troubled: Record<string, { readonly name: string; readonly since: number; hadNoDisks?: boolean }>;
+  /** By key: when it was last away, and came back. */
+  readonly absences: Record<string, Absence>;
+}
+
+export interface View {
+  readonly node: string;
+  readonly at: number;
+  readonly isOk: boolean;
+  /** None: only Proxmox tells of it. */
+  readonly mount?: Mount;
+}
+
+export interface Share {
+  /** Of its storage; its path where it is none. */
+  readonly name: string;
+  readonly source?: string;
+  readonly storages: readonly string[];
+  readonly views: readonly View[];
+}
+
+export const wants = (endpoint: string): boolean =>
+  ['/cluster/resources', '/cluster/backup'].includes(pathOf(endpoint)) || nodeQuestion(endpoint)?.question === 'shares';
+
+export function see(memory: SharesMemory, seen: Observation): void {
+  const { endpoint, data, status, at } = seen;
+  if (nodeQuestion(endpoint)) keep(memory.nodes, answer, seen);
+  else if (status !== 200 || !Array.isArray(data)) return;
+  else if (pathOf(endpoint) === '/cluster/backup') memory.jobs = readJobs(data).filter(({ enabled }) => enabled);
+  else if (storageRows(data).length > 0) {
+    const shares = storageRows(data).filter(({ plugintype }) => plugintype === 'nfs' || plugintype === 'cifs');
+    memory.listedAt = at;
+    memory.listed = [...Map.groupBy(shares, ({ storage }) => storage)].map(([storage, rows]) => ({
+      storage,
+      ok: rows.filter((row) => row.status === 'available').map(({ node }) => node),
+      away: rows.filter((row) => row.status !== 'available').map(({ node }) => node),
+    }));
+  }
+}
+
+const nameOf = ({ path, storages }: Mount) => /^\/mnt\/pve\/([^/]+)$/.exec(path)?.[1] ?? storages[0] ?? path;
+
+export function sharesOf(memory: SharesMemory, scene: Scene): Share[] {
+  const { nodes, trouble } = scene.world;
+  const isUp = (node: string) => nodes[node]?.online !== false && !(node in trouble);
+  const all = new Map<string, Map<string, View>>();
+  const viewsOf = (share: string) => all.get(share) ?? all.set(share, new Map()).get(share)!;
+  for (const { storage, ok, away } of memory.listed) {
+    const views = viewsOf(storage);
+    for (const node of ok.filter(isUp)) views.set(node, { node, at: memory.listedAt, isOk: true });
+    for (const node of away.filter(isUp)) views.set(node, { node, at: memory.listedAt, isOk: false });
+  }
+  for (const { node, at, facts } of lastGood(memory.nodes, scene)) {
+    const isOld = !isUp(node) || memory.nodes[node]?.failed !== undefined;
+    for (const one of facts.mounts) {
+      const views = viewsOf(nameOf(one));
+      const isOk = one.state === 'ok';
+      // Proxmox knows better than an old answer, but only once its own figures are newer than that.
+      const listed = views.get(node);
+      const isOutdated = isOld && (isOk || (listed?.isOk && listed.at - at > LISTED_FOR));
+      const confirmedAt = isOld && listed?.isOk === false ? listed.at : at;
+      if (!isOutdated) views.set(node, { node, at: confirmedAt, isOk, mount: one });
+    }
+  }
+  return [...all.keys()].sort().map((share) => {
+    const views = [...viewsOf(share).values()].sort((a, b) => (a.node < b.node ? -1 : 1));
+    const storages = [...new Set(views.flatMap((view) => view.mount?.storages ?? share))];
+    return { name: share, source: views.find((view) => view.mount)?.mount?.source, storages, views };
+  });
+}
+
+/** Seconds that Proxmox goes on listing a dead storage as available, and a minute. */
+const LISTED_FOR = 360;
