@@ -64,6 +64,16 @@ readonly: true
 #       storageFull: 90                          # percent
 #       backupTooOld: 26h
 #       hookSecret: ${env:PVE_HOOK_SECRET}       # password for its webhooks; see hooks below
+#     systems:                                   # only what the bot cannot find by itself
+#       ignore: [network/ovh1/bond1]             # gone, or wanted so
+#       peers: { site-b: Strasbourg }            # by OpenVPN common name or WireGuard public key
+#       mustAnswer: { san: 192.0.2.50 }          # every node pings these
+#       kubernetes:
+#         url: https://k8s.example.org:6443
+#         token: ${env:KUBERNETES_TOKEN}         # may only list
+#         ca: kubernetes-ca.pem
+#       backups:                                 # of what Proxmox does not back up
+#         elsewhere: { key: in the office safe } # those that the bot cannot see
 #     shell:                                     # SSH to the nodes, for what the API cannot do: bascule setup node
 #       key: ${env:NODE_KEY}                     # or ${file:bascule_ed25519}, or agent: /run/bascule/agent.sock
 #       nodes:                                   # read the host keys on their consoles

@@ -21,6 +21,7 @@ import { sealer } from './core/audit-chain.ts';
 import type { Chat } from './core/chat.ts';
 import type { Clock } from './core/clock.ts';
 import type { ClusterConnection } from './core/cluster.ts';
+import type { KubernetesConnection } from './core/kubernetes.ts';
 import type { Log } from './core/log.ts';
 import type { Ssh, SshConnection } from './core/nodes.ts';
 import type { PbsConnection } from './core/pbs.ts';
@@ -77,6 +78,19 @@ export function connectBackupServers(config: Config, clock: Clock): PbsConnectio
       clock,
     }),
   );
+}
+
+/** Its adapter is loaded at the first question; a CA that cannot be read throws Failed at once. */
+export function kubernetesOf(entry: NonNullable<ClusterConfig['systems']['kubernetes']>): KubernetesConnection {
+  const options = { ...entry, ca: entry.ca && readAuthority(entry.ca) };
+  let opened: Promise<KubernetesConnection> | undefined;
+  return {
+    async read(topic) {
+      opened ??= import('../adapters/kubernetes/index.ts').then(({ connectKubernetes }) => connectKubernetes(options));
+      return (await opened).read(topic);
+    },
+    close: async () => (await opened)?.close(),
+  };
 }
 
 /** SSH to the nodes of the clusters that have it; connects to nothing yet. `wires` rules what the network may take. */
@@ -155,6 +169,11 @@ export function assemble(parts: OpenParts): Bot {
   return new Bot({
     ...parts,
     ssh: parts.ssh ?? [],
+    kubernetes: new Map(
+      Object.entries(config.clusters).flatMap(([name, { systems }]) =>
+        systems.kubernetes ? [[name, kubernetesOf(systems.kubernetes)]] : [],
+      ),
+    ),
     github,
     factors: openFactors(config),
     defaults: readDefaults(config),

@@ -13,6 +13,7 @@ import type { ClusterConnection } from './core/cluster.ts';
 import type { Command } from './core/command.ts';
 import type { Defaults } from './core/defaults.ts';
 import type { Github } from './core/github.ts';
+import type { KubernetesConnection } from './core/kubernetes.ts';
 import type { Log } from './core/log.ts';
 import type { Observation } from './core/news.ts';
 import type { SshConnection } from './core/nodes.ts';
@@ -80,6 +81,8 @@ export interface BotParts {
   readonly factors: Factors;
   /** Closed with the bot. */
   readonly pbs?: readonly PbsConnection[];
+  /** By cluster. Closed with the bot. */
+  readonly kubernetes?: ReadonlyMap<string, KubernetesConnection>;
   /** by hand: nothing is looked at until `poller.poll` is called (tests). */
   readonly polls?: 'always' | 'by hand';
   /** The journal is out of reach or another process leads: the process must end and be started again. */
@@ -351,7 +354,7 @@ export class Bot {
 
   /** No new requests; runs stop between looks and resume at the next start. */
   async stop(): Promise<void> {
-    const { chats, clusters, ssh, pbs, store } = this.#parts;
+    const { chats, clusters, ssh, pbs = [], kubernetes, store } = this.#parts;
     this.#stop.abort();
     await this.#webhooks?.stop();
     await this.#heartbeat?.stop();
@@ -366,7 +369,8 @@ export class Bot {
     this.outbox.stop();
     await this.outbox.settled();
     await Promise.allSettled([...chats.map((chat) => chat.stop()), this.#parts.github.close()]);
-    await Promise.allSettled([...clusters, ...ssh, ...(pbs ?? [])].map((connection) => connection.close()));
+    const connections = [...clusters, ...ssh, ...pbs, ...(kubernetes?.values() ?? [])];
+    await Promise.allSettled(connections.map((connection) => connection.close()));
     await this.#parts.factors.close();
     if (this.#leading) await this.#alive.sign(0).catch(() => undefined);
     await store.close();

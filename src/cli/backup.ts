@@ -14,6 +14,7 @@ import { createGunzip, createGzip } from 'node:zlib';
 import { z } from 'zod';
 import { keysIn, putKeys } from '../../adapters/key-files/index.ts';
 import { allKeys, putReplaced } from '../../adapters/key-files/rotated.ts';
+import { noteBackup } from '../../adapters/store/backed-up.ts';
 import { dumpStore, loadStore } from '../../adapters/store/backup.ts';
 import { readConfig } from '../config/read.ts';
 import type { Config } from '../config/schema.ts';
@@ -73,6 +74,10 @@ export async function backup(
     rmSync(draft, { force: true });
     throw error;
   }
+  // An account that may only read makes a good backup all the same.
+  await noteBackup(config.store, Date.now()).catch((error: Error) =>
+    tell(`The bot will not know of this backup, since the store cannot be written: ${error.message}`),
+  );
   const keys = keysIn(config.keys);
   if (Object.keys(keys).length === 0) return;
   const replaced = allKeys(config.keys, 'audit').map((key) => key.toString('hex'));

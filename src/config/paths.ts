@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import type { Config } from './schema.ts';
+import type { ClusterConfig, Config } from './schema.ts';
 
 /** Relative paths start at the folder of the config. */
 export function withPaths(config: Config, folder: string): Config {
@@ -24,6 +24,7 @@ export function withPaths(config: Config, folder: string): Config {
         {
           ...entry,
           ...(entry.ca ? { ca: path(entry.ca) } : {}),
+          systems: withAuthority(entry.systems, folder),
           house: {
             ...entry.house,
             ...(entry.house.proxy
@@ -35,4 +36,9 @@ export function withPaths(config: Config, folder: string): Config {
       ]),
     ),
   };
+}
+
+function withAuthority(systems: ClusterConfig['systems'], folder: string): ClusterConfig['systems'] {
+  const { kubernetes } = systems;
+  return kubernetes?.ca ? { ...systems, kubernetes: { ...kubernetes, ca: resolve(folder, kubernetes.ca) } } : systems;
 }

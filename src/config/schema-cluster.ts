@@ -3,14 +3,10 @@ import { z } from 'zod';
 import { alertKind, fingerprint, hostKey, tags, timeOfDay } from './copied.ts';
 import { counted } from './counted.ts';
 import { duration, longDuration, period } from './durations.ts';
+import { secret } from './schema-secret.ts';
 import { systems } from './schema-systems.ts';
 
 /** What the config says of one cluster (`clusters:`), and the kinds of values that other settings share. */
-export const secret = (about: string) =>
-  z
-    .string()
-    .min(1)
-    .meta({ description: `${about} Write \${env:NAME} or \${file:/path} instead of the secret.`, writeOnly: true });
 export const names = z.array(z.string().min(1));
 
 const ctRules = z

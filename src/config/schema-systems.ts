@@ -1,7 +1,52 @@
 import { isIP } from 'node:net';
 import { z } from 'zod';
+import { secret } from './schema-secret.ts';
 
 const word = z.string().trim().min(1);
+
+const kubernetes = z
+  .strictObject({
+    url: z
+      .url({ protocol: /^https$/, error: 'must be an address that begins with https://' })
+      .refine((url) => !/[@?#]/.test(url), 'must be without a user, a password, ? and #')
+      .describe('Address of its API: https://k8s.example:6443'),
+    token: secret('Token of a service account that may only list.').refine(
+      (token) => /^[\x21-\x7e]{16,}$/.test(token),
+      'must have at least 16 characters, and no blanks or line breaks',
+    ),
+    ca: word.optional().describe('Path of the certificate of its CA. Without it: the CAs of this machine.'),
+    namespaces: z
+      .array(z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'must be lower-case letters, digits and dashes'))
+      .min(1)
+      .max(50)
+      .optional()
+      .describe('Only pods of these namespaces. Without it: all, or the token’s own if it may see no others.'),
+  })
+  .describe('A Kubernetes cluster that the bot monitors. It changes nothing there.');
+
+const backups = z
+  .strictObject({
+    elsewhere: z
+      .record(
+        z
+          .string()
+          .regex(
+            /^(etc|etc-pve|etcd|store|(ceph|key)(\/.+)?)$/,
+            'must be etc, etc-pve, etcd, store, ceph, ceph/POOL, key or key/STORAGE',
+          ),
+        word.max(200),
+      )
+      .default({})
+      .describe(
+        'Where you keep backups that the bot cannot see, in words for the recovery plan: by etc, etc-pve, etcd, store, ceph, ceph/POOL, key or key/STORAGE.',
+      ),
+    storeGuest: z
+      .int()
+      .min(100)
+      .optional()
+      .describe('The guest that holds the bot’s store. Its backups count as those of the store.'),
+  })
+  .describe('Backups of what Proxmox does not back up.');
 
 /** `systems:` of a cluster: only what the bot cannot find by itself. */
 export const systems = z
@@ -24,5 +69,7 @@ export const systems = z
       .refine((all) => Object.keys(all).length <= 16, 'must not name more than 16 addresses')
       .default({})
       .describe('Addresses that every node must reach by ping, by name: a switch, the SAN, another site.'),
+    kubernetes: kubernetes.optional(),
+    backups: backups.prefault({}),
   })
   .describe('Ceph, SAN, network, VPN and Kubernetes: what the bot cannot find by itself.');

@@ -2,7 +2,8 @@ import { z } from 'zod';
 import { discordUser, fingerprint, githubLogin, slackMember } from './copied.ts';
 import { counted } from './counted.ts';
 import { duration, period } from './durations.ts';
-import { cluster, names, secret } from './schema-cluster.ts';
+import { cluster, names } from './schema-cluster.ts';
+import { secret } from './schema-secret.ts';
 
 /**
  * One YAML file, read once at start. This schema is the single source of the defaults, the settings reference

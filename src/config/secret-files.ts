@@ -92,6 +92,7 @@ export function refuseOpenParts({ clusters, github, pbs, policy }: Config, env: 
   const rules = directory !== undefined && existsSync(directory) ? readdirSync(directory) : [];
   const parts = [
     ...Object.values(clusters).flatMap(({ ca, house }) => [ca, house.proxy?.template, ...Object.values(house.scripts)]),
+    ...Object.values(clusters).map(({ systems }) => systems.kubernetes?.ca),
     ...[...Object.values(pbs), github].map(({ ca }) => ca),
     directory,
     ...rules.filter((name) => name.endsWith('.cedar')).map((name) => join(directory ?? '', name)),

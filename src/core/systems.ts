@@ -68,7 +68,16 @@ export interface SystemSettings {
   readonly peers: Readonly<Record<string, string>>;
   /** By name: an IP address that every node must reach. */
   readonly mustAnswer: Readonly<Record<string, string>>;
+  readonly backups?: { readonly elsewhere: Readonly<Record<string, string>>; readonly storeGuest?: number };
+  /** Undefined, as the next two: there is no config, and a recording holds what there was. */
+  readonly hasKubernetes?: boolean;
+  readonly hasPbs?: boolean;
+  /** The backup of the bot's store is the matter of this cluster, and of no other. */
+  readonly hasStore?: boolean;
 }
+
+/** A setting of the store: when `bascule backup` last saved it, epoch milliseconds. */
+export const STORE_BACKED_UP = 'backed-up';
 
 /** Of one question to a node. absent: it has no such program or device. */
 export type NodeAnswer =

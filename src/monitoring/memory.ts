@@ -2,6 +2,7 @@ import type { Config } from '../config/schema.ts';
 import { givingWay, type Stepwise } from '../core/give-way.ts';
 import type { MonitoringLimits, News, Observation } from '../core/news.ts';
 import { LostLead } from '../core/store.ts';
+import type { SystemSettings } from '../core/systems.ts';
 import {
   asks,
   blankMemory,
@@ -38,7 +39,7 @@ export class ClusterMemory {
     this.#cluster = cluster;
     this.#parts = parts;
     this.#counts = counts;
-    this.#limits = limitsOf(parts.config.clusters[cluster]!);
+    this.#limits = limitsOf(parts.config.clusters[cluster]!, settingsOf(parts.config, cluster));
   }
 
   /** Undefined before {@link recall}. */
@@ -155,7 +156,20 @@ export class ClusterMemory {
   }
 }
 
-const limitsOf = ({ watch, systems, sites, shell }: Config['clusters'][string]): MonitoringLimits => ({
+/** Without the token of Kubernetes. The store goes with the cluster that says how it is saved, else with the first. */
+function settingsOf({ clusters, pbs }: Config, cluster: string): SystemSettings {
+  const { kubernetes, ...settings } = clusters[cluster]!.systems;
+  const watched = Object.entries(clusters).filter(([, { watch }]) => watch.enabled);
+  const saying = watched.find(([, { systems }]) => systems.backups.storeGuest ?? systems.backups.elsewhere['store']);
+  return {
+    ...settings,
+    hasKubernetes: kubernetes !== undefined,
+    hasPbs: Object.values(pbs).some((server) => server.cluster === cluster),
+    hasStore: (saying ?? watched[0])?.[0] === cluster,
+  };
+}
+
+const limitsOf = ({ watch, sites, shell }: Config['clusters'][string], systems: SystemSettings): MonitoringLimits => ({
   ...DEFAULT_LIMITS,
   pace: { systems: watch.systems, health: watch.health, slow: watch.slow },
   systems,

@@ -1,6 +1,7 @@
 import type { Config } from '../config/schema.ts';
 import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection } from '../core/cluster.ts';
+import type { KubernetesConnection } from '../core/kubernetes.ts';
 import type { Log } from '../core/log.ts';
 import type { News } from '../core/news.ts';
 import type { NodeReader } from '../core/nodes.ts';
@@ -14,6 +15,8 @@ export interface PollerParts {
   readonly pbs: ReadonlyMap<string, PbsConnection>;
   /** By cluster, where its nodes can be asked over SSH. */
   readonly nodes?: ReadonlyMap<string, LinkView & Pick<NodeReader, 'systemFacts'>>;
+  /** By cluster. */
+  readonly kubernetes?: ReadonlyMap<string, KubernetesConnection>;
   readonly store: Store;
   readonly clock: Clock;
   readonly log: Log;

@@ -5,6 +5,7 @@ import { ANSWERED, nodeQuestion } from './detectors/systems/readings.ts';
 import type { Ask } from './detectors/systems/system.ts';
 import { inTurn } from './in-turn.ts';
 import type { ClusterMemory } from './memory.ts';
+import { lookOutside } from './outside-looks.ts';
 import type { PollerParts } from './parts.ts';
 
 /** Looks come a little early, and must not miss what is nearly due. */
@@ -77,8 +78,13 @@ export class SystemLooks {
 
   async #call(target: string, asks: readonly Ask[]): Promise<void> {
     if (this.#ended) return;
-    const answers = target.startsWith('/') ? [await this.#connection.look(target)] : await this.#ofNode(target, asks);
+    const answers = await this.#answers(target, asks);
     for (const answer of answers) if (!this.#ended) await this.#seen.see(answer);
+  }
+
+  async #answers(target: string, asks: readonly Ask[]): Promise<Observation[]> {
+    if (target.startsWith('/')) return [await this.#connection.look(target)];
+    return target.includes(':') ? lookOutside(target, this.#cluster, this.#parts) : this.#ofNode(target, asks);
   }
 
   async #ofNode(node: string, asks: readonly Ask[]): Promise<Observation[]> {

@@ -19,6 +19,7 @@ const ENV = {
   GITHUB_TOKEN: 'x',
   PVE_HOOK_SECRET: 'longer-than-sixteen-characters',
   PBS_TOKEN: 'bascule@pbs!watch:secret',
+  KUBERNETES_TOKEN: 'a-token-that-may-only-list',
   NODE_KEY: '-----BEGIN OPENSSH PRIVATE KEY-----',
   NTFY_TOPIC: 'night-shift',
   DATABASE_URL: 'postgresql://127.0.0.1/bascule',

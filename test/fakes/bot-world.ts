@@ -129,6 +129,8 @@ export interface WorldOptions {
   readonly github?: boolean;
   /** Alerts in #ops, for stories of the watch. */
   readonly watch?: boolean;
+  /** always: the bot looks by itself, as the owner of a cluster must with `spread`. */
+  readonly polls?: 'always';
   /** A Discord server beside Slack, where everybody has an account as well; the cluster has a channel on both. */
   readonly discord?: FakeDiscord;
   /** The audit is sealed, with this key. */
@@ -441,7 +443,7 @@ async function openBot({ config, simulator, slack, logged, clock, options }: Bot
     ...(options.automations ? { automations: options.automations } : {}),
     clock,
     wires: systemClock,
-    polls: 'by hand',
+    polls: options.polls ?? 'by hand',
     log,
     onBroken: (error) => {
       logged.push(`BROKEN ${String((error as Error)?.stack ?? error)}`);

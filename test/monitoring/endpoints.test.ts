@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { configSchema } from '../../src/config/schema.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { News, Observation, StoredMonitoring } from '../../src/core/news.ts';
+import { SYSTEM_NAMES } from '../../src/core/systems.ts';
 import { Calendar, hasQuorum, learn, nothingKnown, questions } from '../../src/monitoring/endpoints.ts';
 import { Poller } from '../../src/monitoring/poller.ts';
 
@@ -15,7 +16,14 @@ const seen = (endpoint: string, data: unknown, status = 200): Observation => ({
   data,
 });
 const config = configSchema.parse({
-  clusters: { off: { urls: ['https://ovh1.example:8006'], token: 'a@pve!b=c' } },
+  clusters: {
+    off: {
+      // They are asked beside the looks, which these tests count.
+      systems: { ignore: SYSTEM_NAMES },
+      urls: ['https://ovh1.example:8006'],
+      token: 'a@pve!b=c',
+    },
+  },
   pbs: { vault: { cluster: 'off', url: 'https://pbs.example:8007', token: 'a@pbs!b:c' } },
 });
 const { watch } = config.clusters['off']!;

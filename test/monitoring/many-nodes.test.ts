@@ -37,7 +37,12 @@ function watching(nodes: number, instead: Record<string, unknown> = {}) {
         clusters: { off: { urls: ['https://127.0.0.1:1'], token: 'a@pve!b=c' } },
         people: {},
       }),
-      store: { saveWatch, watchMemory: async () => undefined, newsTaken: async () => undefined },
+      store: {
+        saveWatch,
+        watchMemory: async () => undefined,
+        newsTaken: async () => undefined,
+        setting: async () => undefined,
+      },
       clock: { now: () => at * 1000 },
       log: makeLog('error'),
       onNews: async (_: string, told: News[]) => void news.push(...told),

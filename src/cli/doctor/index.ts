@@ -18,6 +18,7 @@ import { certificateOf } from '../init/proxmox-server.ts';
 import { missing } from '../start.ts';
 import { chatChecks } from './chats.ts';
 import { type Check, examine, fine, wrong } from './check.ts';
+import { kubernetesChecks } from './kubernetes.ts';
 import { keptChecks } from './store.ts';
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -51,6 +52,7 @@ export async function doctor(file: string, tell: (line: string) => void = print)
       ...entry.urls.map((url) => addressCheck(name, url, config)),
       clusterCheck(name, entry, config),
       ...nodeChecks(name, entry),
+      ...kubernetesChecks(name, entry),
     ]),
     ...Object.keys(config.pbs).map((name) => pbsCheck(name, config)),
     ...chatChecks(config),

@@ -1,0 +1,36 @@
+import { kubernetesOf } from '../../app.ts';
+import type { ClusterConfig } from '../../config/schema.ts';
+import type { Finding } from '../../core/finding.ts';
+import { KUBERNETES_TOPICS, type KubernetesConnection, kubernetesFacts } from '../../core/kubernetes.ts';
+import { count } from '../../core/text/format.ts';
+import { type Check, fine, wrong } from './check.ts';
+
+const REMEDIES: Readonly<Record<number, string>> = {
+  401: 'make a new token, as docs/systems.md shows',
+  403: 'bind the ClusterRole of docs/systems.md to its account',
+};
+const remedyOf = (status: number): string => REMEDIES[status] ?? 'check url: and ca: of systems.kubernetes';
+
+export function kubernetesChecks(cluster: string, { systems: { kubernetes } }: ClusterConfig): Check[] {
+  if (!kubernetes) return [];
+  const about = `${cluster}: Kubernetes`;
+  const look = async () => {
+    const connection = kubernetesOf(kubernetes);
+    return findings(about, connection).finally(() => connection.close());
+  };
+  return [{ about, look }];
+}
+
+/** A token may be narrow on purpose: only one that reads no pods is wrong. */
+async function findings(about: string, connection: KubernetesConnection): Promise<Finding[]> {
+  const pods = await connection.read('pods');
+  if (pods.status !== 200) return [wrong(about, `pods cannot be read: ${pods.error}`, remedyOf(pods.status))];
+  const { total, namespaces = ['all namespaces'] } = kubernetesFacts.pods.parse(pods.data);
+  const found = [fine(about, `${count(total, 'pod')} in ${namespaces.join(', ')}, certificate as expected`)];
+  for (const topic of KUBERNETES_TOPICS.filter((one) => one !== 'pods')) {
+    const { status, error } = await connection.read(topic);
+    if (status !== 200)
+      found.push({ about, state: 'warning', says: `${topic} cannot be read: ${error}`, remedy: remedyOf(status) });
+  }
+  return found;
+}

@@ -1,0 +1,132 @@
+import { someOf } from '../../guest-names.ts';
+import { SNAPSHOT_TOO_OLD } from '../kubernetes/control-plane.ts';
+import type { Scene } from '../system.ts';
+import type { BackupsMemory, HostBackup } from './memory.ts';
+
+/** One thing that Proxmox does not back up. */
+export interface Need {
+  /** As `systems.backups.elsewhere` names it. */
+  readonly name: string;
+  readonly what: string;
+  /** `what`, where only a part of it lacks a backup. */
+  readonly lacking?: string;
+  readonly risk: string;
+  readonly how: string;
+  readonly last?: { readonly at: number; readonly where: string };
+  /** Seconds, where not {@link TOO_OLD}. */
+  readonly tooOld?: number;
+  /** Where one would be seen has not answered. */
+  readonly isUnread?: boolean;
+}
+
+/** Seconds: a weekly job is enough. */
+export const TOO_OLD = 8 * 86_400;
+
+export function needsOf(memory: BackupsMemory, scene: Scene): Need[] {
+  const isUnread = memory.hosts ? memory.hosts.failed !== undefined : scene.world.limits.systems.hasPbs;
+  const hosts = (memory.hosts?.good?.facts ?? []).toSorted((a, b) => b.at - a.at);
+  const onPbs = [...ofNodes(hosts, scene), ...ofPools(memory, hosts)].map((need) => ({ ...need, isUnread }));
+  return [...ofKeys(memory), ...ofEtcd(memory), ...onPbs, ...ofStore(memory, scene)];
+}
+
+/** An auditor sees only the names of archives. /etc/pve is a mount that one of /etc leaves out; one of / has its database. */
+const HOLDS_ETC = /^(?:.*[-_])?(?:etc|root|rootfs)\.m?pxar/;
+const HOLDS_PVE = /^(?:.*[-_])?(?:(?:etc)?pve|pve-?cluster|root|rootfs)\.m?pxar/;
+
+function ofNodes(hosts: readonly HostBackup[], { at, world }: Scene): Need[] {
+  const nodes = Object.keys(world.nodes).sort();
+  if (nodes.length === 0) return [];
+  const byNode = Map.groupBy(hosts, ({ id }) => id.split('.')[0]);
+  const newest = (node: string, holds: RegExp) =>
+    byNode.get(node)?.find(({ files }) => files.some((file) => holds.test(file)));
+  const oldestFirst = (holds: RegExp) =>
+    nodes.map((node) => ({ node, last: newest(node, holds) })).sort((a, b) => (a.last?.at ?? 0) - (b.last?.at ?? 0));
+  const etc = oldestFirst(HOLDS_ETC);
+  const without = etc.filter(({ last }) => !last || at - last.at >= TOO_OLD).map(({ node }) => node);
+  return [
+    {
+      name: 'etc-pve',
+      what: '/etc/pve',
+      risk: 'It holds the storages, users, firewall and jobs of the cluster.',
+      how: 'schedule proxmox-backup-client backup etc.pxar:/etc pve.pxar:/etc/pve on a node',
+      last: oldestFirst(HOLDS_PVE).at(-1)!.last,
+    },
+    {
+      name: 'etc',
+      what: '/etc of the nodes',
+      lacking: without.length < nodes.length ? `/etc of ${someOf(without, 3)}` : undefined,
+      risk: 'A reinstalled node needs its network and storage settings.',
+      how: 'schedule proxmox-backup-client backup etc.pxar:/etc pve.pxar:/etc/pve on each node',
+      last: etc[0]!.last,
+    },
+  ];
+}
+
+/** What Ceph keeps for itself, or about the data in another pool. */
+const BOOKKEEPING = /^\.|^device_health_metrics$|[._-]meta(data)?$|\.rgw\.(log|control|otp|buckets\.(index|non-ec))$/;
+/** Bytes: a pool with nothing in it still has a few objects. */
+const EMPTY = 1024 * 1024;
+
+/** Disks of guests are saved with their guests. */
+function ofPools({ pools, storages }: BackupsMemory, hosts: readonly HostBackup[]): Need[] {
+  if (!pools?.good || !storages?.good) return [];
+  const ofGuests = new Set(storages.good.facts.flatMap((storage) => storage.pools));
+  return pools.good.facts
+    .filter(
+      ({ pool_name: pool, bytes_used = EMPTY }) =>
+        !ofGuests.has(pool) && !BOOKKEEPING.test(pool) && bytes_used >= EMPTY,
+    )
+    .map(({ pool_name: pool }) => ({
+      name: `ceph/${pool}`,
+      what: `Ceph pool ${pool}`,
+      risk: 'Backups of guests do not include it, and Ceph deletes all its copies at once.',
+      how: 'save its data to a PBS, with the name of the pool as backup ID',
+      last: hosts.find(({ id }) => id === pool),
+    }));
+}
+
+const ofKeys = ({ storages }: BackupsMemory): Need[] =>
+  (storages?.good?.facts ?? [])
+    .filter(({ isEncrypted }) => isEncrypted)
+    .map(({ id }) => ({
+      name: `key/${id}`,
+      what: `encryption key of ${id}`,
+      risk: 'If it is lost with the cluster, no backup there can be restored.',
+      how: `copy /etc/pve/priv/storage/${id}.enc to a place outside the cluster`,
+    }));
+
+function ofEtcd({ etcd }: BackupsMemory): Need[] {
+  if (!etcd) return [];
+  const { newest, by = 'Kubernetes' } = etcd.good?.facts ?? {};
+  return [
+    {
+      name: 'etcd',
+      what: 'etcd',
+      risk: 'It holds all objects of Kubernetes.',
+      how: 'take snapshots with a CronJob named etcd-backup',
+      last: newest === undefined ? undefined : { at: newest, where: by },
+      tooOld: SNAPSHOT_TOO_OLD,
+      isUnread: etcd.failed !== undefined,
+    },
+  ];
+}
+
+function ofStore({ store, guest }: BackupsMemory, { world }: Scene): Need[] {
+  if (!store) return [];
+  const newest = store.good?.facts.newest;
+  const found = Object.values(guest)
+    .filter(({ vmid }) => vmid === world.limits.systems.backups?.storeGuest)
+    .map(({ at }) => ({ at, where: 'the backup of its guest' }))
+    .concat(newest === undefined ? [] : [{ at: newest, where: 'the file of bascule backup' }]);
+  const where = [...new Set(found.map((one) => one.where))].join(', or ');
+  return [
+    {
+      name: 'store',
+      what: 'Bascule’s store',
+      risk: 'It holds the audit, and when each SSH access ends.',
+      how: 'schedule bascule backup FILE',
+      last: found.length > 0 ? { at: Math.max(...found.map(({ at }) => at)), where } : undefined,
+      isUnread: store.failed !== undefined,
+    },
+  ];
+}

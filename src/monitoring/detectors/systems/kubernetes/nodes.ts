@@ -1,0 +1,61 @@
+import { count } from '../../../../core/text/format.ts';
+import { someOf } from '../../guest-names.ts';
+import type { Scene, Trouble } from '../system.ts';
+import { type KubernetesMemory, notReady, PATIENCE } from './memory.ts';
+
+export function nodeTroubles(memory: KubernetesMemory, { world }: Scene): Trouble[] {
+  const bad = notReady(memory).filter(({ cordoned }) => !cordoned);
+  if (bad.length === 0) return [];
+  const pods = new Map(memory.pods?.good?.facts.perNode);
+  const guests = Map.groupBy(Object.values(world.guests), ({ name }) => name);
+  return bad.map(({ name, ready, since, why }) => ({
+    key: `kubernetes/node/${name}`,
+    severity: 'warning',
+    title: `Kubernetes node NOT READY: ${name}`,
+    means: [
+      ready === 'Unknown' ? 'It does not report to Kubernetes. It may still run.' : (why ?? 'It takes no new pods.'),
+      ...(pods.has(name) ? [`${count(pods.get(name)!, 'pod')} on it may not be reachable.`] : []),
+    ],
+    guests: { says: 'Guest of that name', all: guests.get(name) ?? guests.get(name.split('.')[0]) ?? [] },
+    next: `check that ${name} runs, then its kubelet.`,
+    subject: `Kubernetes node ${name}`,
+    over: `Kubernetes node ${name} is ready again`,
+    since,
+    seenAt: memory.nodes!.good!.at,
+    after: PATIENCE,
+  }));
+}
+
+/** Those that a pod needs: it waits elsewhere, or cannot end on that node, as one of a StatefulSet must before its successor starts. */
+export function stuckVolumes(memory: KubernetesMemory): { claim: string; node: string }[] {
+  const bad = new Set(notReady(memory).map(({ name }) => name));
+  const uses = memory.pods?.good?.facts.notable.flatMap((pod) => pod.claims.map((claim) => ({ claim, pod }))) ?? [];
+  const users = Map.groupBy(uses, ({ claim }) => claim);
+  return (memory.volumes?.good?.facts ?? []).filter(
+    ({ claim, node }) =>
+      bad.has(node) && users.get(claim)?.some(({ pod }) => (pod.node === node ? pod.isLeaving : pod.waits)),
+  );
+}
+
+/** Seconds. Kubernetes itself detaches by force after 6 minutes, where it may. */
+const DETACHED = 600;
+
+export const volumeTroubles = (memory: KubernetesMemory): Trouble[] =>
+  [...Map.groupBy(stuckVolumes(memory), ({ node }) => node)].map(([node, stuck]) => {
+    const claims = stuck.map(({ claim }) => claim);
+    return {
+      key: `kubernetes/volumes/${node}`,
+      severity: 'critical',
+      title: `Kubernetes volumes STUCK on ${node}`,
+      means: [
+        `${node} is not ready, and no other node can use ${someOf(claims, 3)}.`,
+        `Do not force them off while ${node} may still run: that damages their data.`,
+      ],
+      next: `bring ${node} back.`,
+      subject: `volumes on ${node}`,
+      over: `No Kubernetes volume is stuck on ${node} any more`,
+      seenAt: Math.min(memory.volumes!.good!.at, memory.pods!.good!.at, memory.nodes!.good!.at),
+      after: DETACHED,
+      nature: 'data',
+    };
+  });
