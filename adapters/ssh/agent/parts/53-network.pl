@@ -1,0 +1,225 @@
+
+# ---- questions about the network: bonds, addresses, pings, corosync's latency -----------------------------------------
+
+$PROGRAM{'ip'}               = '/bin/ip';
+$PROGRAM{'ovs-vsctl'}        = '/usr/bin/ovs-vsctl';
+$PROGRAM{'ovs-appctl'}       = '/usr/bin/ovs-appctl';
+$PROGRAM{'corosync-cmapctl'} = '/usr/sbin/corosync-cmapctl';
+
+# By bond. A card that died or got another name is in no list of the kernel.
+sub net_wanted_legs {
+    my (%legs, $bond);
+    for my $line (split /\n/x, file_text('/etc/network/interfaces') // '') {
+        my ($word, @rest) = split ' ', $line;
+        next if !@rest;
+        $bond = $rest[0] if $word eq 'iface';
+        next if !defined $bond || $word !~ /\A(?:bond[-_])?slaves\z/x;
+        $legs{$bond} = \@rest if !grep { /\A(?:none\z|all\z|glob\z|regex\z|\#)/x } @rest;
+    }
+    return \%legs;
+}
+
+# refused: it has a link, and the switch does not take it into the bond.
+sub net_leg_state {
+    my ($text, $lacp, $aggregator) = @_;
+    my ($link) = $text =~ /^MII[ ]Status:[ ](.+)\n/mx or unreadable('a leg of a bond has no state');
+    return 'down' if $link ne 'up';
+    return 'up'   if !$lacp;
+    my ($own) = $text =~ /^Aggregator[ ]ID:[ ](\S+)\n/mx or unreadable('a leg of a bond has no LACP state');
+    # The first is the node's. 0x38: in step, collecting, distributing; 0xc0: no partner.
+    my ($bits) = $text =~ /^\s+port[ ]state:[ ]([0-9]+)\n/mx;
+    return $own eq $aggregator && (($bits // 0x38) & 0xf8) == 0x38 ? 'up' : 'refused';
+}
+
+sub net_bond {
+    my ($name, $wanted) = @_;
+    my ($head, @legs) = split /^Slave[ ]Interface:[ ]/mx, file_text("/proc/net/bonding/$name") // return;
+    my ($mode, $link) = ($head // '') =~ /^Bonding[ ]Mode:[ ]([^\n]+).*^MII[ ]Status:[ ](\w+)\n/msx or unreadable('a bond has no mode or state');
+    my $lacp = $mode =~ /802[.]3ad/x;
+    my ($aggregator) = $head =~ /Partner[ ]Mac[ ]Address:[ ](?:00:){5}00/x ? () : $head =~ /Aggregator[ ]ID:[ ]([0-9]+)/x;
+    my %state = map { $_ => 'down' } @{ $wanted || [] };
+    $state{ (split /\n/x)[0] } = net_leg_state($_, $lacp, $aggregator // '') for @legs;
+    # The driver makes an empty bond0 when it is loaded.
+    return if !%state;
+    return {
+        name    => one_line($name),
+        mode    => $lacp ? '802.3ad' : one_line($mode =~ /[(]([^)]+)[)]/x ? "$1" : $mode),
+        lacp    => flag($lacp),
+        carries => flag($link eq 'up'),
+        legs    => [map { +{ name => one_line($_), state => $state{$_} } } sort keys %state],
+    };
+}
+
+sub net_bonds {
+    my $wanted = net_wanted_legs();
+    my @bonds  = map { net_bond($_, $wanted->{$_}) } folder_names('/proc/net/bonding');
+    return @bonds ? \@bonds : absent('there is no bond');
+}
+
+# A cell is a value, ["uuid", ID] or ["set", [cells]]; one that is not set is the empty set.
+sub net_ovs_words {
+    my ($cell) = @_;
+    return "$cell" if ref $cell ne 'ARRAY';
+    return ref $cell->[1] ? join ' ', map { net_ovs_words($_) } @{ $cell->[1] } : $cell->[1];
+}
+
+sub net_ovs_rows {
+    my ($table, $columns) = @_;
+    my $rows = printed_json('ovs-vsctl', ['--format=json', "--columns=$columns", 'list', $table])->{data};
+    return ref $rows eq 'ARRAY' ? map { [map { net_ovs_words($_) } @{$_}] } @{$rows} : unreadable('ovs-vsctl printed no table');
+}
+
+# The database has the legs that should be there; only the daemon knows which of them carry.
+sub net_ovs_bonds {
+    my @ports = grep { $_->[1] =~ /[ ]/x } net_ovs_rows('Port', 'name,interfaces,bond_mode,lacp');
+    absent('Open vSwitch has no bond') if !@ports;
+    my %interface = map { $_->[0] => $_ } net_ovs_rows('Interface', '_uuid,name,link_state,lacp_current');
+    my %member    = printed('ovs-appctl', ['bond/show']) =~ /^(?:member|slave)[ ](.+):[ ](enabled|disabled)$/mgx;
+    my @bonds;
+    for my $port (sort { $a->[0] cmp $b->[0] } @ports) {
+        my ($name, $ids, $mode, $lacp) = @{$port};
+        $lacp = $lacp =~ /\A(?:active|passive)\z/x;
+        my (@legs, $carries);
+        for my $row (sort { $a->[1] cmp $b->[1] } @interface{ split ' ', $ids }) {
+            my (undef, $leg, $link, $current) = @{$row};
+            my $agreed = !$lacp || $current;
+            # With one card left, the daemon lists no bond.
+            my $used = $link eq 'up' && ($member{$leg} ? $member{$leg} eq 'enabled' : $agreed);
+            $carries ||= $used;
+            push @legs, { name => one_line($leg), state => $used && $agreed ? 'up' : $lacp && $link eq 'up' ? 'refused' : 'down' };
+        }
+        push @bonds, { name => one_line($name), mode => one_line($mode || 'active-backup'), lacp => flag($lacp), carries => flag($carries), legs => \@legs };
+    }
+    return \@bonds;
+}
+
+sub net_family { my ($address) = @_; return $address =~ /:/x ? Socket::AF_INET6() : Socket::AF_INET() }
+
+# Clean, or '' when it is no IP address.
+sub net_ip {
+    my ($text) = @_;
+    my ($address) = ($text // '') =~ /\A([0-9A-Fa-f:.]{2,45})\z/x or return '';
+    return defined Socket::inet_pton(net_family($address), $address) ? $address : '';
+}
+
+sub net_network {
+    my ($address, $prefix) = @_;
+    my $bits = unpack 'B*', Socket::inet_pton(net_family($address), $address);
+    return Socket::inet_ntop(net_family($address), pack 'B' . length $bits, substr $bits, 0, $prefix) . "/$prefix";
+}
+
+# Each with the fields of its device.
+sub net_own {
+    my @own;
+    for my $device (@{ printed_json('ip', [qw(-j address show)]) }) {
+        push @own, map { +{ %{$device}, %{$_} } } grep { ($_->{scope} // '') eq 'global' && !$_->{temporary} } @{ $device->{addr_info} };
+    }
+    return @own;
+}
+
+# Of iSCSI, NFS and CIFS, without touching them.
+sub net_storage_servers {
+    my @all = (file_text('/proc/self/mountinfo') // '') =~ /[ ]-[ ](?:nfs4?|cifs)[ ].*,addr=([^,\s]+)/gx;
+    for my $name (folder_names('/sys/class/iscsi_connection')) {
+        # A broken connection may refuse to be read; the question about the SAN reports it.
+        push @all, split ' ', eval { file_text("/sys/class/iscsi_connection/$name/persistent_address") } // '';
+    }
+    my %once = map { $_ => 1 } grep { net_ip($_) } @all;
+    return keys %once;
+}
+
+# Not those of tunnels, whose MTU is smaller by design.
+sub net_addresses {
+    my @servers = sort { $a cmp $b } net_storage_servers();
+    my @found;
+    for my $own (grep { ($_->{link_type} // '') =~ /\A(?:ether|infiniband)\z/x } net_own()) {
+        my $network = net_network($own->{local}, $own->{prefixlen});
+        my @near    = grep { net_network($_, $own->{prefixlen}) eq $network } @servers;
+        push @found, { device => one_line($own->{ifname}), address => $own->{local}, network => $network, mtu => $own->{mtu}, servers => \@near };
+    }
+    return \@found;
+}
+
+# ok, silent, or own: too large for this node's own device or route. Three tries, of which one must come back.
+sub net_ping {
+    my ($address, $from, $bytes) = @_;
+    my $said = command('ping', [qw(-n -c 3 -i 0.2 -W 1 -M do -s), $bytes, $from ? ('-I', $from) : (), $address], { wait => $QUESTION_WAIT / 3 });
+    my ($received) = $said->{out} =~ /([0-9]+)[ ]received/x;
+    return 'ok'     if $received;
+    return 'own'    if $said->{err} =~ /message[ ]too[ ]long/ix;
+    return 'silent' if defined $received || $said->{err} =~ /unreachable|No[ ]route|Cannot[ ]assign/x;
+    return unreadable('ping failed: ' . reason($said));
+}
+
+# Also small: only small frames pass.
+sub net_reach {
+    my ($target) = @_;
+    my ($address, $from, $mtu) = @{$target}{qw(address from mtu)};
+    return net_ping($address, $from, 56) if !$mtu;
+    my $large = net_ping($address, $from, $mtu - ($address =~ /:/x ? 48 : 28));
+    return $large if $large ne 'silent';
+    return net_ping($address, $from, 56) eq 'ok' ? 'small' : 'silent';
+}
+
+# Side by side; the results in the order of the targets.
+sub net_reach_all {
+    my ($purpose, @targets) = @_;
+    my %work;
+    for my $place (0 .. $#targets) {
+        $work{"$purpose $place"} = sub { net_reach($targets[$place]) };
+    }
+    my $answers = apart(\%work, $QUESTION_WAIT * 0.75);
+    return map { $_->{facts} // unreadable($_->{why}) } map { $answers->{"$purpose $_"} } 0 .. $#targets;
+}
+
+sub net_an_ip {
+    my ($name, $value) = @_;
+    return net_ip($value) || bad_input("$name is not an IP address");
+}
+
+sub net_an_mtu {
+    my ($name, $value) = @_;
+    my ($mtu) = defined $value && is_number($value) ? $value =~ /\A([0-9]{4,5})\z/x : ();
+    return $mtu && $mtu <= 65_535 ? $mtu + 0 : bad_input("$name is not a number from 1000 to 65535");
+}
+
+sub net_targets {
+    my ($name, $value) = @_;
+    bad_input("$name is not a list of at most 40") if ref $value ne 'ARRAY' || @{$value} > 40;
+    my %fields = (address => [\&net_an_ip, 1], from => [\&net_an_ip], mtu => [\&net_an_mtu]);
+    return [map { ref eq 'HASH' ? checked_args($name, \%fields, $_) : bad_input("$name holds something that is not an object") } @{$value}];
+}
+
+sub net_pings {
+    my ($args) = @_;
+    my @results = net_reach_all('pings', @{ $args->{to} });
+    return [map { +{ %{$_}, result => shift @results } } @{ $args->{to} }];
+}
+
+# By link: the slowest peer, and how many are cut off. A peer that no link reaches is dead; the one never pinged is this node.
+sub net_corosync {
+    absent('this node is in no cluster') if !defined file_text('/etc/corosync/corosync.conf');
+    my $text = printed('corosync-cmapctl', [qw(-m stats)]);
+    unreadable('corosync-cmapctl printed no statistics') if $text !~ /^stats[.]/mx;
+    my (%peers, %links);
+    while ($text =~ /^stats[.]knet[.]node([0-9]+)[.]link([0-9])[.](connected|latency_ave|tx_ping_packets)[ ]\S+[ ]=[ ]([0-9]+)\n/mgx) {
+        $peers{$1}{$2}{$3} = $4 + 0;
+    }
+    for my $peer (values %peers) {
+        unreadable('corosync-cmapctl printed half a link') if grep { keys %{$_} != 3 } values %{$peer};
+        next if !grep { $_->{connected} && $_->{tx_ping_packets} } values %{$peer};
+        for my $number (keys %{$peer}) {
+            my $link = $links{$number} ||= { link => $number + 0, cut => 0, microseconds => undef };
+            my ($connected, $latency) = @{ $peer->{$number} }{qw(connected latency_ave)};
+            $link->{cut}++ if !$connected;
+            $link->{microseconds} = $latency if $connected && $latency >= ($link->{microseconds} // 0);
+        }
+    }
+    return [@links{ sort keys %links }];
+}
+
+$QUESTION{bonds}     = { run => \&net_bonds };
+$QUESTION{ovsbonds}  = { run => \&net_ovs_bonds };
+$QUESTION{addresses} = { run => \&net_addresses };
+$QUESTION{pings}     = { run => \&net_pings, args => { to => [\&net_targets, 1] } };
+$QUESTION{corosync}  = { run => \&net_corosync };

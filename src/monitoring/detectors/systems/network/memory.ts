@@ -1,0 +1,74 @@
+import { z } from 'zod';
+import type { SystemAdvice } from '../../../../core/systems.ts';
+import type { Readings } from '../readings.ts';
+import type { Trouble } from '../system.ts';
+
+const ip = z.union([z.ipv4(), z.ipv6()]);
+
+const bonds = z.array(
+  z.object({
+    name: z.string(),
+    mode: z.string(),
+    lacp: z.boolean(),
+    carries: z.boolean(),
+    /** refused: it has a link, and the switch does not take it into the bond. */
+    legs: z.array(z.object({ name: z.string(), state: z.enum(['up', 'down', 'refused']) })),
+  }),
+);
+
+/** By question (adapters/ssh/agent/parts/53-network.pl). */
+export const ANSWERS = {
+  bonds,
+  ovsbonds: bonds,
+  /** `servers`: of iSCSI, NFS and CIFS in that network. */
+  addresses: z.array(
+    z.object({ device: z.string(), address: ip, network: z.string(), mtu: z.int(), servers: z.array(ip) }),
+  ),
+  /** small: only small frames pass. own: too large for the node's own device or route. */
+  pings: z.array(
+    z.object({
+      address: ip,
+      from: ip.optional(),
+      mtu: z.int().optional(),
+      result: z.enum(['ok', 'small', 'own', 'silent']),
+    }),
+  ),
+  /** `microseconds`: to the slowest peer. `cut`: peers that only another link reaches. */
+  corosync: z.array(z.object({ link: z.int(), cut: z.int(), microseconds: z.number().nullable() })),
+};
+
+export type Question = keyof typeof ANSWERS;
+export type Fact<Q extends Question> = z.infer<(typeof ANSWERS)[Q]>[number];
+export type Target =
+  | { readonly address: string }
+  | { readonly address: string; readonly from: string; readonly mtu: number };
+
+export type NetworkMemory = { readonly [Q in Question]: Readings<Fact<Q>[]> } & {
+  /** By node: its address in the cluster. */
+  readonly ips: Record<string, string>;
+  /** By `node address`: it has answered a ping. One that never has may be behind a firewall, or on a bridge of its own. */
+  readonly answered: Record<string, true>;
+  /** Corosync links that were slow and are not yet fast again. */
+  slow: number[];
+  /** A link between sites was proved to be cut, and has not worked since. */
+  siteCut: boolean;
+};
+
+/** What one part of the network adds to the report. */
+export interface Findings {
+  /** That its trouble has or would have, where it is about one thing that can be removed. */
+  readonly key?: string;
+  /** `brief`: for `system list`. */
+  readonly troubles: readonly (Trouble & { readonly brief: string })[];
+  readonly lines: readonly string[];
+  readonly unknown?: readonly string[];
+  readonly advice?: readonly SystemAdvice[];
+  readonly recovery?: readonly string[];
+}
+
+export const newest = (all: readonly { readonly at: number }[]): number =>
+  all.reduce((most, { at }) => Math.max(most, at), 0);
+
+export const nodesOf = (all: readonly { readonly node: string }[]): string[] => [
+  ...new Set(all.map(({ node }) => node)),
+];
