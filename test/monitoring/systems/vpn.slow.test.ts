@@ -47,7 +47,7 @@ const onFirst =
 test('two halves are one alert with its beginning, also when the tunnels come back one by one', () => {
   const cluster = new Wired(NODES, { sites: [{ name: 'Lyon', nodes: ['d', 'c'] }] });
   cluster.lives(1, whole);
-  expect(cluster.report('vpn')?.state).toBe('OK, 6 tunnels');
+  expect(cluster.report('vpn')?.state).toBe('OK on 4 nodes');
   const startedAt = cluster.at + 60;
   expect(
     cluster.lives(
@@ -149,4 +149,31 @@ test('one end that works again is believed when the other can no longer say', ()
   expect(cluster.lives(9, ends('down', 'down'))).toHaveLength(1);
   expect(cluster.lives(9, ends('idle', 'idle'))).toEqual([]);
   expect(cluster.lives(1, ends('up', 'idle'))).toEqual(['VPN connects a, b again']);
+});
+
+test('in a large full mesh, of which few tunnels are kept, a single cut and two halves are still seen', () => {
+  const nodes = Array.from({ length: 60 }, (_, n) => n + 10);
+  const cluster = new Wired(nodes.map((n) => `n${n}`));
+  const large =
+    (isCut: (one: number, other: number) => boolean): Answers =>
+    (node, question) => {
+      const own = Number(node.slice(1));
+      const peers = nodes
+        .filter((n) => n !== own)
+        .map((n) => ({ id: `k${n}`, fixed: true, state: isCut(own, n) ? 'down' : 'up' }));
+      return question === 'wireguard' ? { own: [`k${own}`], tunnels: [tunnel('peer', peers)] } : undefined;
+    };
+  expect(
+    cluster.lives(
+      7,
+      large((a, b) => a * b === 11 * 41),
+    ),
+  ).toEqual(['VPN tunnel DOWN: n11–n41']);
+  expect(
+    cluster.lives(
+      7,
+      large((a, b) => a % 2 !== b % 2),
+    ),
+  ).toHaveLength(1);
+  expect(cluster.report('vpn')?.state).toBe('SPLIT in 2 parts');
 });

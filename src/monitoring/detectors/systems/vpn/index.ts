@@ -34,7 +34,7 @@ function judge(memory: VpnMemory, scene: Scene): Judged | undefined {
   const visitors = ends.filter((end) => isOutside(end) && !end.peer.fixed && end.peer.state === 'up').length;
   const calm =
     unknown.length === 0
-      ? `OK, ${count(table.rows.length + visitors, 'tunnel')}`
+      ? `OK on ${count(new Set(tunnels.map(({ node }) => node)).size, 'node')}`
       : `${ends.length > 0 ? 'partly ' : ''}UNKNOWN`;
   const there = new Set([
     ...tunnels.map(({ key }) => key),

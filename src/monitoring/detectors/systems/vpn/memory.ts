@@ -62,7 +62,24 @@ export function seeTunnels(memory: VpnMemory, seen: Observation): void {
   if (!facts) return;
   facts.tunnels = facts.tunnels
     .filter((one) => isWanted(one, before.get(one.name)))
+    .map((one) => (question === 'wireguard' && one.peers.length > LARGE ? thinned(one, facts.own, readings) : one))
     .map((one) => ({ ...one, peers: peersOf(one, before.get(one.name), seen.at) }));
+}
+
+/** Peers of one device. */
+const LARGE = 32;
+const KEPT = 4;
+
+/**
+ * A full mesh grows with the square of its nodes. Of those in each state, the next few in the ring of keys still show
+ * who reaches whom. Peers outside the cluster are all kept.
+ */
+function thinned(tunnel: Tunnel, [own = '']: readonly string[], readings: VpnMemory[Program]): Tunnel {
+  const keys = new Set(Object.values(readings).flatMap(({ good }) => good?.facts.own ?? []));
+  const nodes = tunnel.peers.filter(({ id }) => keys.has(id)).sort((a, b) => (a.id < b.id ? -1 : 1));
+  const ring = [...nodes.filter(({ id }) => id > own), ...nodes.filter(({ id }) => id <= own)];
+  const kept = [...Map.groupBy(ring, ({ state }) => state).values()].flatMap((same) => same.slice(0, KEPT));
+  return { ...tunnel, peers: [...kept, ...tunnel.peers.filter(({ id }) => !keys.has(id))] };
 }
 
 /** Not a config that only lies around, nor one that somebody has stopped and disabled. */

@@ -1,4 +1,4 @@
-import { count, span } from '../../../../core/text/format.ts';
+import { span } from '../../../../core/text/format.ts';
 import { someOf } from '../../guest-names.ts';
 import type { Scene, Trouble } from '../system.ts';
 import type { End, NodeTunnel } from './ends.ts';
@@ -106,7 +106,7 @@ function detour(broken: readonly End[]) {
   const pairs = distinct(broken.map(pairName)).sort();
   return {
     severity: 'warning',
-    brief: `${count(pairs.length, 'tunnel')} DOWN`,
+    brief: pairs.length > 1 ? 'Tunnels DOWN' : 'Tunnel DOWN',
     title: `VPN tunnel DOWN: ${someOf(pairs, 3)}`,
     means: ['Other tunnels still join these nodes. Traffic takes them only if your routing does that.'],
     next: 'check the line and the firewall between them.',
