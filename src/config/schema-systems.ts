@@ -38,7 +38,7 @@ const backups = z
       )
       .default({})
       .describe(
-        'Where you keep backups that the bot cannot see, in words for the recovery plan: by etc, etc-pve, etcd, store, ceph, ceph/POOL, key or key/STORAGE.',
+        'Where you keep backups that the bot cannot see, in your own words and without secrets: by etc, etc-pve, etcd, store, ceph, ceph/POOL, key or key/STORAGE.',
       ),
     storeGuest: z
       .int()
@@ -55,7 +55,7 @@ export const systems = z
       .array(word)
       .default([])
       .describe(
-        'What is gone or wanted so: a system such as vpn, or a key that system show names, such as network/ovh1/bond0.',
+        'What is gone or wanted so: a system such as vpn, or a key that its card names, such as network/ovh1/bond0.',
       ),
     peers: z
       .record(word, word)
