@@ -247,7 +247,7 @@ describe('the Dockerfile', () => {
     const packages = [...texts.values()].flatMap((text) =>
       [
         ...text.matchAll(
-          /^(?:import|export)\b[^'"]*? from ['"]([^.'"][^'"]*)['"]|\bimport\(['"]([^.'"][^'"]*)['"]\)|\bresolve\(['"](@[^'"]+)['"]\)/gm,
+          /^(?:import|export)\b[^'"]*? from ['"]([^.'"][^'"]*)['"]|\b(?:import|createRequire\(import\.meta\.url\))\(['"]([^.'"][^'"]*)['"]\)|\bresolve\(['"](@[^'"]+)['"]\)/gm,
         ),
       ].map(([whole, from, later, file]) => ({ whole, name: packageOf(from ?? later ?? file!) })),
     );
