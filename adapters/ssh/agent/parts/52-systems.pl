@@ -34,10 +34,16 @@ sub printed_json {
     return ref $data ? $data : unreadable("$name printed no whole JSON");
 }
 
+sub only_if_missing {
+    my ($path) = @_;
+    return if $!{ENOENT} || $!{ENOTDIR};
+    return unreadable(one_line("$path: $!"));
+}
+
 # Undef when there is no such file.
 sub file_text {
     my ($path) = @_;
-    sysopen my $file, "$ROOT$path", O_RDONLY | O_NONBLOCK or return $!{ENOENT} || $!{ENOTDIR} ? undef : unreadable(one_line("$path: $!"));
+    sysopen my $file, "$ROOT$path", O_RDONLY | O_NONBLOCK or return scalar only_if_missing($path);
     my $text = read_all($file, $COMMAND_OUTPUT, one_line($path));
     return length $text > $COMMAND_OUTPUT ? unreadable(one_line("$path is too large")) : $text;
 }
@@ -45,7 +51,7 @@ sub file_text {
 # Sorted; none when there is no such folder.
 sub folder_names {
     my ($path) = @_;
-    opendir my $folder, "$ROOT$path" or return $!{ENOENT} || $!{ENOTDIR} ? () : unreadable(one_line("$path: $!"));
+    opendir my $folder, "$ROOT$path" or return only_if_missing($path);
     my @names = sort grep { !/\A[.]/x } readdir $folder;
     return @names;
 }
