@@ -1,3 +1,6 @@
+/** Seconds that one `ceph noout` may last. */
+export const LONGEST_NOOUT = 86_400;
+
 /** What Ceph says of itself, as far as it matters when a node goes off. */
 export interface Ceph {
   /** All copies of all data are there. */
@@ -8,6 +11,9 @@ export interface Ceph {
   /** Nodes with disks of Ceph. */
   readonly disksOn: readonly string[];
   readonly pools: readonly CephPool[];
+  readonly noout?: boolean;
+  /** Down and still in: their data are copied elsewhere unless noout is set. Undefined: Ceph did not say. */
+  readonly disksDown?: number;
 }
 
 export interface CephPool {

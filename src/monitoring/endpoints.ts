@@ -33,7 +33,6 @@ export interface Known {
   readonly nodes: Readonly<Record<string, boolean>>;
   /** Where backups are kept: the node and the storage, shared ones once. */
   readonly backups: readonly { readonly node: string; readonly storage: string }[];
-  readonly ceph: boolean;
   /** False: the cluster has no replication job at all. */
   readonly replicates: boolean;
   /** What HA looked like, the same object until more than its timestamps change: then more is asked. */
@@ -42,7 +41,7 @@ export interface Known {
   readonly ended: string;
 }
 
-export const nothingKnown: Known = { nodes: {}, backups: [], ceph: false, replicates: true, ha: undefined, ended: '' };
+export const nothingKnown: Known = { nodes: {}, backups: [], replicates: true, ha: undefined, ended: '' };
 
 export const STATUS = '/cluster/status';
 export const MANAGER = '/cluster/ha/status/manager_status';
@@ -58,7 +57,6 @@ export function questions(known: Known, watch: MonitoringRules): Question[] {
     { endpoint: '/cluster/replication', every: watch.replication },
     { endpoint: '/cluster/backup', every: watch.backups },
     { endpoint: '/cluster/backup-info/not-backed-up', every: watch.backups },
-    { endpoint: '/cluster/ceph/status', every: known.ceph ? watch.replication : watch.backups },
   ];
   const online = Object.keys(known.nodes).filter((node) => known.nodes[node]);
   const ofNodes = online.flatMap((node) => [
@@ -124,7 +122,6 @@ const taskRow = z.object({ upid: name, status: name });
 export function learn(known: Known, { endpoint, status, data }: Observation): Known {
   const withThis = <K extends keyof Known>(key: K, value: Known[K]): Known =>
     isDeepStrictEqual(known[key], value) ? known : { ...known, [key]: value };
-  if (endpoint === '/cluster/ceph/status') return withThis('ceph', status === 200);
   if (status !== 200) return known;
   switch (endpoint) {
     case STATUS:

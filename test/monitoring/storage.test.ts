@@ -2,7 +2,6 @@ import { describe, expect, test } from 'vitest';
 import { uncoveredGuests } from '../../src/monitoring/detectors/backups/coverage.ts';
 import { readJobs } from '../../src/monitoring/detectors/backups/jobs.ts';
 import { alsoLook } from '../../src/monitoring/detectors/detector-list.ts';
-import { cephState } from '../../src/monitoring/detectors/systems/ceph.ts';
 import { answers, gistOf, Living, recorded, recordings } from './living.ts';
 
 const NOW = 1_795_000_000;
@@ -146,36 +145,6 @@ test('a ZFS pool is told when it degrades, gets worse, and is well', () => {
     'zfs-ok info ends',
     '',
   ]);
-});
-
-test('Ceph is told by what can still be used; muted checks count for nothing', () => {
-  const watch = new Living();
-  const ceph = (status: string, checks: object = {}, states: object[] = []) =>
-    gistOf(
-      watch.sees(
-        '/cluster/ceph/status',
-        {
-          health: { status, checks },
-          osdmap: { osdmap: { num_osds: '3', num_up_osds: 2, num_in_osds: 3 } },
-          pgmap: { pgs_by_state: states },
-        },
-        NOW,
-      ),
-    );
-  expect(ceph('HEALTH_OK')).toEqual([]);
-  expect(ceph('HEALTH_WARN', { OSD_DOWN: { muted: false }, OLD: { muted: true } })).toEqual([
-    'ceph-health warning opens',
-  ]);
-  expect(watch.news[0]).toMatchObject({
-    facts: { checks: ['OSD_DOWN'], osds: { total: 3, up: 2, in: 3 }, usable: true },
-  });
-  expect(ceph('HEALTH_WARN', { OSD_DOWN: {} })).toEqual([]);
-  expect(ceph('HEALTH_ERR', { OSD_SCRUB_ERRORS: {} })).toEqual(['ceph-health error goes-on']);
-  expect(ceph('HEALTH_WARN', { PG_AVAILABILITY: {} }, [{ state_name: 'down+remapped', count: 3 }])).toEqual([
-    'ceph-health critical goes-on',
-  ]);
-  expect(ceph('HEALTH_OK')).toEqual(['ceph-ok info ends']);
-  expect(cephState('x')).toBeUndefined();
 });
 
 test('a certificate is told two weeks before its end, again when it is near, and when it was renewed', () => {

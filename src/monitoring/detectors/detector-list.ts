@@ -15,7 +15,7 @@ import { type ReplicationMemory, replicationDetector, replicationsToAsk } from '
 import { restartsDetector } from './restarted-guests.ts';
 import { copiesToAsk, twiceDetector } from './running-twice.ts';
 import { type GuestsMemory, guestsDetector, guestsToAsk } from './stopped-guests.ts';
-import { cephDetector } from './systems/ceph.ts';
+import { judgingCephAtOnce, olderCephIncident } from './systems/ceph/released.ts';
 import { systemDetectors } from './systems/index.ts';
 import { storageDetector } from './systems/storage.ts';
 import { poolsToAsk, zfsDetector } from './systems/zfs.ts';
@@ -30,7 +30,6 @@ export const otherDetectors: readonly Detector[] = [
   linksDetector,
   storageDetector,
   zfsDetector,
-  cephDetector,
   twiceDetector,
   guestsDetector,
   haltedDetector,
@@ -39,7 +38,8 @@ export const otherDetectors: readonly Detector[] = [
   pbsDetector,
   certificatesDetector,
   updatesDetector,
-  ...systemDetectors,
+  ...systemDetectors.map(judgingCephAtOnce),
+  olderCephIncident,
   noAnswerDetector,
 ].map((one) => one as unknown as Detector);
 

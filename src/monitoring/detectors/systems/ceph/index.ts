@@ -1,3 +1,52 @@
-import type { System } from '../system.ts';
+import type { Judged, System } from '../system.ts';
+import { asks, type CephMemory, see, situation, wants } from './memory.ts';
+import { adviceOf, dataNow, isDataKnown, linesOf, recoveryOf, tableOf } from './report.ts';
+import { troublesOf } from './troubles.ts';
 
-export const cephSystems: readonly System[] = [];
+export const ceph: System<CephMemory> = {
+  system: 'ceph',
+  title: 'Ceph',
+  kinds: { bad: 'ceph-health', ok: 'ceph-ok' },
+  blank: { failed: {} },
+  // Ceph has a quorum of its own: it answers truly, or not at all.
+  frozen: true,
+  asks,
+  wants,
+  see,
+  judge,
+};
+
+export const cephSystems: readonly System[] = [ceph];
+
+function judge(memory: CephMemory): Judged | undefined {
+  const { good, failed, tree } = memory;
+  if (!good) return neverRead(memory);
+  const { status } = good;
+  const troubles = troublesOf(good, memory);
+  const isGrave = troubles.some(({ nature }) => nature === 'data');
+  const lasting = {
+    seenAt: good.at,
+    troubles,
+    advice: adviceOf(status, tree?.disks ?? []),
+    recovery: recoveryOf(status),
+  };
+  const failure = failed[good.endpoint];
+  if (failure)
+    return { ...lasting, state: troubles[0]?.state ?? 'unknown', unknown: [`State of Ceph: ${failure.why}`] };
+  const isKnown = isDataKnown(status);
+  const well = status.flags.includes('noout') ? 'OK, noout set' : 'OK';
+  return {
+    ...lasting,
+    state: troubles[0]?.state ?? (isKnown ? well : 'unknown'),
+    unknown: isKnown ? [] : ['Placement groups: not all are reported as active now'],
+    lines: [...(troubles.length > 0 ? [] : [dataNow(status)]), ...linesOf(status, good.rate)],
+    table: tree?.during === situation(status) ? tableOf(tree.disks) : undefined,
+    ended: isGrave ? { ceph: 'The warning about Ceph is replaced by a critical alert' } : {},
+  };
+}
+
+function neverRead({ failed, hasStorage }: CephMemory): Judged | undefined {
+  const failure = Object.values(failed).find(({ is }) => is !== 'absent');
+  if (!hasStorage || !failure) return undefined;
+  return { state: 'unknown', seenAt: failure.at, troubles: [], unknown: [`State of Ceph: ${failure.why}`] };
+}

@@ -1,0 +1,120 @@
+import { z } from 'zod';
+import { flag, maybe, name, num, text } from '../../read.ts';
+
+/** What is kept of Ceph's status, as Proxmox or `ceph -s` gives it, and of its tree of disks. */
+
+const check = z.object({
+  severity: maybe(text),
+  summary: maybe(z.object({ message: text })),
+  detail: maybe(z.array(z.object({ message: text }))),
+  muted: flag.catch(false),
+});
+const counts = z.object({ num_osds: num, num_up_osds: num, num_in_osds: num });
+const daemons = maybe(z.array(z.object({ name })));
+
+const answer = z.object({
+  health: z.object({ status: z.enum(['HEALTH_OK', 'HEALTH_WARN', 'HEALTH_ERR']), checks: z.record(text, check) }),
+  // Nautilus nests the map once more.
+  osdmap: z.union([counts, z.object({ osdmap: counts }).transform(({ osdmap }) => osdmap)]),
+  pgmap: z.object({
+    pgs_by_state: z.array(z.object({ state_name: text, count: num })).default([]),
+    bytes_used: maybe(num),
+    bytes_total: maybe(num),
+    degraded_objects: maybe(num),
+    recovering_objects_per_sec: maybe(num),
+  }),
+  quorum_names: maybe(z.array(name)),
+  monmap: maybe(z.object({ mons: daemons, num_mons: maybe(num) })),
+  mgrmap: maybe(z.object({ available: flag, standbys: daemons, num_standbys: maybe(num) })),
+  fsmap: maybe(z.object({ by_rank: z.array(z.object({ status: text })), 'up:standby': num.default(0) })),
+});
+
+export type Status = NonNullable<ReturnType<typeof readStatus>>;
+
+export function readStatus(data: unknown) {
+  const read = answer.safeParse(data).data;
+  if (!read) return undefined;
+  const { health, osdmap, pgmap, quorum_names: quorum = [], monmap, mgrmap, fsmap } = read;
+  const all = Object.entries(health.checks).sort(([a], [b]) => (a < b ? -1 : 1));
+  const monitors = monmap?.mons?.map(({ name }) => name) ?? quorum;
+  return {
+    health: health.status,
+    checks: all.filter(([, { muted }]) => !muted).map(([code, one]) => readCheck(code, one)),
+    muted: all.filter(([, { muted }]) => muted).map(([code]) => code),
+    // The count of this check is that of its letters (Ceph 16.2).
+    flags: /^(\S+) flag/.exec(health.checks['OSDMAP_FLAGS']?.summary?.message ?? '')?.[1]?.split(',') ?? [],
+    osds: { total: osdmap.num_osds, up: osdmap.num_up_osds, in: osdmap.num_in_osds },
+    groups: pgmap.pgs_by_state.map(({ state_name, count }) => ({ are: groupsAre(state_name), count })),
+    monitors: { names: monitors, quorum, total: monmap?.num_mons ?? monitors.length },
+    manager: mgrmap && { active: mgrmap.available, spares: mgrmap.standbys?.length ?? mgrmap.num_standbys },
+    files: fsmap && { ranks: fsmap.by_rank.map(({ status }) => status), spares: fsmap['up:standby'] },
+    space: { used: pgmap.bytes_used, total: pgmap.bytes_total },
+    toCopy: pgmap.degraded_objects ?? 0,
+    rate: pgmap.recovering_objects_per_sec ?? 0,
+  };
+}
+
+function readCheck(code: string, { severity, summary, detail = [] }: z.output<typeof check>) {
+  const disks = detail.flatMap(({ message }) => {
+    const [, disk, host] = /^(osd\.\d+)(?: \([^)]*\bhost=([^,)]+))?/.exec(message) ?? [];
+    return disk ? [{ disk, host }] : [];
+  });
+  return { code, isError: severity === 'HEALTH_ERR', says: summary?.message.slice(0, 200) ?? code, disks };
+}
+
+/** The first that fits says it: `stale+active+clean` serves nobody. */
+const STATES = [
+  [/\b(peered|incomplete|down|stale|inactive)\b/, 'NOT usable'],
+  [/unknown/, 'not reported'],
+  [/^(?!.*\bactive\b)/, 'starting'],
+  [/_unfound/, 'with objects MISSING'],
+  [/inconsistent/, 'with copies that differ'],
+  [/_toofull/, 'waiting for space'],
+  [/degraded|undersized/, 'with copies missing'],
+  [/recover|backfill|remapped/, 'moving'],
+] as const;
+
+const groupsAre = (state: string) => STATES.find(([pattern]) => pattern.test(state))?.[1] ?? ('OK' as const);
+
+export const groupsThatAre = ({ groups }: Status, ...states: ReturnType<typeof groupsAre>[]): number =>
+  groups.reduce((sum, { are, count }) => sum + (states.includes(are) ? count : 0), 0);
+
+export const checkOf = ({ checks }: Status, wanted: string) => checks.find(({ code }) => code === wanted);
+
+export interface Disk {
+  readonly name: string;
+  readonly host: string;
+  readonly up: boolean;
+  /** A fraction. */
+  readonly used?: number;
+  readonly runs?: string;
+  readonly installed?: string;
+}
+
+const branch = z.object({
+  type: maybe(text),
+  name: maybe(text),
+  status: maybe(text),
+  percent_used: maybe(num),
+  version: maybe(name),
+  ceph_version_short: maybe(name),
+  get children() {
+    return z.array(branch).optional();
+  },
+});
+type Branch = z.output<typeof branch>;
+const tree = z.object({ root: branch });
+
+/** Of `/nodes/N/ceph/osd`. A host may hang below several roots. */
+export function readDisks(data: unknown): Disk[] | undefined {
+  const root = tree.safeParse(data).data?.root;
+  return root && [...new Map(disksBelow(root).map((disk) => [disk.name, disk])).values()];
+}
+
+function disksBelow(one: Branch, host?: Branch): Disk[] {
+  const { type, name, status, percent_used: percent, ceph_version_short: runs, children = [] } = one;
+  if (type !== 'osd') return children.flatMap((child) => disksBelow(child, type === 'host' ? one : host));
+  if (!name || !host?.name) return [];
+  const used = percent === undefined ? undefined : percent / 100;
+  return [{ name, host: host.name, up: status === 'up', used, runs, installed: host.version }];
+}

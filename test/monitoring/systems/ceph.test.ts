@@ -1,0 +1,254 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { finalNews, jsonLine, readRecording, replay } from '../../../src/cli/replay.ts';
+import { asks } from '../../../src/monitoring/detectors/index.ts';
+import { systemReports } from '../../../src/monitoring/detectors/systems/index.ts';
+import { gistOf, Living } from '../living.ts';
+
+/** Inputs that are not recorded follow Ceph's manual ("Health checks", "Placement group states") and the API viewer of Proxmox. */
+
+const STATUS = '/cluster/ceph/status';
+const NODES = ['ovh1', 'ovh2', 'ovh3'];
+const ABSENT = 'binary not installed: /usr/bin/ceph-mon';
+
+const status = (checks: Record<string, object> = {}, state = 'active+clean', pgmap: object = {}) => ({
+  health: { status: Object.keys(checks).length > 0 ? 'HEALTH_WARN' : 'HEALTH_OK', checks },
+  quorum_names: NODES,
+  osdmap: { num_osds: 3, num_up_osds: checks['OSD_DOWN'] ? 2 : 3, num_in_osds: 3 },
+  pgmap: { pgs_by_state: [{ state_name: state, count: 32 }], ...pgmap },
+});
+const says = (message: string) => ({ summary: { message } });
+const DOWN = { OSD_DOWN: { detail: [{ message: 'osd.2 (root=default,host=nœud trois) is down' }] } };
+const NOOUT = { OSDMAP_FLAGS: says('noout flag(s) set') };
+
+class Watch extends Living {
+  at = 1_800_000_000;
+
+  passes(seconds: number): void {
+    this.at += seconds;
+    const nodes = NODES.map((name) => ({ type: 'node', name, online: 1 }));
+    this.sees('/cluster/status', [{ type: 'cluster', name: 'off', quorate: 1, nodes: 3 }, ...nodes], this.at);
+  }
+
+  hears(data: unknown, seconds = 60, endpoint = STATUS): string[] {
+    this.passes(seconds);
+    return this.sees(endpoint, data, this.at).map(
+      ({ incident, phase, severity }) => `${incident} ${phase} ${severity}`,
+    );
+  }
+
+  /** Wherever it asks. */
+  fails(status: number, error: string): string[] {
+    return gistOf(this.asked.flatMap((endpoint) => this.sees(endpoint, undefined, this.at, { status, error })));
+  }
+
+  get asked(): string[] {
+    return asks(this.memory, this.at).flatMap(({ endpoint }) => (endpoint.endsWith('/ceph/status') ? endpoint : []));
+  }
+
+  get report() {
+    return systemReports(this.memory.parts).find(({ system }) => system === 'ceph');
+  }
+}
+
+function healthy(): Watch {
+  const watch = new Watch();
+  expect(watch.hears(status())).toEqual([]);
+  return watch;
+}
+
+const folder = new URL('../../../../shared/node/ceph/', import.meta.url);
+if (!existsSync(folder)) console.log('skipped: the recordings of Ceph (../shared/node/ceph) are not here');
+
+describe.skipIf(!existsSync(folder))('recordings of Ceph 16.2', () => {
+  test.each([
+    ['health-ok', 'OK', []],
+    ['ok-after-osd-return', 'OK', []],
+    ['warn-flag-noout-only', 'OK, noout set', []],
+    ['warn-osd-down', '1 of 3 disks DOWN', ['ceph opens warning']],
+    ['warn-osd-down-noout', '1 of 3 disks DOWN', ['ceph opens warning']],
+    ['warn-mon-down', '1 of 3 monitors DOWN', ['ceph opens warning']],
+    ['warn-mgr-down', '1 of 3 monitors DOWN', ['ceph opens warning']],
+    ['warn-nearfull', 'nearly full', ['ceph opens warning']],
+    ['err-full', 'disk FULL, writes stop', ['ceph/data opens critical']],
+    ['err-or-warn-two-osds-down-pgs-inactive', 'some data CANNOT be used', ['ceph/data opens critical']],
+  ])('%s is "%s", with or without the details that Proxmox adds', (name, state, news) => {
+    const read = (file: string) => JSON.parse(readFileSync(new URL(`${name}/${file}.json`, folder), 'utf8'));
+    for (const data of [read('status'), { ...read('status'), health: read('health-detail') }]) {
+      const watch = new Watch();
+      expect(watch.hears(data)).toEqual(news);
+      expect(watch.report?.state).toBe(state);
+      expect(watch.report?.unknown).toHaveLength(name === 'warn-mgr-down' ? 1 : 0);
+    }
+  });
+});
+
+test('a disk that restarts is no news; one that stays down is, once, and muted checks count for nothing', () => {
+  const watch = healthy();
+  const down = status({ ...DOWN, OLD: { muted: true } });
+  expect([down, down, status(), down].flatMap((one) => watch.hears(one))).toEqual([]);
+  expect(watch.hears(down, 300)).toEqual(['ceph opens warning']);
+  expect(watch.news.at(-1)?.text).toContain('Down: osd.2 on nœud trois.');
+  expect(watch.news.at(-1)?.facts).toMatchObject({ checks: ['OSD_DOWN'], usable: true });
+  expect(watch.hears(status({ ...DOWN, PG_DEGRADED: {}, OSD_HOST_DOWN: {} }))).toEqual([]);
+  const damaged = { ...status(), health: { status: 'HEALTH_ERR', checks: { OSD_SCRUB_ERRORS: {} } } };
+  expect(watch.hears(damaged)).toEqual(['ceph goes-on error']);
+  expect(watch.hears(status())).toEqual(['ceph ends info']);
+});
+
+test.each([
+  ['too few copies', { PG_AVAILABILITY: {} }, 'undersized+peered', 'ceph/data'],
+  ['a stale group', { PG_AVAILABILITY: {} }, 'stale+active+clean', 'ceph/data'],
+  ['a pool at its quota', { POOL_FULL: {} }, 'active+clean', 'ceph/data'],
+  ['CephFS without a server', { MDS_ALL_DOWN: {} }, 'active+clean', 'ceph/data'],
+  ['the flag pause', { OSDMAP_FLAGS: says('pauserd,pausewr flag(s) set') }, 'active+clean', 'ceph/data'],
+  ['an unfound object', {}, 'active+recovery_unfound+degraded', 'ceph/lost'],
+])('%s alarms at once and by itself, beside an open warning', (_, checks, state, key) => {
+  const watch = new Watch();
+  watch.hears(status(DOWN));
+  expect(watch.hears(status({ ...DOWN, ...checks }, state))).toEqual([`${key} opens critical`]);
+  expect(watch.news.at(-1)?.facts).toMatchObject({ nature: 'data', usable: false });
+  expect(watch.hears(status(DOWN))).toEqual([`${key} ends info`]);
+});
+
+test('groups that are not reported neither begin nor end an alarm', () => {
+  const watch = healthy();
+  expect(watch.hears(status({}, 'unknown'))).toEqual([]);
+  expect(watch.report?.state).toBe('unknown');
+  expect(watch.hears(status({ PG_AVAILABILITY: {} }, 'down'))).toEqual(['ceph/data opens critical']);
+  expect(watch.hears(status({}, 'unknown'))).toEqual([]);
+});
+
+test.each([
+  ['SLOW_OPS', 100],
+  ['PG_DEGRADED', 900],
+  ['OF_A_LATER_RELEASE', 900],
+])('%s is posted after %i s', (code, seconds) => {
+  const watch = healthy();
+  const bad = status({ [code]: {} });
+  expect([...watch.hears(bad), ...watch.hears(bad, seconds - 1)]).toEqual([]);
+  expect(watch.hears(bad, 1)).toEqual(['ceph opens warning']);
+});
+
+test('the time until all copies are back comes from the speed of some minutes', () => {
+  const watch = healthy();
+  for (const rate of [10, 60])
+    watch.hears(status({}, 'active+degraded', { degraded_objects: 12_000, recovering_objects_per_sec: rate }));
+  expect(watch.report?.lines).toContain('All copies are back in about 10 min, at this speed.');
+});
+
+test('noout is no alarm for as long as a command can want it, and one when it was forgotten', () => {
+  const watch = healthy();
+  expect([...watch.hears(status(NOOUT)), ...watch.hears(status(NOOUT), 86_400)]).toEqual([]);
+  expect(watch.hears(status(NOOUT), 3600)).toEqual(['ceph/flags opens warning']);
+  expect(watch.hears(status({ ...NOOUT, ...DOWN }))).toEqual([]);
+  expect(watch.hears(status())).toEqual(['ceph/flags ends info']);
+});
+
+test('the fullest disk of each node is shown, and disks that run an old version are advice', () => {
+  const watch = healthy();
+  const disk = (id: number, percent_used: number, ceph_version_short: string) => ({
+    type: 'osd',
+    name: `osd.${id}`,
+    status: 'up',
+    percent_used,
+    ceph_version_short,
+  });
+  const host = {
+    type: 'host',
+    name: 'ovh1',
+    version: '19.2.3',
+    children: [disk(0, 20, '19.2.3-pve1'), disk(1, 80, '18.2.7')],
+  };
+  watch.hears({ root: { children: [{ type: 'root', children: [host] }] } }, 1, '/nodes/ovh1/ceph/osd');
+  watch.hears(status());
+  expect(watch.report?.table?.rows).toEqual([['ovh1', '2 of 2', expect.stringMatching(/^80/)]]);
+  expect(watch.report?.advice).toMatchObject([
+    { key: 'ceph/versions' },
+    { says: 'Not restarted since Ceph was updated: osd.1.' },
+  ]);
+});
+
+describe('a call that fails', () => {
+  test.each([500, 596, 0])('with %i on every node is the worst news', (code) => {
+    const watch = healthy();
+    expect(watch.fails(code, 'got timeout')).toEqual([]);
+    expect(watch.report?.state).toBe('unknown');
+    watch.passes(60);
+    expect(watch.fails(code, 'got timeout')).toEqual(['ceph-health critical opens']);
+    expect(watch.hears(status())).toEqual(['ceph/monitors ends info']);
+  });
+
+  test('says nothing of Ceph while Proxmox is out of reach too, or the token may not ask', () => {
+    const watch = healthy();
+    for (const code of [0, 0, 0, 403, 403]) {
+      watch.at += 60;
+      expect(watch.fails(code, 'no')).toEqual([]);
+    }
+  });
+
+  test.each([ABSENT, 'got timeout'])('on one node (%s) makes another one the node to ask', (error) => {
+    const watch = healthy();
+    watch.fails(500, error);
+    expect(watch.asked).toContain('/nodes/ovh2/ceph/status');
+    expect(watch.hears(status(), 10, '/nodes/ovh2/ceph/status')).toEqual([]);
+    expect(watch.asked).toEqual(['/nodes/ovh2/ceph/status']);
+  });
+
+  test('since Ceph was removed on purpose ends its alerts', () => {
+    const watch = new Watch();
+    watch.hears(status(DOWN));
+    expect(watch.fails(500, ABSENT)).toEqual([]);
+    expect(watch.fails(500, 'pveceph configuration not initialized')).toEqual(['ceph-ok info ends']);
+    expect(watch.report).toBeUndefined();
+  });
+
+  test('where none is installed is nothing, and other nodes are asked only if a storage is on Ceph', () => {
+    const watch = new Watch();
+    watch.passes(0);
+    watch.fails(500, ABSENT);
+    expect([watch.report, watch.asked]).toEqual([undefined, [STATUS]]);
+    watch.hears([{ type: 'storage', plugintype: 'rbd' }], 1, '/cluster/resources');
+    expect(watch.asked).toHaveLength(4);
+  });
+});
+
+test.each([
+  [undefined],
+  ['x'],
+  [{}],
+  [{ health: status().health }],
+  [{ ...status(), health: { overall_status: 'HEALTH_OK' } }],
+])('an answer that cannot be read (%#) is unknown and ends nothing', (data) => {
+  const watch = new Watch();
+  watch.hears(status(DOWN));
+  expect([...watch.hears(data), ...watch.hears(data)]).toEqual([]);
+  expect(watch.report?.unknown?.[0]).toContain('a form that Bascule does not know');
+});
+
+test.each([
+  ['is well by now', status()],
+  ['goes on', status(DOWN)],
+  ['stops data', status({ OSD_FULL: {} })],
+])('an incident from before an upgrade that %s ends once', (_, first) => {
+  const watch = new Watch();
+  watch.memory.parts['ceph'] = { told: 'HEALTH_WARN true OSD_DOWN' };
+  const news = [first, status(), status()].flatMap((one) => watch.hears(one));
+  expect(news.filter((one) => one === 'ceph ends info')).toHaveLength(1);
+});
+
+test('a replay gives a row for the beginning and the end, also of Nautilus', () => {
+  const timeline = [status(), ...Array(6).fill(status(DOWN)), status()].map((data, minute) => ({
+    t: minute * 60,
+    endpoint: STATUS,
+    status: 200,
+    body: { data: { ...data, osdmap: { osdmap: data.osdmap } } },
+  }));
+  const rows = finalNews(replay(readRecording(JSON.stringify({ timeline }), 'ceph'))).map((one) =>
+    JSON.parse(jsonLine(one)),
+  );
+  expect(rows).toMatchObject([
+    { kind: 'ceph-health', incident: 'ceph', startedAt: 60, status: 'HEALTH_WARN', osds: { total: 3, up: 2, in: 3 } },
+    { kind: 'ceph-ok', incident: 'ceph', endedAt: 420, status: 'HEALTH_OK', checks: [], usable: true },
+  ]);
+});
