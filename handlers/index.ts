@@ -19,6 +19,8 @@ import { backupRetention } from './backup/retention.ts';
 import { backupRun } from './backup/run.ts';
 import { backupTest } from './backup/test.ts';
 import { can } from './can.ts';
+import { cephNoout } from './ceph/noout.ts';
+import { cephUnset } from './ceph/unset.ts';
 import { clusterStatus } from './cluster/status.ts';
 import { ctCreate } from './ct/create.ts';
 import { ctDestroy } from './ct/destroy.ts';
@@ -78,6 +80,7 @@ import { runCancel } from './run/cancel.ts';
 import { runShow } from './run/show.ts';
 import { accessReconcile } from './schedules/access-reconcile.ts';
 import { backupTests } from './schedules/backup-tests.ts';
+import { cephNooutEnd } from './schedules/ceph-noout.ts';
 import { keyDrift } from './schedules/key-drift.ts';
 import { queuedGrants } from './schedules/queued-grants.ts';
 import { recoveryPlans } from './schedules/recovery-plan.ts';
@@ -136,6 +139,8 @@ export const commands: readonly Command[] = [
   backupRun,
   backupTest,
   can,
+  cephNoout,
+  cephUnset,
   clusterStatus,
   ctCreate,
   ctDestroy,
@@ -226,6 +231,7 @@ export const commands: readonly Command[] = [
 export const automations: readonly Schedule[] = [
   accessReconcile,
   backupTests,
+  cephNooutEnd,
   keyDrift,
   queuedGrants,
   recoveryPlans,

@@ -149,6 +149,15 @@ permit (
 )
 when { context.early || context.riskCodes.contains("ended") };
 
+// Ceph's noout is unset when its time is over and no disk is down; anything else is for people to decide.
+@id("common.automation.ceph-noout")
+permit (
+  principal == Automation::"ceph-noout",
+  action == Action::"ceph.unset",
+  resource
+)
+when { context.early || context.riskCodes.contains("ended") };
+
 // ---- what nobody may do ----
 
 // What destroys data runs only after who asked has read the plan and typed the target's name or number, whoever approves it.

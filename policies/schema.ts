@@ -52,6 +52,7 @@ export const BUILT_IN_ACTIONS: readonly BuiltIn[] = [
   { action: 'file.restore', risk: 'routine', on: ANYTHING },
   { action: 'snapshot.keep', risk: 'routine', on: ANYTHING },
   { action: 'backup.test', risk: 'routine', on: ANYTHING },
+  { action: 'ceph.unset', risk: 'disruptive', on: ANYTHING },
   { action: 'person.add', risk: 'disruptive', on: ANYTHING },
   { action: 'person.prove', risk: 'control', on: ['Request'] },
   { action: 'factor.reset', risk: 'disruptive', on: ANYTHING },

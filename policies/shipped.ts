@@ -7,7 +7,7 @@ import { type PolicyText, splitPolicies } from './split.ts';
 
 /** `sha256sum policies/*.cedar`: the texts that the tests have put before Cedar's validator. */
 const VALIDATED = new Set([
-  '3583dec020960950e7e426a56b82cf209bb62e723f36bfafa3b5de941a1706ff', // common
+  '4021b6bb0a685997ed65d24ea423076a72332903648258f7fbbd4a44de11a5e5', // common
   'b4b7f43d64fe4e9ff044e4c6363266e6adac7ae7e9e2b0ef2f93e6ac56cbbe84', // solo
   'a13c0cf61224a4afaff0d5f800c2f05cf8326d7556ce2851572e2f74724ef367', // strict
   '958924a11cbf554564d916d3a49f8f3144c27837bce6b02d5013fc218d407652', // team

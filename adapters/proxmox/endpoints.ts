@@ -44,6 +44,7 @@ export const reads = {
     ...(of === 'rules' ? { only: 9 } : {}),
   }),
   ceph: () => read('the state of Ceph', ['cluster', 'ceph', 'status']),
+  cephNoout: () => read('the flag noout of Ceph', ['cluster', 'ceph', 'flags', 'noout']),
   cephPools: (node: string) => read('the pools of Ceph', ['nodes', node, 'ceph', 'pool']),
   cephMap: (node: string) => read('where Ceph keeps its copies', ['nodes', node, 'ceph', 'crush']),
   replicationJobs: () => read('the replication jobs', ['cluster', 'replication']),

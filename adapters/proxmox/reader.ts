@@ -222,14 +222,15 @@ export class View extends StorageReader implements ClusterReader {
   async ceph(): Promise<Ceph | undefined> {
     const status = await unlessMissing(this.get(reads.ceph(), schema.CephStatus));
     if (!status) return undefined;
+    const noout = await unlessMissing(this.get(reads.cephNoout(), schema.CephFlag));
     // Only a node that has Ceph can say the rest; monitors are named after theirs.
     const node = (await this.nodes()).find(({ name, online }) => online && status.quorum_names.includes(name));
-    if (!node) return cephFrom(status, [], '');
+    if (!node) return { ...cephFrom(status, [], ''), noout };
     const [pools, map] = await Promise.all([
       this.get(reads.cephPools(node.name), schema.CephPools),
       this.get(reads.cephMap(node.name), schema.CephMap),
     ]);
-    return cephFrom(status, pools, map);
+    return { ...cephFrom(status, pools, map), noout };
   }
 
   async backupJobs(): Promise<readonly BackupJob[]> {

@@ -264,7 +264,13 @@ export const CephPools = z.array(
 
 export const CephMap = needText;
 
+export const CephFlag = z.literal([0, 1, '0', '1', false, true]).transform((said) => Number(said) === 1);
+
 export const CephStatus = z.object({
+  health: z
+    .object({ checks: z.object({ OSD_DOWN: z.object({ summary: z.object({ count: number }) }).optional() }) })
+    .optional()
+    .catch(undefined),
   quorum_names: z.array(needText).catch([]),
   monmap: z.object({ num_mons: number, mons: z.array(z.unknown()).nullish().catch(undefined) }).catch({ num_mons: 0 }),
   pgmap: z.object({

@@ -39,6 +39,7 @@ const subjects: Readonly<Record<string, string | undefined>> = {
   'ct.detach':      'take hook script and devices from the copy',
   'ct.ports':       'the ports on which it listens',
   'ct.script':      'run the setup script',
+  'ceph.noout': 'change the flag noout of Ceph',
   'node.maintenance': 'switch the maintenance mode',
   'node.logins':    'who can log in to the node',
   'system.facts':   'storage, network and services',

@@ -96,6 +96,10 @@ const readers: Readonly<Record<string, Reader>> = {
     says: `maintenance mode ${ordered ? 'ordered' : 'is already'} ${on ? 'on' : 'off'}`,
     ...alreadyUnless(ordered),
   })),
+  'ceph.noout': reader(z.object({ on: z.boolean(), changed }), ({ on, changed: isNew }) => ({
+    says: `noout ${isNew ? 'is now' : 'was already'} ${on ? 'set' : 'unset'}`,
+    ...alreadyUnless(isNew),
+  })),
   'backup.cover': reader(z.object({ job: text, changed }), ({ job, changed: isNew }) => ({
     says: `backup job ${job} ${isNew ? 'changed' : 'was so already'}`,
     ...alreadyUnless(isNew),
@@ -135,6 +139,7 @@ const REPEATABLE: ReadonlySet<string> = new Set([
   'ct.detach',
   'ct.ports',
   'node.maintenance',
+  'ceph.noout',
   'guest.adopt',
   'guest.return',
   'backup.cover',

@@ -68,6 +68,7 @@ const STATE_PROBES: readonly Probe['kind'][] = [
   'replication-gone',
   'replication-stays',
   'ha-entry',
+  'ceph-noout',
   'node-verb',
   'book',
 ];

@@ -144,6 +144,7 @@ const FIELDS: Record<string, string> = {
   'node.logins': '',
   'system.facts': 'ask',
   'node.maintenance': 'on',
+  'ceph.noout': 'on',
   'backup.cover': 'job vmids join',
   'backup.retention': 'job keep was',
   'guest.lost': 'vmid type from',

@@ -68,6 +68,7 @@ export const ALL_VERBS = [
   'node.logins',
   'system.facts',
   'node.maintenance',
+  'ceph.noout',
   'guest.lost',
   'guest.adopt',
   'guest.return',

@@ -34,6 +34,13 @@ describe.each(presets)('preset %s', (preset) => {
     expect(sync(['only-removals'], 'key-drift', 'ct.destroy')).toBe('denied');
   });
 
+  test('ceph-noout unsets only what has ended without a disk down', () => {
+    const answer = (action: string, code: string) =>
+      decide(asksItself('ceph-noout', action, robotoff, { riskCodes: [code] })).answer;
+    expect(answer('ceph.unset', 'ended')).toBe('allowed');
+    expect(answer('ceph.unset', 'disks-down')).toBe('denied');
+  });
+
   test('snapshots keeps snapshots, queued-grants gives what waited, and neither does the other’s work', () => {
     expect(decide(asksItself('snapshots', 'snapshot.keep')).answer).toBe('allowed');
     expect(decide(asksItself('queued-grants', 'snapshot.keep')).answer).toBe('denied');

@@ -4,6 +4,7 @@ import { Failed, fail } from '../../../src/core/failure.ts';
 import type { Probe } from '../../../src/core/plan.ts';
 import type { Asker } from '../client.ts';
 import { backupJobKeeps, backupJobTakes, backupMade } from './backup.ts';
+import { cephNoout } from './ceph.ts';
 import { ctCreated, guestConfig, guestGone, guestRestored, guestRunning, guestTask } from './guest.ts';
 import { haEntry } from './ha.ts';
 import type { Timed } from './lookups.ts';
@@ -92,6 +93,8 @@ function ask(client: Asker, clock: Clock, wanted: Probe, trace: Timed): Promise<
       return rolledBack(client, wanted, trace);
     case 'ha-entry':
       return haEntry(client, wanted, trace);
+    case 'ceph-noout':
+      return cephNoout(client, wanted.on);
     case 'node-verb':
     case 'book':
       return fail('internal', {

@@ -1,6 +1,7 @@
 import { archiveVerbs } from './archive.ts';
 import { backupJobVerbs } from './backup-jobs.ts';
 import { type Verbs, verb } from './call.ts';
+import { cephVerbs } from './ceph.ts';
 import { configVerbs } from './config.ts';
 import { detachVerbs } from './detach.ts';
 import { fileVersionVerbs } from './file-versions.ts';
@@ -55,6 +56,7 @@ export const verbs: Verbs = {
   ...recoverVerbs,
   ...backupJobVerbs,
   ...haVerbs,
+  ...cephVerbs,
   ...setupVerbs,
   ...siteVerbs,
   ...fileVersionVerbs,

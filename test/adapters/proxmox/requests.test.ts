@@ -32,6 +32,7 @@ const samples: { readonly [K in keyof typeof reads]: readonly Parameters<(typeof
     ['groups', 'home-103'],
   ],
   ceph: [[]],
+  cephNoout: [[]],
   replicationJobs: [[]],
   replicationJob: [['103-0']],
   nodeStatus: [['ovh1']],

@@ -41,6 +41,7 @@ const answers: [string, { readonly [field: string]: Json }, string, boolean, Jso
   ['ct.features',    { changed: false, features: '', restart: false }, 'features: (none)', true, { features: '', restart: false }],
   ['ct.unlock',      { changed: true, evidence: 'a\u202eb' },     'a\\u{202E}b', false, null],
   ['ct.detach',      { changed: true, removed: ['dev0', 'hookscript'] }, 'removed from it: dev0, hookscript', false, null],
+  ['ceph.noout', { on: true, changed: true },                     'noout is now set', false, null],
   ['node.maintenance', { on: true, changed: true },               'maintenance mode ordered on', false, null],
   ['node.maintenance', { on: false, changed: false },             'maintenance mode is already off', true, null],
   ['proxy.site',     { domain: 'a.org', https: true, changed: true }, 'nginx serves a.org with https', false, null],

@@ -1,0 +1,33 @@
+import { cephComplaint, cephOf, setCephFlag } from '../systems/ceph.ts';
+import { fault } from './answer.ts';
+import { type AgentCall, type Verbs, verb } from './call.ts';
+import * as field from './fields.ts';
+import { does } from './guest.ts';
+
+/** ceph.noout: that one flag of the cluster's Ceph. */
+
+function isSet({ agent: { world, node } }: AgentCall, what: string): boolean {
+  const complaint = cephComplaint(world, node);
+  if (complaint) fault('unavailable', what, `pvesh said: ${complaint.trim()} (exit code 255)`, 'check it: ceph -s');
+  return cephOf(world).flags.has('noout');
+}
+
+export const cephVerbs: Verbs = {
+  'ceph.noout': verb({
+    needs: { on: field.flag },
+    may: {},
+    changes: true,
+    run({ on }, call) {
+      if (isSet(call, 'noout was not changed') === on) return { on, changed: false };
+      does(call, 'pvesh', ['set', '/cluster/ceph/flags/noout', '--value', on ? '1' : '0'], '', () => {
+        setCephFlag(call.agent.world, 'noout', on);
+        call.agent.happened('ceph.noout', on ? 'on' : 'off');
+      });
+      return { on, changed: true };
+    },
+    probe({ on }, call) {
+      const now = isSet(call, 'noout was not read');
+      return { state: now === on ? 'already' : 'absent', evidence: `noout is ${now ? 'set' : 'not set'}` };
+    },
+  }),
+};

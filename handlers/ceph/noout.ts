@@ -1,0 +1,84 @@
+import { LONGEST_NOOUT } from '../../src/core/ceph.ts';
+import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { fail } from '../../src/core/failure.ts';
+import { recordStep } from '../../src/core/pve/node-operations.ts';
+import { count, span } from '../../src/core/text/format.ts';
+import { previewCard, resultCard } from '../parts/cards.ts';
+import { duration, option } from '../parts/options/define.ts';
+import { optional, reason } from '../parts/options.ts';
+import { stampText } from '../parts/time-limits.ts';
+import { byHand, cephLock, flagStep, NO_CEPH, NOOUT, nooutOf } from './parts/flag.ts';
+
+const AT_ITS_END = 'At its end Bascule unsets it. If disks are still down then, it asks first.';
+
+export const cephNoout = defineCommand({
+  name: 'ceph noout',
+  summary: 'Keep Ceph from copying the data of stopped disks, for the time of a maintenance',
+  examples: ['ceph noout for:2h reason:"new RAM in ovh2"'],
+  options: {
+    for: option({
+      summary: 'How long from now, at most a day',
+      example: 'for:2h',
+      takes: 'words',
+      read: duration(60, LONGEST_NOOUT),
+    }),
+    reason: optional(reason),
+  },
+  positional: ['for'],
+  action: 'ceph.noout',
+  risk: 'routine',
+  version: 1,
+  plan: (wanted, context) => plan(wanted.for, wanted.reason ?? '', context),
+  preview: (plan) =>
+    previewCard(plan, [
+      'While it is set, Ceph makes no new copies of the data on disks that stop or fail.',
+      AT_ITS_END,
+    ]),
+  result: (plan, run) =>
+    resultCard(`Ceph noout is set for ${span(Number(plan.intent['seconds']))} on cluster ${plan.cluster}`, run, [
+      AT_ITS_END,
+      'To end it sooner: {root}ceph unset',
+      'For more time: {root}ceph noout for:2h',
+    ]),
+});
+
+async function plan(seconds: number, reason: string, context: PlanContext): Promise<PlanBody> {
+  const { asker, kept, reader, zone } = context;
+  const what = 'noout was not set';
+  const cluster = reader.name;
+  const ceph = await reader.ceph();
+  if (!ceph) return fail('not-found', { what, why: NO_CEPH, next: `on a node with Ceph, as root: ${byHand(true)}` });
+  const before = await nooutOf(kept, cluster);
+  // Also where it is set already: no end is promised that the bot could not bring about.
+  const { step, through } = await flagStep(true, context, what);
+  const value = { cluster, until: `{until:${seconds}}`, by: asker.id, reason: reason.replace(/[{}]/g, '') };
+  const end = before ? `until ${stampText(before.until, zone)}, by ${before.by}` : 'with no end';
+  return {
+    target: { kind: 'cluster', id: cluster, name: cluster },
+    title: `${ceph.noout ? 'Keep' : 'Set'} Ceph noout for ${span(seconds)} on cluster ${cluster}`,
+    intent: { seconds, reason, through },
+    guards: [],
+    observations: [
+      ...(ceph.noout ? [{ label: 'Set now', value: end }] : []),
+      ...(reason ? [{ label: 'Reason', value: reason }] : []),
+    ],
+    risks: ceph.disksDown
+      ? [
+          {
+            code: 'disks-down',
+            says: `${count(ceph.disksDown, 'disk')} down now: some data keeps fewer copies for this time.`,
+          },
+        ]
+      : [],
+    // The end first: the flag never stands without one.
+    steps: [
+      recordStep({ shelf: NOOUT, key: cluster, value }, before ?? null, {
+        name: 'end',
+        says: 'Saving when noout ends',
+      }),
+      ...(ceph.noout ? [] : [step]),
+    ],
+    reserves: [],
+    locks: [cephLock(cluster)],
+  };
+}
