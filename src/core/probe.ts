@@ -154,7 +154,7 @@ export type Probe =
       readonly id: string;
       readonly want: { readonly [setting: string]: string } | null;
     }
-  | { readonly kind: 'ceph-noout'; readonly on: boolean }
+  | { readonly kind: 'ceph-noout'; readonly want: boolean }
   /** The helper's own probe of that very call. */
   | { readonly kind: 'node-verb'; readonly call: NodeCall }
   /** The entry is there, as this run wrote it; removed entries are gone. */

@@ -144,6 +144,8 @@ describe('the poller by itself', () => {
                 if (asked.filter((one) => one.endpoint === endpoint).length + 1 >= looks) done();
               }
               asked.push({ endpoint, at: clock.at });
+              // It hangs, as without monitors, and must hold up no look.
+              if (endpoint === '/cluster/ceph/status') await new Promise(() => undefined);
               under += 1;
               await new Promise((resolve) => setImmediate(resolve));
               under -= 1;

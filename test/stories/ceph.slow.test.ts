@@ -8,7 +8,7 @@ afterEach(() => world?.close());
 
 const HOUR = 3_600_000;
 const isSet = () => cephOf(world.simulator.world).flags.has('noout');
-const cards = (words: string) => world.oscar.sees().filter((text) => text.includes(words));
+const cards = (words: string) => world.oscar.sees().filter((text) => text.split('\n')[0]!.includes(words));
 
 async function open(options: WorldOptions = { ssh: true }): Promise<void> {
   world = await openWorld({ automations: [cephNooutEnd], cluster: { alerts: [{ slack: OPS }] }, ...options });
@@ -118,4 +118,27 @@ test('without SSH access it says what to type, unless the token may do it', asyn
   await world.restart();
   await setsNoout();
   expect(world.writes()).toEqual(['PUT /cluster/ceph/flags/noout']);
+});
+
+test('where the flag cannot be set, its end is undone too', async () => {
+  await open();
+  const failure = { kind: 'refused', what: 'noout was not changed', why: 'pvesh said: no', next: 'check it' };
+  world.simulator.faults.onSsh({ verb: 'ceph.noout', mode: 'run', times: 9 }, { kind: 'fail', failure });
+  await world.oscar.says('ceph noout 1h');
+  await world.oscar.clicks('Run it', 'noout for 1 h');
+  await world.oscar.reads('FAILED, undone: set Ceph noout');
+  expect(await world.store.keptRecords('ceph-noout')).toEqual([]);
+});
+
+test('a disk that was full before monitoring started is posted, and so is a Ceph that stops answering', async () => {
+  await open({ watch: true, simulator: { speed: 1 } });
+  setCephDisk(world.simulator.world, 'full');
+  await goesOn(3);
+  await world.oscar.reads('disk FULL');
+  world.simulator.faults.onRequest(
+    { path: /\/ceph\//, times: 99 },
+    { kind: 'answer', status: 500, reason: 'got timeout' },
+  );
+  await goesOn(3);
+  await world.oscar.reads('Ceph does NOT ANSWER', 'got timeout');
 });

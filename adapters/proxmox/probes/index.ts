@@ -94,7 +94,7 @@ function ask(client: Asker, clock: Clock, wanted: Probe, trace: Timed): Promise<
     case 'ha-entry':
       return haEntry(client, wanted, trace);
     case 'ceph-noout':
-      return cephNoout(client, wanted.on);
+      return cephNoout(client, wanted.want);
     case 'node-verb':
     case 'book':
       return fail('internal', {

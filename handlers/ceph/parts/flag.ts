@@ -37,7 +37,7 @@ export async function flagStep(
     call: call
       ? { ...call, args: { on } }
       : { method: 'PUT', path: '/cluster/ceph/flags/noout', params: { value: Number(on) } },
-    probe: { kind: 'ceph-noout', on },
+    probe: { kind: 'ceph-noout', want: on },
   });
   const settle = { probe: to(on).probe, seconds: 30 };
   return {

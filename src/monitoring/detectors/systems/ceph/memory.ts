@@ -55,7 +55,7 @@ export const situation = ({ osds, checks }: Status): string =>
 export function asks(memory: CephMemory, scene: Scene): Ask[] {
   const { good, failed, tree } = memory;
   const { systems: every, health } = scene.world.limits.pace;
-  if (!good) return search(memory, scene);
+  if (!good) return memory.apiAt === undefined ? [] : search(memory, scene);
   if (failed[good.endpoint]) return witnesses(good, scene).map((endpoint) => ({ endpoint, every }));
   const disks = {
     endpoint: `/nodes/${good.node}/ceph/osd`,

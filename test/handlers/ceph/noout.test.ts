@@ -1,0 +1,34 @@
+import { expect, test } from 'vitest';
+import type { Ceph } from '../../../src/core/ceph.ts';
+import { goldenPlan, planOf, refusalOf } from '../../views/ask.ts';
+import { fourNodes } from '../../views/fake-view.ts';
+
+function withCeph(more: Partial<Ceph>) {
+  const four = fourNodes();
+  four.permissions = { '/': [...four.permissions['/']!, 'Sys.Modify'] };
+  four.ceph = { whole: true, agreeing: ['ovh1'], monitors: 1, disksOn: [], pools: [], disksDown: 0, ...more };
+  return four;
+}
+
+test.each([
+  ['ceph noout', { for: '2h' }, { noout: false }],
+  ['ceph unset', {}, { noout: true, disksDown: 2 }],
+])('%s plans what its golden file says', async (command, options, ceph) => {
+  const { text, file } = goldenPlan(command, await planOf(command, options, withCeph(ceph)));
+  await expect(text).toMatchFileSnapshot(file);
+});
+
+test('noout that is set already only gets an end, so that no undo unsets it', async () => {
+  const { steps } = await planOf('ceph noout', { for: '2h' }, withCeph({ noout: true }));
+  expect(steps.map(({ name }) => name)).toEqual(['end']);
+});
+
+test('disks of which Ceph says nothing are not taken to be up', async () => {
+  const { risks } = await planOf('ceph unset', {}, withCeph({ noout: true, disksDown: undefined }));
+  expect(risks).toMatchObject([{ code: 'disks-down' }]);
+});
+
+test('nothing is planned without Ceph, or to unset what is not set', async () => {
+  expect((await refusalOf('ceph noout', { for: '2h' }, fourNodes())).why).toContain('has no Ceph');
+  expect((await refusalOf('ceph unset', {}, withCeph({ noout: false }))).why).toBe('noout is not set');
+});
