@@ -37,7 +37,7 @@ export function systemsCard(members: readonly News[]): Pick<Card, 'title' | 'lin
             [`${title}${more > 0 ? ` (and ${more} more)` : ''}.`, ...(isFew ? means : means.slice(0, 1))].join(' '),
           )),
       ...(cause ? [`Next: ${cause.next}`] : []),
-      ...steps.flatMap(({ next }) => next),
+      ...steps.flatMap(({ next }) => next).map((line) => (cause ? line.replace('Next', 'Then') : line)),
     ],
     ...(commands.length > 0 ? { code: [commands.join('\n')] } : {}),
     ...(isFew && over.length === 0 ? {} : { table }),

@@ -158,6 +158,13 @@ describe('after a reboot', () => {
     expect(cluster.lives(12)).toEqual(one(`^a is up after its reboot, but NOT all could be checked\nUNKNOWN: ${what}`));
   });
 
+  test('a Ceph that is not well since is missing, also where it names no node', () => {
+    const cluster = new Cluster().reboots();
+    cluster.has('ceph', 'Ceph is SLOW');
+    Object.assign(cluster.others[0]!.troubles[0]!, { nodes: [] });
+    expect(cluster.lives(9)).toEqual(one('^NOT back after the reboot of a: Ceph'));
+  });
+
   test('maintenance mode goes on, and the message says how it ends', () => {
     const cluster = new Cluster().reboots();
     cluster.nodes = { a: { online: true, state: 'node-maintenance' } };

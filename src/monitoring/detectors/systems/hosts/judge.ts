@@ -19,8 +19,10 @@ export function judge(memory: HostsMemory, scene: Scene): Judged | undefined {
   if (nodes.length === 0) return undefined;
   const ended = forgetGone(memory, scene);
   const ofOthers = othersByNode(scene);
-  // A corosync link or the line between sites is every node's.
-  const links = (ofOthers.get(NO_NODE) ?? []).filter(({ system }) => system === 'network');
+  // A corosync link or the health of Ceph is every node's. Its flags are set for the reboot on purpose.
+  const ofAll = (ofOthers.get(NO_NODE) ?? []).filter(
+    ({ system, key }) => system === 'network' || (system === 'ceph' && key !== 'ceph/flags'),
+  );
   const news: Omit<News, 'cluster'>[] = [];
   const troubles = nodes.flatMap((node) => {
     const others = ofOthers.get(node) ?? [];
@@ -28,7 +30,7 @@ export function judge(memory: HostsMemory, scene: Scene): Judged | undefined {
     const reboot = memory.reboots[node];
     if (!reboot) return own;
     const standing = [
-      ...links,
+      ...ofAll,
       ...others,
       ...storagesAway(node, memory.up[node]?.away),
       ...own.map((one) => ({ ...one, system: 'nodes' as const, since: one.seenAt })),
@@ -85,7 +87,7 @@ function othersByNode({ world }: Scene): Map<string, Standing[]> {
   const all = world.systems
     .filter(({ system }) => system !== 'nodes')
     .flatMap(({ system, troubles }) =>
-      troubles.flatMap((one) => (one.nodes ?? [NO_NODE]).map((node) => ({ ...one, system, node }))),
+      troubles.flatMap((one) => (one.nodes?.length ? one.nodes : [NO_NODE]).map((node) => ({ ...one, system, node }))),
     );
   return Map.groupBy(all, ({ node }) => node);
 }
