@@ -49,10 +49,10 @@ function cardOf(look: Look, nodes: NodeLook, addresses: readonly string[], conte
     lines: [
       ...gaps,
       ...nodes.gaps,
-      ...advice.lines,
       ...(fixable ? [`Next: ${root}rules fix vmid:${fixable.guest.vmid}, or a button for all guests`] : []),
       ...(addresses.length > 0 ? ['A wrong address is changed by hand. Connections to the guest break.'] : []),
       ...(logins?.says ?? []),
+      ...advice.lines,
     ],
     ...(isWrong
       ? {

@@ -44,8 +44,10 @@ export const systemList = defineCommand({
 function titleOf(all: readonly Standing[], unwell: readonly Standing[]): string {
   if (all.length === 0) return 'No system found so far';
   if (unwell.length === 0) return `${count(all.length, 'system')} OK`;
-  const troubled = unwell.filter(({ grade }) => grade !== 'unknown');
-  const [which, state] = troubled.length > 0 ? [troubled, 'NOT OK'] : [unwell, 'UNKNOWN'];
+  const troubled = unwell.filter(({ report }) => report.troubles.length > 0);
+  const unknown = unwell.filter(({ grade }) => grade === 'unknown');
+  const [which, state] = troubled.length > 0 ? [troubled, 'NOT OK'] : [unknown, 'UNKNOWN'];
+  if (which.length === 0) return `Nothing broken, ${count(unwell.length, 'system')} to improve`;
   const names = which.map(({ report }) => report.title).join(', ');
   return `${which.length > 3 ? `${which.length} of ${all.length} systems` : names} ${state}`;
 }

@@ -24,11 +24,15 @@ export function cardOf(found: readonly Standing[], visible: Visible, context: Re
   const since = (one: SystemTrouble) => said`${one.title}, since ${momentNear(one.since * 1000, clock.now(), zone)}`;
   const unknown = reports.flatMap((report) => report.unknown ?? []).map((why) => `UNKNOWN: ${why}`);
   const advice = reports.flatMap((report) => report.advice ?? []);
+  const toImprove = some(
+    advice.map(({ says, next }) => `To improve: ${says.replace(/\.$/, '')}. To fix: ${next}`),
+    MOST.advice,
+  );
   const tabled = reports.find(({ table }) => table?.rows.length);
   const commands = [first?.commands ?? [], ...reports.map((report) => report.commands ?? [])];
   const keys = [...named, ...advice.slice(0, MOST.advice)].map(({ key }) => key);
   return {
-    title: `${worst.report.title}, ${worst.says}: cluster ${reader.name}`,
+    title: `${worst.report.title}${worst.says.startsWith('OK') ? '' : ','} ${worst.says}: cluster ${reader.name}`,
     tone: TONES[worst.grade],
     lines: [
       ...found
@@ -44,15 +48,13 @@ export function cardOf(found: readonly Standing[], visible: Visible, context: Re
         // A card has room for one table.
         ...(report.table && report !== tabled ? some(asLines(report.table), MOST.lines) : []),
       ]),
+      ...(first ? [] : toImprove),
     ],
     ...(tabled?.table ? { table: shortened(tabled.table) } : {}),
     code: commands.filter((lines) => lines.length > 0).map((lines) => some(lines, MOST.commands, '# ').join('\n')),
     details: [
       ...others.map((one) => [`${one.title}.`, ...meaning(one, visible), `Next: ${one.next}`].join(' ')),
-      ...some(
-        advice.map(({ says, next }) => `To improve: ${says.replace(/\.$/, '')}. To fix: ${next}`),
-        MOST.advice,
-      ),
+      ...(first ? toImprove : []),
       ...(keys.length > 0 ? [`Wanted so? Keys for systems.ignore in the config: ${keys.join(', ')}`] : []),
     ],
     footer: found.map(({ report, age }) => `${report.title} checked ${span(age)} ago`).join(' · '),
@@ -72,7 +74,11 @@ const some = (all: readonly string[], most: number, mark = ''): readonly string[
   all.length > most ? [...all.slice(0, most), `${mark}… ${all.length - most} more`] : all;
 
 const asLines = ({ columns, rows }: Table): readonly string[] =>
-  rows.map((row) => row.flatMap((cell, at) => (cell ? [`${columns[at]}: ${cell}`] : [])).join(', '));
+  rows.map((row) =>
+    row
+      .flatMap((cell, at) => (cell ? [`${at === 0 ? columns[at] : columns[at]?.toLowerCase()} ${cell}`] : []))
+      .join(', '),
+  );
 
 /** Without a number: monitoring may have cut it before. */
 function shortened({ columns, rows }: Table): Table {

@@ -7,10 +7,10 @@ import { span } from '../../../src/core/text/format.ts';
 /** How far a report can be trusted now: what was well when the answers stopped is not known to be well. */
 
 /** The worst first. */
-const GRADES = ['broken', 'limps', 'unknown', 'well'] as const;
+const GRADES = ['broken', 'limps', 'unknown', 'risky', 'well'] as const;
 type Grade = (typeof GRADES)[number];
 
-export const TONES = { broken: 'bad', limps: 'warning', unknown: 'warning', well: 'good' } as const;
+export const TONES = { broken: 'bad', limps: 'warning', unknown: 'warning', risky: 'plain', well: 'good' } as const;
 
 export interface Standing {
   readonly report: SystemReport;
@@ -38,10 +38,11 @@ export function standings({ alerts, clock, monitoring, reader }: ReadContext): r
 
 export const gravity = ({ severity }: Pick<SystemTrouble, 'severity'>): number => SEVERITIES.indexOf(severity);
 
-function gradeOf({ troubles, unknown = [] }: SystemReport, isOld: boolean): Grade {
+function gradeOf({ troubles, advice = [], unknown = [] }: SystemReport, isOld: boolean): Grade {
   if (troubles.some((one) => gravity(one) >= gravity({ severity: 'error' }))) return 'broken';
   if (troubles.length > 0) return 'limps';
-  return isOld || unknown.length > 0 ? 'unknown' : 'well';
+  if (isOld || unknown.length > 0) return 'unknown';
+  return advice.length > 0 ? 'risky' : 'well';
 }
 
 function stateOf({ state, troubles, unknown = [] }: SystemReport, oldBy: number | undefined): string {

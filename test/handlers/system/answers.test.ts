@@ -25,6 +25,15 @@ describe('system list', () => {
     expect(await list(seeing([report()]))).toMatchObject({ title: '1 system OK: cluster off', tone: 'good' });
   });
 
+  test('does not call a system OK that lacks its backups, and system show says what to do about it', async () => {
+    const around = seeing([report({ advice: [{ key: 'ceph/x', says: 'No backup found.', next: 'make one.' }] })]);
+    expect(await list(around)).toMatchObject({
+      title: 'Nothing broken, 1 system to improve: cluster off',
+      tone: 'plain',
+    });
+    expect((await show('ceph', around)).lines).toEqual(['To improve: No backup found. To fix: make one.']);
+  });
+
   test.each([
     ['partly UNKNOWN', seeing([report({ unknown: ['Pools: no answer'] })])],
     ['UNKNOWN for 2 h', seeing([report({ seenAt: NOW / 1000 - 7200 })])],
@@ -86,7 +95,7 @@ describe('system show', () => {
       report({ system: 'storage', title, table: { columns: ['Name'], rows: [[row]] } });
     const card = await show('nfs', seeing([of('Shares', 'nas'), of('ZFS', 'tank')]));
     expect(card.table?.rows).toEqual([['nas']]);
-    expect(card.lines).toContain('Name: tank');
+    expect(card.lines).toContain('Name tank');
   });
 
   test('says what it takes to find a system, unless the config ignores it', async () => {
