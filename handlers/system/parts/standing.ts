@@ -47,7 +47,9 @@ function gradeOf({ troubles, advice = [], unknown = [] }: SystemReport, isOld: b
 
 function stateOf({ state, troubles, unknown = [] }: SystemReport, oldBy: number | undefined): string {
   if (oldBy !== undefined) return troubles.length > 0 ? `${state}, ${span(oldBy)} ago` : `UNKNOWN for ${span(oldBy)}`;
-  return troubles.length === 0 && unknown.length > 0 && !/unknown/i.test(state) ? 'partly UNKNOWN' : state;
+  if (troubles.length > 0 || unknown.length === 0) return state;
+  if (/unknown/i.test(state)) return state.replace('unknown', 'UNKNOWN');
+  return /\bOK\b/.test(state) ? 'partly UNKNOWN' : `${state}, partly UNKNOWN`;
 }
 
 export function notLooked({ monitoring, reader, root }: ReadContext, what: string): Card {

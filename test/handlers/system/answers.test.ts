@@ -36,6 +36,7 @@ describe('system list', () => {
 
   test.each([
     ['partly UNKNOWN', seeing([report({ unknown: ['Pools: no answer'] })])],
+    ['3 of 4 online, partly UNKNOWN', seeing([report({ state: '3 of 4 online', unknown: ['ovh2: no answer'] })])],
     ['UNKNOWN for 2 h', seeing([report({ seenAt: NOW / 1000 - 7200 })])],
     ['not checked yet', seeing(undefined)],
     ['monitoring is off', {}],
