@@ -1,6 +1,4 @@
-import { backupsQuestions } from '../systems/backups.ts';
 import { hostsQuestions } from '../systems/hosts.ts';
-import { kubernetesQuestions } from '../systems/kubernetes.ts';
 import { networkQuestions } from '../systems/network.ts';
 import { poolsQuestions } from '../systems/pools.ts';
 import type { Questions } from '../systems/question.ts';
@@ -18,8 +16,6 @@ const questions: Questions = {
   ...sanQuestions,
   ...sharesQuestions,
   ...poolsQuestions,
-  ...kubernetesQuestions,
-  ...backupsQuestions,
   ...hostsQuestions,
 };
 

@@ -1,3 +1,0 @@
-import type { Questions } from './question.ts';
-
-export const kubernetesQuestions: Questions = {};
