@@ -8,7 +8,7 @@ import { count, date, dayAndTime, dayNear, duration } from '../core/text/format.
 import { said } from '../core/text/said.ts';
 import { guestName, guestNames } from '../monitoring/detectors/guest-names.ts';
 import { incidentCard, withoutAge } from './card.ts';
-import type { Notes } from './daily-report-notes.ts';
+import { type Notes, notedLines } from './daily-report-notes.ts';
 import { openMembers } from './group.ts';
 import { badGuests, isFailedBackup } from './kinds.ts';
 import type { Vitals } from './parts.ts';
@@ -59,10 +59,11 @@ export function dailyReportCard(scene: DailyReportScene): Card {
       ...backupLines(scene),
       ...testLines(scene),
       ...silenceLines(scene),
+      ...notedLines(notes, 'lines'),
       ...(isWeekly(now, zone) ? [...Object.values(notes.updates), ...adviceLines(scene)] : []),
       ...(open.length > 0 ? ['Next: {root}alert list'] : []),
     ],
-    details: [...resolvedLines(resolved, scene), ...new Set(Object.values(notes.lines)), ...oldestLines(scene)],
+    details: [...resolvedLines(resolved, scene), ...notedLines(notes, 'details'), ...oldestLines(scene)],
     ...(scene.backups ? { picture: scene.backups } : {}),
     footer: `${day} · since ${dayAndTime(notes.since, zone)}`,
   };

@@ -62,7 +62,16 @@ function note(notes: Notes, news: News): Notes {
   const backedUp = [...new Set([...notes.backedUp, ...well.map(({ vmid }) => vmid)])];
   const about = `${news.kind}/${news.incident}/${news.guest?.vmid ?? ''}/${news.startedAt ?? ''}`;
   const lines = COUNTED.test(news.kind) ? notes.lines : { ...notes.lines, [about]: line };
-  return { ...notes, counts, backedUp, lines: Object.fromEntries(Object.entries(lines).slice(-LINES)) };
+  const kept = Object.entries(lines).filter(([key], n, all) => isSaidOnce(key) || n >= all.length - LINES);
+  return { ...notes, counts, backedUp, lines: Object.fromEntries(kept) };
+}
+
+const isSaidOnce = (about: string): boolean => about.startsWith('system-backup-missing/');
+
+/** What no later report repeats stands where it is read; the rest among the details. */
+export function notedLines({ lines }: Notes, where: 'lines' | 'details'): readonly string[] {
+  const mine = Object.entries(lines).filter(([about]) => isSaidOnce(about) === (where === 'lines'));
+  return [...new Set(mine.map(([, line]) => line))];
 }
 
 /** What is kept for the next one: updates until they were posted. */

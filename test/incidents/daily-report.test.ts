@@ -93,3 +93,10 @@ test('open problems stand first, each with its title, and one next step', () => 
     'Next: {root}alert list',
   ]);
 });
+
+test('a missing backup of etcd stands in the report itself, however busy the day was', () => {
+  const missing = news({ kind: 'system-backup-missing', text: 'No backup found: etcd' });
+  const moves = Array.from({ length: 20 }, (_, n) => news({ kind: 'planned-migration', incident: `ha/${n}` }));
+  const scene = { cluster: 'off', zone: 'UTC', now: T * 1000, incidents: [], silences: [], nameOf: String };
+  expect(dailyReportCard({ ...scene, notes: noted(blankNotes(0), [missing, ...moves]) }).lines).toContain(missing.text);
+});
