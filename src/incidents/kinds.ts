@@ -48,6 +48,10 @@ const GROUPS: readonly (readonly [RegExp, string])[] = [
 
 export const groupOf = (kind: NewsKind): string | undefined => GROUPS.find(([kinds]) => kinds.test(kind))?.[1];
 
+/** What channels and silences may call it: to Proxmox a share that hangs is a storage that is offline. */
+export const namesOf = (kind: NewsKind): readonly string[] =>
+  kind === 'share-trouble' ? [kind, 'storage-offline'] : [kind];
+
 export const isFailedBackup = (kind: NewsKind): boolean => /^backup-(partial|failed|aborted|node-died)$/.test(kind);
 
 /** What stands until somebody mends it, however long it has: on the first look it is no change. */

@@ -3,7 +3,7 @@ import type { Place } from '../core/chat.ts';
 import type { Incident } from '../core/incident.ts';
 import type { Severity } from '../core/news.ts';
 import { alertPlace, placeKey, places } from '../messages/places.ts';
-import { atLeast, badGuests } from './kinds.ts';
+import { atLeast, badGuests, namesOf } from './kinds.ts';
 import { type QuietHours, quietUntil } from './quiet-hours.ts';
 
 /** Where incidents of a cluster go, from `alerts:` of the config. */
@@ -85,7 +85,7 @@ export function whyNotThere(
 
 function takes(route: Route, incident: Incident, marks: (vmid: number) => GuestMarks | undefined): boolean {
   if (!atLeast(incident.severity, route.severity)) return false;
-  const kinds = [incident.kind, ...incident.news.map(({ kind }) => kind)];
+  const kinds = [incident.kind, ...incident.news.map(({ kind }) => kind)].flatMap(namesOf);
   if (route.kinds.length > 0 && !kinds.some((kind) => route.kinds.some((pattern) => matches(pattern, kind))))
     return false;
   if (route.tags.length + route.pools.length === 0) return true;

@@ -1,7 +1,7 @@
 import { type Incident, type Silence, silenceText } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { openMembers } from './group.ts';
-import { badGuests } from './kinds.ts';
+import { badGuests, namesOf } from './kinds.ts';
 import { isOfSystem } from './system-groups.ts';
 
 /** Why nothing is told of it now; undefined: no silence covers all of it. */
@@ -17,7 +17,7 @@ export function silencedBy(incident: Incident, silences: readonly Silence[]): st
 
 /** Each thing it names must be met; a guest only when no other guest is in trouble too. */
 export function covers({ node, vmid, storage, kind }: Silence, news: News): boolean {
-  if (kind !== undefined && kind !== news.kind) return false;
+  if (kind !== undefined && !namesOf(news.kind).includes(kind)) return false;
   if (node !== undefined && ![news.node, news.from, nodeOf(news.incident)].includes(node)) return false;
   if (storage !== undefined && storage !== (isOfSystem(news) ? news.facts?.['storage'] : storageOf(news.incident)))
     return false;

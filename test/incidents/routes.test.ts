@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Incident } from '../../src/core/incident.ts';
 import { isReminderDue } from '../../src/incidents/reminders.ts';
 import { type Route, routesFor } from '../../src/incidents/routes.ts';
+import { covers } from '../../src/incidents/silences.ts';
 import { failover, news, of, T } from './samples.ts';
 
 /** Where an incident is posted, and when somebody is reminded of it. */
@@ -29,6 +30,12 @@ describe('routes', () => {
     ]);
     expect(to([route({ ...at('prod'), tags: ['prod'] }), route({ ...at('dev'), tags: ['dev'] })])).toEqual(['prod']);
     expect(to([route({ ...at('web'), pools: ['web'] }), route({ ...at('db'), pools: ['db'] })])).toEqual(['web']);
+  });
+
+  test('a share that hangs reaches the channel, and meets the silence, of storages that are offline', () => {
+    const hangs = news({ kind: 'share-trouble', severity: 'warning', incident: 'storage/share/nas' });
+    expect(to([route({ ...at('s'), kinds: ['storage-*'] })], of(hangs))).toEqual(['s']);
+    expect(covers({ kind: 'storage-offline' } as never, hangs)).toBe(true);
   });
 
   test('an error that no rule takes is told all the same, and a warning is not', () => {
