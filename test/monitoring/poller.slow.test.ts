@@ -39,7 +39,7 @@ const asked = (world: World) => world.simulator.requests.map(({ path }) => path.
 
 describe('the poller', () => {
   test('asks everything once at the first look, and from then on each thing in its own rhythm', async () => {
-    const { world } = await watched();
+    const { world } = await watched({ automations: [] });
     world.simulator.haRound();
     await world.polls();
     await goesOn(world, 10);
