@@ -200,7 +200,7 @@ const monitoringRules = z
       'How often replication jobs are checked on each node. The more often, the better the bot knows what a failover lost.',
       600,
     ).prefault('1min'),
-    health: period('How often ZFS pools and Ceph are checked.', 86_400).prefault('15min'),
+    health: period('How often ZFS pools and services are checked.', 86_400).prefault('15min'),
     systems: period('How often Ceph, SAN, network, VPN, shares and Kubernetes are checked.', 3600).prefault('1min'),
     links: period('How often Corosync links are checked. This needs shell:.', 86_400).prefault('5min'),
     backups: period('How often backup jobs and backups are checked.', 86_400).prefault('1h'),
