@@ -128,6 +128,7 @@ function demoConfig(simulator: Simulator, hookSecret: string): Config {
           replicationFailing: '1min',
           health: '10s',
           systems: '10s',
+          systemsFailing: '15s',
           links: '15s',
           backups: '30s',
           slow: '10s',

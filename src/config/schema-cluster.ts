@@ -213,6 +213,10 @@ const monitoringRules = z
     ),
     certificate: longDuration('The bot posts this long before a certificate expires.').prefault('14d'),
     replicationFailing: duration('The bot posts when a replication has failed for this long.').prefault('15min'),
+    systemsFailing: period(
+      'The bot posts when a bond leg, a tunnel, a share or the like has failed for this long. At most 5min.',
+      300,
+    ).prefault('5min'),
     blind: duration('The bot posts when the cluster has not answered for this long.').prefault('2min'),
     hookSecret: secret('Password for webhooks of this cluster, at least 16 characters. Without it, they are refused.')
       .refine((value) => value.length >= 16, 'must have at least 16 characters')

@@ -271,6 +271,8 @@ export interface MonitoringLimits {
   /** Seconds between two questions: about what can break any minute, what changes slowly, and what hardly ever does. */
   readonly pace: { readonly systems: number; readonly health: number; readonly slow: number };
   readonly systems: SystemSettings;
+  /** Shortens the minutes for which a system’s trouble may pass by itself. */
+  readonly systemSeconds?: number;
   readonly sites: readonly Site[];
   /** Nodes that can be asked over SSH. */
   readonly withAgent: readonly string[];

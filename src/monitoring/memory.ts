@@ -180,4 +180,5 @@ const limitsOf = ({ watch, sites, shell }: Config['clusters'][string], systems: 
   certificate: watch.certificate,
   blind: watch.blind,
   replicationSeconds: watch.replicationFailing,
+  systemSeconds: watch.systemsFailing,
 });

@@ -56,7 +56,7 @@ function judged(system: System, memory: SystemMemory, scene: Scene): Untold[] {
   const troubles = (found?.troubles ?? [])
     .filter(({ key }) => !isIgnored(key, scene))
     .sort((a, b) => gravity(b) - gravity(a));
-  const news = troubles.flatMap((trouble) => ripened(system, memory, trouble, scene.at));
+  const news = troubles.flatMap((trouble) => ripened(system, memory, hurried(trouble, scene), scene.at));
   const standing = new Set(troubles.map(({ key }) => key));
   for (const [key, { told, since }] of Object.entries(memory.open)) {
     if (standing.has(key)) continue;
@@ -87,6 +87,15 @@ function judged(system: System, memory: SystemMemory, scene: Scene): Untold[] {
       scene,
     );
   return [...news, ...(found?.news ?? [])];
+}
+
+/** Seconds. What waits for longer has a reason of its own, such as a night that must pass. */
+const PASSING = 300;
+
+function hurried(trouble: Trouble, { world }: Scene): Trouble {
+  const { after } = trouble;
+  const { systemSeconds = PASSING } = world.limits;
+  return after === 'shown' || after > PASSING ? trouble : { ...trouble, after: Math.min(after, systemSeconds) };
 }
 
 const gravity = ({ severity }: { readonly severity: Severity }): number => SEVERITIES.indexOf(severity);
