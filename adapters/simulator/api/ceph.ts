@@ -112,20 +112,30 @@ const get = (path: string, run: Route['run']): Route => ({
   run,
 });
 
+const flag = {
+  type: 'string',
+  values: 'nobackfill nodeep-scrub nodown noin noout norebalance norecover noscrub notieragent noup pause'.split(' '),
+} as const;
+
 export const cephRoutes: Route[] = [
   get('/cluster/ceph/status', (call) => call.world.ceph ?? status(connected(call))),
   get('/nodes/{node}/ceph/status', (call) => call.world.ceph ?? status(connected(call))),
   get('/nodes/{node}/ceph/osd', (call) => tree(connected(call))),
   get('/nodes/{node}/ceph/pool', (call) => call.world.cephPools ?? pools(connected(call))),
   get('/nodes/{node}/ceph/crush', (call) => call.world.cephMap ?? crush(connected(call))),
-  get('/cluster/ceph/flags/noout', (call) => Number(cephOf(connected(call).world).flags.has('noout'))),
+  {
+    ...get('/cluster/ceph/flags/{flag}', (call) =>
+      Number(cephOf(connected(call).world).flags.has(String(call.params['flag']))),
+    ),
+    rules: { flag },
+  },
   {
     method: 'PUT',
-    path: '/cluster/ceph/flags/noout',
-    rules: { value: { type: 'boolean' } },
+    path: '/cluster/ceph/flags/{flag}',
+    rules: { flag, value: { type: 'boolean' } },
     may: needs(() => '/', 'Sys.Modify'),
     run(call) {
-      setCephFlag(connected(call).world, 'noout', on(call, 'value'));
+      setCephFlag(connected(call).world, String(call.params['flag']), on(call, 'value'));
       return null;
     },
   },
