@@ -10,6 +10,13 @@ import { until } from './stage.ts';
 const PROBES = join(import.meta.dirname, 'browser-probes.js');
 const DESKTOP = { viewport: { width: 1280, height: 800 } };
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
+/** A switch, the title of its alert, what that means, and its line in `system list`. */
+const BREAKS = [
+  ['bond-leg', 'Bond leg DOWN: eno2 of bond0 on ovh1', 'Traffic still flows', 'Network: Bond leg DOWN'],
+  ['ceph-disk', 'disk FULL', 'Guests hang when they write', 'Ceph: disk FULL'],
+  ['tunnel', 'Strasbourg cannot reach Roubaix', 'Nothing that uses the VPN', 'VPN: SPLIT'],
+  ['share', 'Share HANGS: backups', 'Backups at risk: 101 proxy', 'Shares: 1 of 1 HANGS'],
+] as const;
 
 describe.skipIf(!CHROMIUM)('the demo', () => {
   let browser: Browser;
@@ -166,6 +173,26 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     await steps.nth(7).click();
     await page.locator('[data-switch=ovh2][aria-checked=false]').waitFor();
     await expect.poll(() => page.locator('#guide li[data-state=done]').count()).toBe(8);
+  });
+
+  test('a bond leg, a Ceph disk, a tunnel and a share are each posted once with what it means, and resolved when fixed', async () => {
+    const [page, phone] = [await open(), await open(PHONE)];
+    page.setDefaultTimeout(90_000);
+    await shows(page, 'Monitoring started');
+    const alerts = page.locator('.card:visible', { hasText: /Alert \w+ · cluster demo/ });
+    for (const [before, [id, title, means, line]] of BREAKS.entries()) {
+      await page.locator(`[data-switch=${id}][aria-checked=true]`).click();
+      await shows(page, title, means, 'Acknowledge');
+      await say(phone, 'system list');
+      await shows(phone, 'NOT OK', line, 'SAN: OK');
+      expect(await sideways(phone), id).toBe(0);
+      await press(phone, line, `Show ${line.split(':')[0]}`);
+      await shows(phone, means, ' checked ');
+      expect(await sideways(phone), id).toBe(0);
+      await page.locator(`[data-switch=${id}][aria-checked=false]`).click();
+      await alerts.filter({ hasText: 'Resolved: ' }).nth(before).waitFor();
+      expect(await alerts.count(), id).toBe(before + 1);
+    }
   });
 
   test('on a phone everything is in reach and nothing sticks out to the side', async () => {
