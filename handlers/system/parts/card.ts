@@ -29,6 +29,9 @@ export function cardOf(found: readonly Standing[], visible: Visible, context: Re
     MOST.advice,
   );
   const tabled = reports.find(({ table }) => table?.rows.length);
+  // A card has room for one table.
+  const untabled = reports.flatMap((one) => (one.table && one !== tabled ? some(asLines(one.table), MOST.lines) : []));
+  const besides = [...untabled, ...toImprove];
   const commands = [first?.commands ?? [], ...reports.map((report) => report.commands ?? [])];
   const keys = [...named, ...advice.slice(0, MOST.advice)].map(({ key }) => key);
   return {
@@ -45,16 +48,14 @@ export function cardOf(found: readonly Standing[], visible: Visible, context: Re
       ...found.flatMap(({ report, says }) => [
         ...(report === worst.report ? [] : [`${report.title}: ${says}`]),
         ...some(report.lines ?? [], MOST.lines),
-        // A card has room for one table.
-        ...(report.table && report !== tabled ? some(asLines(report.table), MOST.lines) : []),
       ]),
-      ...(first ? [] : toImprove),
+      ...(first ? [] : besides),
     ],
     ...(tabled?.table ? { table: shortened(tabled.table) } : {}),
     code: commands.filter((lines) => lines.length > 0).map((lines) => some(lines, MOST.commands, '# ').join('\n')),
     details: [
       ...others.map((one) => [`${one.title}.`, ...meaning(one, visible), `Next: ${one.next}`].join(' ')),
-      ...(first ? toImprove : []),
+      ...(first ? besides : []),
       ...(keys.length > 0 ? [`Wanted so? Keys for systems.ignore in the config: ${keys.join(', ')}`] : []),
     ],
     footer: found.map(({ report, age }) => `${report.title} checked ${span(age)} ago`).join(' · '),
