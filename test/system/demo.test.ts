@@ -179,6 +179,12 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     const [page, phone] = [await open(), await open(PHONE)];
     page.setDefaultTimeout(90_000);
     await shows(page, 'Monitoring started');
+    // What breaks before its first answer existed when monitoring started, and is no news.
+    const listed = async () => {
+      await say(phone, 'system list');
+      return card(phone, 'Network: OK, 4 bonds', 'Ceph: OK').count();
+    };
+    await expect.poll(listed, { interval: 3000, timeout: 60_000 }).toBe(1);
     const alerts = page.locator('.card:visible', { hasText: /Alert \w+ · cluster demo/ });
     for (const [before, [id, title, means, line]] of BREAKS.entries()) {
       await page.locator(`[data-switch=${id}][aria-checked=true]`).click();
