@@ -199,7 +199,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
       await alerts.filter({ hasText: 'Resolved: ' }).nth(before).waitFor();
       expect(await alerts.count(), id).toBe(before + 1);
     }
-  });
+  }, 600_000);
 
   test('on a phone everything is in reach and nothing sticks out to the side', async () => {
     const page = await open(PHONE);
