@@ -25,19 +25,24 @@ export interface Reading<T> {
 /** By node. */
 export type Readings<T> = Record<string, Reading<T>>;
 
-/** Half an answer is none: `schema` must hold for all of it. Returns the facts where it does. */
+/** Half an answer is none: `schema` must hold for all of it. */
+export function nextReading<T>(
+  before: Reading<T> | undefined,
+  schema: z.ZodType<T>,
+  { status, data, error, at }: Observation,
+): Reading<T> {
+  const facts = status === 200 ? schema.safeParse(data).data : undefined;
+  if (facts !== undefined) return { good: { at, facts } };
+  const why = error?.slice(0, 200) ?? 'its answer has a form that Bascule does not know';
+  return { ...before, failed: { since: before?.failed?.since ?? at, at, status, why } };
+}
+
+/** Of a node's program, which may say that it has no such thing. Returns the facts where they could be read. */
 export function keep<T>(readings: Readings<T>, schema: z.ZodType<T>, seen: Observation): T | undefined {
-  const { endpoint, status, data, error, at } = seen;
-  const { node } = nodeQuestion(endpoint)!;
-  const facts = status === ANSWERED.ok ? schema.safeParse(data).data : undefined;
-  const before = readings[node];
-  if (facts !== undefined) readings[node] = { good: { at, facts } };
-  else if (status === ANSWERED.absent) readings[node] = {};
-  else {
-    const why = error?.slice(0, 200) ?? 'its answer has a form that Bascule does not know';
-    readings[node] = { ...before, failed: { since: before?.failed?.since ?? at, at, status, why } };
-  }
-  return facts;
+  const { node } = nodeQuestion(seen.endpoint)!;
+  const reading = seen.status === ANSWERED.absent ? {} : nextReading(readings[node], schema, seen);
+  readings[node] = reading;
+  return reading.failed ? undefined : reading.good?.facts;
 }
 
 /** Of every node that is there; seldom of those that have no such thing, or refuse. */

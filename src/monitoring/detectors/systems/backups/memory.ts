@@ -2,8 +2,7 @@ import { z } from 'zod';
 import { kubernetesEndpoint, kubernetesFacts } from '../../../../core/kubernetes.ts';
 import type { Observation } from '../../../../core/news.ts';
 import { name, num, rows } from '../../read.ts';
-import { nextReading } from '../next-reading.ts';
-import type { Reading } from '../readings.ts';
+import { nextReading, type Reading } from '../readings.ts';
 import type { Scene } from '../system.ts';
 
 /** Where signs of backups are read, and what is kept of them. Times: epoch seconds. */

@@ -5,8 +5,7 @@ import {
   kubernetesTopic,
 } from '../../../../core/kubernetes.ts';
 import type { Observation } from '../../../../core/news.ts';
-import { nextReading } from '../next-reading.ts';
-import type { Reading } from '../readings.ts';
+import { nextReading, type Reading } from '../readings.ts';
 
 /** Seconds. Kubernetes mends much by itself: its own alert rules wait as long. */
 export const PATIENCE = 900;
