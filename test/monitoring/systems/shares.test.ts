@@ -129,3 +129,15 @@ test('when it spreads to a node with guests on it, that alarms by itself and not
   expect(shares.titles(2, all('hangs', { guests: [101] }))).toEqual(['critical: Share HANGS: nas on every node']);
   expect(shares.titles(1, all('ok'))).toEqual(['info: Share nas works again', 'info: Share nas works again']);
 });
+
+test('what Proxmox told first is not told again when SSH is back, unless guests wait or only the node sees it', () => {
+  const told = () => {
+    const shares = night(ofNodes('shares', () => 0));
+    expect(shares.titles(5, listed('unknown'))).toEqual(['error: Storage NOT AVAILABLE: nas on every node']);
+    expect(shares.titles(5, all('hangs'))).toEqual([]);
+    return shares;
+  };
+  expect(told().titles(2, { ...all('ok'), ...listed('available') })).toEqual(['info: Storage nas is available again']);
+  expect(told().titles(2, all('hangs', { guests: [101] }))).toEqual(['critical: Share HANGS: nas on every node']);
+  expect(told().titles(2, listed('available'))).toContain('error: Share HANGS: nas on every node');
+});

@@ -43,7 +43,12 @@ function judge(memory: SharesMemory, scene: Scene): Judged | undefined {
 function troublesOf(share: Share, memory: SharesMemory, scene: Scene): Trouble[] {
   const key = shareKey(share.name);
   const known = memory.troubled[key]!;
-  return troubleOf(share, memory, scene).flatMap((trouble) => {
+  const ofStorage = `storage/${share.name}`;
+  const away = memory.listed.find(({ storage }) => storage === share.name)?.away ?? [];
+  return troubleOf(share, memory, scene).flatMap((trouble): Trouble | Trouble[] => {
+    known.isOffline ||= trouble.key === ofStorage && !known.hadNoDisks && trouble.seenAt - known.since >= AWAY;
+    known.isOffline &&= trouble.nodes?.some((node) => away.includes(node));
+    if (known.isOffline && trouble.nature !== 'data') return { ...trouble, key: ofStorage, after: 'shown' };
     known.hadNoDisks ||= trouble.key === key;
     return known.hadNoDisks && trouble.nature === 'data' ? [trouble, worsened(key, trouble)] : trouble;
   });

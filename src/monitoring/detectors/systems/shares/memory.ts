@@ -28,8 +28,11 @@ export interface SharesMemory {
   listed: { readonly storage: string; readonly ok: string[]; readonly away: string[] }[];
   listedAt: number;
   jobs: BackupJob[];
-  /** By key, the shares in trouble when last judged. */
-  troubled: Record<string, { readonly name: string; readonly since: number; hadNoDisks?: boolean }>;
+  /** By key, the shares in trouble when last judged. `isOffline`: `../storage.ts` was first to tell of it. */
+  troubled: Record<
+    string,
+    { readonly name: string; readonly since: number; hadNoDisks?: boolean; isOffline?: boolean }
+  >;
   /** By key: when it was last away, and came back. */
   readonly absences: Record<string, Absence>;
 }
