@@ -97,3 +97,11 @@ test.each([596, null, [{ name: 'tank' }]])('the answer %j is unknown; a destroye
   zfs.minutes(1, { '/nodes/ovh1/disks/zfs': [] });
   expect(zfs.report).toBeUndefined();
 });
+
+test('the alerts of a destroyed pool end without calling it well, and not by a list that cannot be read', () => {
+  const zfs = night();
+  zfs.minutes(1, pool('DEGRADED', FAULTED, SCRUBBED, '2 data errors'));
+  const lists = (said: unknown) => zfs.titles(2, { '/nodes/ovh1/disks/zfs': said, '/nodes/ovh1/disks/zfs/tank': 500 });
+  expect([596, null, [{ name: 'tank' }]].flatMap(lists)).toEqual([]);
+  expect(lists([])).toEqual(Array(2).fill('info: ZFS pool tank on ovh1 is gone: destroyed, exported or not imported'));
+});

@@ -160,3 +160,12 @@ test('a SAN that is removed takes its alert along', () => {
   expect(san.titles(1, { 'ssh:ovh2/multipath': 404 })).toEqual(['info: SAN at ovh2 is no longer there']);
   expect(san.report).toBeUndefined();
 });
+
+test.each([[['faulty', 'faulty']], [['ready', 'faulty']]])(
+  'a volume that vanishes at %j is not called back',
+  (paths) => {
+    const san = night();
+    san.minutes(6, at2(map(paths)));
+    expect(san.titles(1, at2())).toEqual(['info: ovh2 no longer lists san-vms: removed, or cut off from the SAN']);
+  },
+);

@@ -98,7 +98,33 @@ function listed(memory: Kept, node: string, data: unknown, at: number): Untold[]
   return [
     ...told.flatMap(({ name: pool, health }) => changed(memory, `${node}/${pool}`, health, at)),
     ...numbered.flatMap((key) => changed(memory, key, 'ONLINE', at)),
+    ...(Array.isArray(data) && data.length === told.length ? unlisted(memory, node, at) : []),
   ];
+}
+
+/** Nothing else would end the alerts of a pool that is gone. */
+function unlisted(memory: Kept, node: string, at: number): Untold[] {
+  const { bad, damaged, disks, details, mailed: mails } = memory;
+  const pools = memory.pools[node]!;
+  return Object.keys({ ...bad, ...damaged }).flatMap((key) => {
+    const [of, pool] = split(key);
+    const mayBeThere = pool.startsWith('0x') ? pools.length > 0 : pools.includes(pool);
+    if (of !== node || mayBeThere || at - (mails[key] ?? Number.NEGATIVE_INFINITY) < MAIL_HOLDS) return [];
+    const open = [...(key in bad ? [`zfs/${key}`] : []), ...(key in damaged ? [`zfs/${key}/data`] : [])];
+    for (const byPool of [bad, damaged, disks, details, mails]) delete byPool[key];
+    const text = `ZFS pool ${pool} on ${node} is gone: destroyed, exported or not imported`;
+    return open.map(
+      (incident): Untold => ({
+        kind: 'zfs-ok',
+        severity: 'info',
+        phase: 'ends',
+        incident,
+        node,
+        text,
+        facts: { pool },
+      }),
+    );
+  });
 }
 
 function changed(memory: Kept, key: string, health: string, at: number): Untold[] {

@@ -1,8 +1,9 @@
+import { someOf } from '../../guest-names.ts';
 import { ANSWERED, askNodes, nodeQuestion, unread } from '../readings.ts';
 import type { Ask, Judged, Scene, System, Trouble } from '../system.ts';
 import { worsened } from '../worsened.ts';
 import { FORGOTTEN, type SanMemory, see, wants } from './memory.ts';
-import { pathsOf, pathTroubles } from './paths.ts';
+import { type NodePaths, pathsOf, pathTroubles } from './paths.ts';
 import { described, stateOf } from './report.ts';
 import { spaceOf, spaceTroubles } from './space.ts';
 import { volumeTroubles } from './volumes.ts';
@@ -32,7 +33,7 @@ function judge(memory: SanMemory, scene: Scene): Judged | undefined {
   const cutOff = new Set(ofPaths.flatMap(({ nature, nodes = [] }) => (nature === 'data' ? nodes : [])));
   const troubles = [...ofPaths, ...volumeTroubles(memory, scene, cutOff), ...spaceTroubles(found, memory, scene)];
   troubles.push(...outgrown(memory, troubles));
-  const ended = forgotten(memory);
+  const ended = { ...vanished(memory, found.paths), ...forgotten(memory) };
   memory.standing = Object.fromEntries(troubles.map(({ key, subject }) => [key, subject]));
   const times = (found.paths.length > 0 ? found.paths : [...found.groups, ...found.pools]).map(({ at }) => at);
   const hangs = Object.values(memory.lvm).some(({ failed }) => failed?.status === ANSWERED.hangs);
@@ -52,6 +53,22 @@ function outgrown({ standing }: SanMemory, troubles: readonly Trouble[]): Troubl
     const worse = now.get(key.replace(/\/paths$/, '/cut-off').replace(/\/(meta)?data$/, '/stopped'));
     return worse && !now.has(key) ? worsened(key, worse) : [];
   });
+}
+
+/** A node that boots while the SAN is dead lists no failed path: it lists nothing. */
+function vanished(memory: SanMemory, paths: readonly NodePaths[]): Record<string, string> {
+  const now = new Map(paths.map(({ node, volumes, targets }) => [node, [...volumes, ...targets]]));
+  const ended: Record<string, string> = {};
+  for (const [node, names] of Object.entries(memory.ailing ?? {})) {
+    const gone = names.filter((name) => !now.get(node)?.some((one) => one.name === name));
+    if (gone.length === 0) continue;
+    for (const part of ['paths', 'cut-off'])
+      ended[`san/${node}/${part}`] = `${node} no longer lists ${someOf(gone, 3)}: removed, or cut off from the SAN`;
+  }
+  memory.ailing = Object.fromEntries(
+    [...now].map(([node, all]) => [node, all.filter(({ up, of }) => up < of).map(({ name }) => name)]),
+  );
+  return ended;
 }
 
 /** What was only forgotten must not end as if it were back. */

@@ -54,6 +54,8 @@ export interface SanMemory {
   levels: Record<string, 'warning' | 'critical'>;
   /** By key, the subjects of the troubles then. */
   standing: Record<string, string>;
+  /** By node, the volumes or targets that missed a way then. */
+  ailing?: Record<string, string[]>;
   /** Nodes of which a missing path or volume was forgotten since then. */
   forgetful: string[];
 }
