@@ -23,10 +23,11 @@ const NOOUT = { OSDMAP_FLAGS: says('noout flag(s) set') };
 
 class Watch extends Living {
   at = 1_800_000_000;
+  away = '';
 
   passes(seconds: number): void {
     this.at += seconds;
-    const nodes = NODES.map((name) => ({ type: 'node', name, online: 1 }));
+    const nodes = NODES.map((name) => ({ type: 'node', name, online: Number(name !== this.away) }));
     this.sees('/cluster/status', [{ type: 'cluster', name: 'off', quorate: 1, nodes: 3 }, ...nodes], this.at);
   }
 
@@ -251,4 +252,45 @@ test('a replay gives a row for the beginning and the end, also of Nautilus', () 
     { kind: 'ceph-health', incident: 'ceph', startedAt: 60, status: 'HEALTH_WARN', osds: { total: 3, up: 2, in: 3 } },
     { kind: 'ceph-ok', incident: 'ceph', endedAt: 420, status: 'HEALTH_OK', checks: [], usable: true },
   ]);
+});
+
+test('nearly full is not resolved by becoming full', () => {
+  const watch = healthy();
+  watch.hears(status({ OSD_NEARFULL: {} }));
+  expect([1, 2].flatMap(() => watch.hears(status({ OSD_FULL: {} })))).toEqual(['ceph/data opens critical']);
+  expect(watch.hears(status())).toEqual(['ceph ends info', 'ceph/data ends info']);
+});
+
+test('a dead disk that Ceph has marked out is still named, though Ceph is content', () => {
+  const watch = new Watch();
+  watch.hears(status(DOWN));
+  watch.hears({ ...status(), osdmap: { num_osds: 3, num_up_osds: 2, num_in_osds: 2 } });
+  expect(watch.news.at(-1)?.text).toBe('Ceph is OK again, but with 1 disk still down');
+  expect(watch.report?.state).toBe('OK, 1 disk down');
+});
+
+describe('the disks of one node', () => {
+  const ofThird = { OSD_DOWN: { detail: [{ message: 'osd.2 (root=default,host=ovh3) is down' }] } };
+  const lives = (watch: Watch, minutes: number, away: string, more = {}) => {
+    watch.away = away;
+    return Array.from({ length: minutes }).flatMap(() => watch.hears(status({ ...ofThird, ...more })));
+  };
+
+  test('are no alert while it reboots, but when they do not come back with it', () => {
+    const watch = healthy();
+    expect([...lives(watch, 8, 'ovh3'), ...lives(watch, 4, '')]).toEqual([]);
+    expect(lives(watch, 1, '')).toEqual(['ceph opens warning']);
+  });
+
+  test('are one when it stays away, or guests suffer', () => {
+    expect(lives(healthy(), 16, 'ovh3')).toEqual(['ceph opens warning']);
+    expect(lives(healthy(), 3, 'ovh3', { SLOW_OPS: {} })).toEqual(['ceph opens warning']);
+  });
+
+  test('name it also beside another warning, which no silence of that node may hide', () => {
+    const watch = healthy();
+    lives(watch, 6, '', { RECENT_CRASH: {} });
+    expect(watch.report?.troubles[0]?.nodes).toEqual(['ovh3']);
+    expect(watch.news.at(-1)).not.toHaveProperty('node');
+  });
 });

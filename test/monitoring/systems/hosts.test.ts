@@ -165,6 +165,19 @@ describe('after a reboot', () => {
     expect(cluster.lives(9)).toEqual(one('^NOT back after the reboot of a: Ceph'));
   });
 
+  test('its disks of Ceph are missing, however long Ceph has had a warning', () => {
+    const cluster = new Cluster();
+    cluster.has('ceph', 'osd.1 DOWN');
+    expect(cluster.reboots().lives(9)).toEqual(one('^NOT back after the reboot of a: Ceph'));
+  });
+
+  test('a service that had failed long before gets no second alert', () => {
+    const cluster = new Cluster();
+    cluster.answers[UNITS] = { failed: ['openipmi.service'] };
+    expect(cluster.lives(9)).toHaveLength(1);
+    expect(cluster.reboots().lives(9)).toEqual(one(/^All back.*As before the reboot: Service FAILED: openipmi/s));
+  });
+
   test('maintenance mode goes on, and the message says how it ends', () => {
     const cluster = new Cluster().reboots();
     cluster.nodes = { a: { online: true, state: 'node-maintenance' } };
@@ -226,6 +239,25 @@ describe('services and clocks', () => {
     cluster.has('ceph', 'osd.1 DOWN');
     expect(cluster.lives(9)).toEqual([]);
     expect(cluster.report.troubles).toHaveLength(1);
+  });
+
+  test.each([
+    ['wg-quick@wg0.service', 'vpn', 'vpn/a/wg0', 0],
+    ['srv-nas.mount', 'storage', 'storage/share/srv/nas', 0],
+    ['srv-nas.mount', 'storage', 'storage/zfs/a/tank', 1],
+  ] as const)('%s beside the %s alert %s is posted %i times', (unit, name, key, times) => {
+    const cluster = new Cluster();
+    cluster.answers[UNITS] = { failed: [unit] };
+    cluster.has(name, 'DOWN');
+    Object.assign(cluster.others[0]!.troubles[0]!, { key });
+    expect(cluster.lives(9)).toHaveLength(times);
+  });
+
+  test('the mount of a storage that is not available is left to the alert of that', () => {
+    const cluster = new Cluster();
+    cluster.rows = [{ ...nasAway, storage: 'usb-1' }];
+    cluster.answers[UNITS] = { failed: ['mnt-pve-usb\\x2d1.mount', 'srv.mount'] };
+    expect(cluster.lives(9)).toEqual(one('FAILED: srv.mount'));
   });
 
   test('where a node refuses or has no SSH the API is asked, and the report says what is unknown', () => {

@@ -54,6 +54,8 @@ function watched(start = Math.floor(Date.now() / 1000)) {
     limits,
     news,
     timeline,
+    sees: (endpoint: string, data: unknown) =>
+      watch(memory, { cluster: 'off', via: 'ovh1', endpoint, at, status: 200, data }, limits),
     titles: () => news.map(({ text }) => text.split('\n')[0]),
     report: () => systemReports(memory.parts).find(({ system }) => system === 'kubernetes')!,
     async minutes(many: number) {
@@ -121,6 +123,24 @@ test('a pod that does not start says why, and an odd name gets no line to paste'
     expect.stringMatching(/ImagePullBackOff.*kubectl -n shop describe pod init$/s),
     'Kubernetes pods FAIL: shop/crème brûlée\n1 pod cannot start: Unschedulable.\nNext: read the events of the pod.',
   ]);
+});
+
+test('a node in a guest of a dead Proxmox node is left to that alert, and has time to start afterwards', async () => {
+  api.lists.nodes![0] = aNode('k1', 'Unknown');
+  const seen = watched();
+  const hostIs = (online: number) =>
+    seen.sees('/cluster/status', [
+      { type: 'cluster', name: 'off', quorate: 1, nodes: 3 },
+      ...[1, 1, online].map((is, n) => ({ type: 'node', name: `ovh${n + 1}`, online: is })),
+    ]);
+  seen.sees('/cluster/resources', [{ type: 'qemu', vmid: 201, name: 'k1', node: 'ovh3', status: 'running' }]);
+  hostIs(0);
+  await seen.minutes(20);
+  hostIs(1);
+  await seen.minutes(3);
+  expect(seen.titles()).toEqual([]);
+  await seen.minutes(3);
+  expect(seen.titles()).toEqual(['Kubernetes node NOT READY: k1']);
 });
 
 test('a dead node is one alert that counts its pods, also in a replay, and one that is removed is not called ready', async () => {

@@ -18,6 +18,7 @@ export interface SystemMemory {
 
 interface Open {
   readonly since: number;
+  excusedUntil?: number;
   told?: Pick<Trouble, 'title' | 'severity' | 'over' | 'subject'> & { readonly node?: string };
 }
 
@@ -98,6 +99,9 @@ function hurried(trouble: Trouble, { world }: Scene): Trouble {
   return after === 'shown' || after > PASSING ? trouble : { ...trouble, after: Math.min(after, systemSeconds) };
 }
 
+/** Seconds that a node which is back has to start what runs on it. */
+const STARTING = 300;
+
 const gravity = ({ severity }: { readonly severity: Severity }): number => SEVERITIES.indexOf(severity);
 
 function ripened(system: System, memory: SystemMemory, trouble: Trouble, at: number): Untold[] {
@@ -105,9 +109,11 @@ function ripened(system: System, memory: SystemMemory, trouble: Trouble, at: num
   memory.open[key] ??= { since: Math.min(trouble.since ?? seenAt, seenAt) };
   const open = memory.open[key];
   const { told, since } = open;
-  if (after === 'shown' || (told ? told.title === title && told.severity === severity : seenAt - since < after))
-    return [];
-  const where = nodes.length === 1 ? { node: nodes[0]! } : {};
+  if (trouble.excusedFor) open.excusedUntil = Math.min(at + STARTING, since + trouble.excusedFor);
+  if (after === 'shown') return [];
+  const waits = seenAt - since < after || (after >= PASSING && seenAt < (open.excusedUntil ?? 0));
+  if (told ? told.title === title && told.severity === severity : waits) return [];
+  const where = nodes.length === 1 && !trouble.isWider ? { node: nodes[0]! } : {};
   open.told = { title, severity, over, subject, ...where };
   const suffering = guests?.all.length ? [`${guests.says}: ${guestNames(guests.all, 8)}`] : [];
   const lines = [title, ...trouble.means, ...suffering, `Next: ${trouble.next}`, ...commands];

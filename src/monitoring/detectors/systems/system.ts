@@ -49,6 +49,10 @@ export interface Trouble extends Omit<SystemTrouble, 'since'> {
   readonly seenAt: number;
   /** Seconds that it must last before it is posted. `shown`: another alert tells of it, or of its cause. */
   readonly after: number | 'shown';
+  /** A node that is away explains it: it waits up to so many seconds in all, for that node and its start. */
+  readonly excusedFor?: number;
+  /** It is about more than its `nodes`, so that a silence of one of them must not hide it. */
+  readonly isWider?: boolean;
   /** In a few words, for a card of many: `bond0 on ovh1`. */
   readonly subject: string;
   /** The title of its end. */

@@ -1,4 +1,5 @@
-import type { Judged, System } from '../system.ts';
+import { count } from '../../../../core/text/format.ts';
+import type { Judged, Scene, System } from '../system.ts';
 import { asks, type CephMemory, see, situation, wants } from './memory.ts';
 import { adviceOf, dataNow, isDataKnown, linesOf, recoveryOf, tableOf } from './report.ts';
 import { troublesOf } from './troubles.ts';
@@ -18,12 +19,11 @@ export const ceph: System<CephMemory> = {
 
 export const cephSystems: readonly System[] = [ceph];
 
-function judge(memory: CephMemory): Judged | undefined {
+function judge(memory: CephMemory, scene: Scene): Judged | undefined {
   const { good, failed, tree } = memory;
   if (!good) return neverRead(memory);
   const { status } = good;
-  const troubles = troublesOf(good, memory);
-  const isGrave = troubles.some(({ nature }) => nature === 'data');
+  const troubles = troublesOf(good, memory, scene);
   const lasting = {
     seenAt: good.at,
     troubles,
@@ -34,14 +34,16 @@ function judge(memory: CephMemory): Judged | undefined {
   if (failure)
     return { ...lasting, state: troubles[0]?.state ?? 'unknown', unknown: [`State of Ceph: ${failure.why}`] };
   const isKnown = isDataKnown(status);
-  const well = status.flags.includes('noout') ? 'OK, noout set' : 'OK';
+  // Ceph stops warning of a dead disk once it has marked it out.
+  const down = status.osds.total - status.osds.up;
+  const well = `OK${down > 0 ? `, ${count(down, 'disk')} down` : ''}${status.flags.includes('noout') ? ', noout set' : ''}`;
   return {
     ...lasting,
     state: troubles[0]?.state ?? (isKnown ? well : 'unknown'),
     unknown: isKnown ? [] : ['Placement groups: not all are reported as active now'],
     lines: [...(troubles.length > 0 ? [] : [dataNow(status)]), ...linesOf(status, good.rate)],
     table: tree?.during === situation(status) ? tableOf(tree.disks) : undefined,
-    ended: isGrave ? { ceph: 'The warning about Ceph is replaced by a critical alert' } : {},
+    ended: down > 0 ? { ceph: `Ceph is OK again, but with ${count(down, 'disk')} still down` } : {},
   };
 }
 

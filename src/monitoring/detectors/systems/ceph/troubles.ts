@@ -1,4 +1,5 @@
-import type { Trouble } from '../system.ts';
+import type { Scene, Trouble } from '../system.ts';
+import { worsened } from '../worsened.ts';
 import { checkOf, type Status } from './answers.ts';
 import { type Finding, loss, standstills, weaknesses } from './findings.ts';
 import { type CephMemory, type Failure, FORGOTTEN } from './memory.ts';
@@ -11,6 +12,8 @@ export type Stated = Trouble & { readonly state: string };
 
 /** Seconds without an answer: an election of monitors is shorter. */
 const SILENCE = 50;
+/** Seconds that a server may take to reboot. */
+const REBOOT = 900;
 
 export function factsOf(status: Status) {
   const usable = standstills(status, []).length === 0 && !loss(status);
@@ -18,7 +21,7 @@ export function factsOf(status: Status) {
 }
 
 /** The gravest first. */
-export function troublesOf(good: Good, { failed, tree }: CephMemory): Stated[] {
+export function troublesOf(good: Good, { failed, tree }: CephMemory, scene: Scene): Stated[] {
   const { status } = good;
   const disks = tree?.disks ?? [];
   const [still, lost, weak] = [standstills(status, disks), loss(status), weaknesses(status, disks)];
@@ -28,7 +31,13 @@ export function troublesOf(good: Good, { failed, tree }: CephMemory): Stated[] {
     ...(lost ? [ofData('ceph/lost', 'Ceph reports no missing objects any more', [lost], weak, good)] : []),
     ...(still.length > 0 ? [ofData('ceph/data', 'Ceph reads and writes all data again', still, weak, good)] : []),
   ];
-  return [...grave, ...(weak.length > 0 ? [health(weak, grave.length > 0, good)] : []), ...flagsLeft(good)];
+  const warning = weak.length > 0 ? [health(weak, grave.length > 0, good, scene)] : outgrown(grave, scene);
+  return [...grave, ...warning, ...flagsLeft(good)];
+}
+
+function outgrown([worse]: readonly Stated[], { world }: Scene): Stated[] {
+  const stood = world.systems.some(({ troubles }) => troubles.some(({ key }) => key === 'ceph'));
+  return worse && stood ? [{ ...worsened('ceph', worse), state: worse.state }] : [];
 }
 
 function worded(findings: readonly Finding[], { at, status, isFirst }: Good) {
@@ -54,14 +63,17 @@ function ofData(key: string, over: string, findings: readonly Finding[], weak: r
   return { ...worded(findings, good), key, over, means, severity: 'critical', nature: 'data' };
 }
 
-function health(findings: readonly Finding[], isWorse: boolean, good: Good): Stated {
+function health(findings: readonly Finding[], isWorse: boolean, good: Good, { world }: Scene): Stated {
+  const isAway = (node: string) => world.nodes[node]?.online === false;
   return {
     ...worded(findings, good),
     key: 'ceph',
     severity: good.status.health === 'HEALTH_ERR' ? 'error' : 'warning',
     means: [...(isWorse ? [] : [dataNow(good.status)]), ...meanings(findings)],
     over: 'Ceph is OK again',
-    nodes: findings.every(({ nodes }) => nodes) ? [...new Set(findings.flatMap(({ nodes = [] }) => nodes))] : [],
+    nodes: [...new Set(findings.flatMap(({ nodes = [] }) => nodes))],
+    isWider: findings.some(({ nodes }) => !nodes),
+    ...(findings.every(({ nodes }) => nodes?.length && nodes.every(isAway)) && { excusedFor: REBOOT }),
     ...(findings.every(({ wire }) => wire) && { nature: 'wire' }),
     ...(isWorse && { after: 'shown' }),
   };

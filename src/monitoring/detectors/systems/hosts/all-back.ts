@@ -7,7 +7,7 @@ import { type Away, type Reboot, shouldRun } from './reboots.ts';
 
 /** The one message after a reboot: all is back, or what is not. */
 
-export type Standing = Pick<SystemTrouble, 'key' | 'title' | 'next' | 'since' | 'commands'> & {
+export type Standing = Pick<SystemTrouble, 'key' | 'title' | 'next' | 'since' | 'commands' | 'nodes'> & {
   readonly system: SystemName;
 };
 
@@ -55,8 +55,10 @@ export function missingOf(reboot: Reboot, { node, troubles }: Checked): Missing[
     next: `read why in the task list of ${node} in Proxmox, then start ${down === 1 ? 'it' : 'them'}.`,
   };
   const all = [
-    ...troubles.filter(({ since }) => since >= reboot.leftAt - GOING_DOWN),
-
+    // Ceph has one trouble for all its warnings, which is as old as the oldest.
+    ...troubles.filter(
+      ({ since, key, nodes }) => since >= reboot.leftAt - GOING_DOWN || (key === 'ceph' && nodes?.includes(node)),
+    ),
     ...(down > 0 ? [guests] : []),
   ]
     // What breaks later has an alert of its own.

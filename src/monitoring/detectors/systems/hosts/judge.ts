@@ -23,6 +23,8 @@ export function judge(memory: HostsMemory, scene: Scene): Judged | undefined {
   const ofAll = (ofOthers.get(NO_NODE) ?? []).filter(
     ({ system, key }) => system === 'network' || (system === 'ceph' && key !== 'ceph/flags'),
   );
+  const before = scene.world.systems.find(({ system }) => system === 'nodes')?.troubles;
+  const began = new Map(before?.map(({ key, since }) => [key, since]));
   const news: Omit<News, 'cluster'>[] = [];
   const troubles = nodes.flatMap((node) => {
     const others = ofOthers.get(node) ?? [];
@@ -33,7 +35,7 @@ export function judge(memory: HostsMemory, scene: Scene): Judged | undefined {
       ...ofAll,
       ...others,
       ...storagesAway(node, memory.up[node]?.away),
-      ...own.map((one) => ({ ...one, system: 'nodes' as const, since: one.seenAt })),
+      ...own.map((one) => ({ ...one, system: 'nodes' as const, since: began.get(one.key) ?? one.seenAt })),
     ];
     news.push(...afterReboot(memory, reboot, checkedOf(memory, node, standing, scene), scene));
     if (!memory.reboots[node]) return own;
@@ -76,7 +78,8 @@ const ownTroubles = (memory: HostsMemory, node: string, others: readonly Standin
   ...serviceTroubles(
     memory,
     node,
-    others.map(({ system }) => system),
+    others.filter(({ key }) => !key.startsWith('storage/zfs/')).map(({ system }) => system),
+    Object.keys(memory.up[node]?.away ?? {}),
   ),
   ...clockTroubles(node, memory.clocks[node]),
 ];

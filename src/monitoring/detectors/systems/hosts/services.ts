@@ -59,8 +59,16 @@ const MEANS: readonly (readonly [RegExp, string, SystemName?])[] = [
   [/\.mount$/, 'What it mounts may be missing.', 'storage'],
 ];
 
-/** `troubled`: the systems that have an alert about this node, and say it better. */
-export function serviceTroubles(memory: ServicesMemory, node: string, troubled: readonly SystemName[]): Trouble[] {
+/** Of a directory storage that Proxmox has made on a disk. */
+const mountUnit = (storage: string) => `mnt-pve-${storage.replaceAll('-', '\\x2d')}.mount`;
+
+/** `troubled`, `away`: the systems and storages that have an alert about this node, and say it better. */
+export function serviceTroubles(
+  memory: ServicesMemory,
+  node: string,
+  troubled: readonly SystemName[],
+  away: readonly string[],
+): Trouble[] {
   const { at = 0, facts = [] } = unitsOf(memory, node)?.good ?? {};
   return facts.map((unit) => {
     const [, means, system] = MEANS.find(([units]) => units.test(unit)) ?? [];
@@ -75,7 +83,7 @@ export function serviceTroubles(memory: ServicesMemory, node: string, troubled: 
       commands: [`systemctl status ${typed}`],
       nodes: [node],
       seenAt: at,
-      after: system && troubled.includes(system) ? 'shown' : FAILED_FOR,
+      after: (system && troubled.includes(system)) || away.map(mountUnit).includes(unit) ? 'shown' : FAILED_FOR,
       subject: `${short} on ${node}`,
       over: `${short} on ${node} is no longer failed`,
     };

@@ -8,6 +8,9 @@ export function nodeTroubles(memory: KubernetesMemory, { world }: Scene): Troubl
   if (bad.length === 0) return [];
   const pods = new Map(memory.pods?.good?.facts.perNode);
   const guests = Map.groupBy(Object.values(world.guests), ({ name }) => name);
+  const guestsOf = (name: string) => guests.get(name) ?? guests.get(name.split('.')[0]) ?? [];
+  const isOnDeadNode = (name: string) =>
+    guestsOf(name).length > 0 && guestsOf(name).every(({ node }) => world.nodes[node]?.online === false);
   return bad.map(({ name, ready, since, why }) => ({
     key: `kubernetes/node/${name}`,
     severity: 'warning',
@@ -16,13 +19,14 @@ export function nodeTroubles(memory: KubernetesMemory, { world }: Scene): Troubl
       ready === 'Unknown' ? 'It does not report to Kubernetes. It may still run.' : (why ?? 'It takes no new pods.'),
       ...(pods.has(name) ? [`${count(pods.get(name)!, 'pod')} on it may not be reachable.`] : []),
     ],
-    guests: { says: 'Guest of that name', all: guests.get(name) ?? guests.get(name.split('.')[0]) ?? [] },
+    guests: { says: 'Guest of that name', all: guestsOf(name) },
     next: `check that ${name} runs, then its kubelet.`,
     subject: `Kubernetes node ${name}`,
     over: `Kubernetes node ${name} is ready again`,
     since,
     seenAt: memory.nodes!.good!.at,
     after: PATIENCE,
+    ...(isOnDeadNode(name) && { excusedFor: Number.POSITIVE_INFINITY }),
   }));
 }
 
