@@ -72,19 +72,24 @@ function certificates(call: Call, pems: readonly string[]): unknown[] {
   });
 }
 
-const packageRow = (name: string) => ({
+/** Installed, and after an update. */
+const MANAGER = { '8.4': ['8.4.21', '8.4.22'], '9.2': ['9.2.11', '9.2.12'] } as const;
+const versionsOf = (name: string, { world }: Call) =>
+  name === 'pve-manager' ? MANAGER[world.pve] : ['1.0-1', '1.0-2'];
+
+const packageRow = (name: string, call: Call) => ({
   Arch: 'amd64',
   Description: `${name} as packaged by Proxmox`,
-  OldVersion: '1.0-1',
+  OldVersion: versionsOf(name, call)[0],
   Origin: 'Proxmox',
   Package: name,
   Priority: 'optional',
   Section: 'admin',
   Title: name,
-  Version: '1.0-2',
+  Version: versionsOf(name, call)[1],
 });
 
-const updates = (call: Call): unknown[] => (call.node.updates ?? []).map(packageRow);
+const updates = (call: Call): unknown[] => (call.node.updates ?? []).map((name) => packageRow(name, call));
 
 /** Only these are looked at by `apt/versions`; there is one for each of them, whether it can be updated or not. */
 const important = [
@@ -99,11 +104,11 @@ const important = [
 
 /** `OldVersion` is the installed one, `Version` the one that apt would install. */
 const versions = (call: Call): unknown[] => {
-  const release = call.world.pve === '9.2' ? '9.2.11' : '8.4.21';
+  const [release] = MANAGER[call.world.pve];
   return important.map((name) => ({
-    ...packageRow(name),
+    ...packageRow(name, call),
     CurrentState: 'Installed',
-    Version: call.node.updates?.includes(name) ? '1.0-2' : '1.0-1',
+    Version: versionsOf(name, call)[call.node.updates?.includes(name) ? 1 : 0],
     ...(name === 'pve-manager' && { ManagerVersion: `${release}/14a22df3` }),
     ...(name === 'proxmox-ve' && { RunningKernel: call.world.pve === '9.2' ? '6.17.2-1-pve' : '6.8.12-9-pve' }),
   }));

@@ -179,7 +179,8 @@ test('which versions are installed can be read with Sys.Audit, and what apt woul
   expect((await client.call('GET', '/nodes/ovh1/apt/update', undefined, watch)).status).toBe(403);
   const { data } = await client.call('GET', '/nodes/ovh1/apt/versions', undefined, watch);
   const newer = data.filter((row: { OldVersion: string; Version: string }) => row.OldVersion !== row.Version);
-  expect(newer).toMatchObject([{ Package: 'pve-manager' }]);
+  const { version } = (await client.call('GET', '/version')).data;
+  expect(newer).toMatchObject([{ Package: 'pve-manager', OldVersion: version }]);
 });
 
 test('a container restored over itself from a damaged archive is gone, with its snapshots and its disk', async () => {
