@@ -30,6 +30,10 @@ export interface SystemTrouble {
   readonly since: number;
 }
 
+/** Keys of troubles that explain those of other systems. */
+export const SITE_LINK_CUT = 'network/sites';
+export const NODES_UNREACHABLE = 'nodes/unreachable';
+
 /** Something that works today and will be regretted: no alert, but a line in `rules check`. */
 export interface SystemAdvice {
   readonly key: string;

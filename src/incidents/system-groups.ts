@@ -19,11 +19,18 @@ const AT_ONCE = 300;
 
 const began = ({ startedAt, at = 0 }: News): number => startedAt ?? at;
 
+export const isEverywhere = ({ facts }: News): boolean => facts?.['everywhere'] === true;
+
+/** A leg that one node alone has lost takes no share from all the others. */
+const cannotCause = (one: News, other: News): boolean => one.facts?.['local'] === true && isEverywhere(other);
+
 /** A dead switch takes legs, paths, links and tunnels of many nodes at once. */
 export const haveOneWire = (one: News, other: News): boolean =>
   isOnWire(one) &&
   isOnWire(other) &&
   (saysWire(one) || saysWire(other)) &&
+  !cannotCause(one, other) &&
+  !cannotCause(other, one) &&
   Math.abs(began(one) - began(other)) <= AT_ONCE;
 
 /** Nobody hears an edit: what is critical is no mere row of a card that woke nobody, or that somebody has put aside. */

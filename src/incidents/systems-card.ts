@@ -2,12 +2,12 @@ import { z } from 'zod';
 import type { Card } from '../core/card.ts';
 import type { News } from '../core/news.ts';
 import type { Offer } from '../core/schedule.ts';
-import { SYSTEM_NAMES, type SystemName } from '../core/systems.ts';
+import { SITE_LINK_CUT, SYSTEM_NAMES, type SystemName } from '../core/systems.ts';
 import { count } from '../core/text/format.ts';
 import { someOf } from '../monitoring/detectors/guest-names.ts';
 import { subject, tableOf } from './group-card.ts';
 import { weight } from './kinds.ts';
-import { isOnWire } from './system-groups.ts';
+import { isEverywhere, isOnWire } from './system-groups.ts';
 
 /** The card of several troubles of the systems under the guests: their likely cause, what they mean, what to do. */
 
@@ -24,11 +24,12 @@ export function systemsCard(members: readonly News[]): Pick<Card, 'title' | 'lin
   const said = sorts.map(([first, ...others]) => ({ ...partsOf(first!), more: others.length }));
   const gravest = bad.reduce((most, one) => (weight(one.severity) > weight(most.severity) ? one : most));
   const cause = causeOf(bad);
-  const steps = cause ? (gravest.severity === 'critical' ? [partsOf(gravest)] : []) : said.slice(0, WHOLE);
+  const urgent = new Set([...(gravest.severity === 'critical' ? [gravest] : []), ...bad.filter(isEverywhere)]);
+  const steps = (cause ? [...urgent].filter((one) => !isSiteLink(one)).map(partsOf) : said).slice(0, WHOLE);
   const commands = [...new Set(steps.flatMap((one) => one.commands))];
   const more = bad.length > 1 ? `, and ${count(bad.length - 1, 'more problem')}` : '';
   return {
-    title: `${cause ? `${cause.title}: ` : ''}${partsOf(gravest).title}${more}`,
+    title: `${cause && !isSiteLink(gravest) ? `${cause.title}: ` : ''}${partsOf(gravest).title}${more}`,
     lines: [
       ...(cause ? [cause.why] : []),
       ...(bad.length === 1
@@ -67,11 +68,19 @@ const inOrder = (all: readonly News[]): News[] =>
 const nodesOf = (all: readonly News[]): string[] =>
   [...new Set(all.flatMap(({ node, facts }) => node ?? texts.parse(facts?.['nodes'])))].sort();
 
+const isSiteLink = ({ incident }: News): boolean => incident === SITE_LINK_CUT;
+
 /** None where nothing points at the wire: three Ceph disks may as well have one controller. */
 function causeOf(bad: readonly News[]): { title: string; why: string; next: string } | undefined {
   const wired = bad.filter(isOnWire);
   if (wired.length < 2) return undefined;
   const why = (cause: string) => `These began together. Likely cause: ${cause}.`;
+  if (wired.some(isSiteLink))
+    return {
+      title: 'Likely the site link',
+      why: why('the link between the sites'),
+      next: 'check the line between the sites first, or call its provider.',
+    };
   const isOneKind = wired.every(({ kind }) => kind === wired[0]!.kind);
   // Addresses and links fall silent behind a cut tunnel too; the leg of a bond does not.
   const legs = wired.filter(({ incident, node }) => incident.startsWith(`network/${node}/`));
@@ -83,6 +92,7 @@ function causeOf(bad: readonly News[]): { title: string; why: string; next: stri
     };
   const nodes = nodesOf(legs.length > 0 ? legs : wired);
   if (rank(wired[0]!) === CARRIERS.length && (isOneKind || nodes.length < 2)) return undefined;
+  if (nodes.length === 1 && wired.some(isEverywhere)) return undefined;
   if (nodes.length === 1)
     return {
       title: `Likely the network of ${nodes[0]}`,

@@ -83,6 +83,29 @@ test('a cut tunnel is the cause of what lies behind it', () => {
   expect(titles(all)).toEqual(['Likely the VPN: wg0 on ovh3 is DOWN, and 1 more problem']);
 });
 
+test('a cut site link is the cause, also of a disk on one node', () => {
+  const link = { ...critical(leg('')), node: undefined, incident: 'network/sites', text: 'Site link CUT\nNext: call.' };
+  const all = after([link, trouble('ceph', 'osd', 'ovh3')]);
+  expect(titles(all)).toEqual(['Site link CUT, and 1 more problem']);
+  expect(incidentCard(all[0]!, scene).lines?.at(-1)).toContain('Next: check the line between the sites');
+});
+
+describe('a share that hangs on every node', () => {
+  const share = { ...trouble('share', 'nas', 'all', { nature: 'wire', everywhere: true }), node: undefined };
+  const onlyLeg = trouble('network', 'bond0', 'ovh1', { nature: 'wire', local: true });
+
+  test('is not blamed on the leg of one node', () => {
+    expect(after([share, onlyLeg])).toHaveLength(2);
+    expect(after([onlyLeg, share])).toHaveLength(2);
+    expect(titles(after([onlyLeg, trouble('san', 'path', 'ovh1'), share])).join()).not.toContain('Likely');
+  });
+
+  test('keeps its step on the card of a dead switch', () => {
+    const all = after([share, ...deadSwitch]);
+    expect(all.map((one) => incidentCard(one, scene).lines?.at(-1))).toEqual(['Then: repair nas.']);
+  });
+});
+
 test('two disks blame no network, and each says what it means and needs', () => {
   const [both] = after([trouble('ceph', 'osd.1', 'ovh1'), trouble('ceph', 'osd.2', 'ovh1')]);
   expect(incidentCard(both!, scene).lines).toEqual([

@@ -15,7 +15,7 @@ const BREAKS = [
   ['bond-leg', 'Bond leg DOWN: eno2 of bond0 on ovh1', 'Traffic still flows', 'Network: Bond leg DOWN'],
   ['ceph-disk', 'disk FULL', 'Guests hang when they write', 'Ceph: disk FULL'],
   ['tunnel', 'Strasbourg cannot reach Roubaix', 'Nothing that uses the VPN', 'VPN: SPLIT'],
-  ['share', 'Share HANGS: backups', 'Backups at risk: 101 proxy', 'Shares: 1 of 1 HANGS'],
+  ['share', 'Share “backups” HANGS', 'Backups at risk: 101 proxy', 'Shares: 1 of 1 HANGS'],
 ] as const;
 
 describe.skipIf(!CHROMIUM)('the demo', () => {

@@ -1,7 +1,13 @@
 import type { Card } from '../../../src/core/card.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import { SEVERITIES } from '../../../src/core/severity.ts';
-import { SYSTEM_NAMES, type SystemReport, type SystemTrouble } from '../../../src/core/systems.ts';
+import {
+  NODES_UNREACHABLE,
+  SITE_LINK_CUT,
+  SYSTEM_NAMES,
+  type SystemReport,
+  type SystemTrouble,
+} from '../../../src/core/systems.ts';
 import { span } from '../../../src/core/text/format.ts';
 
 /** How far a report can be trusted now: what was well when the answers stopped is not known to be well. */
@@ -25,7 +31,6 @@ export interface Standing {
 /** The worst first. Undefined: monitoring has not looked. */
 export function standings({ alerts, clock, monitoring, reader }: ReadContext): readonly Standing[] | undefined {
   if (!monitoring) return undefined;
-  const place = ({ report }: Standing) => SYSTEM_NAMES.indexOf(report.system);
   return alerts
     .systems(reader.name)
     ?.map((report) => {
@@ -34,6 +39,15 @@ export function standings({ alerts, clock, monitoring, reader }: ReadContext): r
       return { report, age, isOld, grade: gradeOf(report, isOld), says: stateOf(report, isOld ? age : undefined) };
     })
     .sort((a, b) => GRADES.indexOf(a.grade) - GRADES.indexOf(b.grade) || place(a) - place(b));
+}
+
+const CAUSES = [SITE_LINK_CUT, NODES_UNREACHABLE];
+
+/** Among equals, what explains the others comes first. */
+function place({ report }: Standing): number {
+  const keys = new Set(report.troubles.map(({ key }) => key));
+  const cause = CAUSES.findIndex((key) => keys.has(key));
+  return cause < 0 ? CAUSES.length + SYSTEM_NAMES.indexOf(report.system) : cause;
 }
 
 export const gravity = ({ severity }: Pick<SystemTrouble, 'severity'>): number => SEVERITIES.indexOf(severity);

@@ -25,6 +25,13 @@ describe('system list', () => {
     expect(await list(seeing([report()]))).toMatchObject({ title: '1 system OK: cluster off', tone: 'good' });
   });
 
+  test('begins with what explains the rest: a cut site link, then unreachable nodes', async () => {
+    const of = (key: string) => [trouble({ key, severity: 'error' })];
+    const nodes = report({ system: 'nodes', title: 'Nodes', troubles: of('nodes/unreachable') });
+    const network = report({ system: 'network', title: 'Network', troubles: of('network/sites') });
+    expect((await list(seeing([vpn, nodes, network]))).title).toBe('Network, Nodes, VPN NOT OK: cluster off');
+  });
+
   test('does not call a system OK that lacks its backups, and system show says what to do about it', async () => {
     const around = seeing([report({ advice: [{ key: 'ceph/x', says: 'No backup found.', next: 'make one.' }] })]);
     expect(await list(around)).toMatchObject({

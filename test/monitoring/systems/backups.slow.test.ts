@@ -155,3 +155,10 @@ test('the bot names missing backups in one daily report, and sees bascule backup
   await world.alice.says('system show backups');
   await world.alice.reads('need a backup of their own', '/etc/pve');
 });
+
+test('a command stands once and apart from the advice, which says what to write in the config', () => {
+  const { commands, advice } = watched().judged();
+  expect(commands).toEqual(['proxmox-backup-client backup etc.pxar:/etc pve.pxar:/etc/pve']);
+  expect(JSON.stringify(advice)).not.toContain('pxar');
+  expect(advice?.[0]?.next).toContain('add “key/vault: WHERE” to systems.backups.elsewhere in the config');
+});

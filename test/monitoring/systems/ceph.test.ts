@@ -287,10 +287,24 @@ describe('the disks of one node', () => {
     expect(lives(healthy(), 3, 'ovh3', { SLOW_OPS: {} })).toEqual(['ceph opens warning']);
   });
 
+  test('need that node back while it is unreachable, and no new disk', () => {
+    const watch = healthy();
+    lives(watch, 16, 'ovh3');
+    expect(watch.news.at(-1)?.text).toContain('Next: bring back ovh3, which is unreachable. Stop no other');
+    lives(watch, 1, '');
+    expect(watch.report?.troubles[0]?.next).toContain('start or replace the disk');
+  });
+
   test('name it also beside another warning, which no silence of that node may hide', () => {
     const watch = healthy();
     lives(watch, 6, '', { RECENT_CRASH: {} });
     expect(watch.report?.troubles[0]?.nodes).toEqual(['ovh3']);
     expect(watch.news.at(-1)).not.toHaveProperty('node');
   });
+});
+
+test('the space of a large Ceph is in TiB', () => {
+  const watch = healthy();
+  watch.hears(status({}, 'active+clean', { bytes_used: 6353 * 2 ** 30, bytes_total: 12 * 2 ** 40 }));
+  expect(watch.report?.lines).toContain('Space, all copies counted: 6.2 TiB of 12 TiB');
 });

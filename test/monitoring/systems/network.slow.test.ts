@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { foldedRow } from '../../../src/core/text/table.ts';
 import { type Answers, Wired } from './wired.ts';
 
 /** Made-up answers in the form that the node's program gives in test/system/systems/network.test.ts. */
@@ -148,4 +149,38 @@ test('a slow corosync link is posted and does not flap; a cut one is only shown'
   expect(cluster.lives(12, link(14_000))).toEqual(['Corosync link 1 SLOW: over 10 ms']);
   expect(cluster.lives(2, link(9000))).toEqual([]);
   expect(cluster.lives(1, link(400))).toEqual(['Corosync link 1 is no longer slow']);
+});
+
+test('a broken bond does not read OK on a phone', () => {
+  const cluster = new Wired(NODES);
+  cluster.lives(1, bond('up', 'down'));
+  const { columns, rows } = cluster.report('network')!.table!;
+  expect(foldedRow(columns, rows[0]!).rest).toBe('Legs 1 of 2 · leg DOWN');
+});
+
+test('a lost leg is local only while no other node has lost one', () => {
+  const [one, all] = [new Wired(NODES), new Wired(NODES)];
+  one.lives(7, bond('up', 'down'));
+  all.lives(7, (_, ...rest) => bond('up', 'down')('n2', ...rest));
+  expect([one, all].map(({ news }) => news[0]?.facts?.['local'])).toEqual([true, false]);
+});
+
+test.each(['small', 'silent'])('a storage address that was %s and vanishes is not called mended', (result) => {
+  const cluster = new Wired(NODES);
+  const broken = storage(atThird(result));
+  cluster.lives(2, storage(fine));
+  cluster.lives(9, broken);
+  const gone: Answers = (node, question, fields) =>
+    node === 'n3' && question === 'addresses' ? [] : broken(node, question, fields);
+  expect(cluster.lives(3, gone)).toEqual(['Large frames to fd00::3 can no longer be checked']);
+});
+
+test('a slow corosync link is not called fast because its node died, which is a trouble of the nodes', () => {
+  const cluster = new Wired(NODES);
+  const answers: Answers = (node, question) =>
+    question === 'corosync' ? [{ link: 1, cut: 0, microseconds: node === 'n3' ? 14_000 : 400 }] : undefined;
+  cluster.lives(12, answers);
+  cluster.offline = ['n3'];
+  expect(cluster.lives(2, answers)).toEqual(['Corosync link 1 cannot be measured at n3, and is not slow elsewhere']);
+  expect(cluster.report('nodes')?.troubles).toMatchObject([{ key: 'nodes/unreachable', severity: 'error' }]);
 });

@@ -35,7 +35,7 @@ test('a dead server is posted at the second miss, not again when Proxmox notices
   expect(shares.minutes(1, all('hangs'))).toEqual([]);
   expect(shares.minutes(1)).toMatchInlineSnapshot(`
     [
-      "error: Share HANGS: nas on every node
+      "error: Share “nas” HANGS on every node
     No node can use it: most likely it is the server.
     Backup job nightly needs it in 4 h 58 min.
     Backups at risk: 101 proxy, 103 shop
@@ -53,7 +53,7 @@ test('a dead server is posted at the second miss, not again when Proxmox notices
 test('where one node hangs the server is not blamed, and running guests with disks there make it critical', () => {
   expect(night().minutes(2, at2('hangs', { guests: [103, 104] }))).toMatchInlineSnapshot(`
     [
-      "critical: Share HANGS: nas on ovh2
+      "critical: Share “nas” HANGS on ovh2
     Running guests cannot read or write their disks on it.
     It works on ovh1, ovh3, so the server runs.
     Disks on it: 103 shop
@@ -71,8 +71,8 @@ test('a backup within the hour leaves no time for a second miss, unless it is di
 test.each([
   ['stale', {}, 'Next: unmount it on ovh2'],
   ['failed', { why: 'Host is down' }, 'Host is down. It works on ovh1, ovh3'],
-  ['unmounted', {}, 'Share NOT MOUNTED: nas on ovh2'],
-  ['hangs', { path: '/srv/été 1', storages: [], source: '//files/été' }, 'Share HANGS: /srv/été 1 on ovh2'],
+  ['unmounted', {}, 'Share “nas” NOT MOUNTED on ovh2'],
+  ['hangs', { path: '/srv/été 1', storages: [], source: '//files/été' }, 'Share “/srv/été 1” HANGS on ovh2'],
 ])('a mount that is %s says so', (state, more, words) => {
   expect(night().minutes(4, at2(state, more))).toEqual([expect.stringContaining(words)]);
 });
@@ -92,7 +92,7 @@ test('when SSH fails after one miss, Proxmox confirms the alert and ends it', ()
       ofNodes('shares', () => 0),
     ),
   ).toEqual([]);
-  expect(shares.titles(5, listed('unknown'))).toEqual(['error: Share HANGS: nas on every node']);
+  expect(shares.titles(5, listed('unknown'))).toEqual(['error: Share “nas” HANGS on every node']);
   expect(shares.titles(1, listed('available'))).toEqual(['info: Share nas works again']);
 });
 
@@ -102,7 +102,7 @@ test('a NAS that sleeps at the same hour each day is posted again only when it o
   shares.at = T0 + 86_400;
   expect(shares.titles(5, all('hangs'))).toEqual([]);
   shares.at += 2 * 3600;
-  expect(shares.titles(1)).toEqual(['error: Share HANGS: nas on every node']);
+  expect(shares.titles(1)).toEqual(['error: Share “nas” HANGS on every node']);
 });
 
 test.each([504, null, { mounts: [{ path: '/mnt/pve/nas' }] }])('the answer %j is unknown, not a hung share', (said) => {
@@ -126,7 +126,7 @@ test('soft mounts under guests, and directories that do not know they are on a s
 test('when it spreads to a node with guests on it, that alarms by itself and nothing is resolved', () => {
   const shares = night();
   shares.minutes(2, at2('hangs'));
-  expect(shares.titles(2, all('hangs', { guests: [101] }))).toEqual(['critical: Share HANGS: nas on every node']);
+  expect(shares.titles(2, all('hangs', { guests: [101] }))).toEqual(['critical: Share “nas” HANGS on every node']);
   expect(shares.titles(1, all('ok'))).toEqual(['info: Share nas works again', 'info: Share nas works again']);
 });
 
@@ -138,6 +138,6 @@ test('what Proxmox told first is not told again when SSH is back, unless guests 
     return shares;
   };
   expect(told().titles(2, { ...all('ok'), ...listed('available') })).toEqual(['info: Storage nas is available again']);
-  expect(told().titles(2, all('hangs', { guests: [101] }))).toEqual(['critical: Share HANGS: nas on every node']);
-  expect(told().titles(2, listed('available'))).toContain('error: Share HANGS: nas on every node');
+  expect(told().titles(2, all('hangs', { guests: [101] }))).toEqual(['critical: Share “nas” HANGS on every node']);
+  expect(told().titles(2, listed('available'))).toContain('error: Share “nas” HANGS on every node');
 });

@@ -44,7 +44,7 @@ test('a dead SAN switch is one incident for all nodes', async () => {
 test('a share that hangs is one incident, also after Proxmox has noticed', async () => {
   setShareHanging(world.simulator.world, true);
   await minutes(12);
-  await world.oscar.reads('Share HANGS: backups on every node', 'Backups at risk: 101 proxy');
+  await world.oscar.reads('Share “backups” HANGS on every node', 'Backups at risk: 101 proxy');
   setShareHanging(world.simulator.world, false);
   await minutes(2);
   await world.oscar.reads('Resolved: Share backups works again');

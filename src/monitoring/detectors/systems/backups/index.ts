@@ -1,3 +1,4 @@
+import { BACKUPS_PACE } from '../../../../core/system-paces.ts';
 import type { SystemAdvice } from '../../../../core/systems.ts';
 import { span } from '../../../../core/text/format.ts';
 import { someOf } from '../../guest-names.ts';
@@ -9,8 +10,6 @@ import { type Need, needsOf, TOO_OLD } from './needs.ts';
 
 /** Backups of what Proxmox does not back up. One that is not found may be made in a way the bot cannot see: advice, never an alert. */
 
-/** Seconds. Listing a datastore reads a folder for each group. */
-const SELDOM = 6 * 3600;
 /** Seconds that something may be without, before the daily report says so. */
 const GRACE = 86_400;
 
@@ -29,7 +28,7 @@ const backups: System<BackupsMemory> = {
     const { pace, systems } = scene.world.limits;
     const ask = (endpoint: string, last?: Reading<unknown>) => ({
       endpoint,
-      every: last?.good && !last.failed ? SELDOM : pace.health,
+      every: last?.good && !last.failed ? BACKUPS_PACE : pace.health,
     });
     const { nodes } = scene.world;
     const node = Object.keys(nodes).find((one) => nodes[one]!.online);
@@ -62,6 +61,7 @@ const backups: System<BackupsMemory> = {
       lines: ['Backup jobs of Proxmox save only guests. These need a backup of their own.'],
       table: { columns: ['What', 'Last backup'], rows: rows.map((one) => [one.what, ageOf(one, scene.at)]) },
       advice: missing.map((one) => adviceOf(one, scene.at)),
+      commands: [...new Set(missing.flatMap(({ command }) => command ?? []))],
       recovery: all.map(({ what, where }) => `Backup of ${what}: ${where ?? 'none known'}.`),
       news: noted(memory, all, scene.at),
     };
@@ -97,8 +97,8 @@ const adviceOf = ({ name, what, lacking = what, last, risk, how }: Rated, at: nu
   key: `backups/${name}`,
   says: `No backup found${last ? ` for ${span(at - last.at)}` : ''}: ${lacking}. ${risk}`,
   next: name.startsWith('key/')
-    ? `${how}, and note where in the config: systems.backups.elsewhere.${name}.`
-    : `${how}. If you have a backup, note where in the config: systems.backups.elsewhere.${name}.`,
+    ? `${how}. Then add “${name}: WHERE” to systems.backups.elsewhere in the config.`
+    : `${how}. If you have a backup, add “${name}: WHERE” to systems.backups.elsewhere in the config.`,
 });
 
 const unknownOf = ({ storages, pools, hosts, etcd, store }: BackupsMemory): string[] =>

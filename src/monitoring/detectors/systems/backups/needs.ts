@@ -12,6 +12,8 @@ export interface Need {
   readonly lacking?: string;
   readonly risk: string;
   readonly how: string;
+  /** To schedule. */
+  readonly command?: string;
   readonly last?: { readonly at: number; readonly where: string };
   /** Seconds, where not {@link TOO_OLD}. */
   readonly tooOld?: number;
@@ -33,6 +35,8 @@ export function needsOf(memory: BackupsMemory, scene: Scene): Need[] {
 const HOLDS_ETC = /^(?:.*[-_])?(?:etc|root|rootfs)\.m?pxar/;
 const HOLDS_PVE = /^(?:.*[-_])?(?:(?:etc)?pve|pve-?cluster|root|rootfs)\.m?pxar/;
 
+const HOST_BACKUP = 'proxmox-backup-client backup etc.pxar:/etc pve.pxar:/etc/pve';
+
 function ofNodes(hosts: readonly HostBackup[], { at, world }: Scene): Need[] {
   const nodes = Object.keys(world.nodes).sort();
   if (nodes.length === 0) return [];
@@ -48,7 +52,8 @@ function ofNodes(hosts: readonly HostBackup[], { at, world }: Scene): Need[] {
       name: 'etc-pve',
       what: '/etc/pve',
       risk: 'It holds the storages, users, firewall and jobs of the cluster.',
-      how: 'schedule proxmox-backup-client backup etc.pxar:/etc pve.pxar:/etc/pve on a node',
+      how: 'schedule a host backup on one node',
+      command: HOST_BACKUP,
       last: oldestFirst(HOLDS_PVE).at(-1)!.last,
     },
     {
@@ -56,7 +61,8 @@ function ofNodes(hosts: readonly HostBackup[], { at, world }: Scene): Need[] {
       what: '/etc of the nodes',
       lacking: without.length < nodes.length ? `/etc of ${someOf(without, 3)}` : undefined,
       risk: 'A reinstalled node needs its network and storage settings.',
-      how: 'schedule proxmox-backup-client backup etc.pxar:/etc pve.pxar:/etc/pve on each node',
+      how: 'schedule a host backup on each node',
+      command: HOST_BACKUP,
       last: etc[0]!.last,
     },
   ];
@@ -124,7 +130,8 @@ function ofStore({ store, guest }: BackupsMemory, { world }: Scene): Need[] {
       name: 'store',
       what: 'Bascule’s store',
       risk: 'It holds the audit, and when each SSH access ends.',
-      how: 'schedule bascule backup FILE',
+      how: 'schedule its backup where the bot runs',
+      command: 'bascule backup FILE',
       last: found.length > 0 ? { at: Math.max(...found.map(({ at }) => at)), where } : undefined,
       isUnread: store.failed !== undefined,
     },

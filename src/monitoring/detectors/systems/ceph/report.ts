@@ -1,6 +1,6 @@
 import type { Table } from '../../../../core/card.ts';
 import type { SystemAdvice } from '../../../../core/systems.ts';
-import { count, duration, percent, usedOf } from '../../../../core/text/format.ts';
+import { count, duration, percent, size } from '../../../../core/text/format.ts';
 import { someOf } from '../../guest-names.ts';
 import { checkOf, type Disk, groupsThatAre, type Status } from './answers.ts';
 
@@ -23,7 +23,8 @@ export function linesOf(status: Status, rate: number): string[] {
   return [
     isCopying && `All copies are back in about ${duration(Math.ceil(toCopy / rate / 60) * 60)}, at this speed.`,
     `Disks (OSDs): ${osds.up} of ${osds.total} up, ${osds.in} in`,
-    space.total && `Space, all copies counted: ${usedOf(space.used, space.total)}`,
+    space.total &&
+      `Space, all copies counted: ${space.used === undefined ? 'unknown' : size(space.used)} of ${size(space.total)}`,
     monitors.total && `Monitors: ${monitors.quorum.length} of ${monitors.total} in quorum`,
     manager && `Manager: ${manager.active ? 'active' : 'NONE active'}, ${manager.spares ?? 'unknown'} on standby`,
     files?.ranks.length && `CephFS: ${someOf(files.ranks, 3)}, ${files.spares} on standby`,

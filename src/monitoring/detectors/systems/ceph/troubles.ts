@@ -1,3 +1,4 @@
+import { someOf } from '../../guest-names.ts';
 import type { Scene, Trouble } from '../system.ts';
 import { worsened } from '../worsened.ts';
 import { checkOf, type Status } from './answers.ts';
@@ -24,7 +25,8 @@ export function factsOf(status: Status) {
 export function troublesOf(good: Good, { failed, tree }: CephMemory, scene: Scene): Stated[] {
   const { status } = good;
   const disks = tree?.disks ?? [];
-  const [still, lost, weak] = [standstills(status, disks), loss(status), weaknesses(status, disks)];
+  const [still, lost] = [standstills(status, disks), loss(status)];
+  const weak = weaknesses(status, disks).map((finding) => withAbsentNodes(finding, scene));
   const silent = Object.values(failed).find(({ is, at, since }) => is === 'silent' && at - since >= SILENCE);
   const grave = [
     ...(silent ? [silence(silent)] : []),
@@ -33,6 +35,15 @@ export function troublesOf(good: Good, { failed, tree }: CephMemory, scene: Scen
   ];
   const warning = weak.length > 0 ? [health(weak, grave.length > 0, good, scene)] : outgrown(grave, scene);
   return [...grave, ...warning, ...flagsLeft(good)];
+}
+
+/** Nobody can start a disk or a monitor on a node that is away, and it needs no replacing. */
+function withAbsentNodes(finding: Finding, { world }: Scene): Finding {
+  const { nodes = [], next } = finding;
+  const { away, there } = Object.groupBy(nodes, (node) => (world.nodes[node]?.online === false ? 'away' : 'there'));
+  if (!away) return finding;
+  const first = `bring back ${someOf(away, 3)}, which ${away.length > 1 ? 'are' : 'is'} unreachable.`;
+  return { ...finding, next: `${first} ${there ? `On ${someOf(there, 3)}, ${next}` : 'Stop no other node now.'}` };
 }
 
 function outgrown([worse]: readonly Stated[], { world }: Scene): Stated[] {

@@ -1,4 +1,5 @@
 import type { News } from '../../../../core/news.ts';
+import { NODES_UNREACHABLE } from '../../../../core/systems.ts';
 import { count } from '../../../../core/text/format.ts';
 import { someOf } from '../../guest-names.ts';
 import { isIgnored } from '../detector.ts';
@@ -58,7 +59,7 @@ export function judge(memory: HostsMemory, scene: Scene): Judged | undefined {
     ...judgeVersions(memory, scene),
     state: many ? `${many} of ${nodes.length} ${how}` : `${count(nodes.length, 'node')} online`,
     seenAt: Math.min(scene.at, ...nodes.flatMap((node) => (members[node]!.online && memory.up[node]?.at) || [])),
-    troubles,
+    troubles: away.length > 0 ? [unreachable(away, scene), ...troubles] : troubles,
     ended,
     news,
     unknown: [...(away.length > 0 ? [`${someOf(away, 3)}: unreachable`] : []), ...unknownOf(memory, nodes, scene)],
@@ -73,6 +74,19 @@ export function judge(memory: HostsMemory, scene: Scene): Judged | undefined {
     ],
   };
 }
+
+/** Only shown: each node has its own alert. */
+const unreachable = (away: readonly string[], { at }: Scene): Trouble => ({
+  key: NODES_UNREACHABLE,
+  severity: 'error',
+  title: `UNREACHABLE: ${someOf(away, 3)}`,
+  means: ['Disks, links and tunnels there are missing in other systems too.'],
+  next: `check power and network of ${someOf(away, 3)}, unless that is planned.`,
+  seenAt: at,
+  after: 'shown',
+  subject: 'Nodes',
+  over: 'All nodes are online',
+});
 
 const ownTroubles = (memory: HostsMemory, node: string, others: readonly Standing[]): Trouble[] => [
   ...serviceTroubles(

@@ -27,8 +27,10 @@ export function judgeBonds(bonds: readonly Bond[]): Findings {
     ({ name, mode, lacp, legs }) =>
       `${name} (${mode}${lacp ? ', LACP' : ''}; ${legs.map((leg) => leg.name).join(', ')})`,
   );
+  const unwell = bonds.filter((bond) => !isWell(bond));
+  const isOneNode = nodesOf(unwell).length === 1;
   return {
-    troubles: bonds.filter((bond) => !isWell(bond)).map(troubleOf),
+    troubles: unwell.map((bond) => ({ ...troubleOf(bond), facts: { local: isOneNode && bond.carries } })),
     lines: bonds.length > 0 ? [`Bonds with all legs: ${bonds.filter(isWell).length} of ${bonds.length}.`] : [],
     advice: bonds.flatMap(adviceOf),
     recovery: [...built].map(([how, same]) => `Bond ${how} on ${someOf(nodesOf(same), 6)}.`),
@@ -82,11 +84,16 @@ function adviceOf({ node, name, mode, lacp, legs }: Bond) {
 }
 
 export const bondTable = (bonds: readonly Bond[]): Table => ({
-  columns: ['Node', 'Bond', 'Legs', 'LACP'],
+  columns: ['Node', 'Bond', 'Legs', 'State'],
   rows: bonds
     .toSorted((a, b) => Number(isWell(a)) - Number(isWell(b)))
-    .map((bond) => {
-      const agreed = bond.carries && legsIn(bond, 'refused').length === 0 ? 'OK' : 'NO';
-      return [bond.node, bond.name, `${legsIn(bond, 'up').length} of ${bond.legs.length}`, bond.lacp ? agreed : 'off'];
-    }),
+    .map((bond) => [bond.node, bond.name, `${legsIn(bond, 'up').length} of ${bond.legs.length}`, stateOf(bond)]),
 });
+
+/** A phone shows it without its heading. */
+function stateOf(bond: Bond): string {
+  if (!bond.carries) return 'DOWN';
+  if (legsIn(bond, 'down').length > 0) return 'leg DOWN';
+  if (!isWell(bond)) return 'LACP NOT agreed';
+  return bond.lacp ? 'OK, LACP' : 'OK, no LACP';
+}

@@ -15,6 +15,7 @@ export function judgeCorosync(memory: NetworkMemory, scene: Scene): Findings[] {
   const all = lastGood(memory.corosync, scene)
     .filter(({ node }) => nodes[node]?.online !== false)
     .flatMap(({ facts, ...seen }) => facts.map((one) => ({ ...one, ...seen, ms: (one.microseconds ?? 0) / 1000 })));
+  const away = Object.keys(nodes).filter((node) => !nodes[node]!.online);
   const allSlow = all.filter(({ link, ms }) => ms > (memory.slow.includes(link) ? FAST_AGAIN : SLOW));
   memory.slow = [...new Set(allSlow.map(({ link }) => link))];
   return [...Map.groupBy(all, ({ link }) => link)].map(([link, ends]) => {
@@ -58,10 +59,20 @@ export function judgeCorosync(memory: NetworkMemory, scene: Scene): Findings[] {
       says: `${subject} takes more than the ${WANTED} ms that Proxmox needs.`,
       next: 'give corosync a network of its own.',
     };
+    // A node reports its slowest peer, so the link looks fast as soon as that peer is gone.
+    const unseen = someOf([...away, ...nodesOf(alone.length > 0 ? alone : cut)], 3);
     return {
+      key: isSlow.key,
+      ended: unseen ? `${subject} cannot be measured at ${unseen}, and is not slow elsewhere` : undefined,
       troubles: [...(cut.length > 0 ? [isCut] : []), ...(slow.length > 0 ? [isSlow] : [])],
       lines: alone.length < ends.length ? [`${subject}: ${takes}.`] : [],
       advice: worst.ms > WANTED ? [advice] : [],
     };
   });
+}
+
+/** The end of a link's trouble, when no node reports that link any more. */
+export function unmeasured(key: string): string | undefined {
+  const link = /^network\/corosync\/(\d+)\//.exec(key)?.[1];
+  return link && `Corosync link ${link} is no longer measured`;
 }

@@ -72,8 +72,15 @@ export const judgeFrames = (memory: NetworkMemory, scene: Scene): Findings[] =>
     } as const;
     const trouble =
       cut.length > 0 ? unreachable(network, cut, paths) : small.length > 0 && lost(network, small, paths, members, mtu);
+    const reached = new Set(paths.filter(({ result }) => result === 'ok').map(({ address }) => address));
+    const unproved = (memory.unreached?.[network] ?? []).filter((address) => !reached.has(address));
+    memory.unreached = {
+      ...memory.unreached,
+      [network]: [...new Set([...cut, ...small].map(({ address }) => address))],
+    };
     return {
       key: about.key,
+      ended: unproved.length > 0 ? `Large frames to ${someOf(unproved, 3)} can no longer be checked` : undefined,
       troubles: trouble ? [{ ...about, ...trouble }] : [],
       lines: [`MTU ${mtu} in ${network}: ${passed} of ${count(paths.length, 'path')} OK.`],
       unknown: never.length > 0 ? [`Large frames ${named(never)}: no ping was ever answered`] : [],

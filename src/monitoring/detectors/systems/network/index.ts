@@ -1,12 +1,14 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
+import { unhurried } from '../../../../core/system-paces.ts';
+import { SITE_LINK_CUT } from '../../../../core/systems.ts';
 import { count } from '../../../../core/text/format.ts';
 import { name, rows } from '../../read.ts';
 import { isIgnored } from '../detector.ts';
 import { askNodes, keep, lastGood, nodeEndpoint, nodeQuestion, unread } from '../readings.ts';
 import type { Ask, Judged, Scene, System } from '../system.ts';
 import { bondKey, bondsOf, bondTable, judgeBonds } from './bonds.ts';
-import { judgeCorosync } from './corosync.ts';
+import { judgeCorosync, unmeasured } from './corosync.ts';
 import { frameTargets, judgeFrames } from './frames.ts';
 import { ANSWERS, type NetworkMemory, type Question } from './memory.ts';
 import { judgeMustAnswer } from './must-answer.ts';
@@ -53,11 +55,11 @@ function see(memory: NetworkMemory, seen: Observation): void {
     if (result === 'ok' || result === 'small') memory.answered[`${node} ${address}`] = true;
 }
 
-/** Of the last report's troubles, those whose bond, network or address is gone. */
-function removed(there: ReadonlySet<string>, { world }: Scene): Record<string, string> {
+/** Of the last report's troubles, those whose bond, network, link or address is gone. */
+function removed(there: ReadonlySet<string>, { world }: Scene): [string, string][] {
   const before = world.systems.find(({ system }) => system === 'network')?.troubles ?? [];
-  const gone = before.filter(({ key }) => !there.has(key) && !/^network\/(sites$|corosync\/)/.test(key));
-  return Object.fromEntries(gone.map(({ key }) => [key, `${key} is no longer there`]));
+  const gone = before.filter(({ key }) => !there.has(key) && key !== SITE_LINK_CUT);
+  return gone.map(({ key }) => [key, unmeasured(key) ?? `${key} is no longer there`]);
 }
 
 function judge(memory: NetworkMemory, scene: Scene): Judged | undefined {
@@ -94,7 +96,10 @@ function judge(memory: NetworkMemory, scene: Scene): Judged | undefined {
     state: worst ? `${worst.brief}${troubles.length > 1 ? `, ${troubles.length - 1} more` : ''}` : calm,
     seenAt: answers.reduce((oldest, { at }) => Math.min(oldest, at), scene.at),
     troubles,
-    ended: removed(new Set(there), scene),
+    ended: Object.fromEntries([
+      ...removed(new Set(there), scene),
+      ...found.flatMap(({ key, ended }) => (key && ended ? [[key, ended]] : [])),
+    ]),
     lines,
     unknown,
     ...(bonds.length > 0 ? { table: bondTable(bonds) } : {}),
@@ -120,7 +125,7 @@ const network: System<NetworkMemory> = {
   },
   frozen: true,
   asks(memory, scene) {
-    const seldom = 5 * scene.world.limits.pace.systems;
+    const seldom = unhurried(scene.world.limits.pace);
     return [
       ...askNodes('bonds', memory.bonds, scene),
       ...askNodes('ovsbonds', memory.ovsbonds, scene),

@@ -48,6 +48,8 @@ export type NetworkMemory = { readonly [Q in Question]: Readings<Fact<Q>[]> } & 
   readonly ips: Record<string, string>;
   /** By `node address`: it has answered a ping. One that never has may be behind a firewall, or on a bridge of its own. */
   readonly answered: Record<string, true>;
+  /** By storage network: the addresses that its trouble did not reach when it was last judged. */
+  unreached?: Record<string, string[]>;
   /** Corosync links that were slow and are not yet fast again. */
   slow: number[];
   /** A link between sites was proved to be cut, and has not worked since. */
@@ -58,6 +60,8 @@ export type NetworkMemory = { readonly [Q in Question]: Readings<Fact<Q>[]> } & 
 export interface Findings {
   /** That its trouble has or would have, where it is about one thing that can be removed. */
   readonly key?: string;
+  /** The title of that trouble's end, where it went out of sight and was not seen mended. */
+  readonly ended?: string;
   /** `brief`: for `system list`. */
   readonly troubles: readonly (Trouble & { readonly brief: string })[];
   readonly lines: readonly string[];

@@ -1,3 +1,4 @@
+import { SITE_LINK_CUT } from '../../../../core/systems.ts';
 import type { Site } from '../../../../core/where.ts';
 import { someOf } from '../../guest-names.ts';
 import type { Scene } from '../system.ts';
@@ -75,7 +76,7 @@ export function judgeSites(memory: NetworkMemory, scene: Scene): Findings {
   memory.siteCut = cut.length > 0 || (memory.siteCut && silent.length > 0);
   const names = (cut.length > 0 ? cut : silent).map(({ name }) => name).join(', ');
   const trouble = {
-    key: 'network/sites',
+    key: SITE_LINK_CUT,
     severity: 'critical',
     brief: 'Site link CUT',
     title: `Site link CUT: ${names}`,

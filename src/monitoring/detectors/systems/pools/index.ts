@@ -1,3 +1,4 @@
+import { unhurried } from '../../../../core/system-paces.ts';
 import type { SystemAdvice } from '../../../../core/systems.ts';
 import { count } from '../../../../core/text/format.ts';
 import { someOf } from '../../guest-names.ts';
@@ -21,7 +22,7 @@ function asks(memory: PoolsMemory, { world: { nodes, limits } }: Scene): Ask[] {
   return Object.entries(memory.nodes).flatMap(([node, { good }]) => {
     if (!good?.facts.length || !nodes[node]?.online) return [];
     const bad = good.facts.filter(isBad);
-    const every = bad.length > 0 ? 5 * limits.pace.systems : limits.pace.slow;
+    const every = bad.length > 0 ? unhurried(limits.pace) : limits.pace.slow;
     return [
       ...(withAgent.has(node) ? [nodeEndpoint(node, 'disks')] : []),
       ...(withAgent.has(node) && !memory.unlabelled[node] ? [] : [`/nodes/${node}/disks/list?skipsmart=1`]),

@@ -1,3 +1,4 @@
+import { unhurried } from '../../../../core/system-paces.ts';
 import { someOf } from '../../guest-names.ts';
 import { ANSWERED, askNodes, nodeQuestion, unread } from '../readings.ts';
 import type { Ask, Judged, Scene, System, Trouble } from '../system.ts';
@@ -15,7 +16,7 @@ function asks(memory: SanMemory, scene: Scene): Ask[] {
   const withAgent = new Set(limits.withAgent.filter((node) => memory.iscsi[node]?.failed?.status !== ANSWERED.refused));
   // LVM reads every volume, and freezes with one that has no path.
   const mayAskLvm = (node: string) => withAgent.has(node) && !memory.standing[`san/${node}/cut-off`];
-  const ofLvm = askNodes('lvm', memory.lvm, scene, 5 * limits.pace.systems);
+  const ofLvm = askNodes('lvm', memory.lvm, scene, unhurried(limits.pace));
   return [
     ...askNodes('multipath', memory.multipath, scene),
     ...askNodes('iscsi', memory.iscsi, scene),

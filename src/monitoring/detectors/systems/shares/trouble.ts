@@ -93,7 +93,7 @@ export function troubleOf(share: Share, { jobs, troubled, absences }: SharesMemo
       key: state === 'away' ? `storage/${name}` : `${shareKey(name)}${stands ? '/disks' : ''}`,
       severity: stands ? 'critical' : isEverywhere ? 'error' : 'warning',
       nature: stands ? 'data' : 'wire',
-      title: `Share ${WORDS[state]}: ${name} on ${where}`,
+      title: `Share “${name}” ${WORDS[state]} on ${where}`,
       means: [
         ...(stands ? ['Running guests cannot read or write their disks on it.'] : []),
         why ? `${why}. ${says}` : says,

@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest';
+import { slowestPaces } from '../../../src/core/system-paces.ts';
+import { asks, DEFAULT_LIMITS } from '../../../src/monitoring/detectors/index.ts';
+import { Living } from '../../monitoring/living.ts';
+
+test('the report of the network is judged old by the pace at which corosync is asked', () => {
+  const limits = { ...DEFAULT_LIMITS, withAgent: ['a'], pace: { ...DEFAULT_LIMITS.pace, systems: 7 } };
+  const watch = new Living();
+  watch.sees(
+    '/cluster/status',
+    [
+      { type: 'cluster', name: 'off', quorate: 1, nodes: 1 },
+      { type: 'node', name: 'a', online: 1 },
+    ],
+    1000,
+  );
+  expect(asks(watch.memory, 1000, limits)).toContainEqual({
+    endpoint: 'ssh:a/corosync',
+    every: slowestPaces(limits.pace).network,
+  });
+});
