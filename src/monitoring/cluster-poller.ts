@@ -22,6 +22,7 @@ import { ClusterMemory } from './memory.ts';
 import { MissingNodes } from './missing-nodes.ts';
 import { NodeLinks } from './node-links.ts';
 import type { PollCounts, PollerParts } from './parts.ts';
+import { RestingNodes } from './resting-nodes.ts';
 import { SystemLooks } from './system-looks.ts';
 
 /** What was seen may make something else worth a look, and that again. */
@@ -43,6 +44,7 @@ export class ClusterPoller {
   readonly #connection: ClusterConnection;
   readonly #parts: PollerParts;
   readonly #calendar = new Calendar();
+  readonly #resting = new RestingNodes();
   readonly #pbsCalendar = new Calendar();
   readonly #nodeLooks: NodeLinks | undefined;
   readonly #missing: MissingNodes;
@@ -74,6 +76,7 @@ export class ClusterPoller {
   async hear(observation: Observation): Promise<void> {
     await this.#seen.recall();
     await this.#seen.see(observation);
+    this.#resting.wake();
     this.#calendar.hasten((endpoint) => /^\/cluster\/|\/(replication|tasks)(\?|$)/.test(endpoint));
     await this.#seen.tell();
   }
@@ -126,7 +129,8 @@ export class ClusterPoller {
     await this.#seen.tell();
     if (ended !== '' && ended !== this.#known.ended) this.#hastenBackups();
     // What the first answers made known is due as well: where backups are kept, at the first look of all.
-    await this.#askAll([...due.filter(({ node }) => node !== undefined), ...this.#due()]);
+    const ofNodes = [...due.filter(({ node }) => node !== undefined), ...this.#due()];
+    await this.#askAll(this.#resting.awake(ofNodes, this.#parts.clock.now() / 1000));
     for (let depth = 0; depth < DEPTH; depth += 1) {
       const also = alsoLook(this.#seen.memory!.parts, this.#parts.clock.now() / 1000);
       if (also.length === 0) break;
@@ -158,7 +162,7 @@ export class ClusterPoller {
         await setImmediate();
         begun = performance.now();
       }
-      await this.#told(answer);
+      this.#resting.see(await this.#told(answer), this.#known);
     }
   }
 

@@ -74,6 +74,21 @@ test('no node is asked about replication until the look that finds the first job
   expect(asked).toContain('/nodes/node3/replication');
 });
 
+test('of sixty nodes only one whose job fails is asked between two runs, and all when they are due or a job changes', async () => {
+  const job = { id: '102-0', guest: 102, target: 'node3', last_sync: 1, fail_count: 1, next_sync: 1_800_000_000 };
+  const instead: Record<string, unknown> = { '/nodes/node2/replication': [job] };
+  const { minute, asked } = watching(60, instead);
+  const askedNext = async () => {
+    await minute();
+    return asked.splice(0).filter((endpoint) => /^\/nodes\/.*\/replication$/.test(endpoint)).length;
+  };
+  const counts: number[] = [];
+  while (counts.length < 8) counts.push(await askedNext());
+  expect(counts).toEqual([60, 60, 1, 1, 1, 1, 60, 1]);
+  instead['/cluster/replication'] = [job];
+  expect(await askedNext()).toBe(60);
+});
+
 test('what is heard while the store writes is never stored as told without its news', async () => {
   const { poller, stored, answer, writing } = watching(3);
   const degraded = (name: string) => poller.hear(answer('/nodes/node1/disks/zfs', [{ name, health: 'DEGRADED' }]));

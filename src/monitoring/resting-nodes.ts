@@ -1,0 +1,65 @@
+import { hash } from 'node:crypto';
+import type { Observation } from '../core/news.ts';
+import { type JobRow, readJobRows } from './detectors/replication/job.ts';
+import type { Known, Question } from './endpoints.ts';
+
+/** With fewer nodes the questions cost little, and a run that somebody starts by hand is seen within the minute. */
+const MANY = 50;
+/** Seconds. */
+const LONGEST = 300;
+
+const OF_NODE = /^\/nodes\/[^/]+\/replication$/;
+
+/**
+ * Between two runs a node has nothing new to tell of its replication, so in a large cluster it is not asked until its next
+ * job is due. A webhook, or any change of nodes, HA or jobs, ends every rest.
+ */
+export class RestingNodes {
+  /** By endpoint, epoch seconds. */
+  readonly #rests = new Map<string, { readonly from: number; readonly until: number }>();
+  #known: Known | undefined;
+  #jobs = '';
+  #isLargeAndWhole = false;
+
+  /** `known`: after that answer. */
+  see({ endpoint, status, data, at }: Observation, known: Known): void {
+    if (known.nodes !== this.#known?.nodes || known.ha !== this.#known.ha) {
+      const online = Object.values(known.nodes);
+      this.#isLargeAndWhole = online.length > MANY && !online.includes(false);
+      this.#known = known;
+      this.wake();
+    }
+    if (!this.#isLargeAndWhole || status !== 200 || !Array.isArray(data)) return;
+    if (endpoint === '/cluster/replication') this.#seeJobs(readJobRows(data));
+    else if (OF_NODE.test(endpoint)) {
+      const next = readJobRows(data)
+        .filter(({ disable }) => !disable)
+        .map((job) => (isWaiting(job, at) ? job.next_sync : at));
+      this.#rests.set(endpoint, { from: at, until: Math.min(at + LONGEST, ...next) });
+    }
+  }
+
+  wake(): void {
+    this.#rests.clear();
+  }
+
+  awake(due: readonly Question[], at: number): Question[] {
+    return due.filter(({ endpoint }) => {
+      const rest = this.#rests.get(endpoint);
+      return !rest || at < rest.from || at >= rest.until;
+    });
+  }
+
+  /** Whatever their order. */
+  #seeJobs(jobs: readonly JobRow[]): void {
+    const lines = jobs.map(
+      (job) => `${job.id} ${job.source} ${job.target} ${job.schedule} ${job.disable} ${job.remove_job}`,
+    );
+    const digest = hash('sha1', lines.sort().join());
+    if (digest !== this.#jobs) this.wake();
+    this.#jobs = digest;
+  }
+}
+
+const isWaiting = ({ fail_count, pid, last_sync, remove_job }: JobRow, at: number): boolean =>
+  fail_count === 0 && pid === undefined && remove_job === undefined && last_sync > 0 && last_sync <= at;
