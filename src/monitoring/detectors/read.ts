@@ -21,6 +21,11 @@ export function maybe<S extends z.ZodType>(schema: S) {
   return schema.optional().catch(undefined);
 }
 
+/** Absent, or unreadable, is `value`. With `catch` alone an error would be made for each row that lacks it. */
+export function orElse<T extends string | number | boolean>(schema: z.ZodType<T>, value: NoInfer<T>) {
+  return maybe(schema).transform((read) => read ?? value);
+}
+
 const compiled = new WeakMap<z.ZodType, z.ZodType>();
 
 /** Compiling pays for a schema that is made once, at the top of its file. */

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { flag, maybe, name, num, ofType, once, rows, text } from './read.ts';
+import { flag, maybe, name, num, ofType, once, orElse, rows, text } from './read.ts';
 
 /** `/cluster/resources`, read. Pure. */
 
@@ -7,10 +7,10 @@ const storageRow = z.object({
   type: z.literal('storage'),
   storage: name,
   node: name,
-  status: text.catch('unknown'),
-  shared: flag.catch(false),
+  status: orElse(text, 'unknown'),
+  shared: orElse(flag, false),
   plugintype: maybe(name),
-  content: text.catch(''),
+  content: orElse(text, ''),
   disk: maybe(num),
   maxdisk: maybe(num),
 });
@@ -20,9 +20,9 @@ const guestRow = z.object({
   type: z.enum(['lxc', 'qemu']),
   vmid: num,
   node: name,
-  status: text.catch('unknown'),
+  status: orElse(text, 'unknown'),
   name: maybe(name),
-  template: flag.catch(false),
+  template: orElse(flag, false),
   lock: maybe(name),
   hastate: maybe(name),
   pool: maybe(name),
@@ -34,7 +34,7 @@ export type GuestRow = z.output<typeof guestRow>;
 const nodeRow = z.object({
   type: z.literal('node'),
   node: name,
-  status: text.catch('unknown'),
+  status: orElse(text, 'unknown'),
   uptime: maybe(num),
   mem: maybe(num),
   maxmem: maybe(num),

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { Detector, DetectorWorld, GuestName, News, Step } from '../../core/news.ts';
 import { stopCopy } from '../../core/pve/second-copy.ts';
 import { guestNames, someOf } from './guest-names.ts';
-import { flag, name, num, pathOf, rows } from './read.ts';
+import { flag, name, num, orElse, pathOf, rows } from './read.ts';
 
 /**
  * Guests that run on a node although they belong to another: they were started elsewhere while that node was cut off, and
@@ -53,7 +53,7 @@ const jobRow = z.object({
   guest: num,
   source: name.optional(),
   target: name,
-  disable: flag.catch(false),
+  disable: orElse(flag, false),
 });
 
 export const twiceDetector: Detector<TwiceMemory> = {

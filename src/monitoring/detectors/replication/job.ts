@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { isRealTime, type ReplicationHealth, replicationHealth } from '../../../core/pve/replication.ts';
-import { flag, maybe, name, num, once, rows, text } from '../read.ts';
+import { flag, maybe, name, num, once, orElse, rows, text } from '../read.ts';
 
 /** One row of `/nodes/N/replication` and what it means at a time. Pure. */
 
@@ -10,13 +10,13 @@ const jobRow = z.object({
   source: maybe(name),
   target: name,
   schedule: maybe(text),
-  disable: flag.catch(false),
+  disable: orElse(flag, false),
   remove_job: maybe(text),
-  last_sync: num.catch(0),
-  last_try: num.catch(0),
-  next_sync: num.catch(0),
-  fail_count: num.catch(0),
-  duration: num.catch(0),
+  last_sync: orElse(num, 0),
+  last_try: orElse(num, 0),
+  next_sync: orElse(num, 0),
+  fail_count: orElse(num, 0),
+  duration: orElse(num, 0),
   pid: maybe(num),
   error: maybe(text),
 });
