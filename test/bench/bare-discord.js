@@ -6,8 +6,7 @@ const { DISCORD_API, BOT_TOKEN } = process.env;
 const client = new Client({ intents: [], rest: { api: DISCORD_API, globalRequestsPerSecond: 1000 } });
 client.on(Events.InteractionCreate, async (interaction) => {
   if (!interaction.isChatInputCommand()) return;
-  // The same request as Bascule's: the time that the stand-in takes to write its reply is measured too.
-  await interaction.deferReply({ withResponse: true });
+  await interaction.deferReply();
   await interaction.editReply('pong');
 });
 const ready = new Promise((resolve) => client.once(Events.ClientReady, resolve));
