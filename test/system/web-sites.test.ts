@@ -134,7 +134,8 @@ ${more}}
 
   test('is reached over http, gets a certificate by its own challenge, and then has https', async () => {
     expect(await done('proxy.site', site())).toMatchObject({ changed: true });
-    expect(await opens('wiki.example.org')).toMatch(/^301/);
+    // After a reload, an old worker of nginx may still take a connection.
+    await expect.poll(() => opens('wiki.example.org'), { timeout: 10_000 }).toMatch(/^301/);
     expect(await done('proxy.certificate', about)).toMatchObject({ changed: true });
     expect(await done('proxy.site', site({ https: true }))).toMatchObject({ https: true });
     expect(await opens('wiki.example.org', true)).toBe('200 the wiki');
