@@ -117,7 +117,7 @@ async function hookToPost(slack: FakeSlack, simulator: Simulator, url: string): 
   for (let n = 0; n < HOOKS; n += 1) {
     const node = `rack${n}`;
     const [begun, before] = [performance.now(), process.cpuUsage()];
-    const posted = slack.waitFor(() => slack.visibleText(slack.world.messages.at(-1)!).includes(`${node}:`));
+    const posted = slack.waitFor(() => slack.visibleText(slack.world.messages.at(-1)!).includes(`: ${node},`));
     const status = await simulator.notify(url, SECRET, fencing(node));
     if (status !== 202) throw new Error(`a webhook was answered ${status}`);
     await posted;
@@ -148,7 +148,7 @@ async function plugToCard(slack: FakeSlack, simulators: readonly Simulator[]): P
       await systemClock.wait((n * 10_000) / simulators.length);
       const begun = performance.now();
       await simulator.unplug('ovh2');
-      await slack.waitFor(() => texts(slack, 'ovh2', `plug${n + 1}`, 'silent').length > 0, 'the card', 60_000);
+      await slack.waitFor(() => texts(slack, 'ovh2', `plug${n + 1}`, 'UNREACHABLE').length > 0, 'the card', 60_000);
       return performance.now() - begun;
     }),
   );
@@ -180,7 +180,7 @@ async function failing(slack: FakeSlack, simulator: Simulator): Promise<readonly
     if (statusCode !== 200) throw new Error(`vzdump was answered ${statusCode}`);
   }
   await slack.waitFor(
-    () => ofStorm(slack).some((one) => slack.visibleText(one).includes(`${BACKUPS} × BACKUP`)),
+    () => ofStorm(slack).some((one) => slack.visibleText(one).includes(`and ${BACKUPS - 2} more`)),
     'all of them on a card',
     60_000,
   );
@@ -204,13 +204,13 @@ async function failing(slack: FakeSlack, simulator: Simulator): Promise<readonly
   ];
 }
 
-/** Four nodes with many small containers, and a storage for their backups. */
 /** A node for each webhook: for one that is not there, a webhook calls nobody. */
 function wide(): WorldSpec {
   const nodes = Array.from({ length: HOOKS }, (_, n) => ({ name: `rack${n}` }));
   return { cluster: 'calm', nodes, storages: [], guests: [], ...basculeRights('9.2') };
 }
 
+/** Four nodes with many small containers, and a storage for their backups. */
 function crowded(): WorldSpec {
   const nodes = ['ovh1', 'ovh2', 'ovh3', 'ovh4'];
   return {
