@@ -116,7 +116,12 @@ export class ClusterPoller {
   async #first(): Promise<boolean> {
     const answer = await this.#connection.look(STATUS);
     await this.#missing.asked(answer);
+    const before = this.#known.nodes;
     const asked = await this.#told(answer);
+    const { nodes } = this.#known;
+    // What runs on a node that is back is held against where its guests belong by now.
+    if (nodes !== before && Object.keys(nodes).some((node) => nodes[node] && before[node] === false))
+      this.#calendar.hasten((endpoint) => endpoint === '/cluster/resources');
     return asked.status === 200;
   }
 
@@ -153,8 +158,11 @@ export class ClusterPoller {
 
   /** Told in the order they were asked. */
   async #askAll(asked: readonly Pick<Question, 'endpoint'>[]): Promise<void> {
-    let begun = performance.now();
-    for (const coming of inTurn(asked, ({ endpoint }) => this.#connection.look(endpoint))) {
+    const answers = inTurn(asked, ({ endpoint }) => this.#connection.look(endpoint));
+    // What HA says may send us to other nodes, and the questions still to come would follow to one without quorum.
+    if (asked.some(({ endpoint }) => endpoint === HA)) await Promise.all(answers);
+    let begun = performance.now() - AT_A_TIME;
+    for (const coming of answers) {
       const answer = await coming;
       if (performance.now() - begun >= AT_A_TIME) {
         // Commands of people go first. Right after an answer, the first turn comes before any socket is read again.

@@ -31,7 +31,7 @@ function watching(nodes: number, instead: Record<string, unknown> = {}) {
   };
   const poller = new ClusterPoller(
     'off',
-    { look } as never,
+    { look, lookEverywhere: async () => [] } as never,
     {
       config: configSchema.parse({
         clusters: { off: { urls: ['https://127.0.0.1:1'], token: 'a@pve!b=c' } },
@@ -48,38 +48,38 @@ function watching(nodes: number, instead: Record<string, unknown> = {}) {
       onNews: async (_: string, told: News[]) => void news.push(...told),
     } as never,
   );
-  const minute = () => {
-    at += 60;
+  const looks = (seconds = 60) => {
+    at += seconds;
     return poller.round();
   };
-  return { poller, asked, news, stored, answer, minute, writing: writing.promise };
+  return { poller, asked, news, stored, answer, looks, writing: writing.promise };
 }
 
 test('the first look at a hundred nodes reaches the data errors in the pool of the last one', async () => {
   const pool = { name: 'rpool', state: 'ONLINE', errors: '2 data errors, use -v for a list', children: [] };
-  const { minute, news } = watching(100, { '/nodes/node100/disks/zfs/rpool': pool });
-  await minute();
+  const { looks, news } = watching(100, { '/nodes/node100/disks/zfs/rpool': pool });
+  await looks();
   expect(news).toMatchObject([{ kind: 'zfs-degraded', node: 'node100' }]);
 });
 
 test('no node is asked about replication until the look that finds the first job', async () => {
   const instead: Record<string, unknown> = { '/cluster/replication': [] };
-  const { minute, asked } = watching(3, instead);
-  await minute();
+  const { looks, asked } = watching(3, instead);
+  await looks();
   asked.length = 0;
-  await minute();
+  await looks();
   expect(asked).not.toContain('/nodes/node3/replication');
   delete instead['/cluster/replication'];
-  await minute();
+  await looks();
   expect(asked).toContain('/nodes/node3/replication');
 });
 
 test('of sixty nodes only one whose job fails is asked between two runs, and all when they are due or a job changes', async () => {
   const job = { id: '102-0', guest: 102, target: 'node3', last_sync: 1, fail_count: 1, next_sync: 1_800_000_000 };
   const instead: Record<string, unknown> = { '/nodes/node2/replication': [job] };
-  const { minute, asked } = watching(60, instead);
+  const { looks, asked } = watching(60, instead);
   const askedNext = async () => {
-    await minute();
+    await looks();
     return asked.splice(0).filter((endpoint) => /^\/nodes\/.*\/replication$/.test(endpoint)).length;
   };
   const counts: number[] = [];
@@ -87,6 +87,24 @@ test('of sixty nodes only one whose job fails is asked between two runs, and all
   expect(counts).toEqual([60, 60, 1, 1, 1, 1, 60, 1]);
   instead['/cluster/replication'] = [job];
   expect(await askedNext()).toBe(60);
+});
+
+test('all questions about the cluster are out before another node is tried, which may be one without quorum', async () => {
+  const ha = '/cluster/ha/status/current';
+  const { looks, asked } = watching(3, { [ha]: [{ type: 'quorum', quorate: 0 }] });
+  await looks();
+  expect(asked.lastIndexOf(ha)).toBeGreaterThan(asked.indexOf('/cluster/replication'));
+});
+
+test('the guests are listed afresh before a node that is back is asked which of them it runs', async () => {
+  const nodes = [1, 2, 3].map((n) => ({ type: 'node', name: `node${n}`, online: Number(n < 3) }));
+  const instead: Record<string, unknown> = { '/cluster/status': [{ type: 'cluster', quorate: 1 }, ...nodes] };
+  const { looks, asked } = watching(3, instead);
+  await looks();
+  asked.length = 0;
+  delete instead['/cluster/status'];
+  await looks(10);
+  expect(asked.filter((one) => /resources|netstat/.test(one))).toEqual(['/cluster/resources', '/nodes/node3/netstat']);
 });
 
 test('what is heard while the store writes is never stored as told without its news', async () => {
