@@ -147,12 +147,15 @@ ${more}}
 
   test('is gone with its certificate once it is removed, and nothing else is', async () => {
     expect(await done('proxy.remove', about)).toMatchObject({ changed: true });
-    expect(await opens('wiki.example.org')).toBe('200 the shop'); // the only one left answers for all
+    // The only one left answers for all.
+    await expect.poll(() => opens('wiki.example.org'), { timeout: 10_000 }).toBe('200 the shop');
     expect([file(), join(node.folder, 'etc/letsencrypt/live/bascule-wiki.example.org')].map(existsSync)).toEqual([
       false,
       false,
     ]);
-    await expect(opens('wiki.example.org', true)).rejects.toThrow('ECONNREFUSED');
+    await expect
+      .poll(() => opens('wiki.example.org', true).catch(String), { timeout: 10_000 })
+      .toContain('ECONNREFUSED');
   });
 
   test('that nginx refuses leaves no file, and the others go on', async () => {

@@ -91,8 +91,9 @@ sub reload_nginx {
     my $end = Time::HiRes::time() + $RELOAD_WAIT;
     while (Time::HiRes::time() < $end) {
         my $now = nginx_workers($vmid, $reads) or return 'nginx ended meanwhile';
-        return if grep { !$before->{$_} } keys %{$now};
+        # Also when the new workers are there: the old ones take connections for a moment longer.
         Time::HiRes::sleep(0.2);
+        return if grep { !$before->{$_} } keys %{$now};
     }
     my $log = inside($vmid, ['tail', '-n', '20', '--', '/var/log/nginx/error.log'], {});
     my ($why) = grep { !/\Astill\s/x } nginx_errors($log->{out});
