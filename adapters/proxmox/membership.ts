@@ -2,7 +2,7 @@ import type { z } from 'zod';
 import type { Clock } from '../../src/core/clock.ts';
 import type { Member, Membership } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
-import { perList } from '../../src/core/per-list.ts';
+import { perObject } from '../../src/core/per-object.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import type { Asker } from './client.ts';
 import { type Read, reads } from './endpoints.ts';
@@ -168,7 +168,7 @@ function described(told: Told, clock: Clock, cutOff: readonly string[]): Members
 
 const sum = (members: readonly Member[]) => members.reduce((votes, one) => votes + one.votes, 0);
 
-const votesByNode = perList((votes: readonly VoteRow[]) => Map.groupBy(votes, (row) => row.name ?? row.node));
+const votesByNode = perObject((votes: readonly VoteRow[]) => Map.groupBy(votes, (row) => row.name ?? row.node));
 const voteRow = (name: string, votes: readonly VoteRow[]) => votesByNode(votes).get(name)?.[0];
 
 function member(row: StatusRow, votes: readonly VoteRow[]): Member {

@@ -2,7 +2,7 @@ import type { z } from 'zod';
 import type { Clock } from '../../src/core/clock.ts';
 import type { Node } from '../../src/core/cluster.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
-import { nodeNamed } from '../../src/core/per-list.ts';
+import { nodeNamed } from '../../src/core/node-named.ts';
 import type { Asker } from './client.ts';
 import { type Read, reads } from './endpoints.ts';
 import { nothingVisible } from './errors.ts';

@@ -20,7 +20,7 @@ import type {
 } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
 import type { Settings } from '../../src/core/guest-settings.ts';
-import { perList } from '../../src/core/per-list.ts';
+import { perObject } from '../../src/core/per-object.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import { backupJobsFrom, runningBackupsFrom } from './backup-jobs.ts';
 import { cephFrom } from './ceph.ts';
@@ -276,4 +276,4 @@ export class View extends StorageReader implements ClusterReader {
   }
 }
 
-const byVmid = perList((guests: readonly Guest[]) => Map.groupBy(guests, ({ vmid }) => vmid));
+const byVmid = perObject((guests: readonly Guest[]) => Map.groupBy(guests, ({ vmid }) => vmid));

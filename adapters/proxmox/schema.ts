@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { compiled } from '../../src/core/compiled-schema.ts';
 import { Failed } from '../../src/core/failure.ts';
 import type { Attempt } from './errors.ts';
 import { unreadable } from './errors.ts';
@@ -307,9 +308,3 @@ export function readAs<S extends z.ZodType>(schema: S, data: unknown, attempt: A
 
 /** Rows from which it pays to compile a schema; a small cluster never does. */
 const LONG = 200;
-const COMPILED = new WeakMap<z.ZodType, z.ZodType>();
-
-function compiled<S extends z.ZodType>(schema: S): S {
-  if (!COMPILED.has(schema)) COMPILED.set(schema, z.compile(schema));
-  return COMPILED.get(schema) as S;
-}

@@ -1,7 +1,7 @@
 import type { Card, Fact } from '../../src/core/card.ts';
 import type { Backup, BackupJob, ClusterReader, Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
-import { perList } from '../../src/core/per-list.ts';
+import { perObject } from '../../src/core/per-object.ts';
 import { covers } from '../../src/core/pve/backup-jobs.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { allInSlices, inSlices } from '../../src/core/slices.ts';
@@ -37,7 +37,7 @@ interface Row {
   readonly uncovered: boolean;
 }
 
-const byGuest = perList((backups: readonly Backup[]) => Map.groupBy(backups, ({ vmid }) => vmid));
+const byGuest = perObject((backups: readonly Backup[]) => Map.groupBy(backups, ({ vmid }) => vmid));
 
 function rowOf(guest: Guest, { backups, jobs }: Look, now: number): Row {
   const last = newestGood(byGuest(backups).get(guest.vmid) ?? []);

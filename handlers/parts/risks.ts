@@ -1,6 +1,6 @@
 import type { Guest, HaService, Membership } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
-import { perList } from '../../src/core/per-list.ts';
+import { perObject } from '../../src/core/per-object.ts';
 import type { GuestType, Risk } from '../../src/core/plan.ts';
 import { spareNodes } from './quorum.ts';
 
@@ -21,7 +21,7 @@ export function serviceOf(guest: Pick<Guest, 'type' | 'vmid'>, services: readonl
     ?.find(({ requested }) => requested !== 'ignored');
 }
 
-const bySid = perList((services: readonly HaService[]) => Map.groupBy(services, ({ sid }) => sid));
+const bySid = perObject((services: readonly HaService[]) => Map.groupBy(services, ({ sid }) => sid));
 
 export function haSid(guest: { readonly type: GuestType; readonly vmid: number }): string {
   return `${guest.type === 'lxc' ? 'ct' : 'vm'}:${guest.vmid}`;

@@ -1,7 +1,8 @@
 import { distance } from 'fastest-levenshtein';
 import type { ClusterReader, Guest, Node, VisibleCluster } from '../core/cluster.ts';
 import { fail } from '../core/failure.ts';
-import { nodeNamed, perList } from '../core/per-list.ts';
+import { nodeNamed } from '../core/node-named.ts';
+import { perObject } from '../core/per-object.ts';
 import { inSlices } from '../core/slices.ts';
 import { goneGuests, type Places } from './gone-guests.ts';
 
@@ -13,8 +14,10 @@ export function scopedView(
   seesGone: (guest: Guest, where: Pick<Places, 'nodes' | 'pools'>) => boolean = () => false,
 ): VisibleCluster {
   const gone = new Set<number>();
-  const guestsIn = perList((all: readonly Guest[]) => inSlices(all, (some) => some.filter(sees)));
-  const nodesIn = perList((all: readonly Node[]) => inSlices(all, (some) => some.filter(({ name }) => seesNode(name))));
+  const guestsIn = perObject((all: readonly Guest[]) => inSlices(all, (some) => some.filter(sees)));
+  const nodesIn = perObject((all: readonly Node[]) =>
+    inSlices(all, (some) => some.filter(({ name }) => seesNode(name))),
+  );
   const guests = async () => guestsIn(await reader.guests());
   const nodes = async () => nodesIn(await reader.nodes());
   /** As Proxmox spells it, which is how policies know it; nothing else may tell a hidden node from none. */
@@ -162,7 +165,7 @@ export function scopedView(
   };
 }
 
-const vmidsOf = perList((guests: readonly Guest[]): ReadonlySet<number> => new Set(guests.map(({ vmid }) => vmid)));
+const vmidsOf = perObject((guests: readonly Guest[]): ReadonlySet<number> => new Set(guests.map(({ vmid }) => vmid)));
 
 /** The guest of a backup on PBS: `pbs:backup/ct/103/2026-11-12T01:00:01Z`; NaN for any other volume. */
 function ownerOf(volid: string): number {

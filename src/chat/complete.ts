@@ -3,7 +3,7 @@ import { guestResource, question, reading } from '../access/questions.ts';
 import type { Choice, CompletionQuery } from '../core/chat.ts';
 import type { ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
 import { type Option, shownName } from '../core/command.ts';
-import { perList } from '../core/per-list.ts';
+import { perObject } from '../core/per-object.ts';
 import type { Person } from '../core/person.ts';
 import { stateInWords } from '../core/request.ts';
 import { FileNames, type Inside } from './complete-paths.ts';
@@ -150,7 +150,7 @@ const valuesInCluster: Readonly<Record<Exclude<Source, Anywhere>, (asking: InClu
   };
 
 function guestChoices(only?: Guest['type']) {
-  const of = perList((guests: readonly Guest[]) =>
+  const of = perObject((guests: readonly Guest[]) =>
     guests.filter(({ type }) => !only || type === only).map(guestChoice),
   );
   return async ({ reader }: InCluster) => of(await reader.guests());
@@ -181,7 +181,7 @@ function same(value: string): Choice {
   return { label: value, value };
 }
 
-const inLowerCase = perList((choices: readonly Choice[]) =>
+const inLowerCase = perObject((choices: readonly Choice[]) =>
   choices.map((choice) => ({ choice, label: choice.label.toLowerCase(), value: choice.value.toLowerCase() })),
 );
 

@@ -29,3 +29,14 @@ export async function allInSlices<T, R>(all: readonly T[], work: (one: T) => Pro
   });
   return (await Promise.all(begun)).flat();
 }
+
+/** For work of a few milliseconds each. */
+const SHORT_SLICE = 5;
+
+/** Lets commands of people overtake a long list. Awaiting the store does not: SQLite answers within the same turn. */
+export async function* eachInSlices<T>(all: readonly T[]): AsyncGenerator<T> {
+  for (const [n, one] of all.entries()) {
+    if (n > 0 && n % SHORT_SLICE === 0) await nextTurn();
+    yield one;
+  }
+}

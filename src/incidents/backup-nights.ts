@@ -2,7 +2,7 @@ import { DateTime } from 'luxon';
 import { z } from 'zod';
 import { type BackupNights, movedTo, type NightResult, nightOf, withResults } from '../core/backup-nights.ts';
 import type { News } from '../core/news.ts';
-import { givingWay } from './giving-way.ts';
+import { eachInSlices } from '../core/slices.ts';
 import type { IncidentParts } from './parts.ts';
 
 /** Keeps how the backups of each guest went, for the calendar: Proxmox forgets its tasks, and storages their archives. */
@@ -28,7 +28,7 @@ export class KeptNights {
   async note(cluster: string, news: readonly News[], at: number): Promise<void> {
     const runs = news.filter(({ kind }) => /^backup-(succeeded|partial|failed|aborted|node-died)/.test(kind));
     const results: NightResult[] = [];
-    for await (const run of givingWay(runs)) {
+    for await (const run of eachInSlices(runs)) {
       const when = run.startedAt ?? run.endedAt ?? run.at;
       const night = nightOf(when === undefined ? at : when * 1000, this.#zone(cluster));
       for (const guest of run.guests ?? []) results.push({ vmid: guest.vmid, night, result: resultOf(guest) });
@@ -51,7 +51,7 @@ export class KeptNights {
     const present = Object.fromEntries(there.flatMap((vmid) => (known[vmid] ? [[vmid, known[vmid]]] : [])));
     const unseen = there.filter((vmid) => (known[vmid]?.at(-1) ?? ' ') === ' ');
     const results: NightResult[] = [];
-    for await (const vmid of givingWay(unseen)) {
+    for await (const vmid of eachInSlices(unseen)) {
       const good = last.get(vmid);
       const isThere = good !== undefined && nightOf(good * 1000, zone) === night;
       results.push({ vmid, night, result: isThere ? 'f' : '-' });
@@ -69,7 +69,7 @@ export class KeptNights {
   async #keep(cluster: string, before: BackupNights, results: readonly NightResult[]): Promise<void> {
     let nights = before;
     const few = Map.groupBy(results, (_, n) => Math.floor(n / FEW));
-    for await (const some of givingWay([...few.values()])) nights = withResults(nights, some);
+    for await (const some of eachInSlices([...few.values()])) nights = withResults(nights, some);
     await keepNights(this.#parts.store, cluster, nights);
   }
 

@@ -3,11 +3,11 @@ import { calendarPicture, lastNights } from '../core/backup-calendar.ts';
 import { silencesOf } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import type { BackupCalendar } from '../core/picture.ts';
+import { eachInSlices } from '../core/slices.ts';
 import { placeKey } from '../messages/places.ts';
 import type { KeptNights } from './backup-nights.ts';
 import { type BackupTest, type DailyReportScene, dailyReportCard, isWeekly } from './daily-report-card.ts';
 import { afterReport, blankNotes, type Notes, noted, notesSchema } from './daily-report-notes.ts';
-import { givingWay } from './giving-way.ts';
 import type { IncidentParts } from './parts.ts';
 import { nextTime } from './quiet-hours.ts';
 import { routesOf } from './routes.ts';
@@ -27,7 +27,7 @@ export class DailyReport {
   async note(cluster: string, news: readonly News[], at: number): Promise<void> {
     if (news.length === 0) return;
     let notes = await this.#notes(cluster, at);
-    for await (const one of givingWay(news)) notes = noted(notes, [one]);
+    for await (const one of eachInSlices(news)) notes = noted(notes, [one]);
     await this.#keep(cluster, notes);
   }
 

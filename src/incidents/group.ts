@@ -2,8 +2,9 @@ import { createHash } from 'node:crypto';
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { canonical } from '../core/plan.ts';
-import { givingWay } from './giving-way.ts';
-import { badGuests, groupOf, isDigest, isFailedBackup, isMoment, isNote, weight } from './kinds.ts';
+import { weight } from '../core/severity.ts';
+import { eachInSlices } from '../core/slices.ts';
+import { badGuests, groupOf, isDigest, isFailedBackup, isMoment, isNote } from './kinds.ts';
 import { haveOneWire, isDamage, isOfSystem, isOnWire, outgrows, saysWire, wouldHide } from './system-groups.ts';
 
 /** News become incidents: pure, and the same news twice change nothing. Times: epoch milliseconds. */
@@ -41,7 +42,7 @@ export function fold(known: readonly Incident[], news: readonly News[], at: numb
 /** The same, for news that may come by the hundred. */
 export async function foldGivingWay(known: readonly Incident[], news: readonly News[], at: number): Promise<Grouped> {
   const { add, grouped } = folding(known, at);
-  for await (const one of givingWay(news)) add(one);
+  for await (const one of eachInSlices(news)) add(one);
   return grouped();
 }
 

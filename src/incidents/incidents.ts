@@ -3,13 +3,13 @@ import { type Alerts, type Incident, type Silence, silencesOf, type TestSent } f
 import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { News, Severity } from '../core/news.ts';
 import type { Resource } from '../core/policy.ts';
+import { eachInSlices } from '../core/slices.ts';
 import { LostLead, type StoredOffer } from '../core/store.ts';
 import { messageKey, noticeOf } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
 import { postAllBack } from './all-back.ts';
 import { KeptNights } from './backup-nights.ts';
 import { DailyReport } from './daily-report.ts';
-import { givingWay } from './giving-way.ts';
 import { FLAPPING, fold, foldGivingWay, settle } from './group.ts';
 import { badGuests } from './kinds.ts';
 import { replicasAtRisk } from './lost-changes.ts';
@@ -64,14 +64,14 @@ export class Incidents implements Alerts {
         const over = await store.incidents({ cluster, states: ['resolved'], since: at - FLAPPING, limit: 5000 });
         const { changed, told, notes } = await foldGivingWay([...open, ...over], news, at);
         const silences = changed.length > 0 ? await this.silences(cluster) : [];
-        for await (const incident of givingWay(changed)) {
+        for await (const incident of eachInSlices(changed)) {
           const before = [...open, ...over].find(({ id }) => id === incident.id);
           const held = heldSinceStart(incident, before, baseline, at) ?? silencedBy(incident, silences);
           await this.#save(withHeld(incident, held));
         }
         await this.#dailyReport.note(cluster, notes, at);
         await this.#nights.note(cluster, news, at);
-        for await (const { id } of givingWay(changed)) {
+        for await (const { id } of eachInSlices(changed)) {
           const incident = await store.incident(id);
           if (!incident) continue;
           await this.#messages.show(incident);
@@ -89,7 +89,7 @@ export class Incidents implements Alerts {
 
   /** Deadlines: silences and snoozes that end, quiet hours, reminders, flapping, daily reports. */
   async tick(): Promise<void> {
-    for await (const cluster of givingWay(Object.keys(this.#parts.config.clusters)))
+    for await (const cluster of eachInSlices(Object.keys(this.#parts.config.clusters)))
       await this.#turns.run(cluster, () => this.#pass(cluster));
   }
 
@@ -98,9 +98,9 @@ export class Incidents implements Alerts {
     const at = this.#parts.clock.now();
     const open = await this.#parts.store.incidents({ cluster, states: ['open'], limit: 5000 });
     const silences = open.length > 0 ? await this.silences(cluster) : [];
-    for await (const incident of givingWay(open))
+    for await (const incident of eachInSlices(open))
       await this.#alone(incident.id, () => this.#look(incident, silences, at));
-    for await (const id of givingWay(this.#messages.waiting))
+    for await (const id of eachInSlices(this.#messages.waiting))
       await this.#alone(id, () => this.#showResolved(id, cluster));
     await this.#alone('the first look', () => this.#monitoringStarted.show(cluster, at));
     await this.#alone('quiet hours', () => this.#quietSummary.pass(cluster, at));
@@ -251,7 +251,10 @@ export class Incidents implements Alerts {
     const { store } = this.#parts;
     const open = await store.incidents({ states: ['open'], limit: 5000 });
     const over = await store.incidents({ states: ['resolved'], limit: 5000 });
-    for await (const { id, cluster } of givingWay([...open, ...over.filter((one) => replicasAtRisk(one).length > 0)]))
+    for await (const { id, cluster } of eachInSlices([
+      ...open,
+      ...over.filter((one) => replicasAtRisk(one).length > 0),
+    ]))
       await this.#turns.run(cluster, async () => {
         // Somebody may have acknowledged it meanwhile.
         const incident = await this.get(id);

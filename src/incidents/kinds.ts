@@ -1,10 +1,9 @@
 import type { Incident } from '../core/incident.ts';
 import type { News, NewsKind, Severity } from '../core/news.ts';
-import { SEVERITIES } from '../core/severity.ts';
+import { weight } from '../core/severity.ts';
 
 /** What belongs together, what is worth a card, and how grave it is. */
 
-export const weight = (severity: Severity): number => SEVERITIES.indexOf(severity);
 export const atLeast = (severity: Severity, least: Severity): boolean => weight(severity) >= weight(least);
 
 /** In the daily report alone, whatever their phase: what went well, and what somebody did on purpose. */

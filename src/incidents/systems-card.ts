@@ -2,11 +2,11 @@ import { z } from 'zod';
 import type { Card } from '../core/card.ts';
 import type { News } from '../core/news.ts';
 import type { Offer } from '../core/schedule.ts';
+import { weight } from '../core/severity.ts';
 import { SITE_LINK_CUT, SYSTEM_NAMES, type SystemName } from '../core/systems.ts';
 import { count } from '../core/text/format.ts';
 import { someOf } from '../monitoring/detectors/guest-names.ts';
 import { subject, tableOf } from './group-card.ts';
-import { weight } from './kinds.ts';
 import { isEverywhere, isOnWire } from './system-groups.ts';
 
 /** The card of several troubles of the systems under the guests: their likely cause, what they mean, what to do. */

@@ -50,7 +50,7 @@ export class ClusterPoller {
   readonly #missing: MissingNodes;
   #ended = false;
   #known: Known = nothingKnown;
-  #plan: { readonly known: Known; readonly watch: object; readonly all: readonly Question[] } | undefined;
+  #plan: { readonly known: Known; readonly all: readonly Question[] } | undefined;
   readonly #seen: ClusterMemory;
   #looked = false;
   #turn: Promise<void> = Promise.resolve();
@@ -147,8 +147,7 @@ export class ClusterPoller {
 
   #due(): Question[] {
     const { watch } = this.#parts.config.clusters[this.cluster]!;
-    if (this.#plan?.known !== this.#known || this.#plan.watch !== watch)
-      this.#plan = { known: this.#known, watch, all: questions(this.#known, watch) };
+    if (this.#plan?.known !== this.#known) this.#plan = { known: this.#known, all: questions(this.#known, watch) };
     return this.#calendar.take(this.#plan.all, this.#parts.clock.now());
   }
 

@@ -1,5 +1,6 @@
 import type { Config } from '../config/schema.ts';
 import { givingWay, type Stepwise } from '../core/give-way.ts';
+import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { MonitoringLimits, News, Observation } from '../core/news.ts';
 import { LostLead } from '../core/store.ts';
 import type { SystemSettings } from '../core/systems.ts';
@@ -32,8 +33,7 @@ export class ClusterMemory {
   #keptAt = Number.NEGATIVE_INFINITY;
   #newsAt = Number.NEGATIVE_INFINITY;
   #dirty = false;
-  #changing: Promise<void> = Promise.resolve();
-  #writing: Promise<void> = Promise.resolve();
+  readonly #turns = new KeyedQueue();
 
   constructor(cluster: string, parts: PollerParts, counts: PollCounts) {
     this.#cluster = cluster;
@@ -81,9 +81,7 @@ export class ClusterMemory {
 
   /** Memory changes in place: no other answer meets it half changed, and the store never gets it ahead of its news. */
   #alone(work: () => Promise<void>): Promise<void> {
-    const mine = this.#changing.then(work);
-    this.#changing = mine.catch(() => undefined);
-    return mine;
+    return this.#turns.run('memory', work);
   }
 
   /** A watcher that cannot bear an answer is our defect, and must not end the watch. */
@@ -140,9 +138,7 @@ export class ClusterMemory {
   }
 
   #written(work: () => Promise<void>): Promise<void> {
-    const mine = this.#writing.then(work);
-    this.#writing = mine.catch(() => undefined);
-    return mine;
+    return this.#turns.run('store', work);
   }
 
   /** What the process before knew; news that it stored and could not hand on go out first. */

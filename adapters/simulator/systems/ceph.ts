@@ -1,5 +1,5 @@
+import { perObject } from '../../../src/core/per-object.ts';
 import type { World } from '../cluster/world.ts';
-import { perWorld } from './state.ts';
 
 /** A Ceph on the first three nodes: each has a monitor, a manager and two disks, and holds one copy of all data. */
 
@@ -13,7 +13,7 @@ interface Ceph {
   readonly flags: Set<string>;
 }
 
-export const cephOf = perWorld<Ceph>(() => ({ hosts: [], disk: 'ok', flags: new Set() }));
+export const cephOf = perObject<World, Ceph>(() => ({ hosts: [], disk: 'ok', flags: new Set() }));
 
 export function addCeph(world: World): void {
   cephOf(world).hosts = [...world.nodes.keys()].slice(0, 3);

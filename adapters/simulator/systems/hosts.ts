@@ -1,6 +1,6 @@
+import { perObject } from '../../../src/core/per-object.ts';
 import type { World } from '../cluster/world.ts';
 import type { Questions } from './question.ts';
-import { perWorld } from './state.ts';
 
 export interface Host {
   /** Units of systemd: `pvestatd.service`. */
@@ -9,7 +9,7 @@ export interface Host {
   offset: number;
 }
 
-const hosts = perWorld(() => new Map<string, Host>());
+const hosts = perObject((_: World) => new Map<string, Host>());
 
 /** Healthy until somebody changes it. */
 export function hostOf(world: World, node: string): Host {

@@ -1,11 +1,11 @@
 import { isIP } from 'node:net';
+import { perObject } from '../../../src/core/per-object.ts';
 import type { World } from '../cluster/world.ts';
 import { badInput } from '../node-agent/answer.ts';
 import type { Question, Questions } from './question.ts';
-import { perWorld } from './state.ts';
 
 /** On each node one LACP bond of two legs, with a storage address for 9000-byte frames on it. */
-const stateOf = perWorld(() => ({ added: false, pulled: new Set<string>() }));
+const stateOf = perObject((_: World) => ({ added: false, pulled: new Set<string>() }));
 
 export function addBonds(world: World): void {
   stateOf(world).added = true;

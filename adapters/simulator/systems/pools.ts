@@ -1,6 +1,6 @@
+import { perObject } from '../../../src/core/per-object.ts';
 import type { World } from '../cluster/world.ts';
 import type { Questions } from './question.ts';
-import { perWorld } from './state.ts';
 
 /** The two disks of each node, and what ZFS last did with them. */
 
@@ -13,7 +13,7 @@ export const disksOfNode = (node: string) =>
   }));
 
 /** By node, what `zpool status` says after `scan:` in place of the monthly scrub. */
-export const scans = perWorld(() => new Map<string, string>());
+export const scans = perObject((_: World) => new Map<string, string>());
 
 export function scanOf(world: World, node: string): string {
   const first = new Date(new Date(world.clock.now()).setUTCDate(1));

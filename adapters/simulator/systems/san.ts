@@ -1,12 +1,12 @@
+import { perObject } from '../../../src/core/per-object.ts';
 import type { World } from '../cluster/world.ts';
 import type { Question, Questions } from './question.ts';
-import { perWorld } from './state.ts';
 
 /** One iSCSI volume that every node reaches over two switches, with a volume group on it. */
 
 const PORTALS = ['10.20.1.10', '10.20.2.10'];
 
-const stateOf = perWorld(() => ({ isThere: false, cut: new Set<string>() }));
+const stateOf = perObject((_: World) => ({ isThere: false, cut: new Set<string>() }));
 
 export function addSan(world: World): void {
   stateOf(world).isThere = true;

@@ -1,11 +1,11 @@
+import { perObject } from '../../../src/core/per-object.ts';
 import type { Storage } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
 import type { Questions } from './question.ts';
-import { perWorld } from './state.ts';
 
 /** One NFS storage as the nodes have mounted it. */
 
-const stateOf = perWorld((): { id?: string; hangs: boolean } => ({ hangs: false }));
+const stateOf = perObject((_: World): { id?: string; hangs: boolean } => ({ hangs: false }));
 const shareOf = (world: World): Storage | undefined => world.state.storages.get(stateOf(world).id ?? '');
 
 /** The cluster's first NFS storage, or a new one where it has none. */

@@ -1,10 +1,10 @@
 import { hash } from 'node:crypto';
+import { perObject } from '../../../src/core/per-object.ts';
 import type { World } from '../cluster/world.ts';
 import type { Questions } from './question.ts';
-import { perWorld } from './state.ts';
 
 /** WireGuard from every node to every other. The first half of the nodes is one site, the rest another. */
-const stateOf = perWorld(() => ({ added: false, cut: false }));
+const stateOf = perObject((_: World) => ({ added: false, cut: false }));
 
 export function addTunnels(world: World): void {
   stateOf(world).added = true;

@@ -1,6 +1,6 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import type { Defaults, GuestRule } from '../../../src/core/defaults.ts';
-import { perList } from '../../../src/core/per-list.ts';
+import { perObject } from '../../../src/core/per-object.ts';
 import { covers } from '../../../src/core/pve/backup-jobs.ts';
 import { mebibytes } from '../../../src/core/text/format.ts';
 import { bareIp, deriveAddress } from '../../parts/address.ts';
@@ -82,7 +82,7 @@ function addressOf({ networks, vmid }: GuestDetail, pattern: string): Breach | u
     : undefined;
 }
 
-const byGuest = perList((jobs: Known['jobs']) => Map.groupBy(jobs, ({ guest }) => guest));
+const byGuest = perObject((jobs: Known['jobs']) => Map.groupBy(jobs, ({ guest }) => guest));
 
 /** Only ZFS disks of a node itself can be replicated. */
 function replicationOf({ vmid, node, volumes }: GuestDetail, { jobs, storages }: Known): Breach | undefined {

@@ -1,9 +1,10 @@
 import type { Card, Table, Text } from '../../../src/core/card.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
+import { weight } from '../../../src/core/severity.ts';
 import type { SystemTrouble } from '../../../src/core/systems.ts';
 import { count, span } from '../../../src/core/text/format.ts';
 import { momentNear, said } from '../../../src/core/text/said.ts';
-import { gravity, type Standing, TONES } from './standing.ts';
+import { type Standing, TONES } from './standing.ts';
 
 /** The answer to `system show`: the gravest trouble in full, some more by name, then how the rest is. */
 
@@ -17,7 +18,7 @@ export function cardOf(found: readonly Standing[], visible: Visible, context: Re
   const { clock, reader, root, zone } = context;
   const worst = found[0]!;
   const reports = found.map(({ report }) => report);
-  const troubles = reports.flatMap((report) => report.troubles).sort((a, b) => gravity(b) - gravity(a));
+  const troubles = reports.flatMap((report) => report.troubles).sort((a, b) => weight(b.severity) - weight(a.severity));
   const named = troubles.slice(0, MOST.troubles);
   const [first, ...others] = named;
   const left = troubles.length - named.length;

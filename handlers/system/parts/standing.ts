@@ -1,13 +1,7 @@
 import type { Card } from '../../../src/core/card.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
-import { SEVERITIES } from '../../../src/core/severity.ts';
-import {
-  NODES_UNREACHABLE,
-  SITE_LINK_CUT,
-  SYSTEM_NAMES,
-  type SystemReport,
-  type SystemTrouble,
-} from '../../../src/core/systems.ts';
+import { weight } from '../../../src/core/severity.ts';
+import { NODES_UNREACHABLE, SITE_LINK_CUT, SYSTEM_NAMES, type SystemReport } from '../../../src/core/systems.ts';
 import { span } from '../../../src/core/text/format.ts';
 
 /** How far a report can be trusted now: what was well when the answers stopped is not known to be well. */
@@ -50,10 +44,8 @@ function place({ report }: Standing): number {
   return cause < 0 ? CAUSES.length + SYSTEM_NAMES.indexOf(report.system) : cause;
 }
 
-export const gravity = ({ severity }: Pick<SystemTrouble, 'severity'>): number => SEVERITIES.indexOf(severity);
-
 function gradeOf({ troubles, advice = [], unknown = [] }: SystemReport, isOld: boolean): Grade {
-  if (troubles.some((one) => gravity(one) >= gravity({ severity: 'error' }))) return 'broken';
+  if (troubles.some((one) => weight(one.severity) >= weight('error'))) return 'broken';
   if (troubles.length > 0) return 'limps';
   if (isOld || unknown.length > 0) return 'unknown';
   return advice.length > 0 ? 'risky' : 'well';

@@ -1,4 +1,6 @@
 import { z } from 'zod';
+import { compiled } from '../../core/compiled-schema.ts';
+import { perObject } from '../../core/per-object.ts';
 
 /**
  * Tolerant readers for what Proxmox answers: numbers come as text, keys are missing, whole answers are HTML.
@@ -26,18 +28,10 @@ export function orElse<T extends string | number | boolean>(schema: z.ZodType<T>
   return maybe(schema).transform((read) => read ?? value);
 }
 
-const compiled = new WeakMap<z.ZodType, z.ZodType>();
-
-/** Compiling pays for a schema that is made once, at the top of its file. */
-function quick<S extends z.ZodType>(schema: S): S {
-  if (!compiled.has(schema)) compiled.set(schema, z.compile(schema));
-  return compiled.get(schema) as S;
-}
-
 /** The readable rows of a list; none when it is no list. */
 export function rows<S extends z.ZodType>(schema: S, data: unknown): z.output<S>[] {
   if (!Array.isArray(data) || data.length === 0) return [];
-  const reader = quick(schema);
+  const reader = compiled(schema);
   const found: z.output<S>[] = [];
   for (const row of data) {
     const read = reader.safeParse(row);
@@ -54,7 +48,7 @@ export function ofType(data: unknown, ...types: readonly string[]): unknown[] {
 /** The entries of an object whose values can be read. */
 export function entries<S extends z.ZodType>(schema: S, data: unknown): [string, z.output<S>][] {
   if (typeof data !== 'object' || data === null || Array.isArray(data)) return [];
-  const reader = quick(schema);
+  const reader = compiled(schema);
   const found: [string, z.output<S>][] = [];
   for (const key of Object.keys(data)) {
     const read = reader.safeParse((data as Record<string, unknown>)[key]);
@@ -65,12 +59,8 @@ export function entries<S extends z.ZodType>(schema: S, data: unknown): [string,
 
 /** Several watchers read the same answer; it is read once, and none may change what it gets. */
 export function once<T>(read: (data: unknown) => T): (data: unknown) => T {
-  const known = new WeakMap<object, T>();
-  return (data) => {
-    if (typeof data !== 'object' || data === null) return read(data);
-    if (!known.has(data)) known.set(data, read(data));
-    return known.get(data) as T;
-  };
+  const known = perObject<object, T>(read);
+  return (data) => (typeof data === 'object' && data !== null ? known(data) : read(data));
 }
 
 /** `/nodes/ovh1/tasks?typefilter=vzdump` without its query. */

@@ -5,7 +5,7 @@ import { finalNews, readRecording, replay } from '../../../src/cli/replay.ts';
 import type { PbsConnection } from '../../../src/core/pbs.ts';
 import type { SystemSettings } from '../../../src/core/systems.ts';
 import { DEFAULT_LIMITS } from '../../../src/monitoring/detectors/index.ts';
-import { backupsSystems } from '../../../src/monitoring/detectors/systems/backups/index.ts';
+import { backupsSystem } from '../../../src/monitoring/detectors/systems/backups/index.ts';
 import type { Scene } from '../../../src/monitoring/detectors/systems/system.ts';
 import { hostBackups } from '../../../src/monitoring/host-backups.ts';
 import { openWorld } from '../../fakes/bot-world.ts';
@@ -19,7 +19,7 @@ const STORAGES = [
 ];
 
 function watched(settings: Partial<SystemSettings> = {}) {
-  const system = backupsSystems[0]!;
+  const system = backupsSystem;
   const memory = structuredClone(system.blank);
   const world: Scene['world'] = {
     cluster: 'off',

@@ -5,7 +5,8 @@ import type { DetectorWorld, News } from '../../../src/core/news.ts';
 import type { SystemName, SystemReport } from '../../../src/core/systems.ts';
 import { blankMemory, DEFAULT_LIMITS, watch } from '../../../src/monitoring/detectors/index.ts';
 import { detectorOf } from '../../../src/monitoring/detectors/systems/detector.ts';
-import { hostsSystems } from '../../../src/monitoring/detectors/systems/hosts/index.ts';
+import { hostsSystem } from '../../../src/monitoring/detectors/systems/hosts/index.ts';
+import type { System } from '../../../src/monitoring/detectors/systems/system.ts';
 
 /** Answers are made after pve-manager's API2/Cluster.pm, Services.pm and APT.pm, and after the program on the nodes. */
 
@@ -16,7 +17,7 @@ const [UNITS, CLOCK, SERVICES, VERSIONS] = [
   '/nodes/a/services',
   '/nodes/a/apt/versions',
 ] as const;
-const system = hostsSystems[0]!;
+const system: System = hostsSystem;
 const detector = detectorOf(system);
 const nodeRow = (uptime: number) => ({ type: 'node', node: 'a', status: 'online', uptime });
 const nasAway = { type: 'storage', node: 'a', storage: 'nas', status: 'unknown' };

@@ -1,5 +1,5 @@
 import type { Detector, News } from '../../../core/news.ts';
-import { SEVERITIES, type Severity } from '../../../core/severity.ts';
+import { weight } from '../../../core/severity.ts';
 import type { SystemReport, SystemTrouble } from '../../../core/systems.ts';
 import { guestNames } from '../guest-names.ts';
 import { stepped } from '../step.ts';
@@ -56,7 +56,7 @@ function judged(system: System, memory: SystemMemory, scene: Scene): Untold[] {
   const found = isOff ? undefined : system.judge(memory.own, scene);
   const troubles = (found?.troubles ?? [])
     .filter(({ key }) => !isIgnored(key, scene))
-    .sort((a, b) => gravity(b) - gravity(a));
+    .sort((a, b) => weight(b.severity) - weight(a.severity));
   const news = troubles.flatMap((trouble) => ripened(system, memory, hurried(trouble, scene), scene.at));
   const standing = new Set(troubles.map(({ key }) => key));
   for (const [key, { told, since }] of Object.entries(memory.open)) {
@@ -101,8 +101,6 @@ function hurried(trouble: Trouble, { world }: Scene): Trouble {
 
 /** Seconds that a node which is back has to start what runs on it. */
 const STARTING = 300;
-
-const gravity = ({ severity }: { readonly severity: Severity }): number => SEVERITIES.indexOf(severity);
 
 function ripened(system: System, memory: SystemMemory, trouble: Trouble, at: number): Untold[] {
   const { key, severity, title, over, subject, after, seenAt, nature, guests, commands = [], nodes = [] } = trouble;

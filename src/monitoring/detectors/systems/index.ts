@@ -1,27 +1,27 @@
 import type { SystemReport } from '../../../core/systems.ts';
-import { backupsSystems } from './backups/index.ts';
-import { cephSystems } from './ceph/index.ts';
+import { backupsSystem } from './backups/index.ts';
+import { cephSystem } from './ceph/index.ts';
 import { detectorOf, isIgnored, memoryName, type SystemMemory } from './detector.ts';
-import { hostsSystems } from './hosts/index.ts';
-import { kubernetesSystems } from './kubernetes/index.ts';
-import { networkSystems } from './network/index.ts';
-import { poolsSystems } from './pools/index.ts';
-import { sanSystems } from './san/index.ts';
-import { sharesSystems } from './shares/index.ts';
+import { hostsSystem } from './hosts/index.ts';
+import { kubernetesSystem } from './kubernetes/index.ts';
+import { networkSystem } from './network/index.ts';
+import { poolsSystem } from './pools/index.ts';
+import { sanSystem } from './san/index.ts';
+import { sharesSystem } from './shares/index.ts';
 import type { Ask, Scene, System } from './system.ts';
-import { vpnSystems } from './vpn/index.ts';
+import { vpnSystem } from './vpn/index.ts';
 
 /** In the order in which they are judged: what carries others comes before them. */
 const systems: readonly System[] = [
-  ...networkSystems,
-  ...vpnSystems,
-  ...sanSystems,
-  ...sharesSystems,
-  ...poolsSystems,
-  ...cephSystems,
-  ...kubernetesSystems,
-  ...backupsSystems,
-  ...hostsSystems,
+  networkSystem,
+  vpnSystem,
+  sanSystem,
+  sharesSystem,
+  poolsSystem,
+  cephSystem,
+  kubernetesSystem,
+  backupsSystem,
+  hostsSystem,
 ];
 
 type Parts = Readonly<Record<string, object>>;

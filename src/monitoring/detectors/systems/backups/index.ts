@@ -19,7 +19,7 @@ type Rated = Need & { readonly state: (typeof STATES)[number]; readonly where?: 
 
 const hasCeph = ({ world }: Scene): boolean => world.systems.some(({ system }) => system === 'ceph');
 
-const backups: System<BackupsMemory> = {
+export const backupsSystem: System<BackupsMemory> = {
   system: 'backups',
   title: 'Other backups',
   kinds: { bad: 'system-backup-missing', ok: 'system-backup-ok' },
@@ -67,8 +67,6 @@ const backups: System<BackupsMemory> = {
     };
   },
 };
-
-export const backupsSystems: readonly System[] = [backups];
 
 function forgetRemoved(memory: BackupsMemory, scene: Scene): void {
   const { hasKubernetes, hasPbs, hasStore } = scene.world.limits.systems;

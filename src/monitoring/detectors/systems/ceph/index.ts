@@ -4,7 +4,7 @@ import { asks, type CephMemory, see, situation, wants } from './memory.ts';
 import { adviceOf, dataNow, isDataKnown, linesOf, recoveryOf, tableOf } from './report.ts';
 import { troublesOf } from './troubles.ts';
 
-export const ceph: System<CephMemory> = {
+export const cephSystem: System<CephMemory> = {
   system: 'ceph',
   title: 'Ceph',
   kinds: { bad: 'ceph-health', ok: 'ceph-ok' },
@@ -16,8 +16,6 @@ export const ceph: System<CephMemory> = {
   see,
   judge,
 };
-
-export const cephSystems: readonly System[] = [ceph];
 
 function judge(memory: CephMemory, scene: Scene): Judged | undefined {
   const { good, failed, tree } = memory;

@@ -1,6 +1,6 @@
 import type { Detector } from '../../../../core/news.ts';
 import { memoryName, type SystemMemory } from '../detector.ts';
-import { ceph } from './index.ts';
+import { cephSystem } from './index.ts';
 import { type CephMemory, isStatus } from './memory.ts';
 import { factsOf } from './troubles.ts';
 
@@ -8,7 +8,7 @@ import { factsOf } from './troubles.ts';
 
 /** A single recorded status is judged with no time passing, and `ceph-ok` has the same facts as `ceph-health`. */
 export function judgingCephAtOnce(detector: Detector<SystemMemory>): Detector<SystemMemory> {
-  if (detector.name !== memoryName(ceph)) return detector;
+  if (detector.name !== memoryName(cephSystem)) return detector;
   return {
     ...detector,
     see(before, observation, world) {

@@ -53,7 +53,7 @@ function see(memory: HostsMemory, seen: Observation): void {
   else if (seen.status === 200) seeResources(memory, seen);
 }
 
-const nodes: System<HostsMemory> = {
+export const hostsSystem: System<HostsMemory> = {
   system: 'nodes',
   title: 'Nodes',
   kinds: { bad: 'host-trouble', ok: 'host-ok' },
@@ -63,5 +63,3 @@ const nodes: System<HostsMemory> = {
   see,
   judge,
 };
-
-export const hostsSystems: readonly System[] = [nodes];

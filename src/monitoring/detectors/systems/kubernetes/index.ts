@@ -7,7 +7,7 @@ import { type KubernetesMemory, notReady, remember } from './memory.ts';
 import { nodeTroubles, volumeTroubles } from './nodes.ts';
 import { failingPods, podTroubles } from './pods.ts';
 
-const kubernetes: System<KubernetesMemory> = {
+export const kubernetesSystem: System<KubernetesMemory> = {
   system: 'kubernetes',
   title: 'Kubernetes',
   kinds: { bad: 'kubernetes-trouble', ok: 'kubernetes-ok' },
@@ -50,8 +50,6 @@ const kubernetes: System<KubernetesMemory> = {
     };
   },
 };
-
-export const kubernetesSystems: readonly System[] = [kubernetes];
 
 function stateOf(memory: KubernetesMemory): string {
   const { health, nodes, pods, keys } = memory;

@@ -108,7 +108,7 @@ function judge(memory: NetworkMemory, scene: Scene): Judged | undefined {
   };
 }
 
-const network: System<NetworkMemory> = {
+export const networkSystem: System<NetworkMemory> = {
   system: 'network',
   title: 'Network',
   kinds: { bad: 'network-trouble', ok: 'network-ok' },
@@ -138,5 +138,3 @@ const network: System<NetworkMemory> = {
   see,
   judge,
 };
-
-export const networkSystems: readonly System[] = [network];

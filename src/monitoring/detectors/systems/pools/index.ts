@@ -90,7 +90,7 @@ function unscrubbed(pools: readonly PlacedPool[], now: number): SystemAdvice[] {
     }));
 }
 
-const pools: System<PoolsMemory> = {
+export const poolsSystem: System<PoolsMemory> = {
   system: 'storage',
   title: 'ZFS',
   kinds: { bad: 'zfs-degraded', ok: 'zfs-ok' },
@@ -100,5 +100,3 @@ const pools: System<PoolsMemory> = {
   see,
   judge,
 };
-
-export const poolsSystems: readonly System[] = [pools];

@@ -79,7 +79,7 @@ function forgotten({ forgetful, standing }: SanMemory): Record<string, string> {
   return Object.fromEntries(keys.filter((key) => standing[key]).map((key) => [key, `${standing[key]}: ${why}`]));
 }
 
-const san: System<SanMemory> = {
+export const sanSystem: System<SanMemory> = {
   system: 'san',
   title: 'SAN',
   kinds: { bad: 'san-trouble', ok: 'san-ok' },
@@ -89,5 +89,3 @@ const san: System<SanMemory> = {
   see,
   judge,
 };
-
-export const sanSystems: readonly System[] = [san];

@@ -106,7 +106,7 @@ function adviceOn({ name, views }: Share): SystemAdvice[] {
   return [...unguarded, ...(views.some(({ mount }) => mount?.soft && mount.guests.length > 0) ? [soft] : [])];
 }
 
-const shares: System<SharesMemory> = {
+export const sharesSystem: System<SharesMemory> = {
   system: 'storage',
   title: 'Shares',
   kinds: { bad: 'share-trouble', ok: 'share-ok' },
@@ -116,5 +116,3 @@ const shares: System<SharesMemory> = {
   see,
   judge,
 };
-
-export const sharesSystems: readonly System[] = [shares];

@@ -129,7 +129,7 @@ function recoveryOf(tunnels: readonly NodeTunnel[]): string[] {
   ];
 }
 
-const vpn: System<VpnMemory> = {
+export const vpnSystem: System<VpnMemory> = {
   system: 'vpn',
   title: 'VPN',
   kinds: { bad: 'vpn-trouble', ok: 'vpn-ok' },
@@ -139,5 +139,3 @@ const vpn: System<VpnMemory> = {
   see: seeTunnels,
   judge,
 };
-
-export const vpnSystems: readonly System[] = [vpn];
