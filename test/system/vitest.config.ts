@@ -8,7 +8,11 @@ export default defineConfig({
     include: [
       ...['test/system/**/*.test.ts', 'test/fuzz/**/*.test.ts', 'test/**/*.slow.test.ts'],
       // The everyday suite runs these on SQLite alone, and with fewer entries.
-      ...['test/adapters/store/store.test.ts', 'test/audit/chain.test.ts', 'test/released/store.test.ts'],
+      ...[
+        'test/adapters/store/{store,requests,messages}.test.ts',
+        'test/audit/chain.test.ts',
+        'test/released/store.test.ts',
+      ],
     ],
     env: { BASCULE_THOROUGH: '1' },
     setupFiles: ['test/setup/seed.ts'],
