@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DateTime } from 'luxon';
 import { createDiscord } from '../../adapters/discord/index.ts';
 import { connectProxmox, type ProxmoxOptions } from '../../adapters/proxmox/index.ts';
 import type { Clock as SimulatorClock } from '../../adapters/simulator/cluster/types.ts';
@@ -183,6 +184,8 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
         token: simulator.token(options.token ?? 'bascule@pve!operate'),
         fingerprints: [simulator.fingerprint],
         zone: 'Europe/Paris',
+        // The daily report repeats what is open: whether a story meets it must not depend on when it runs.
+        digest: { at: DateTime.now().setZone('Europe/Paris').minus({ hours: 2 }).toFormat('HH:mm') },
         house: {
           ct: { replicateTo: ['ovh3', 'ovh1'] },
           ...(options.ssh ? { ssh: { jump: { node: 'ovh1', host: 'gate.example.org' } } } : {}),
