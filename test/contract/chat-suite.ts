@@ -51,7 +51,14 @@ export const tinyPng: Uint8Array = Buffer.from(
 );
 
 /** What a platform cannot do because it has no such thing (the web page has no rate limit). */
-export type Lack = '429' | 'lost-answer' | 'reconnect' | 'redelivery' | 'completion';
+const LACKS = {
+  '429': 'rate limit',
+  'lost-answer': 'answer to a post that could be lost',
+  reconnect: 'standing connection',
+  redelivery: 'second delivery',
+  completion: 'completion',
+};
+export type Lack = keyof typeof LACKS;
 
 /**
  * The sentences every chat adapter must pass over its own wire. Deliveries that arrive twice may reach the Desk
@@ -59,7 +66,10 @@ export type Lack = '429' | 'lost-answer' | 'reconnect' | 'redelivery' | 'complet
  * drop the ones it remembers itself.
  */
 export function chatSuite(name: string, open: () => Promise<ChatDriver>, lacks: readonly Lack[] = []): void {
-  const has = (what: Lack) => test.skipIf(lacks.includes(what));
+  const has = (what: Lack) => (sentence: string, check: () => Promise<void>) => {
+    if (lacks.includes(what)) console.log(`skipped: "${sentence}": ${name} has no ${LACKS[what]}`);
+    test.skipIf(lacks.includes(what))(sentence, check);
+  };
 
   describe(name, () => {
     let driver: ChatDriver;
