@@ -16,7 +16,8 @@ const GIVES_WAY_MS = 100;
 export function firstAnswers(apiUrl: string) {
   const options = restOptions(apiUrl, RETRIES);
   const base = `${options.api}/v${version}`;
-  const failed = new Map<string, Promise<Dispatcher.ResponseData>>();
+  const { origin, pathname } = new URL(base);
+  const failed = new Map<string, Promise<Answered>>();
   const giveWay = together();
   const rest = new REST({
     ...options,
@@ -28,24 +29,40 @@ export function firstAnswers(apiUrl: string) {
   });
 
   async function post(route: RouteLike, query: string, body: object): Promise<unknown> {
-    const url = `${base}${route}?${query}`;
-    const { origin, pathname, search } = new URL(url);
-    const tried = getGlobalDispatcher().request({
-      origin,
-      path: pathname + search,
-      method: 'POST',
-      headers: HEADERS,
-      body: JSON.stringify(body),
-      headersTimeout: timeout,
-      bodyTimeout: timeout,
-    });
+    const path = `${pathname}${route}?${query}`;
+    const tried = send(origin, path, JSON.stringify(body));
     const response = await giveWay(tried.catch(() => undefined)); // discord.js gets the error below
-    if (response && response.statusCode < 300) return await contentOf(response);
-    failed.set(url, tried);
+    if (response && response.status < 300) return contentOf(response);
+    failed.set(`${base}${route}?${query}`, tried);
     return await rest.post(route, { auth: false, body, query: new URLSearchParams(query) });
   }
 
   return { post, rest };
+}
+
+interface Answered {
+  readonly status: number;
+  readonly headers: Dispatcher.ResponseData['headers'];
+  readonly chunks: Buffer[];
+}
+
+/** Without a stream for the answer, which is nearly always empty. */
+function send(origin: string, path: string, body: string): Promise<Answered> {
+  return new Promise((resolve, reject) => {
+    let answered: Answered;
+    getGlobalDispatcher().dispatch(
+      { origin, path, method: 'POST', headers: HEADERS, body, headersTimeout: timeout, bodyTimeout: timeout },
+      {
+        onRequestStart: () => undefined,
+        onResponseStart(_, status, headers) {
+          answered = { status, headers, chunks: [] };
+        },
+        onResponseData: (_, chunk) => void answered.chunks.push(chunk),
+        onResponseEnd: () => resolve(answered),
+        onResponseError: (_, error) => reject(error),
+      },
+    );
+  });
 }
 
 /** Calls that are under way at once end at once, so that no command works while another waits to be acknowledged. */
@@ -58,22 +75,24 @@ function together(): <T>(call: Promise<T>) => Promise<T> {
       return await call;
     } finally {
       if (--underWay === 0) none.resolve();
-      await Promise.race([none.promise, delay(GIVES_WAY_MS, undefined, { ref: false })]);
+      else await Promise.race([none.promise, delay(GIVES_WAY_MS, undefined, { ref: false })]);
     }
   };
 }
 
-const contentOf = ({ headers, body }: Dispatcher.ResponseData): Promise<unknown> =>
-  String(headers['content-type']).startsWith('application/json') ? body.json() : body.dump().then(() => undefined);
+const contentOf = ({ headers, chunks }: Answered): unknown =>
+  chunks.length > 0 && String(headers['content-type']).startsWith('application/json')
+    ? JSON.parse(Buffer.concat(chunks).toString())
+    : undefined;
 
 /** discord.js knows a call that took too long by this name, and repeats it. */
 function asError(error: unknown): never {
   throw error instanceof errors.HeadersTimeoutError ? new DOMException('No answer in time', 'AbortError') : error;
 }
 
-async function asResponse({ statusCode: status, headers, body }: Dispatcher.ResponseData): Promise<ResponseLike> {
+function asResponse({ status, headers, chunks }: Answered): ResponseLike {
   const named = Object.entries(headers).map(([name, value]): [string, string] => [name, String(value)]);
-  return new Response((await body.text()) || null, {
+  return new Response(Buffer.concat(chunks).toString() || null, {
     status,
     statusText: STATUS_CODES[status],
     headers: named,

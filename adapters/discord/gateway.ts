@@ -188,7 +188,14 @@ export function watch(client: Client, log: Log, onEnd: (why: Failure) => void): 
   });
 }
 
-/** Calls `receive` with each interaction as it came over the wire. */
+/**
+ * Calls `receive` with each interaction as it came over the wire. discord.js then sees a packet of a kind it does not
+ * know: it would build objects that nobody reads, while the acknowledgement waits to be sent.
+ */
 export function onInteraction(client: Client, receive: (interaction: APIInteraction) => void): void {
-  client.ws.on(GatewayDispatchEvents.InteractionCreate, receive);
+  client.on(Events.Raw, (packet: { t: string; readonly d: APIInteraction }) => {
+    if (packet.t !== GatewayDispatchEvents.InteractionCreate) return;
+    packet.t = 'INTERACTION_TAKEN';
+    receive(packet.d);
+  });
 }

@@ -21,6 +21,7 @@ import type { Poster } from './posts.ts';
 import { ALREADY_ACKNOWLEDGED } from './refusals.ts';
 import { body, form, refOf } from './render.ts';
 import { asides, type Deferral, repliesTo } from './replies.ts';
+import { canBeFound } from './thinking.ts';
 
 /** Discord gives up on a first answer after 3 s; what we wait for before it must come sooner. */
 const ANSWER_WITHIN_MS = 2000;
@@ -147,7 +148,7 @@ async function run(
 async function deferred({ calls }: Counter, to: APIInteraction, isPrivate: boolean): Promise<Deferral> {
   const type = InteractionResponseType.DeferredChannelMessageWithSource;
   const data = isPrivate ? { flags: EPHEMERAL } : {};
-  const message = await acknowledged(calls.answer(to, { type, data }, true));
+  const message = await acknowledged(calls.answer(to, { type, data }, !isPrivate && !canBeFound(to)));
   return { private: isPrivate, ...(message && { message: message.id }) };
 }
 

@@ -5,10 +5,11 @@ import { type Answers, soonStill } from './answers.ts';
 import type { Calls, Handle } from './api.ts';
 import { codeOf, explained, interactionIsOver } from './errors.ts';
 import { markOf } from './message-ids.ts';
-import { editAsBot, posted } from './posted.ts';
+import { editAsBot, posted, roomOf } from './posted.ts';
 import type { Poster } from './posts.ts';
 import { UNKNOWN_MESSAGE } from './refusals.ts';
 import { body } from './render.ts';
+import { findThinking } from './thinking.ts';
 
 const WHAT = 'The answer was not shown';
 
@@ -83,9 +84,11 @@ export function repliesTo(talk: Conversation): Reply {
 
   async function fillThinking(card: Card, key: string): Promise<Posted> {
     const message = await calls.editAnswer(to, '@original', body(card, markOf(key))).catch(async (error: unknown) => {
-      if (!interactionIsOver(error) || !deferral.message) throw error;
-      await editAsBot(calls, posted(place, { id: deferral.message }), card, markOf(key));
-      return { id: deferral.message };
+      if (!interactionIsOver(error)) throw error;
+      const id = deferral.message ?? (await findThinking(calls, roomOf(place), to));
+      if (id === undefined) throw error;
+      await editAsBot(calls, posted(place, { id }), card, markOf(key));
+      return { id };
     });
     thinking = false;
     answers.remember(message.id, { to, name: '@original', isBlind });

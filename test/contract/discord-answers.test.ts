@@ -76,6 +76,27 @@ test('an answer that takes longer than 15 minutes still comes, by the bot itself
   expect(shownTo()).toEqual(['At last']);
 });
 
+test('such a late answer finds its own place behind more than a page of other answers', async () => {
+  room.desk.command = async (ask) => {
+    const { world, clock } = room.discord;
+    const thinking = world.messages.at(-1)!;
+    for (let n = 0; n < 150; n++) world.messages.push({ ...thinking, id: world.newId(), interactionId: world.newId() });
+    clock.advance(16 * 60_000);
+    await ask.reply(plain('At last'));
+  };
+  expect(room.discord.visibleText(await alice().uses('ct list').answer())).toContain('At last');
+});
+
+test('such a late answer also comes where the bot may not read earlier messages', async () => {
+  room.discord.deny('ops', 'ReadMessageHistory');
+  room.desk.command = async (ask) => {
+    room.discord.clock.advance(16 * 60_000);
+    await ask.reply(plain('At last'));
+  };
+  await alice().uses('ct list').answer();
+  expect(shownTo()).toEqual(['At last']);
+});
+
 test('a private answer that comes too late is a failure, never a public message', async () => {
   let failed: ReturnType<typeof failureOf> | undefined;
   room.desk.command = async (ask) => {

@@ -91,7 +91,19 @@ function listing(call: Call, world: DiscordWorld): DiscordAnswer {
       (!after || BigInt(one.id) > BigInt(after)),
   );
   const newest = found.reverse().slice(0, Number(call.query.get('limit') ?? 50));
-  return { status: 200, json: newest.map((one) => wireMessage(one, world)) };
+  return {
+    status: 200,
+    json: newest.map((one) => ({ ...wireMessage(one, world), ...causeOf(one.interactionId, world) })),
+  };
+}
+
+function causeOf(id: string | undefined, world: DiscordWorld) {
+  const cause = world.interactions.values().find((one) => one.id === id);
+  if (!cause) return {};
+  const owners = { 0: world.guildId };
+  return {
+    interaction_metadata: { id, type: cause.type, user: { id: cause.userId }, authorizing_integration_owners: owners },
+  };
 }
 
 function edit(call: Call, world: DiscordWorld): DiscordAnswer {
