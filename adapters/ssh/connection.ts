@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import type { Client, ClientChannel } from 'ssh2';
+import type { Client } from 'ssh2';
 import type { Clock } from '../../src/core/clock.ts';
 import type { ChangedKey } from '../../src/core/nodes.ts';
 import { NoConnection, words } from './errors.ts';
@@ -206,14 +206,6 @@ export interface Opener<C extends Duplex> {
   readonly patient: boolean;
   open(connection: Client, done: (error: Error | undefined, channel: C) => void): void;
 }
-
-/** Starts a command on a session channel. */
-export const exec = (command: string): Opener<ClientChannel> => ({
-  patient: true,
-  open: (connection, done) => {
-    connection.exec(command, done);
-  },
-});
 
 /** A stream to another machine, through this one. */
 export const forward = ({ host, port = 22 }: Host): Opener<Duplex> => ({

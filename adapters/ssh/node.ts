@@ -8,9 +8,10 @@ import { COMMAND, HELPER, NODE_SECONDS } from './agent-command.ts';
 import { read } from './answer.ts';
 import { behindAnswer, brokenOff } from './archive-stream.ts';
 import { Slots } from './channels.ts';
-import { exec, Line, type LineOptions } from './connection.ts';
+import { Line, type LineOptions } from './connection.ts';
 import { type Errand, lost, NoConnection, notSent, unconnected, unfit, words } from './errors.ts';
 import { type Bounds, exchange } from './request.ts';
+import { execWithSpare } from './spare-session.ts';
 import type { Alarms } from './timeouts.ts';
 
 const names = z.array(z.string().max(100)).max(10_000);
@@ -23,6 +24,8 @@ const hello = z.object({
   sudo: z.boolean().default(false),
   jump: names.default([]),
 });
+
+const helper = execWithSpare(COMMAND);
 
 const MiB = 1024 * 1024;
 const usual = { seconds: 60, bytes: MiB };
@@ -115,10 +118,10 @@ export class Node {
 
   /** A channel with the command waiting behind it, on a connection whose helper is the expected one. */
   async #checkedChannel(errand: Errand): Promise<ClientChannel> {
-    if (this.#sha256 === undefined) return this.#line.channel(exec(COMMAND));
+    if (this.#sha256 === undefined) return this.#line.channel(helper);
     for (let tries = 0; tries < 3; tries += 1) {
       if (this.#checkedOn !== this.#line.generation) await this.#expect(errand, this.#sha256);
-      const channel = await this.#line.channel(exec(COMMAND));
+      const channel = await this.#line.channel(helper);
       if (this.#checkedOn === this.#line.generation) return channel;
       channel.destroy(); // lost and made anew in between; the command got no request and does nothing
     }
@@ -155,7 +158,7 @@ export class Node {
 
   async #greet(): Promise<Hello> {
     const errand = errandOf(this.#name, greeting, looking);
-    const channel = await this.#line.channel(exec(COMMAND));
+    const channel = await this.#line.channel(helper);
     const generation = this.#line.generation;
     const text = encode(errand, greeting);
     const told = await exchange(channel, text, { time: 10_000, bytes: 64 * 1024 }, this.#alarms);

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { NodeSSH } from 'node-ssh';
 import type { Client } from 'ssh2';
 import { COMMAND, openSsh } from '../../adapters/ssh/index.ts';
@@ -12,6 +13,9 @@ const SSHD = '/usr/sbin/sshd';
 
 const request = { verb: 'hello', mode: 'run', id: 'bench', args: {} } as const;
 const line = `${JSON.stringify({ v: 1, ...request })}\n`;
+
+/** What one does after its answer, such as opening a session for the next time, must not slow the other. */
+const APART_MS = 3;
 
 const ORDERS = [
   ['ours', 'bare', 'master'],
@@ -61,6 +65,7 @@ export async function benchOpenSsh(folder: string, warmUp: number, count: number
     for (let round = 0; round < warmUp + count; round += 1) {
       // Each comes after each other equally often: what follows a new process finds cold caches.
       for (const way of ORDERS[round % ORDERS.length]!) {
+        await pause(APART_MS);
         const start = performance.now();
         await ways[way]();
         if (round >= warmUp) times[way].push(performance.now() - start);
