@@ -18,6 +18,8 @@ const STORAGES = [
   { storage: 'backups', content: 'backup', disk: 3e12, maxdisk: 8e12, shared: 1, plugintype: 'nfs' },
 ];
 
+const RIGHTS = ['Sys.Audit', 'VM.Audit', 'VM.Backup', 'Datastore.Audit', 'Datastore.AllocateSpace'];
+
 function estate({ type, ...size }: Size) {
   const nodes = Array.from({ length: size.nodes }, (_, n) => `node${n + 1}`);
   const guests = Array.from({ length: size.guests }, (_, n) => ({
@@ -49,7 +51,9 @@ const active = (node: string, now: number) => ({
   timestamp: now,
 });
 
-const ofCluster: Record<string, (all: Estate, now: number) => unknown> = {
+const ofCluster: Record<string, (all: Estate, now: number, query: URLSearchParams) => unknown> = {
+  '/access/permissions': () => ({ '/': Object.fromEntries(RIGHTS.map((right) => [right, 1])) }),
+  '/cluster/nextid': (_all, _now, query) => query.get('vmid') ?? '100',
   '/version': () => ({ version: '9.2.11', release: '9.2', repoid: 'bench' }),
   '/cluster/status': ({ nodes }) => [
     { type: 'cluster', id: 'cluster', name: 'bench', nodes: nodes.length, quorate: 1, version: nodes.length },
@@ -137,7 +141,26 @@ const ofCluster: Record<string, (all: Estate, now: number) => unknown> = {
   '/cluster/ceph/status': () => undefined,
 };
 
-const ofNode: Record<string, (own: readonly Guest[], now: number, all: Estate) => unknown> = {
+const configOf = (type: string, vmid: string) => ({
+  ...{ digest: 'd', onboot: 1, protection: 1, cores: 2, memory: 2048 },
+  ...(type === 'lxc'
+    ? { hostname: `guest${vmid}`, unprivileged: 1, swap: 256, rootfs: `local-zfs:subvol-${vmid}-disk-0,size=8G` }
+    : { name: `guest${vmid}`, scsi0: `local-zfs:vm-${vmid}-disk-0,size=8G` }),
+  net0: `${type === 'lxc' ? 'name=eth0,ip=dhcp,hwaddr' : 'virtio'}=BC:24:11:00:00:01,bridge=vmbr0`,
+});
+
+const ofGuest: Record<string, (type: string, vmid: string) => unknown> = {
+  config: configOf,
+  'status/current': (_type, vmid) => ({ name: `guest${vmid}`, status: 'running', cpus: 2, maxmem: 2e9 }),
+};
+
+const ofNode: Record<string, (own: readonly Guest[], now: number, all: Estate, query: URLSearchParams) => unknown> = {
+  storage: () =>
+    STORAGES.map(({ plugintype: type, disk: used, maxdisk: total, ...rest }) => ({ ...rest, type, used, total, avail: total - used, active: 1 })),
+  'vzdump/extractconfig': (_own, _now, _all, query) => {
+    const [, type, vmid] = query.get('volume')!.split('-');
+    return Object.entries(configOf(type!, vmid!)).map(([key, value]) => `${key}: ${value}\n`).join('');
+  },
   replication: (own, now) => {
     const last = now - (now % 300);
     return own.map((guest) => ({
@@ -150,8 +173,8 @@ const ofNode: Record<string, (own: readonly Guest[], now: number, all: Estate) =
       duration: 3.2,
     }));
   },
-  'storage/backups/content': (_own, now, { guests }) =>
-    guests.flatMap(({ type, vmid }) =>
+  'storage/backups/content': (_own, now, { guests }, query) =>
+    guests.filter(({ vmid }) => !query.has('vmid') || query.has('vmid', `${vmid}`)).flatMap(({ type, vmid }) =>
       Array.from({ length: 7 }, (_, ago) => ({
         volid: `backups:backup/vzdump-${type}-${vmid}-${ago}.tar.zst`,
         content: 'backup',
@@ -172,9 +195,12 @@ const ofNode: Record<string, (own: readonly Guest[], now: number, all: Estate) =
 export function calmCluster(size: Size): (endpoint: string, now: number) => unknown {
   const all = estate(size);
   return (endpoint, now) => {
-    const path = endpoint.split('?')[0]!;
+    const [path = '', search] = endpoint.split('?');
+ const query = new URLSearchParams(search);
     const [, node = '', below = ''] = /^\/nodes\/([^/]+)\/(.+)$/.exec(path) ?? [];
+    const [, type, vmid = '', part = ''] = /^(lxc|qemu)\/(\d+)\/(.+)$/.exec(below) ?? [];
+    if (type) return ofGuest[part]?.(type, vmid) ?? [];
     const whole = ofCluster[path];
-    return whole ? whole(all, now) : (ofNode[below]?.(all.on.get(node) ?? [], now, all) ?? []);
+    return whole ? whole(all, now, query) : (ofNode[below]?.(all.on.get(node) ?? [], now, all, query) ?? []);
   };
 }
