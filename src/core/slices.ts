@@ -1,6 +1,6 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { giveWay, pacer } from './give-way.ts';
 
-/** Work on long lists, between whose slices other commands get their turn. A short list is done in one go. */
+/** Loops over long lists that give way. A short list is done in one go. */
 
 /** For work of up to 0.2 ms each, such as asking policies or sending a call. */
 const SLICE = 100;
@@ -11,9 +11,12 @@ export async function inSlices<T, R>(
   work: (some: readonly T[]) => readonly R[],
   size = SLICE,
 ): Promise<R[]> {
+  // Making a long list has used up this turn.
+  if (all.length > size) await giveWay();
+  const pace = pacer();
   const done: R[] = [];
   for (let from = 0; from < all.length; from += size) {
-    if (from > 0) await nextTurn();
+    if (from > 0) await pace();
     done.push(...work(all.slice(from, from + size)));
   }
   return done;
@@ -21,22 +24,40 @@ export async function inSlices<T, R>(
 
 /** As `Promise.all(all.map(work))`: none waits for the answer of another. */
 export async function allInSlices<T, R>(all: readonly T[], work: (one: T) => Promise<R>): Promise<R[]> {
-  const begun = await inSlices(all, (some) => {
-    const slice = Promise.all(some.map((one) => work(one)));
+  const begun: Promise<R[]>[] = [];
+  for (let from = 0; from < all.length; from += SLICE) {
+    // Always: most of the work comes after its first `await`, where no pacer sees it.
+    if (from > 0) await giveWay();
+    const slice = Promise.all(all.slice(from, from + SLICE).map((one) => work(one)));
     // Thrown below; until then Node would take it for unhandled.
     slice.catch(() => undefined);
-    return [slice];
-  });
+    begun.push(slice);
+  }
   return (await Promise.all(begun)).flat();
+}
+
+/** Thousands of questions at once would leave no room for anybody else's. */
+const AT_ONCE = 50;
+
+/** As `allInSlices`, with only so many under way. After a failure no more are begun. */
+export async function fewAtOnce<T, R>(all: readonly T[], work: (one: T) => Promise<R>, most = AT_ONCE): Promise<R[]> {
+  const done = new Array<R>(all.length);
+  // One for all lanes: a lane that throws ends it.
+  const waiting = eachInSlices([...all.keys()]);
+  const lane = async () => {
+    for await (const n of waiting) done[n] = await work(all[n]!);
+  };
+  await Promise.all(Array.from({ length: Math.min(most, all.length) }, lane));
+  return done;
 }
 
 /** For work of a few milliseconds each. */
 const SHORT_SLICE = 5;
 
-/** Lets commands of people overtake a long list. Awaiting the store does not: SQLite answers within the same turn. */
 export async function* eachInSlices<T>(all: readonly T[]): AsyncGenerator<T> {
+  const pace = pacer();
   for (const [n, one] of all.entries()) {
-    if (n > 0 && n % SHORT_SLICE === 0) await nextTurn();
+    if (n >= SHORT_SLICE) await (n === SHORT_SLICE ? giveWay() : pace());
     yield one;
   }
 }

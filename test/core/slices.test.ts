@@ -1,14 +1,20 @@
-import { expect, test } from 'vitest';
-import { allInSlices, inSlices } from '../../src/core/slices.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { allInSlices, fewAtOnce, inSlices } from '../../src/core/slices.ts';
 
 const numbers = Array.from({ length: 250 }, (_, n) => n);
 
 test('others get their turn in the middle of a long list, which stays whole and in order', async () => {
   let overtaken = false;
-  setImmediate(() => {
-    overtaken = true;
+  let now = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => now);
+  onTestFinished(() => clock.mockRestore());
+  const done = await inSlices(numbers, (some) => {
+    now += 10;
+    setImmediate(() => {
+      overtaken = true;
+    });
+    return some.map((n) => ({ n, overtaken }));
   });
-  const done = await inSlices(numbers, (some) => some.map((n) => ({ n, overtaken })));
   expect(done.map(({ n }) => n)).toEqual(numbers);
   expect([done[0]?.overtaken, done.at(-1)?.overtaken]).toEqual([false, true]);
 });
@@ -21,6 +27,21 @@ test('no question waits for the answer of another, and answers that are lists st
     return [n];
   });
   expect(answers).toEqual(numbers.map((n) => [n]));
+});
+
+test('of few at once, one that is slow holds up no other, and the answers stay in order', async () => {
+  const last = Promise.withResolvers<void>();
+  let [open, most] = [0, 0];
+  const ask = async (n: number) => {
+    open += 1;
+    most = Math.max(most, open);
+    if (n === 249) last.resolve();
+    await (n === 0 ? last.promise : new Promise(setImmediate));
+    open -= 1;
+    return n;
+  };
+  expect(await fewAtOnce(numbers, ask, 3)).toEqual(numbers);
+  expect(most).toBe(3);
 });
 
 test('a failure in the first slice reaches the caller', async () => {
