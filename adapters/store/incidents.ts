@@ -39,7 +39,10 @@ export async function saveIncident(db: Kysely<Tables>, incident: Incident): Prom
     .execute();
 }
 
-/** Those that were resolved, and have not changed since. */
-export async function forgetIncidents(db: Kysely<Tables>, before: number): Promise<void> {
-  await db.deleteFrom('incidents').where('state', '=', 'resolved').where('changed_at', '<', before).execute();
+/** Those that were resolved, and have not changed since; resolves how many. */
+export async function forgetIncidents(db: Kysely<Tables>, before: number, most: number): Promise<number> {
+  const old = db.selectFrom('incidents').select('id').where('state', '=', 'resolved').where('changed_at', '<', before);
+  return Number(
+    (await db.deleteFrom('incidents').where('id', 'in', old.limit(most)).executeTakeFirst()).numDeletedRows,
+  );
 }

@@ -1,4 +1,5 @@
 import { type Kysely, sql } from 'kysely';
+import { giveWay } from '../../src/core/give-way.ts';
 import type { Tables } from './schema.ts';
 
 /**
@@ -12,27 +13,35 @@ const SORTS = {
 
 const COLUMNS = { messages: { key: 'key', name: 'key' }, offers: { key: 'ref', name: 'notice' } } as const;
 
-/** A few at a time, so that the first time after years holds nobody up. */
-const AT_ONCE = 2000;
+/** Rows that are looked at in one turn, whether they go or stay. */
+const PAGE = 200;
 
-/** Those that were made before `before`. */
-export async function forgetLeftovers(
-  tx: Kysely<Tables>,
+/** Goes through those made before `before`, oldest first. For each page that has leftovers, yields what deletes them. */
+export async function* leftovers(
+  db: Kysely<Tables>,
   kind: 'sqlite' | 'postgres',
+  table: keyof typeof COLUMNS,
   of: keyof typeof SORTS,
   before: number,
-): Promise<void> {
-  for (const table of ['messages', 'offers'] as const) {
-    const [key, name] = [sql.ref(COLUMNS[table].key), sql.ref(COLUMNS[table].name)];
-    const rest = sql`substr(${name}, instr(${name}, '/') + 1)`;
-    const id =
-      kind === 'postgres' ? sql`split_part(${name}, '/', 2)` : sql`substr(${rest}, 1, instr(${rest} || '/', '/') - 1)`;
-    // Written out, or the partial indexes are not used.
-    const sorts = SORTS[of][table].map((sort) => sql`${name} like ${sql.lit(`${sort}/%`)}`);
-    await sql`delete from ${sql.table(table)} where ${key} in (
-      select ${key} from ${sql.table(table)}
-      where at < ${before} and (${sql.join(sorts, sql` or `)})
-        and not exists (select 1 from ${sql.table(of)} where id = ${id})
-      order by at limit ${AT_ONCE})`.execute(tx);
+): AsyncGenerator<(tx: Kysely<Tables>) => Promise<unknown>> {
+  const [key, name] = [sql.ref(COLUMNS[table].key), sql.ref(COLUMNS[table].name)];
+  const rest = sql`substr(${name}, instr(${name}, '/') + 1)`;
+  const id =
+    kind === 'postgres' ? sql`split_part(${name}, '/', 2)` : sql`substr(${rest}, 1, instr(${rest} || '/', '/') - 1)`;
+  // Written out, or the partial indexes are not used.
+  const sorts = SORTS[of][table].map((sort) => sql`${name} like ${sql.lit(`${sort}/%`)}`);
+  let last = { at: 0, key: '' };
+  for (;;) {
+    const { rows } = await sql<typeof last & { needed: 1 | null }>`
+      select at, ${key} as key, (select 1 from ${sql.table(of)} where id = ${id}) as needed from ${sql.table(table)}
+      where at >= ${last.at} and at < ${before} and (at > ${last.at} or ${key} > ${last.key})
+        and (${sql.join(sorts, sql` or `)})
+      order by at, ${key} limit ${PAGE}`.execute(db);
+    const gone = rows.flatMap((row) => (row.needed ? [] : [row.key]));
+    if (gone.length > 0)
+      yield (tx) => sql`delete from ${sql.table(table)} where ${key} in (${sql.join(gone)})`.execute(tx);
+    if (rows.length < PAGE) return;
+    last = rows.at(-1)!;
+    await giveWay();
   }
 }

@@ -1,17 +1,25 @@
 import type { Kysely } from 'kysely';
 import type { Card } from '../../src/core/card.ts';
 import type { Place, Posted } from '../../src/core/chat.ts';
+import { giveWay } from '../../src/core/give-way.ts';
 import type { Message } from '../../src/core/store.ts';
 import { toMessage } from './rows.ts';
 import type { Tables } from './schema.ts';
 
 /** Messages as they are wished for, and as they were last delivered. */
 
+/** Characters from which encoding, writing and reading each get a turn of their own. */
+const LARGE = 250_000;
+
 export async function wish(
   db: Kysely<Tables>,
   message: { readonly key: string; readonly place: Place; readonly card: Card; readonly at: number },
 ): Promise<void> {
+  // The recovery plan of hundreds of nodes has megabytes.
+  const isLarge = message.card.files?.some(({ text }) => text.length > LARGE);
+  if (isLarge) await giveWay();
   const card_json = JSON.stringify(message.card);
+  if (isLarge) await giveWay();
   await db
     .insertInto('messages')
     .values({
@@ -27,11 +35,12 @@ export async function wish(
     .onConflict((c) =>
       c
         .column('key')
-        .doUpdateSet((e) => ({ card_json, version: e('messages.version', '+', 1) }))
+        .doUpdateSet((e) => ({ card_json: e.ref('excluded.card_json'), version: e('messages.version', '+', 1) }))
         // A card that looks the same is not worth an edit.
-        .where('messages.card_json', '!=', card_json),
+        .whereRef('messages.card_json', '!=', 'excluded.card_json'),
     )
     .execute();
+  if (isLarge) await giveWay();
 }
 
 export async function undelivered(db: Kysely<Tables>): Promise<readonly Message[]> {
@@ -41,7 +50,11 @@ export async function undelivered(db: Kysely<Tables>): Promise<readonly Message[
 
 export async function message(db: Kysely<Tables>, key: string): Promise<Message | undefined> {
   const row = await db.selectFrom('messages').selectAll().where('key', '=', key).executeTakeFirst();
-  return row && toMessage(row);
+  if (!row || row.card_json.length <= LARGE) return row && toMessage(row);
+  await giveWay();
+  const read = toMessage(row);
+  await giveWay();
+  return read;
 }
 
 export async function deadLetters(db: Kysely<Tables>, before: number, limit: number): Promise<readonly Message[]> {

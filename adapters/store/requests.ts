@@ -174,14 +174,13 @@ export async function move(
   return true;
 }
 
-/** A few at a time, so that the first time after years holds nobody up. */
-const AT_ONCE = 200;
-
-export async function forget(tx: Tx, before: number): Promise<void> {
+/** Those that ended before `before`; resolves how many. */
+export async function forget(tx: Tx, before: number, most: number): Promise<number> {
   const over = tx.selectFrom('requests').select('id').where('state', 'in', OVER).where('ended_at', '<', before);
-  const ids = (await over.orderBy('ended_at').limit(AT_ONCE).execute()).map(({ id }) => id);
-  if (ids.length === 0) return;
+  const ids = (await over.orderBy('ended_at').limit(most).execute()).map(({ id }) => id);
+  if (ids.length === 0) return 0;
   for (const table of ['steps', 'buttons'] as const) await tx.deleteFrom(table).where('request', 'in', ids).execute();
   await countVotes(tx, await tx.deleteFrom('votes').where('request', 'in', ids).returning('kind').execute(), -1);
   await countRequests(tx, await tx.deleteFrom('requests').where('id', 'in', ids).returning(COUNTED).execute(), -1);
+  return ids.length;
 }

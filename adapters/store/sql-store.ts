@@ -7,26 +7,24 @@ import type { Hint, StoredMonitoring } from '../../src/core/news.ts';
 import type { KeptRecord } from '../../src/core/records-kept.ts';
 import type { RequestState, Vote } from '../../src/core/request.ts';
 import type { Joining, LetterRows } from '../../src/core/spread.ts';
-import {
-  type CodeBy,
-  LostLead,
-  type MovePatch,
-  type NewAudit,
-  type NewRequest,
-  type RequestFilter,
-  type Store,
-  type StoredOffer,
-  type StoredStep,
-  type VoteMore,
+import type {
+  CodeBy,
+  MovePatch,
+  NewAudit,
+  NewRequest,
+  RequestFilter,
+  Store,
+  StoredOffer,
+  StoredStep,
+  VoteMore,
 } from '../../src/core/store.ts';
 import { type Append, appender, headOf, isSealed, searchAudit, toEntry } from './audit.ts';
 import { checkAudit, readerOf } from './audit-reader.ts';
-import { countAnew } from './counts.ts';
+import { firstSeen } from './deliveries.ts';
+import { type Forgetting, forgetDeliveries, forgetEnded } from './forgetting.ts';
 import * as incidents from './incidents.ts';
 import * as keptRecords from './kept-records.ts';
-import { forgetLeftovers } from './leftovers.ts';
 import { letterRows } from './letters.ts';
-import type { Fence, Joined } from './members.ts';
 import * as messages from './messages.ts';
 import { figures } from './metrics.ts';
 import * as monitoring from './monitoring.ts';
@@ -34,29 +32,27 @@ import * as offers from './offers.ts';
 import * as requests from './requests.ts';
 import { Taken } from './requests.ts';
 import * as schedules from './schedules.ts';
-import { type Tables, text } from './schema.ts';
+import type { Tables } from './schema.ts';
+import * as settings from './settings.ts';
 import * as journal from './steps.ts';
+import { withoutSync } from './transactions.ts';
 import * as codes from './used-codes.ts';
 import * as votes from './votes.ts';
+import { type Hold, WriteGate } from './write-gate.ts';
 
 type Tx = Transaction<Tables>;
-/** Takes the lead, or resolves undefined while another process has it. */
-export type Hold = (lost: (why: string) => void) => Promise<{ release(): void | Promise<void> } | undefined>;
+
+export type { Hold };
 
 /** One query code for both databases. */
 export class SqlStore implements Store {
   readonly kind: 'sqlite' | 'postgres';
   readonly letters: LetterRows;
   readonly #db: Kysely<Tables>;
-  readonly #hold: Hold;
   readonly #closed: () => void;
   readonly #sealer: Sealer | undefined;
   #append: Append;
-  #held: { release(): void | Promise<void> } | undefined;
-  #epoch = -1;
-  #joined: Joined | undefined;
-  /** Of a store that writes as the owner of a cluster, not as the leader. */
-  #fence: Fence | undefined;
+  #gate: WriteGate;
 
   constructor(
     kind: 'sqlite' | 'postgres',
@@ -70,78 +66,30 @@ export class SqlStore implements Store {
     this.#append = appender(sealer);
     this.#db = db;
     this.letters = letterRows(db);
-    this.#hold = hold;
+    this.#gate = new WriteGate(kind, db, hold);
     this.#closed = closed;
   }
 
-  async lead(lost: (why: string) => void): Promise<boolean> {
-    if (this.#joined) {
-      if (!(await this.#joined.lead())) return false;
-      this.#epoch = await this.#beginEpoch();
-      return true;
-    }
-    let gone = false;
-    this.#held = await this.#hold((why) => {
-      gone = true;
-      this.#epoch = -1;
-      lost(why);
-    });
-    if (!this.#held || gone) return false;
-    const epoch = await this.#beginEpoch();
-    // An owner may not know yet that its session has ended.
-    await this.#db.deleteFrom('owners').execute();
-    if (gone) return false;
-    this.#epoch = epoch;
-    return true;
+  lead(lost: (why: string) => void): Promise<boolean> {
+    return this.#gate.lead(lost);
   }
 
-  async #beginEpoch(): Promise<number> {
-    const next = sql<{ epoch: number }>`update leader set epoch = epoch + 1 where one = 1 returning epoch`;
-    const { rows } = await next.execute(this.#db);
-    await countAnew(this.#db, this.kind);
-    return Number(rows[0]?.epoch);
-  }
-
-  async join(joining: Joining) {
-    const { join } = await import('./members.ts');
-    const lost = (why: string) => {
-      this.#epoch = -1;
-      joining.lost(why);
-    };
-    this.#joined = await join(this.#db, { ...joining, lost }, (fence) => {
+  join(joining: Joining) {
+    return this.#gate.join(joining, (gate) => {
       const store = new SqlStore(this.kind, this.#db, async () => undefined, undefined, this.#sealer);
       store.#append = this.#append;
-      store.#fence = fence;
+      store.#gate = gate;
       return store;
     });
-    return this.#joined?.membership;
   }
 
-  /** Leader and owners queue behind the lock of one row, so that what a verb has read still holds when it writes. */
-  async #mayWrite(tx: Tx): Promise<void> {
-    if (this.#fence) {
-      // An owner that hangs here must not hold up all the others for good.
-      await sql`set local idle_in_transaction_session_timeout = '30s'`.execute(tx);
-      await sql`select 1 from leader for update`.execute(tx);
-      return this.#fence(tx);
-    }
-    const { rows } =
-      await sql`update leader set epoch = epoch where one = 1 and epoch = ${this.#epoch} returning epoch`.execute(tx);
-    if (rows.length === 0) throw new LostLead('another process leads now; this one stops writing');
-  }
-
-  /** For what monitoring remembers: only the owner writes it, so it need not queue with the others. */
-  #asWatcher(work: (tx: Tx) => Promise<void>): Promise<void> {
-    return this.#db.transaction().execute(async (tx) => {
-      await (this.#fence ? this.#fence(tx) : this.#mayWrite(tx));
-      await work(tx);
-    });
+  get #forgetting(): Forgetting {
+    return { kind: this.kind, db: this.#db, gate: this.#gate };
   }
 
   /** Every write that a deposed leader must not make goes through here; the audit tells of it unless it was refused. */
   async #asLeader<T>(work: (tx: Tx) => Promise<T>, audit: readonly NewAudit[] = []): Promise<T> {
-    return this.#db.transaction().execute(async (tx) => {
-      await this.#mayWrite(tx);
+    return this.#gate.asLeader(async (tx) => {
       const done = await work(tx);
       if (done !== false) await this.#append(tx, audit);
       return done;
@@ -154,41 +102,17 @@ export class SqlStore implements Store {
     await this.audit([{ at, id: 'bot', kind: 'key', who: 'bot', body: { key: sealer.id } }]);
   }
 
-  async firstSeen(delivery: string, at: number): Promise<boolean> {
-    const result = await this.#soon((db) =>
-      db
-        .insertInto('deliveries')
-        .values({ id: text(delivery), at })
-        .onConflict((c) => c.doNothing())
-        .executeTakeFirst(),
-    );
-    return Number(result.numInsertedOrUpdatedRows ?? 0) > 0;
+  firstSeen(delivery: string, at: number) {
+    return withoutSync(this.kind, this.#db, (db) => firstSeen(db, delivery, at));
   }
 
-  async forgetDeliveries(at: number): Promise<void> {
-    await this.#soon((db) => db.deleteFrom('deliveries').where('at', '<', at).execute());
+  forgetDeliveries(before: number) {
+    return forgetDeliveries(this.#forgetting, before);
   }
 
   async audit(entries: readonly NewAudit[]): Promise<void> {
-    const work = (db: Kysely<Tables>) => db.transaction().execute((tx) => this.#append(tx, entries));
-    await (entries.every((entry) => entry.kind === 'read') ? this.#soon(work) : work(this.#db));
-  }
-
-  /**
-   * For what a power cut may take back as long as nothing was changed: deliveries and the audit of looks. The
-   * embedded log is one file, so the next write that matters brings them to the disk as well, and a killed process
-   * loses nothing at all. Without this every look would stop the whole process twice until a disk has spun.
-   */
-  async #soon<T>(work: (db: Kysely<Tables>) => Promise<T>): Promise<T> {
-    if (this.kind === 'postgres') return work(this.#db);
-    return this.#db.connection().execute(async (db) => {
-      await sql`pragma synchronous = normal`.execute(db);
-      try {
-        return await work(db);
-      } finally {
-        await sql`pragma synchronous = full`.execute(db);
-      }
-    });
+    const work = (db: Kysely<Tables>) => this.#gate.transaction((tx) => this.#append(tx, entries), db);
+    await (entries.every((entry) => entry.kind === 'read') ? withoutSync(this.kind, this.#db, work) : work(this.#db));
   }
 
   async auditOf(id: string) {
@@ -232,9 +156,8 @@ export class SqlStore implements Store {
     return requests.list(this.#db, filter);
   }
 
-  async forgetRequests(at: number): Promise<void> {
-    await this.#asLeader((tx) => requests.forget(tx, at));
-    await this.#asLeader((tx) => forgetLeftovers(tx, this.kind, 'requests', at));
+  forgetRequests(before: number) {
+    return forgetEnded(this.#forgetting, 'requests', before);
   }
 
   button(ref: string) {
@@ -361,9 +284,8 @@ export class SqlStore implements Store {
     await this.#asLeader((tx) => incidents.saveIncident(tx, incident));
   }
 
-  async forgetIncidents(before: number): Promise<void> {
-    await this.#asLeader((tx) => incidents.forgetIncidents(tx, before));
-    await this.#asLeader((tx) => forgetLeftovers(tx, this.kind, 'incidents', before));
+  forgetIncidents(before: number) {
+    return forgetEnded(this.#forgetting, 'incidents', before);
   }
 
   watchMemory(cluster: string) {
@@ -371,11 +293,11 @@ export class SqlStore implements Store {
   }
 
   async saveWatch(cluster: string, stored: StoredMonitoring): Promise<void> {
-    await this.#asWatcher((tx) => monitoring.saveWatch(tx, cluster, stored));
+    await this.#gate.asWatcher((tx) => monitoring.saveWatch(tx, cluster, stored));
   }
 
   async newsTaken(cluster: string): Promise<void> {
-    await this.#asWatcher((tx) => monitoring.newsTaken(tx, cluster));
+    await this.#gate.asWatcher((tx) => monitoring.newsTaken(tx, cluster));
   }
 
   keepHint(hint: Hint, most: number) {
@@ -390,16 +312,12 @@ export class SqlStore implements Store {
     await this.#asLeader((tx) => monitoring.forgetHint(tx, key));
   }
 
-  async setting(name: string) {
-    return (await this.#db.selectFrom('settings').select('value').where('name', '=', name).executeTakeFirst())?.value;
+  setting(name: string) {
+    return settings.setting(this.#db, name);
   }
 
-  async saveSetting(name: string, value: string): Promise<void> {
-    await this.#db
-      .insertInto('settings')
-      .values({ name, value })
-      .onConflict((c) => c.column('name').doUpdateSet({ value }))
-      .execute();
+  saveSetting(name: string, value: string) {
+    return settings.saveSetting(this.#db, name, value);
   }
 
   async answers(): Promise<boolean> {
@@ -408,10 +326,7 @@ export class SqlStore implements Store {
   }
 
   async close(): Promise<void> {
-    this.#epoch = -1;
-    await this.#db.destroy();
-    await this.#held?.release();
-    await this.#joined?.leave();
+    await this.#gate.close();
     this.#closed();
   }
 }

@@ -79,6 +79,16 @@ onEachEngine(postgres, (another) => {
     expect(await offers()).toEqual([{ ref: 'answer/r11' }]);
   });
 
+  test('hundreds are forgotten in one hour, also behind pages of messages of one moment that stay', async () => {
+    await raw((db) => manyRequests(db, 300, NOW));
+    await raw((db) => db.updateTable('messages').set({ at: 1000 }).execute());
+    await store.forgetRequests(NOW - 149 * 60_000);
+    expect(await store.requests({ limit: 500 })).toHaveLength(150);
+    const left = await raw((db) => db.selectFrom('messages').select('key').execute());
+    expect(left).toHaveLength(300);
+    expect(Math.min(...left.map(({ key }) => Number(/\d+/.exec(key))))).toBe(151);
+  });
+
   test('messages are forgotten with their incident; those of an open one stay, and so does a young test alert', async () => {
     for (const [id, state] of [
       ['a1', 'resolved'],
