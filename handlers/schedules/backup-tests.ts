@@ -1,7 +1,10 @@
 import { z } from 'zod';
 import type { Guest } from '../../src/core/cluster.ts';
+import { fail } from '../../src/core/failure.ts';
 import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
+import { lookAt } from '../backup/parts/all-backups.ts';
+import { isGood } from '../parts/backups.ts';
 
 export const backupTests = defineSchedule({
   name: 'backup-tests',
@@ -13,7 +16,7 @@ export const backupTests = defineSchedule({
 });
 
 const OPEN: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
-/** Guests without a usable backup or room are passed over, and come again when all others had their turn. */
+/** Guests whose test is refused are passed over, and come again when all others had their turn. */
 const MOST_TRIED = 20;
 
 /** When each guest had its turn, epoch milliseconds. */
@@ -25,7 +28,19 @@ async function run({ ask, clock, reader, recall, remember, requests }: ScheduleC
   const turns = turnsSchema.safeParse(await recall()).data ?? {};
   const guests = await reader.guests();
   const last = ({ vmid }: Guest) => turns[vmid] ?? 0;
-  const next = guests.toSorted((a, b) => last(a) - last(b) || a.vmid - b.vmid).slice(0, MOST_TRIED);
+  // Once for all: the plan for a guest without a backup would search every node.
+  const { backups, blind, unread } = await lookAt({ reader });
+  if (backups.length === 0 && (blind || unread.length > 0))
+    fail(blind ? 'no-privilege' : 'unavailable', {
+      what: 'No backup was tested',
+      why: unread[0] ?? 'The token of the bot may not read backups',
+      next: 'check what the bot can read: {root}backup list',
+    });
+  const backedUp = new Set(backups.filter(isGood).map(({ vmid }) => vmid));
+  const next = guests
+    .filter(({ vmid }) => backedUp.has(vmid))
+    .toSorted((a, b) => last(a) - last(b) || a.vmid - b.vmid)
+    .slice(0, MOST_TRIED);
   const now = new Map(guests.map((guest) => [String(guest.vmid), last(guest)]));
   for (const { vmid } of next) {
     now.set(String(vmid), clock.now());

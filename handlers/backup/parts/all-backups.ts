@@ -26,7 +26,7 @@ interface Place {
   readonly storage: Storage;
 }
 
-export async function lookAt({ reader }: ReadContext): Promise<Look> {
+export async function lookAt({ reader }: Pick<ReadContext, 'reader'>): Promise<Look> {
   const unread: string[] = [];
   const places = await placesOf(reader, unread);
   const lists = await Promise.all(

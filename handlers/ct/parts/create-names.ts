@@ -116,15 +116,18 @@ export async function chooseNumber(
       });
     }
   }
-  for (const name of context.reserved) {
-    const match = /^vmid\/(.+)\/(\d+)$/.exec(name);
-    if (match?.[1] === context.reader.name) skip.add(Number(match[2]));
-  }
+  for (const vmid of reservedNumbers(context)) skip.add(vmid);
   const range = last === undefined ? undefined : ([first, last] as const);
   const next = (without: ReadonlySet<number>) => context.everything.nextVmid(without, range);
   const unused = avoid.size > 0 ? await attempt(() => next(skip.union(avoid))) : undefined;
   const vmid = unused && 'value' in unused ? unused.value : await next(skip);
   return checkedNumber(vmid, taken, context, what);
+}
+
+/** By other requests on this cluster. */
+export function reservedNumbers({ reader, reserved }: PlanContext): ReadonlySet<number> {
+  const matches = [...reserved].map((name) => /^vmid\/(.+)\/(\d+)$/.exec(name));
+  return new Set(matches.flatMap((match) => (match?.[1] === reader.name ? [Number(match[2])] : [])));
 }
 
 /** Proxmox numbers start at 100; a number that becomes an octet ends at 255. */

@@ -13,6 +13,7 @@ import { knownNode, online, quorate } from '../checks.ts';
 import { attempt } from '../guests.ts';
 import { holds } from '../token-rights.ts';
 import { mayRestore, mustBeIts, readArchive } from './archive.ts';
+import { briefNumber } from './brief-number.ts';
 import { copyParameters, missingIn, newAddress } from './copy.ts';
 import { jobsFor, numbersWithBackups } from './jobs.ts';
 import { detachStep } from './on-node.ts';
@@ -52,7 +53,9 @@ export async function chooseCopy(guest: Guest, wanted: Wanted, context: PlanCont
   const place = { type: guest.type, node: node.name, storage: wanted.storage, usual };
   const room = roomFor(place, await everything.storages(node.name), backup, archived, detail, what);
   const used = await numbersWithBackups(node.name, context);
-  const numbered = await chooseNumber(undefined, await takenAddresses(context), context, what, used);
+  const numbered = wanted.brief
+    ? await briefNumber(used, context, what)
+    : await chooseNumber(undefined, await takenAddresses(context), context, what, used);
   const name = await nameFor(guest, backup, wanted.hostname, what, context);
   const copy = { node: node.name, type: guest.type, vmid: numbered.vmid, name };
   const missing = missingIn(archived);
@@ -95,7 +98,11 @@ export function heldFor({ address, backup, copy: { name, vmid }, guards }: Chose
       { code: `vmid-free:${vmid}`, says: `the number ${vmid} is free` },
       { code: `hostname-free:${name}`, says: `the name ${name} is free` },
     ],
-    reserves: [`vmid/${cluster}/${vmid}`, `address/${cluster}/${address.ip}`, `hostname/${cluster}/${name}`],
+    reserves: [
+      `vmid/${cluster}/${vmid}`,
+      ...(address ? [`address/${cluster}/${address.ip}`] : []),
+      `hostname/${cluster}/${name}`,
+    ],
     locks: [`guest/${cluster}/${vmid}`],
   };
 }

@@ -13,8 +13,8 @@ export interface Copy {
   readonly storage: string;
   /** Whether its network cards are connected. */
   readonly network: boolean;
-  /** By the house rules. */
-  readonly address: Address;
+  /** By the house rules; undefined: its number has none. */
+  readonly address: Address | undefined;
   readonly pool: string | undefined;
   readonly description: string;
 }
@@ -48,7 +48,7 @@ export function newAddress(
 ): string {
   if (ip === 'dhcp') return 'ip=dhcp';
   const old = ip?.split('/')[0];
-  if (!isFirst || old === undefined || !inside(address, old)) return '';
+  if (!address || !isFirst || old === undefined || !inside(address, old)) return '';
   return `ip=${address.cidr}${gateway ? `,gw=${gateway}` : ''}`;
 }
 

@@ -3,10 +3,12 @@ import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { GuestType } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { fewAtOnce } from '../../../src/core/slices.ts';
 import { dateTime } from '../../../src/core/text/format.ts';
-import { isGood, newestGood } from '../backups.ts';
+import { isGood, newestGood, takesBackups } from '../backups.ts';
 import { attempt } from '../guests.ts';
 import { askedMoment } from '../moment.ts';
+import { perNode } from '../per-node.ts';
 
 /** Which backup somebody means with `from:`, among those that a node can read. */
 
@@ -22,11 +24,20 @@ export const isOf = (type: GuestType, { volid }: Backup): boolean => KINDS[type]
 export async function nodeWithBackup(guest: Guest, nodes: readonly Node[], { reader }: PlanContext): Promise<string> {
   const up = nodes.filter(({ online }) => online).map(({ name }) => name);
   if (!up.includes(guest.node)) return guest.node;
-  for (const node of [guest.node, ...up.filter((name) => name !== guest.node)]) {
-    const found = await attempt(() => reader.backups({ vmid: guest.vmid, node }));
-    if ('value' in found && found.value.some((backup) => isOf(guest.type, backup))) return node;
-  }
-  return guest.node;
+  const holds = async (list: () => Promise<readonly Backup[]>) => {
+    const found = await attempt(list);
+    return 'value' in found && found.value.some((backup) => backup.vmid === guest.vmid && isOf(guest.type, backup));
+  };
+  if (await holds(() => reader.backups(guest))) return guest.node;
+  const others = up.filter((name) => name !== guest.node);
+  const places = [...(await perNode(others, (node) => reader.storages(node)))].flatMap(([node, storages]) =>
+    storages.filter((one) => one.active && takesBackups(one)).map(({ id, shared }) => ({ node, id, shared })),
+  );
+  // A shared storage shows the same to every node.
+  const same = Map.groupBy(places, ({ node, id, shared }) => (shared ? id : `${node}/${id}`));
+  const asked = [...same.values()].map(([first]) => first!);
+  const found = await fewAtOnce(asked, ({ node, id }) => holds(() => reader.storedBackups(node, id)));
+  return asked[found.indexOf(true)]?.node ?? guest.node;
 }
 
 const MINUTE = 60;

@@ -127,8 +127,10 @@ describe('ct restore', () => {
     const world = backedUp();
     world.backups = [backup(103, 11, { volid: 'local:backup/vzdump-lxc-103-x.tar.zst' })].map((one) => ({
       ...one,
+      storage: 'local',
       node: 'ovh3',
     }));
+    Object.assign(world.storages['ovh3']!.find(({ id }) => id === 'local')!, { content: ['backup'] });
     expect((await restoring({}, world)).title).toContain('Restore a copy of CT 103 robotoff on ovh3');
     expect((await refusal({ node: 'ovh1' }, world)).why).toContain('ovh1 has no backup of CT 103 robotoff');
   });

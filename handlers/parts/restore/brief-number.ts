@@ -1,0 +1,26 @@
+import type { PlanContext } from '../../../src/core/command.ts';
+import { Failed } from '../../../src/core/failure.ts';
+import { chooseNumber, reservedNumbers } from '../../ct/parts/create-names.ts';
+import type { Address } from '../address.ts';
+
+/**
+ * For a copy that is never connected and is removed again. So no guest is asked for its address, and where the numbers
+ * that give an address are all taken, any other will do, unless the config names a range.
+ */
+export async function briefNumber(
+  avoid: ReadonlySet<number>,
+  context: PlanContext,
+  what: string,
+): Promise<{ readonly vmid: number; readonly address?: Address }> {
+  const { defaults, everything, previous } = context;
+  try {
+    return await chooseNumber(undefined, { byIp: new Map(), unread: [] }, context, what, avoid);
+  } catch (error) {
+    if (!(error instanceof Failed) || error.failure.kind !== 'conflict' || defaults.ct.range) throw error;
+  }
+  const reserved = reservedNumbers(context);
+  const before = previous?.intent['vmid'];
+  if (typeof before === 'number' && !reserved.has(before) && (await everything.vmidFree(before)))
+    return { vmid: before };
+  return { vmid: await everything.nextVmid(reserved.union(avoid)) };
+}
