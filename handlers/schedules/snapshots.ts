@@ -7,7 +7,7 @@ import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
 import { count, date } from '../../src/core/text/format.ts';
 import { CLASSES } from '../parts/snapshot-retention.ts';
-import { type LeftAlone, type SnapshotWork, snapshotWork } from '../snapshot/parts/scheduled.ts';
+import { type LeftAlone, MOST_PLANS, type SnapshotWork, snapshotWork } from '../snapshot/parts/scheduled.ts';
 import { promisedNow, promisedSchema, type Shortened, shortenedBy } from '../snapshot/parts/shorter-retention.ts';
 
 export const snapshots = defineSchedule({
@@ -18,8 +18,6 @@ export const snapshots = defineSchedule({
   run: (context) => run(context),
 });
 
-/** Plans in one round; each holds a few guests, so that one which fails or waits does not hold up all. */
-const MOST_PLANS = 12;
 const OPEN: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
 
 /** These hold their guests; one whose result is unknown does until somebody closes it. */
@@ -35,7 +33,13 @@ async function run(context: ScheduleContext): Promise<void> {
   const guests = await reader.guests();
   const spared = await askAboutShorter(guests, context);
   for (let plans = 0; plans < MOST_PLANS; plans += 1) {
-    const work: SnapshotWork = await snapshotWork(guests, { ...context, everything: reader, reserved, spared });
+    const work: SnapshotWork = await snapshotWork(guests, {
+      ...context,
+      everything: reader,
+      reserved,
+      spared,
+      whole: plans === 0,
+    });
     if (plans === 0) left.push(...work.left);
     if (work.guests.length === 0) break;
     // The reader remembers what it saw first, so what was asked for just now is known by its reserves alone.

@@ -84,6 +84,7 @@ async function plan(
     observations: [
       ...(work.left.length > 0 ? [{ label: 'Not now', value: shortened(work.left) }] : []),
       ...(work.later > 0 ? [{ label: 'Later', value: count(work.later, 'more guest') }] : []),
+      ...(work.unread > 0 ? [{ label: 'Not checked yet', value: count(work.unread, 'more guest') }] : []),
     ],
     risks: [],
     steps,

@@ -238,6 +238,15 @@ describe('snapshot keep', () => {
     await expect(keep(world, { reserved: all })).rejects.toThrow('Nothing is due');
   });
 
+  test('of hundreds of guests a plan reads only so many as fill it, and the next plan goes on behind them', async () => {
+    const world = many(200);
+    const first = await keep(world);
+    expect(first.observations).toEqual([{ label: 'Not checked yet', value: '192 more guests' }]);
+    const second = await keep(world, { reserved: first.reserves });
+    expect(new Set([...first.locks, ...second.locks]).size).toBe(16);
+    expect((await keep(world, { previous: second })).steps).toEqual(second.steps);
+  });
+
   test('a long downtime is cleaned up in bounded plans too, and every step has its own name', async () => {
     const world = many(3);
     const now = NOW / 1000;

@@ -1,6 +1,7 @@
 import type { Guest, Snapshot } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { SnapshotClass } from '../../../src/core/defaults.ts';
+import { pacer } from '../../../src/core/give-way.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { disksAway } from '../../parts/disks.ts';
 import { attempt } from '../../parts/guests.ts';
@@ -20,6 +21,8 @@ export interface SnapshotWork {
   readonly left: readonly LeftAlone[];
   /** Guests with work that did not fit into this plan. */
   readonly later: number;
+  /** Guests that were not looked at, since the plan was full. */
+  readonly unread: number;
 }
 
 export interface LeftAlone {
@@ -35,6 +38,8 @@ export type Reader = Pick<
 > & {
   /** Classes of which nothing is deleted. */
   readonly spared?: readonly SnapshotClass[];
+  /** Every guest is looked at, also when the plan is full. */
+  readonly whole?: boolean;
 };
 
 /** Guests in one plan: each is held by its run until that ends. */
@@ -42,6 +47,11 @@ const MOST_GUESTS = 8;
 /** Snapshots in one plan. */
 const MOST_STEPS = 40;
 const AT_ONCE = 8;
+/** Plans in one round; each holds a few guests, so that one which fails or waits does not hold up all. */
+export const MOST_PLANS = 12;
+/** Of more guests than a round can serve, a plan looks at only so many as fill it, and others are first every hour. */
+const A_ROUND = MOST_PLANS * MOST_GUESTS;
+const HOUR = 3_600_000;
 
 export const classReserve = (cluster: string, vmid: number, kind: SnapshotClass): string =>
   `snapshot-class/${cluster}/${vmid}/${kind}`;
@@ -49,21 +59,28 @@ export const nameReserve = (cluster: string, vmid: number, name: string): string
   `snapshot/${cluster}/${vmid}/${name}`;
 
 export async function snapshotWork(guests: readonly Guest[], context: Reader): Promise<SnapshotWork> {
+  const before = plannedItems(context.previous);
+  const planned = before && new Set([...before].map((item) => Number.parseInt(item, 10)));
   const kept = guests.flatMap((guest) => {
     const keep = keepOf(guest, context.defaults.snapshots);
-    return keep ? [{ guest, keep }] : [];
+    return keep && (planned?.has(guest.vmid) ?? true) ? [{ guest, keep }] : [];
   });
+  const areMany = kept.length > A_ROUND && !context.whole;
+  const first = areMany ? (Math.floor(context.clock.now() / HOUR) * A_ROUND) % kept.length : 0;
+  const waiting = [...kept.slice(first), ...kept.slice(0, first)];
   const found: GuestWork[] = [];
   const left: LeftAlone[] = [];
-  for (let at = 0; at < kept.length; at += AT_ONCE) {
-    const batch = kept.slice(at, at + AT_ONCE);
+  const pace = pacer();
+  while (waiting.length > 0 && !(areMany && found.length >= MOST_GUESTS)) {
+    await pace();
+    const batch = waiting.splice(0, areMany ? MOST_GUESTS - found.length : AT_ONCE);
     const looks = await Promise.all(batch.map(({ guest, keep }) => workOf(guest, keep, context)));
     for (const look of looks) {
       if (look.work) found.push(look.work);
       left.push(...look.left);
     }
   }
-  return { ...bounded(found, context), left };
+  return { ...bounded(found, context), left, unread: waiting.length };
 }
 
 /** As the store names what a run holds. */
@@ -177,7 +194,7 @@ function bounded(found: readonly GuestWork[], context: Reader): Pick<SnapshotWor
     }));
     return { guests: same.filter(({ make, remove }) => make.length + remove.length > 0), later: 0 };
   }
-  const first = found.length > MOST_GUESTS ? Math.floor(context.clock.now() / 3_600_000) % found.length : 0;
+  const first = found.length > MOST_GUESTS ? Math.floor(context.clock.now() / HOUR) % found.length : 0;
   const turned = [...found.slice(first), ...found.slice(0, first)];
   const guests: GuestWork[] = [];
   let room = MOST_STEPS;

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { Guest, Snapshot } from '../../../src/core/cluster.ts';
 import type { SnapshotClass } from '../../../src/core/defaults.ts';
 import type { ScheduleContext } from '../../../src/core/schedule.ts';
+import { eachInSlices } from '../../../src/core/slices.ts';
 import { attempt } from '../../parts/guests.ts';
 import { CLASSES, keepOf, keptUntil, scheduledAs, upkeepOf } from '../../parts/snapshot-retention.ts';
 
@@ -33,7 +34,7 @@ export async function shortenedBy(
 ): Promise<readonly Shortened[]> {
   const now = Math.floor(clock.now() / 1000);
   const found: Shortened[] = [];
-  for (const guest of guests) {
+  for await (const guest of eachInSlices(guests)) {
     const keep = keepOf(guest, defaults.snapshots) ?? {};
     const kinds = CLASSES.filter((kind) => (promised[keyOf(guest, kind)] ?? 0) > (keep[kind] ?? Infinity));
     if (kinds.length === 0) continue;
