@@ -26,7 +26,7 @@ import { backupJobsFrom, runningBackupsFrom } from './backup-jobs.ts';
 import { cephFrom } from './ceph.ts';
 import type { Asker } from './client.ts';
 import { reads } from './endpoints.ts';
-import { fromConfig } from './guest-config.ts';
+import { fromConfig, tagsOf } from './guest-config.ts';
 import { detailFrom, guestsFrom, guestTemplatesFrom } from './guests.ts';
 import { homesFrom, managerFrom, setupFrom } from './ha-homes.ts';
 import { membership } from './membership.ts';
@@ -134,6 +134,13 @@ export class View extends StorageReader implements ClusterReader {
     ]);
     const row = byVmid(listed).get(vmid)?.[0];
     return detailFrom(guest, status, config, row);
+  }
+
+  async guestConfigured(guest: Guest): Promise<GuestDetail> {
+    const { node, type, vmid, status } = guest;
+    if (status === 'unknown') return this.guestDetail(guest);
+    const config = await this.get(reads.guestConfig(node, type, vmid), schema.GuestConfig);
+    return { ...guest, tags: tagsOf(config['tags']), lock: config['lock'], ...fromConfig(config) };
   }
 
   async settings({ node, type, vmid }: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<Settings> {

@@ -33,7 +33,8 @@ async function run(context: ScheduleContext): Promise<void> {
   const standing = findings.filter((one) => !cleared.has(one.id));
   // What could not be looked at this time is neither news again nor forgotten.
   const kept = memory.known.filter((id) => skipped.has(id.split('/')[0]!));
-  const news = standing.filter(({ id }) => !memory.known.includes(id));
+  const known = new Set(memory.known);
+  const news = standing.filter(({ id }) => !known.has(id));
   await context.remember({ known: [...new Set([...kept, ...standing.map(({ id }) => id)])] });
   if (news.length > 0) await tell(news, standing.length - news.length, context);
 }

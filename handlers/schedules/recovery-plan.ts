@@ -2,10 +2,11 @@ import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { canonical, stamp } from '../../src/core/plan.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
+import { inSlices } from '../../src/core/slices.ts';
 import { date } from '../../src/core/text/format.ts';
 import { takesGuests } from '../parts/failover.ts';
 import { cardOf } from '../recovery/parts/card.ts';
-import { changesBetween, type Entries, entriesOf } from '../recovery/parts/changes.ts';
+import { changesBetween, entriesOf } from '../recovery/parts/changes.ts';
 import { planFrom } from '../recovery/parts/page.ts';
 import { readState } from '../recovery/parts/state.ts';
 import { builtOf } from '../recovery/parts/systems-part.ts';
@@ -51,8 +52,12 @@ async function run(context: ScheduleContext): Promise<void> {
   // One that does not answer just now is no change.
   if (memory && age < TOO_OLD && state.members.some(({ unread }) => unread)) return;
   const plan = await planFrom(state);
-  const entries = entriesOf(plan);
-  const shown = hash(entries);
+  const entries = await entriesOf(plan);
+  const shown = await hash(
+    Object.keys(entries)
+      .sort()
+      .map((name) => [name, entries[name]]),
+  );
   const changes = memory ? changesBetween(memory.posted, entries) : [];
   const since = memory && date(memory.at, zone);
   if (!memory || isDue) {
@@ -73,8 +78,10 @@ const outdated = (cluster: string, day: string) => ({
   files: [],
 });
 
-const hash = (value: Entries | readonly unknown[]): string =>
-  createHash('sha256').update(canonical(value)).digest('base64url');
+async function hash(rows: readonly unknown[]): Promise<string> {
+  const texts = await inSlices(rows, (some) => [canonical(some)]);
+  return createHash('sha256').update(texts.join('')).digest('base64url');
+}
 
 /** A few questions, however many guests there are; what only a guest's configuration tells is read once a day. */
 async function briefly({ reader, systems }: ScheduleContext): Promise<string> {
@@ -85,10 +92,10 @@ async function briefly({ reader, systems }: ScheduleContext): Promise<string> {
     reader.haServices(),
   ]);
   return hash([
-    guests.map(({ vmid, name, node, status }) => [vmid, name, node, status === 'stopped']),
-    jobs.map(({ id, target, disabled, removing, schedule }) => [id, target, disabled, removing, schedule]),
-    homes.map(({ sid, nodes, strict }) => [sid, nodes.map(({ name, priority }) => `${name}:${priority}`), strict]),
-    services.map(({ sid, requested = '' }) => [sid, requested]),
+    ...guests.map(({ vmid, name, node, status }) => [vmid, name, node, status === 'stopped']),
+    ...jobs.map(({ id, target, disabled, removing, schedule }) => [id, target, disabled, removing, schedule]),
+    ...homes.map(({ sid, nodes, strict }) => [sid, nodes.map(({ name, priority }) => `${name}:${priority}`), strict]),
+    ...services.map(({ sid, requested = '' }) => [sid, requested]),
     ...builtOf(systems),
   ]);
 }

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { giveWay } from '../../src/core/give-way.ts';
 import { defineSchedule, type Offer, type ScheduleContext } from '../../src/core/schedule.ts';
 import { count } from '../../src/core/text/format.ts';
 import { openText } from '../rules/parts/cards.ts';
@@ -40,8 +41,10 @@ async function run(context: ScheduleContext): Promise<void> {
   const { clock, recall, remember, tell } = context;
   const now = clock.now();
   const { subjects, isSure } = await look(context);
+  await giveWay();
   const memory = memorySchema.safeParse(await recall()).data;
   const { since, known = [], told = [] }: Partial<Memory> = memory ?? {};
+  const before = new Set(known);
   const current = new Set(subjects.flatMap(idsOf));
   const stands = (breach: string) => current.has(breach) || !isSure(subjectOf(breach), breach.endsWith(' replication'));
   // What a node was like before it could be asked is in the weekly list, and so is all at the first look.
@@ -52,7 +55,7 @@ async function run(context: ScheduleContext): Promise<void> {
   ]);
   const fresh = subjects
     .filter((one) => !isOld(one) && now - seen[one.id]! >= GRACE)
-    .map((one) => ({ ...one, breaches: one.breaches.filter(({ rule }) => !known.includes(`${one.id} ${rule}`)) }))
+    .map((one) => ({ ...one, breaches: one.breaches.filter(({ rule }) => !before.has(`${one.id} ${rule}`)) }))
     .filter(({ breaches }) => breaches.length > 0);
   const messages = [...told];
   if (fresh.length > 0) {
@@ -98,9 +101,11 @@ async function look(context: ScheduleContext): Promise<{
   const asked = new Set(subjects.map(({ id }) => id));
   const there = new Set(listed.map(({ vmid }) => String(vmid)));
   const { storages } = guests.known;
-  const unread = guests.checked.filter(({ guest }) => !storages.has(guest.node)).map(({ guest }) => String(guest.vmid));
+  const unread = new Set(
+    guests.checked.filter(({ guest }) => !storages.has(guest.node)).map(({ guest }) => String(guest.vmid)),
+  );
   const isSure = (id: string, replication = false) =>
-    asked.has(id) ? !(replication && unread.includes(id)) : /^\d+$/.test(id) && !there.has(id);
+    asked.has(id) ? !(replication && unread.has(id)) : /^\d+$/.test(id) && !there.has(id);
   return { subjects, isSure };
 }
 

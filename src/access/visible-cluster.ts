@@ -63,6 +63,9 @@ export function scopedView(
     async guestDetail(guest) {
       return (await visible(guest.vmid)) ? reader.guestDetail(guest) : hidden(`guest ${guest.vmid}`);
     },
+    async guestConfigured(guest) {
+      return (await visible(guest.vmid)) ? reader.guestConfigured(guest) : hidden(`guest ${guest.vmid}`);
+    },
     settings: async (guest) => ((await visible(guest.vmid)) ? reader.settings(guest) : hidden(`guest ${guest.vmid}`)),
     contents: async (node, storage) => {
       const mine = await vmids();

@@ -48,6 +48,8 @@ export interface ClusterReader {
   /** Numbers of the guests that have a network card there, so run there, wherever their configuration is. */
   cardsOn(node: string): Promise<readonly number[]>;
   guestDetail(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<GuestDetail>;
+  /** The same with one question less, for looks at all guests: state and load are those of the list, seconds old. */
+  guestConfigured(guest: Guest): Promise<GuestDetail>;
   /** What is set, and what waits for the next start of a running guest. */
   settings(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<Settings>;
   /** Whether a running VM can take the connections that the firewall of that node knows with it; not with 8. */

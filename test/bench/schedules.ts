@@ -38,8 +38,9 @@ async function costOf(work: () => Promise<unknown>): Promise<{ block: number; cp
 /** It does nothing by itself, and what it posts goes nowhere. */
 async function idleBot({ urls, token, fingerprint }: Cluster) {
   const fingerprints = [fingerprint];
+  const house = { snapshots: [{ tags: ['prod'], keep: { daily: '5d' } }] };
   const config = configSchema.parse({
-    clusters: { off: { urls, token, fingerprints, alerts: [{ slack: OPS }] } },
+    clusters: { off: { urls, token, fingerprints, house, alerts: [{ slack: OPS }] } },
     people: {},
     automations: Object.fromEntries(automations.map(({ name }) => [name, { enabled: false }])),
     store: { file: join(folder, 'schedules.sqlite') },
@@ -48,7 +49,7 @@ async function idleBot({ urls, token, fingerprint }: Cluster) {
   const chat: Chat = {
     platform: 'slack',
     start: async () => undefined,
-    post: async (_, { title }) => ({ platform: 'slack', channel: OPS, message: `${titles.push(title)}` }),
+    post: (_, { title }) => delay(1, { platform: 'slack', channel: OPS, message: `${titles.push(title)}` }),
     update: async () => undefined,
     groupsOf: async () => [],
     lastGroupsOf: () => [],
@@ -81,12 +82,17 @@ async function schedules(): Promise<Row[]> {
     const once = () => costOf(() => bot.automations.run('off', name).then(() => bot.outbox.settled()));
     const [first, second] = [await once(), await once()];
     rows.push(
-      { what: `longest block by ${name}, 500 nodes, 2,500 VMs`, measured: Math.max(first.block, second.block), unit: 'ms', aim: 50 },
+      {
+        what: `longest block by ${name}, 500 nodes, 2,500 VMs`,
+        measured: Math.max(first.block, second.block),
+        unit: 'ms',
+        aim: 50,
+      },
       { what: `CPU of ${name}, first run`, measured: first.cpu, unit: 'ms' },
       { what: `CPU of ${name}, second run`, measured: second.cpu, unit: 'ms' },
     );
   }
-  const asked = await store.requests({});
+  const asked = await store.requests({ requester: 'automation:backup-tests' });
   await Promise.all([bot.stop(), cluster.close()]);
   const failed = titles.find((title) => title.includes('FAILED'));
   if (failed) throw new Error(failed);

@@ -151,15 +151,25 @@ const configOf = (type: string, vmid: string) => ({
 
 const ofGuest: Record<string, (type: string, vmid: string) => unknown> = {
   config: configOf,
+  feature: () => ({ hasFeature: 1 }),
   'status/current': (_type, vmid) => ({ name: `guest${vmid}`, status: 'running', cpus: 2, maxmem: 2e9 }),
 };
 
 const ofNode: Record<string, (own: readonly Guest[], now: number, all: Estate, query: URLSearchParams) => unknown> = {
   storage: () =>
-    STORAGES.map(({ plugintype: type, disk: used, maxdisk: total, ...rest }) => ({ ...rest, type, used, total, avail: total - used, active: 1 })),
+    STORAGES.map(({ plugintype: type, disk: used, maxdisk: total, ...rest }) => ({
+      ...rest,
+      type,
+      used,
+      total,
+      avail: total - used,
+      active: 1,
+    })),
   'vzdump/extractconfig': (_own, _now, _all, query) => {
     const [, type, vmid] = query.get('volume')!.split('-');
-    return Object.entries(configOf(type!, vmid!)).map(([key, value]) => `${key}: ${value}\n`).join('');
+    return Object.entries(configOf(type!, vmid!))
+      .map(([key, value]) => `${key}: ${value}\n`)
+      .join('');
   },
   replication: (own, now) => {
     const last = now - (now % 300);
@@ -174,17 +184,20 @@ const ofNode: Record<string, (own: readonly Guest[], now: number, all: Estate, q
     }));
   },
   'storage/backups/content': (_own, now, { guests }, query) =>
-    guests.filter(({ vmid }) => !query.has('vmid') || query.has('vmid', `${vmid}`)).flatMap(({ type, vmid }) =>
-      Array.from({ length: 7 }, (_, ago) => ({
-        volid: `backups:backup/vzdump-${type}-${vmid}-${ago}.tar.zst`,
-        content: 'backup',
-        format: 'tar.zst',
-        size: 2e9,
-        ctime: now - (now % DAY) - ago * DAY,
-        vmid,
-        subtype: type,
-      })),
-    ),
+    guests
+      .filter(({ vmid }) => !query.has('vmid') || query.has('vmid', `${vmid}`))
+      .flatMap(({ type, vmid }) =>
+        Array.from({ length: 7 }, (_, ago) => ({
+          volid: `backups:backup/vzdump-${type}-${vmid}-${ago}.tar.zst`,
+          content: 'backup',
+          format: 'tar.zst',
+          size: 2e9,
+          ctime: now - (now % DAY) - ago * DAY,
+          vmid,
+          subtype: type,
+        })),
+      ),
+  time: (_own, now) => ({ time: now, localtime: now, timezone: 'UTC' }),
   netstat: (own, now) => own.map(({ vmid }) => ({ vmid: `${vmid}`, dev: 'net0', in: `${now}`, out: `${now}` })),
   'disks/zfs': () => [{ name: 'rpool', health: 'ONLINE', size: 9e11, alloc: 4e11, free: 5e11, frag: 9, dedup: 1 }],
   'disks/zfs/rpool': () => ({ name: 'rpool', state: 'ONLINE', errors: 'No known data errors', children: [] }),
@@ -196,7 +209,7 @@ export function calmCluster(size: Size): (endpoint: string, now: number) => unkn
   const all = estate(size);
   return (endpoint, now) => {
     const [path = '', search] = endpoint.split('?');
- const query = new URLSearchParams(search);
+    const query = new URLSearchParams(search);
     const [, node = '', below = ''] = /^\/nodes\/([^/]+)\/(.+)$/.exec(path) ?? [];
     const [, type, vmid = '', part = ''] = /^(lxc|qemu)\/(\d+)\/(.+)$/.exec(below) ?? [];
     if (type) return ofGuest[part]?.(type, vmid) ?? [];

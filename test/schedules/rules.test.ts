@@ -35,6 +35,16 @@ test('a new breach is posted at once, several in one message, and the message sa
   expect(posted()).toHaveLength(1);
 });
 
+test('a round asks each guest for its configuration, and for nothing else', async () => {
+  await asRuled();
+  world.clock.stands();
+  await world.runs('rules-new');
+  const before = world.simulator.requests.length;
+  await world.bot.automations.run('off', 'rules-new');
+  const asked = world.simulator.requests.slice(before).flatMap(({ path }) => /\/lxc\/103\/(.+)/.exec(path)?.[1] ?? []);
+  expect(asked).toEqual(['config']);
+});
+
 test('a new guest gets an hour, and what was so when the bot began is no news', async () => {
   await asRuled();
   config(103).swap = 512;

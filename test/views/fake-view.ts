@@ -358,6 +358,9 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       nodeUp(node);
       return known(vmid) ?? fail('not-found', { what: `${vmid} was not found`, why: 'no such guest', next: 'ct list' });
     },
+    guestConfigured(guest) {
+      return this.guestDetail(guest);
+    },
     async settings({ vmid }) {
       const { cores, memoryTotal, swap, type } = known(vmid)!;
       const now = { cores, memory: (memoryTotal ?? 2 * GIB) / 1024 ** 2, ...(type === 'lxc' ? { swap } : {}) };

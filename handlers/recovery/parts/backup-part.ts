@@ -1,10 +1,11 @@
 import type { BackupPlace } from '../../../src/core/cluster.ts';
+import { inSlices } from '../../../src/core/slices.ts';
 import { dateAndTime } from '../../../src/core/text/format.ts';
 import { type Block, code, strong, type Text } from './document.ts';
 import type { State } from './state.ts';
 
 /** Where the backups are, what reads them, and the lines that bring a guest back from one. */
-export function backupPart(state: State): readonly Block[] {
+export async function backupPart(state: State): Promise<readonly Block[]> {
   const { places, placesUnread, members } = state;
   return [
     { heading: 'Backups', level: 2, sheet: true },
@@ -17,10 +18,12 @@ export function backupPart(state: State): readonly Block[] {
     { heading: 'Newest backups when this was written', level: 3 },
     {
       columns: ['Guest', 'Newest backup'],
-      rows: members.map(({ detail: { vmid, name }, backup }) => [
-        `${vmid} ${name}`,
-        backup ? `${dateAndTime(backup.at * 1000, state.zone)} in ${backup.storage}` : [strong('NONE found')],
-      ]),
+      rows: await inSlices(members, (some) =>
+        some.map(({ detail: { vmid, name }, backup }) => [
+          `${vmid} ${name}`,
+          backup ? `${dateAndTime(backup.at * 1000, state.zone)} in ${backup.storage}` : [strong('NONE found')],
+        ]),
+      ),
     },
   ];
 }

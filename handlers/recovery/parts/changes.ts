@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { inSlices } from '../../../src/core/slices.ts';
 import { naturalOrder } from '../../../src/core/text/order.ts';
 import { label, type Plan } from './page.ts';
 import { builtOf } from './systems-part.ts';
@@ -10,17 +11,19 @@ const markOf = (lines: readonly string[]): string =>
   createHash('sha256').update(lines.join('\n')).digest('base64url').slice(0, 12);
 
 /** Times are left out: they differ with every look. */
-export function entriesOf({ state, nodes }: Plan): Entries {
+export async function entriesOf({ state, nodes }: Plan): Promise<Entries> {
   const fates = nodes.flatMap(({ byHa, byHand, stuck }) => [
     ...byHa.map(({ member, to }) => ({ member, says: `HA starts it on ${to.join(' or ')}`, lines: [] })),
     ...byHand.map(({ member, to, lines }) => ({ member, says: `started by hand on ${to}`, lines })),
     ...stuck.map(({ member, why, lines = [] }) => ({ member, says: `must wait, since ${why}`, lines })),
   ]);
   return Object.fromEntries([
-    ...fates.map(({ member, says, lines }) => [
-      label(member),
-      { says: `on ${member.detail.node}; if that fails, ${says}`, mark: markOf(lines) },
-    ]),
+    ...(await inSlices(fates, (some) =>
+      some.map(({ member, says, lines }) => [
+        label(member),
+        { says: `on ${member.detail.node}; if that fails, ${says}`, mark: markOf(lines) },
+      ]),
+    )),
     ...state.membership.members.map(({ name, address = '' }) => [`Node ${name}`, { says: address, mark: '' }]),
     ...state.places.map(({ id, settings }) => [
       `Backup storage ${id}`,

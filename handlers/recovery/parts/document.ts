@@ -1,4 +1,4 @@
-import { inSlices } from '../../../src/core/slices.ts';
+import { givingWay, type Stepwise } from '../../../src/core/give-way.ts';
 import { visible } from '../../../src/core/text/untrusted.ts';
 
 /** A document as plain data, and how it is written as Markdown and as a page to print. No text is ever markup. */
@@ -20,12 +20,31 @@ export const strong = (text: string): Word => ({ strong: text });
 
 const wordsOf = (text: Text): readonly Word[] => (typeof text === 'string' ? [text] : text);
 
+function* written(blocks: readonly Block[], write: (block: Block) => Stepwise<string>): Stepwise<string[]> {
+  const parts: string[] = [];
+  for (const block of blocks) {
+    parts.push(yield* write(block));
+    yield;
+  }
+  return parts;
+}
+
+/** A table may have a row for each guest. */
+function* rowsOf(rows: readonly (readonly Text[])[], write: (cells: readonly Text[]) => string): Stepwise<string[]> {
+  const lines: string[] = [];
+  for (const cells of rows) {
+    lines.push(write(cells));
+    yield;
+  }
+  return lines;
+}
+
 export async function toMarkdown(blocks: readonly Block[]): Promise<string> {
-  const parts = await inSlices(blocks, (some) => some.map(markdownOf));
+  const parts = await givingWay(written(blocks, markdownOf));
   return `${parts.join('\n\n')}\n`;
 }
 
-function markdownOf(block: Block): string {
+function* markdownOf(block: Block): Stepwise<string> {
   if ('heading' in block) return `${'#'.repeat(block.level)} ${escaped(block.heading)}`;
   if ('text' in block) return inMarkdown(block.text);
   if ('steps' in block) return block.steps.map((step, n) => `${n + 1}. ${inMarkdown(step)}`).join('\n');
@@ -35,7 +54,7 @@ function markdownOf(block: Block): string {
     return [
       row(block.columns.map(escaped)),
       row(block.columns.map(() => '---')),
-      ...block.rows.map((cells) => row(cells.map(inMarkdown))),
+      ...(yield* rowsOf(block.rows, (cells) => row(cells.map(inMarkdown)))),
     ].join('\n');
   }
   const fence = `\`\`\`sh\n${block.lines.map(visible).join('\n')}\n\`\`\``;
@@ -55,7 +74,7 @@ const inMarkdown = (text: Text): string =>
     .join('');
 
 export async function toHtml(title: string, blocks: readonly Block[]): Promise<string> {
-  const parts = await inSlices(blocks, (some) => some.map(htmlOf));
+  const parts = await givingWay(written(blocks, htmlOf));
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -72,7 +91,7 @@ ${parts.join('\n')}
 `;
 }
 
-function htmlOf(block: Block): string {
+function* htmlOf(block: Block): Stepwise<string> {
   if ('heading' in block) {
     const sheet = block.sheet ? ' class="sheet"' : '';
     return `<h${block.level}${sheet}>${safe(block.heading)}</h${block.level}>`;
@@ -84,7 +103,7 @@ function htmlOf(block: Block): string {
   if ('rows' in block) {
     const row = (cells: readonly string[], tag: 'th' | 'td') =>
       `<tr>${cells.map((cell) => `<${tag}>${cell}</${tag}>`).join('')}</tr>`;
-    const rows = block.rows.map((cells) => row(cells.map(inHtml), 'td')).join('\n');
+    const rows = (yield* rowsOf(block.rows, (cells) => row(cells.map(inHtml), 'td'))).join('\n');
     return `<table>\n<thead>${row(block.columns.map(safe), 'th')}</thead>\n<tbody>\n${rows}\n</tbody>\n</table>`;
   }
   const title = block.title === undefined ? '' : `<p>${inHtml(block.title)}</p>\n`;

@@ -51,7 +51,7 @@ export async function pageOf(plan: Plan, changes: readonly string[], since: stri
     ...(await inSlices(nodes, (some) => some.flatMap(ofNode), AT_ONCE)),
     ...sites.flatMap(({ name, outage }) => part(`If all of ${name} fails: ${outage.down.join(', ')}`, outage, state)),
     ...whenBack(plan),
-    ...backupPart(state),
+    ...(await backupPart(state)),
     ...botPart(state),
     ...systemsPart(state),
   ];

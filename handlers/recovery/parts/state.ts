@@ -2,7 +2,7 @@ import type { BackupPlace, GuestDetail, HaHome, Membership } from '../../../src/
 import type { ReadContext } from '../../../src/core/command.ts';
 import { scheduleText } from '../../../src/core/pve/calendar-event.ts';
 import { isRealTime, type ReplicationHealth, replicationHealth } from '../../../src/core/pve/replication.ts';
-import { allInSlices } from '../../../src/core/slices.ts';
+import { allInSlices, fewAtOnce } from '../../../src/core/slices.ts';
 import type { SystemReport } from '../../../src/core/systems.ts';
 import { dateAndTime } from '../../../src/core/text/format.ts';
 import { newestGood } from '../../parts/backups.ts';
@@ -69,8 +69,8 @@ export async function readState(
   ]);
   const copies = await copyTexts({ reader, zone }, holdings, now() / 1000);
   const backups = await newestBackups(reader, holdings);
-  const read = await inTurn(guests, async (guest) => {
-    const detail = await attempt(() => reader.guestDetail(guest));
+  const read = await fewAtOnce(guests, async (guest) => {
+    const detail = await attempt(() => reader.guestConfigured(guest));
     return 'value' in detail ? { detail: detail.value } : { detail: { ...guest, ...UNREAD }, unread: detail.failed };
   });
   const jobsOf = Map.groupBy(holdings.jobs, ({ guest }) => guest);
@@ -104,16 +104,6 @@ export async function readState(
     places: 'value' in places ? places.value : [],
     ...('failed' in places ? { placesUnread: places.failed } : {}),
   };
-}
-
-/** Thousands of questions at once would leave no room for anybody else's. */
-const AT_ONCE = 50;
-
-async function inTurn<T, R>(all: readonly T[], ask: (one: T) => Promise<R>): Promise<readonly R[]> {
-  const answers: R[] = [];
-  for (let at = 0; at < all.length; at += AT_ONCE)
-    answers.push(...(await Promise.all(all.slice(at, at + AT_ONCE).map(ask))));
-  return answers;
 }
 
 const UNREAD = {

@@ -6,7 +6,7 @@ import type {
   Storage,
   VisibleCluster,
 } from '../../../src/core/cluster.ts';
-import { allInSlices } from '../../../src/core/slices.ts';
+import { fewAtOnce } from '../../../src/core/slices.ts';
 import { jobsIfSeen } from '../../parts/backups.ts';
 import { attempt } from '../../parts/guests.ts';
 import { perNode } from '../../parts/per-node.ts';
@@ -34,7 +34,7 @@ export async function readKnown(reader: VisibleCluster, replicates: boolean): Pr
     reader.haServices(),
     jobsIfSeen(() => reader.backupJobs()),
     perNode(up, async (name) => (inQuestion.has(name) ? reader.storages(name) : [])),
-    allInSlices(all, (guest) => attempt(() => reader.guestDetail(guest))),
+    fewAtOnce(all, (guest) => attempt(() => reader.guestConfigured(guest))),
   ]);
   const guests = looks.flatMap((look) => ('value' in look ? [look.value] : []));
   return { guests, unread: all.length - guests.length, services, jobs, backups, storages };

@@ -1,6 +1,7 @@
 import type { VisibleCluster } from '../../../src/core/cluster.ts';
 import type { Defaults, NodeRule } from '../../../src/core/defaults.ts';
 import type { NodeLogins, NodeReader } from '../../../src/core/nodes.ts';
+import { fewAtOnce } from '../../../src/core/slices.ts';
 import { attempt } from '../../parts/guests.ts';
 
 /** Who can log in to the nodes, held against the house rules. Only the program on a node can tell. */
@@ -26,6 +27,9 @@ export interface NodeLook {
   readonly blind?: true;
 }
 
+/** Each may need a new SSH connection. */
+const AT_ONCE = 16;
+
 export async function lookAtNodes({
   reader,
   nodes,
@@ -38,8 +42,10 @@ export async function lookAtNodes({
   if (!rules.rootLogin && !rules.sudo) return { checked: [], gaps: [] };
   const up = (await reader.nodes()).filter(({ online }) => online).map(({ name }) => name);
   if (!up.some((node) => nodes.has(node))) return { checked: [], gaps: [], blind: true };
-  const looks = await Promise.all(
-    up.map(async (node) => ({ node, answer: nodes.has(node) ? await attempt(() => nodes.logins(node)) : NO_ACCESS })),
+  const looks = await fewAtOnce(
+    up,
+    async (node) => ({ node, answer: nodes.has(node) ? await attempt(() => nodes.logins(node)) : NO_ACCESS }),
+    AT_ONCE,
   );
   const checked = looks.flatMap(({ node, answer }) =>
     'value' in answer
