@@ -1,4 +1,5 @@
 import type { Dispatcher } from 'undici';
+import { AnswerParser } from './answer-parser.ts';
 
 /** What a call looks like on the wire: its parameters there, its answer back. */
 
@@ -19,18 +20,10 @@ export function encode(params: Params): string {
   return form.toString();
 }
 
-export function parse(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined; // 595…599 and 401 have no JSON; a 200 without it is refused by the caller
-  }
-}
-
 /** One call and its whole answer, without a stream between: most answers are smaller than what a stream costs. */
 export function exchange(dispatcher: Dispatcher, call: Dispatcher.DispatchOptions): Promise<Raw> {
   return new Promise((resolve, reject) => {
-    const chunks: Buffer[] = [];
+    const parser = new AnswerParser();
     let [status, reason] = [0, ''];
     dispatcher.dispatch(call, {
       onRequestStart: () => undefined,
@@ -38,19 +31,13 @@ export function exchange(dispatcher: Dispatcher, call: Dispatcher.DispatchOption
         status = code;
         reason = text;
       },
-      onResponseData: (_, chunk) => void chunks.push(chunk),
+      onResponseData: (_, chunk) => parser.add(chunk),
       onResponseEnd: () =>
-        resolve({
-          status,
-          reason: status === 200 ? reason : utf8(reason),
-          body: parse(decoder.decode(Buffer.concat(chunks))),
-        }),
+        resolve(parser.end().then((body) => ({ status, reason: status === 200 ? reason : utf8(reason), body }))),
       onResponseError: (_, error) => reject(error),
     });
   });
 }
-
-const decoder = new TextDecoder();
 
 export const statusOf = (response: Dispatcher.ResponseData) => ({
   status: response.statusCode,
