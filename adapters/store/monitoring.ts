@@ -1,20 +1,20 @@
 import type { Kysely } from 'kysely';
-import { givingWay, stringified } from '../../src/core/give-way.ts';
 import type { Hint, StoredMonitoring } from '../../src/core/news.ts';
+import { packed, unpacked } from './packed-json.ts';
 import { type Tables, text } from './schema.ts';
 
 /** What monitoring remembers: one row a cluster, the memory beside the news that is not posted yet; and hints of webhooks. */
 
 export async function watchMemory(db: Kysely<Tables>, cluster: string): Promise<StoredMonitoring | undefined> {
   const row = await db.selectFrom('watch_memory').selectAll().where('cluster', '=', text(cluster)).executeTakeFirst();
-  return row && { at: Number(row.at), memory: JSON.parse(row.memory_json), untaken: JSON.parse(row.untaken_json) };
+  return row && { at: Number(row.at), memory: await unpacked(row.memory_json), untaken: JSON.parse(row.untaken_json) };
 }
 
 export async function saveWatch(db: Kysely<Tables>, cluster: string, { at, memory, untaken }: StoredMonitoring) {
   const row = {
     cluster: text(cluster),
     at,
-    memory_json: await givingWay(stringified(memory, 2)),
+    memory_json: await packed(memory),
     untaken_json: JSON.stringify(untaken),
   };
   await db
