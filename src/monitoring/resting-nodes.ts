@@ -1,5 +1,5 @@
-import { hash } from 'node:crypto';
 import type { Observation } from '../core/news.ts';
+import { type ConfiguredJob, configuredJobs } from './detectors/replication/configured.ts';
 import { type JobRow, readJobRows } from './detectors/replication/job.ts';
 import type { Known, Question } from './endpoints.ts';
 
@@ -18,7 +18,7 @@ export class RestingNodes {
   /** By endpoint, epoch seconds. */
   readonly #rests = new Map<string, { readonly from: number; readonly until: number }>();
   #known: Known | undefined;
-  #jobs = '';
+  #jobs = new Map<string, ConfiguredJob>();
   #isLargeAndWhole = false;
 
   /** `known`: after that answer. */
@@ -30,7 +30,7 @@ export class RestingNodes {
       this.wake();
     }
     if (!this.#isLargeAndWhole || status !== 200 || !Array.isArray(data)) return;
-    if (endpoint === '/cluster/replication') this.#seeJobs(readJobRows(data));
+    if (endpoint === '/cluster/replication') this.#seeJobs(configuredJobs(data));
     else if (OF_NODE.test(endpoint)) {
       const next = readJobRows(data)
         .filter(({ disable }) => !disable)
@@ -51,15 +51,19 @@ export class RestingNodes {
   }
 
   /** Whatever their order. */
-  #seeJobs(jobs: readonly JobRow[]): void {
-    const lines = jobs.map(
-      (job) => `${job.id} ${job.source} ${job.target} ${job.schedule} ${job.disable} ${job.remove_job}`,
-    );
-    const digest = hash('sha1', lines.sort().join());
-    if (digest !== this.#jobs) this.wake();
-    this.#jobs = digest;
+  #seeJobs(jobs: readonly ConfiguredJob[]): void {
+    if (jobs.length === this.#jobs.size && jobs.every((job) => isSame(job, this.#jobs.get(job.id)))) return;
+    this.#jobs = new Map(jobs.map((job) => [job.id, job]));
+    this.wake();
   }
 }
+
+const isSame = (job: ConfiguredJob, known: ConfiguredJob | undefined): boolean =>
+  job.disable === known?.disable &&
+  job.source === known.source &&
+  job.target === known.target &&
+  job.schedule === known.schedule &&
+  job.remove_job === known.remove_job;
 
 const isWaiting = ({ fail_count, pid, last_sync, remove_job }: JobRow, at: number): boolean =>
   fail_count === 0 && pid === undefined && remove_job === undefined && last_sync > 0 && last_sync <= at;

@@ -17,8 +17,9 @@ export class SystemLooks {
   readonly #connection: ClusterConnection;
   readonly #parts: PollerParts;
   readonly #seen: ClusterMemory;
-  /** By endpoint, epoch milliseconds. */
-  #askedAt = new Map<string, number>();
+  /** By endpoint: when, in epoch milliseconds, and the last round that wanted it. */
+  readonly #asked = new Map<string, { at: number; wantedIn: number }>();
+  #round = 0;
   /** Nodes and endpoints that have not answered yet. */
   readonly #busy = new Set<string>();
   readonly #looks = new Set<Promise<void>>();
@@ -55,15 +56,20 @@ export class SystemLooks {
 
   #due(): Ask[] {
     const now = this.#parts.clock.now();
-    const before = this.#askedAt;
     const due = new Map<string, Ask>();
-    this.#askedAt = new Map();
+    const round = ++this.#round;
     for (const ask of this.#seen.asks()) {
-      const at = before.get(ask.endpoint) ?? Number.NEGATIVE_INFINITY;
-      const isDue = now < at || now - at >= ask.every * 1000 * NEARLY;
+      const known = this.#asked.get(ask.endpoint);
+      const last = known ?? { at: Number.NEGATIVE_INFINITY, wantedIn: round };
+      if (!known) this.#asked.set(ask.endpoint, last);
+      last.wantedIn = round;
+      const isDue = now < last.at || now - last.at >= ask.every * 1000 * NEARLY;
       if (isDue && !this.#busy.has(targetOf(ask))) due.set(ask.endpoint, ask);
-      this.#askedAt.set(ask.endpoint, due.has(ask.endpoint) ? now : at);
     }
+    this.#asked.forEach((last, endpoint) => {
+      if (last.wantedIn !== round) this.#asked.delete(endpoint);
+      else if (due.has(endpoint)) last.at = now;
+    });
     return [...due.values()];
   }
 

@@ -1,3 +1,4 @@
+import type { Stepwise } from '../../core/give-way.ts';
 import type { DetectorWorld, Observation } from '../../core/news.ts';
 import { pathOf } from './read.ts';
 import { type JobRow, readJobRows } from './replication/job.ts';
@@ -20,12 +21,15 @@ export interface WorldMemory {
 export const blankWorld = (): WorldMemory => ({ guests: {}, missed: {}, memory: {}, storages: {}, syncs: {} });
 
 /** Takes in one trusted answer. */
-export function seeWorld(world: WorldMemory, { endpoint, status, data, at }: Observation): void {
+export function* seeWorld(world: WorldMemory, { endpoint, status, data, at }: Observation): Stepwise<void> {
   if (status !== 200 || !Array.isArray(data) || data.length === 0) return;
   const path = pathOf(endpoint);
   if (/^\/nodes\/[^/]+\/replication$/.test(path)) seeSyncs(world, data, at);
   if (path !== '/cluster/resources') return;
-  seeGuests(world, guestRows(data));
+  const guests = guestRows(data);
+  yield;
+  seeGuests(world, guests);
+  yield;
   const nodes = nodeRows(data).filter(({ mem, maxmem }) => mem !== undefined && maxmem !== undefined);
   if (nodes.length > 0)
     world.memory = Object.fromEntries(nodes.map(({ node, mem, maxmem }) => [node, { used: mem!, total: maxmem! }]));

@@ -84,10 +84,11 @@ export function* watching(
 ): Stepwise<Watched> {
   // Whole seconds, as Proxmox counts them.
   const observation = Number.isInteger(seen.at) ? seen : { ...seen, at: Math.floor(seen.at) };
+  yield;
   const said = quorumSaid(observation);
   if (said !== undefined) memory.quorate[observation.via] = said;
   const frozen = memory.quorate[observation.via] === false;
-  if (!frozen) seeWorld(memory.world, observation);
+  if (!frozen) yield* seeWorld(memory.world, observation);
   return yield* step(memory, limits, onDefect, wanting(observation.endpoint), (watcher, part, world) =>
     !frozen || watcher.frozen ? watcher.see(part, observation, world) : undefined,
   );

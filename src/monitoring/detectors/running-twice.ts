@@ -2,7 +2,8 @@ import { z } from 'zod';
 import type { Detector, DetectorWorld, GuestName, News, Step } from '../../core/news.ts';
 import { stopCopy } from '../../core/pve/second-copy.ts';
 import { guestNames, someOf } from './guest-names.ts';
-import { flag, name, num, orElse, pathOf, rows } from './read.ts';
+import { num, pathOf, rows } from './read.ts';
+import { wholeJobs } from './replication/configured.ts';
 
 /**
  * Guests that run on a node although they belong to another: they were started elsewhere while that node was cut off, and
@@ -48,13 +49,6 @@ const LOOKS = 2;
 const APART = 8;
 
 const cardRow = z.object({ vmid: num });
-const jobRow = z.object({
-  id: name,
-  guest: num,
-  source: name.optional(),
-  target: name,
-  disable: orElse(flag, false),
-});
 
 export const twiceDetector: Detector<TwiceMemory> = {
   name: 'twice',
@@ -64,7 +58,7 @@ export const twiceDetector: Detector<TwiceMemory> = {
     if (status !== 200 || !Array.isArray(data)) return { memory, news: [] };
     const path = pathOf(endpoint);
     if (path === GUESTS) return { memory: data.length === 0 ? memory : { ...memory, listedAt: at }, news: [] };
-    if (path === JOBS) return { memory: { ...memory, jobs: jobsIn(data) }, news: [] };
+    if (path === JOBS) return { memory: { ...memory, jobs: jobsIn(data, memory.jobs) }, news: [] };
     const node = CARDS.exec(path)![1]!;
     const before = memory.nodes[node];
     const copies = copiesOn(node, data, before?.copies ?? {}, at, world);
@@ -79,10 +73,15 @@ export const twiceDetector: Detector<TwiceMemory> = {
   },
 };
 
-const jobsIn = (data: unknown): readonly Job[] =>
-  rows(jobRow, data)
+/** A job that is as before stays the object it was. */
+const jobsIn = (data: unknown, before: readonly Job[]): readonly Job[] =>
+  wholeJobs(data)
     .filter(({ disable }) => !disable)
-    .map(({ id, guest, source, target }) => ({ id, guest, nodes: source ? [source, target] : [target] }));
+    .map(({ id, guest, source, target }, index) => {
+      const known = before[index];
+      if (known?.id === id && known.nodes[0] === source && known.nodes[1] === target) return known;
+      return { id, guest, nodes: source ? [source, target] : [target] };
+    });
 
 /** While a guest moves, both nodes have a card for it. */
 function copiesOn(

@@ -1,9 +1,9 @@
-import { z } from 'zod';
 import type { Detector, DetectorWorld, Observation } from '../../../core/news.ts';
 import { duration } from '../../../core/text/format.ts';
 import { byOurClock, seeAsked, seeLrm, seeManager, seeQuorate, seeStatus } from '../nodes/evidence.ts';
 import { judgeNodes } from '../nodes/index.ts';
-import { name, num, pathOf, rows } from '../read.ts';
+import { pathOf } from '../read.ts';
+import { wholeJobs } from '../replication/configured.ts';
 import { readJobRows } from '../replication/job.ts';
 import { GUEST_CONFIG } from '../resources.ts';
 import { stepped } from '../step.ts';
@@ -213,11 +213,12 @@ function tasksIn(memory: HaMemory, data: unknown): Task[] {
   }));
 }
 
-const jobRow = z.object({ id: name, guest: num, target: name });
-
 function seeJobs(memory: HaMemory, data: unknown): void {
   if (!Array.isArray(data)) return;
-  memory.jobs = Object.fromEntries(rows(jobRow, data).map(({ id, guest, target }) => [id, { guest, target }]));
+  const [told, known] = [wholeJobs(data), memory.jobs];
+  const isKnown = told.every(({ id, guest, target }) => known[id]?.guest === guest && known[id].target === target);
+  if (isKnown && told.length === Object.keys(known).length) return;
+  memory.jobs = Object.fromEntries(told.map(({ id, guest, target }) => [id, { guest, target }]));
 }
 
 /** A reversed job has last_sync 0: its forward replica, the one a failover starts from, stays remembered. */

@@ -4,6 +4,7 @@ import { guestName } from '../guest-names.ts';
 import { isWebhook } from '../notification-text.ts';
 import { pathOf, rows, text } from '../read.ts';
 import { stepped } from '../step.ts';
+import { configuredJobs } from './configured.ts';
 import { type JobRow, readJobRows, stateOf } from './job.ts';
 import { mailed } from './mail.ts';
 import { about, failing, guestOf, incidentOf, judged, type Known, type Untold } from './news.ts';
@@ -150,13 +151,11 @@ function turned(
   });
 }
 
-const idRow = z.object({ id: text });
-
 /** The configured jobs: what is in no list any more was removed; an empty list once may be a service that restarts. */
 function listed(memory: ReplicationMemory, data: unknown, at: number): Untold[] {
   if (!Array.isArray(data)) return [];
   memory.begun = true;
-  const there = new Set(rows(idRow, data).map(({ id }) => id));
+  const there = new Set(configuredJobs(data).map(({ id }) => id));
   const news: Untold[] = [];
   for (const id in memory.jobs) {
     const known = memory.jobs[id]!;
