@@ -18,8 +18,7 @@ const LARGE: Size = { nodes: 500, guests: 2500, type: 'qemu' };
 function settings({ urls, token, fingerprint }: Cluster, count: number) {
   const one = { urls, token, fingerprints: [fingerprint], alerts: [{ slack: OPS }] };
   const clusters = Object.fromEntries(Array.from({ length: count }, (_, n) => [`c${n + 1}`, one]));
-  // These read every guest, at minutes of the clock that one run meets and another does not.
-  return { clusters, automations: { 'rules-new': { enabled: false }, 'recovery-plan': { enabled: false } } };
+  return { clusters };
 }
 
 /** After the first look, and before the questions that come every 15 minutes or less often. */

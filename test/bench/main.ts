@@ -28,6 +28,7 @@ const parts = {
   quorum,
   store: () => rowsOf('test/bench/store.ts', folder),
   lists: () => rowsOf('test/bench/lists.ts', folder),
+  schedules: () => rowsOf('test/bench/schedules.ts', folder),
   watching: () => watching(folder, quick),
   'first-look': () => firstLook(folder, quick),
   openssh,
