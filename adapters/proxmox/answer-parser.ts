@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { giveWay } from '../../src/core/give-way.ts';
 
 /** Bytes that take about half a millisecond. As text they stay below the size for which V8 maps memory of its own. */
 const PIECE = 64 * 1024;
@@ -44,7 +44,7 @@ export class AnswerParser {
 
   async #work(): Promise<void> {
     while (this.#bytes >= this.#piece) {
-      await nextTurn();
+      await giveWay();
       let [count, length] = [0, 0];
       while (length < this.#piece) length += this.#chunks[count++]!.length;
       const bytes = Buffer.concat(this.#chunks.splice(0, count));

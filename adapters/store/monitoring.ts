@@ -10,20 +10,28 @@ export async function watchMemory(db: Kysely<Tables>, cluster: string): Promise<
   return row && { at: Number(row.at), memory: await unpacked(row.memory_json), untaken: JSON.parse(row.untaken_json) };
 }
 
-export async function saveWatch(db: Kysely<Tables>, cluster: string, { at, memory, untaken }: StoredMonitoring) {
-  const row = {
+/** Takes many turns in a large cluster, so it is made before the transaction that others wait for. */
+export async function rowOf(cluster: string, { at, memory, untaken }: StoredMonitoring) {
+  return {
     cluster: text(cluster),
     at,
     memory_json: await packed(memory),
     untaken_json: JSON.stringify(untaken),
   };
+}
+
+export async function saveWatch(db: Kysely<Tables>, row: Tables['watch_memory']) {
   await db
     .insertInto('watch_memory')
     .values(row)
     .onConflict((c) =>
       c
         .column('cluster')
-        .doUpdateSet((e) => ({ at, memory_json: e.ref('excluded.memory_json'), untaken_json: row.untaken_json })),
+        .doUpdateSet((e) => ({
+          at: row.at,
+          memory_json: e.ref('excluded.memory_json'),
+          untaken_json: row.untaken_json,
+        })),
     )
     .execute();
 }

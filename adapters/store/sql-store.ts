@@ -293,7 +293,8 @@ export class SqlStore implements Store {
   }
 
   async saveWatch(cluster: string, stored: StoredMonitoring): Promise<void> {
-    await this.#gate.asWatcher((tx) => monitoring.saveWatch(tx, cluster, stored));
+    const row = await monitoring.rowOf(cluster, stored);
+    await this.#gate.asWatcher((tx) => monitoring.saveWatch(tx, row));
   }
 
   async newsTaken(cluster: string): Promise<void> {

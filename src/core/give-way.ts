@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
 /** Milliseconds of work before people's commands get their turn. */
-const AT_A_TIME = 3;
+const AT_A_TIME = 1;
 
 /** Lets commands of people overtake. Awaiting the store or a known answer does not: they come within the same turn. */
 export async function giveWay(): Promise<void> {
@@ -36,16 +36,4 @@ export async function givingWay<T>(work: Stepwise<T>): Promise<T> {
     const pause = pace();
     if (pause) await pause;
   }
-}
-
-/** As `JSON.stringify` of plain data, a step for each member down to `depth`. Nobody may change it meanwhile. */
-export function* stringified(value: unknown, depth: number): Stepwise<string> {
-  if (depth === 0 || typeof value !== 'object' || value === null || Array.isArray(value)) return JSON.stringify(value);
-  let members = '';
-  for (const [key, member] of Object.entries(value)) {
-    if (member !== undefined)
-      members += `${members && ','}${JSON.stringify(key)}:${yield* stringified(member, depth - 1)}`;
-    yield;
-  }
-  return `{${members}}`;
 }

@@ -1,5 +1,5 @@
-import { setImmediate } from 'node:timers/promises';
 import type { ClusterConnection } from '../core/cluster.ts';
+import { pacer } from '../core/give-way.ts';
 import type { Observation } from '../core/news.ts';
 import { linksEvery } from './detectors/corosync-links.ts';
 import { alsoLook, logsOfServer } from './detectors/detector-list.ts';
@@ -17,6 +17,7 @@ import {
   questions,
   STATUS,
 } from './endpoints.ts';
+import { makeRoomFor } from './heap-room.ts';
 import { inTurn } from './in-turn.ts';
 import { ClusterMemory } from './memory.ts';
 import { MissingNodes } from './missing-nodes.ts';
@@ -29,8 +30,6 @@ import { SystemLooks } from './system-looks.ts';
 const DEPTH = 3;
 /** So many of them at a time, and one more for each node. */
 const WIDTH = 20;
-/** Milliseconds of work on answers before others get their turn. */
-const AT_A_TIME = 2;
 /** What got no answer is asked again after this. */
 const AGAIN = 60_000;
 
@@ -91,6 +90,7 @@ export class ClusterPoller {
   async #round(): Promise<void> {
     await this.#seen.recall();
     const { clock } = this.#parts;
+    const pace = pacer();
     await this.#seen.tell();
     this.counts.looks += 1;
     if (!(await this.#first())) {
@@ -103,8 +103,11 @@ export class ClusterPoller {
     }
     await this.#lookAtPbs();
     this.#lookAtNodes();
+    await pace();
     await this.#seen.pass();
+    await pace();
     this.systems.begin();
+    await pace();
     await this.#seen.tell();
     await this.#seen.keepIfDue();
     if (this.#looked) return;
@@ -129,6 +132,7 @@ export class ClusterPoller {
     const due = this.#due();
     const { ha, ended } = this.#known;
     await this.#askAll(due.filter(({ node }) => node === undefined));
+    makeRoomFor(this.#seen.memory!.world.guests);
     if (ha !== this.#known.ha && !due.some(({ endpoint }) => endpoint === MANAGER)) await this.#ask(MANAGER);
     // What matters most is out before the nodes are asked, one of which may be slow to answer.
     await this.#seen.tell();
@@ -160,15 +164,10 @@ export class ClusterPoller {
     const answers = inTurn(asked, ({ endpoint }) => this.#connection.look(endpoint));
     // What HA says may send us to other nodes, and the questions still to come would follow to one without quorum.
     if (asked.some(({ endpoint }) => endpoint === HA)) await Promise.all(answers);
-    let begun = performance.now() - AT_A_TIME;
+    const pace = pacer();
     for (const coming of answers) {
       const answer = await coming;
-      if (performance.now() - begun >= AT_A_TIME) {
-        // Commands of people go first. Right after an answer, the first turn comes before any socket is read again.
-        await setImmediate();
-        await setImmediate();
-        begun = performance.now();
-      }
+      await pace();
       this.#resting.see(await this.#told(answer), this.#known);
     }
   }
