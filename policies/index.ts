@@ -1,18 +1,10 @@
-import { createHash } from 'node:crypto';
-import {
-  type AuthorizationAnswer,
-  type CheckParseAnswer,
-  preparsePolicySet,
-  preparseSchema,
-  type SchemaJson,
-  statefulIsAuthorized,
-} from '@cedar-policy/cedar-wasm/nodejs';
-import { fail } from '../src/core/failure.ts';
+import { type AuthorizationAnswer, type SchemaJson, statefulIsAuthorized } from '@cedar-policy/cedar-wasm/nodejs';
 import type { Circumstances, Judge, Question, Verdict } from '../src/core/policy.ts';
 import { lint, type Remark } from './lint.ts';
 import { Memory } from './memory.ts';
 import type { Known } from './names.ts';
 import { findNeeds, withEverything } from './needs.ts';
+import { Prepared, prepareSchema } from './prepared.ts';
 import { type Policy, readPolicies, shippedFiles, siteFiles } from './read.ts';
 import { expandRoles, type RoleConfig } from './roles.ts';
 import { allActions, type BuiltIn, type PolicyAction, schemaFor } from './schema.ts';
@@ -47,7 +39,7 @@ export function loadPolicies(options: PolicyOptions): Judge {
 /** Remarks about the site's own policies that are valid and yet hardly meant. Throws like {@link loadPolicies}. */
 export function lintPolicies(options: PolicyOptions, known: Known = {}): readonly Remark[] {
   const loaded = load(options);
-  return lint({ ...loaded, known, files: loaded.site, schema: prepare(loaded.policies, loaded.schema) });
+  return lint({ ...loaded, known, files: loaded.site, schema: prepareSchema(loaded.schema) });
 }
 
 function load(options: PolicyOptions): Loaded & { readonly site: readonly string[] } {
@@ -74,6 +66,29 @@ interface Loaded {
   readonly schema: SchemaJson<string>;
 }
 
+const REHEARSAL: Question = {
+  person: { id: '', roles: ['viewer'] },
+  action: 'cluster.see',
+  resource: { type: 'Cluster', cluster: '' },
+  context: {
+    platform: 'web',
+    channel: '',
+    risk: 'read',
+    riskCodes: [],
+    weekday: 1,
+    minuteOfDay: 0,
+    approvals: {},
+    approvers: 0,
+    confirmed: false,
+    typed: false,
+    secondFactor: false,
+    proven: false,
+    reason: '',
+    readonly: false,
+    early: false,
+  },
+};
+
 class CedarJudge implements Judge {
   readonly pools: readonly string[];
   readonly #policies: ReadonlyMap<string, Policy>;
@@ -82,9 +97,9 @@ class CedarJudge implements Judge {
   /** Permits that name the action `break-glass`. */
   readonly #override: ReadonlySet<string>;
   readonly #memory: Memory;
-  readonly #cacheName: string;
+  readonly #prepared: Prepared;
 
-  constructor({ policies, roles, actions, schema }: Loaded) {
+  constructor({ policies, roles, actions }: Loaded) {
     this.#policies = new Map(policies.map((policy) => [policy.id, policy]));
     this.#roles = roles;
     this.pools = [...new Set(policies.flatMap(({ json }) => mentioned(json).texts('pool')))];
@@ -92,7 +107,9 @@ class CedarJudge implements Judge {
     const override = policies.filter(({ json }) => mentioned(json).entities('Action').includes('break-glass'));
     this.#override = new Set(override.map(({ id }) => id));
     this.#memory = new Memory(policies, actions);
-    this.#cacheName = prepare(policies, schema);
+    this.#prepared = new Prepared(policies, [...roles.keys()], actions);
+    // Cedar's code is compiled as it first runs, and a role that it cannot use shows: both belong to the start.
+    this.#asker(REHEARSAL)(REHEARSAL.context);
   }
 
   decide(question: Question): Verdict {
@@ -164,8 +181,7 @@ class CedarJudge implements Judge {
       action: actionUid(question.action),
       resource: resourceUid(question.resource),
       entities: entitiesFor(question, this.#roles),
-      preparsedSchemaName: this.#cacheName,
-      preparsedPolicySetId: this.#cacheName,
+      ...this.#prepared.for(question.action),
       validateRequest: true,
     };
     return (circumstances) => {
@@ -180,33 +196,6 @@ class CedarJudge implements Judge {
       }
     };
   }
-}
-
-/**
- * Parsed policies are kept by Cedar under a name and never freed; the name is their hash, so that loading the same
- * ones again takes no more memory.
- */
-function prepare(policies: readonly Policy[], schema: SchemaJson<string>): string {
-  const texts = policies.map(({ id, text }) => [id, text] as const);
-  const name = createHash('sha256')
-    .update(JSON.stringify([texts, schema]))
-    .digest('hex');
-  if (PREPARED.has(name)) return name;
-  expectSuccess(preparseSchema(name, schema));
-  expectSuccess(preparsePolicySet(name, { staticPolicies: Object.fromEntries(texts) }));
-  PREPARED.add(name);
-  return name;
-}
-
-const PREPARED = new Set<string>();
-
-function expectSuccess(answer: CheckParseAnswer): void {
-  if (answer.type === 'success') return;
-  fail('bad-input', {
-    what: 'the policies were not loaded',
-    why: answer.errors.map(({ message }) => message).join('; '),
-    next: 'check the role names in the config',
-  });
 }
 
 /**

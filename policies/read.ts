@@ -24,6 +24,8 @@ export interface Policy extends PolicyText {
   readonly counts: readonly string[];
   /** Its JSON form. */
   readonly json: PolicyJson;
+  /** No number of the JSON form is rounded. */
+  readonly exact?: true;
 }
 
 /** Policy files by name: those shipped here, or every `*.cedar` directly in a site's folder, sorted. */

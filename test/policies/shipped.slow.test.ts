@@ -12,7 +12,9 @@ test.each(['team', 'strict', 'solo'])('the preset %s, which no start validates, 
   for (const more of [[], ['dba', 'on-call']]) {
     const schema = schemaFor(['viewer', 'operator', 'admin', ...more], allActions(commands));
     const validated = readPolicies(files, [], schema);
-    expect(readUnchanged(files), 'a changed file needs its new hash in policies/shipped.ts').toEqual(validated);
+    expect(readUnchanged(files), 'a changed file needs npm run docs').toEqual(
+      validated.map((policy) => ({ ...policy, exact: true })),
+    );
   }
 });
 
