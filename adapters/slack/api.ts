@@ -2,6 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { webApi } from '@slack/bolt';
 import { Failed, type Failure, failure } from '../../src/core/failure.ts';
 import { tlsProblem } from '../../src/core/text/tls-problem.ts';
+import { httpPost } from './http-post.ts';
 import { boltLogger, type Log, reasonOf } from './log.ts';
 import type { MovedChannels } from './moved-channels.ts';
 import { refusal } from './refusals.ts';
@@ -105,14 +106,12 @@ export function refusalOf(error: unknown): string | undefined {
 }
 
 /** The SDK takes a 429 without a usable Retry-After for an unknown failure; it gets one here. */
-const fetchWithWait: typeof fetch = async (input, init) => {
-  const response = await fetch(input, init);
+const fetchWithWait: webApi.FetchFunction = async (url, { body, ...init } = {}) => {
+  if (typeof body === 'object') throw new Error('a file goes to its upload address, not to the Web API');
+  const response = await httpPost(url, { ...init, body });
   if (response.status !== 429 || /^\d+$/.test(response.headers.get('retry-after') ?? '')) return response;
-  await response.body?.cancel();
-  return new Response('{"ok":false,"error":"ratelimited"}', {
-    status: 429,
-    headers: { 'retry-after': `${UNTIMED_PAUSE_S}` },
-  });
+  const get = (name: string) => (name === 'retry-after' ? `${UNTIMED_PAUSE_S}` : response.headers.get(name));
+  return { ...response, headers: { ...response.headers, get } };
 };
 
 const stopped = (method: string) =>

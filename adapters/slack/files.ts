@@ -3,6 +3,7 @@ import type { Card, CardFile } from '../../src/core/card.ts';
 import type { Posted } from '../../src/core/chat.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import type { SlackApi } from './api.ts';
+import { httpPost } from './http-post.ts';
 import { type Log, reasonOf } from './log.ts';
 
 const TRIES = 3;
@@ -76,13 +77,10 @@ async function sent(api: SlackApi, { name, type, text, alt }: Upload): Promise<s
   });
   const failed = (why: string, error?: unknown) =>
     fail('unavailable', { what: 'A file was not uploaded', why, next: 'ask again later' }, error);
-  const response = await fetch(place.upload_url, {
-    method: 'POST',
+  const response = await httpPost(place.upload_url, {
     headers: { 'content-type': type },
     body: bytes,
     signal: AbortSignal.timeout(TIMEOUT_MS),
-    redirect: 'error',
   }).catch((error: unknown) => failed(`Slack did not take the file (${reasonOf(error)})`, error));
-  await response.body?.cancel();
   return response.ok ? place.file_id : failed(`Slack answered HTTP ${response.status}`);
 }

@@ -4,6 +4,7 @@ import type { Card } from '../../src/core/card.ts';
 import type { Place, Posted, Reply } from '../../src/core/chat.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { refusalOf, type SlackApi } from './api.ts';
+import { httpPost } from './http-post.ts';
 import { type Log, reasonOf } from './log.ts';
 import { NO_MARKUP } from './posting.ts';
 import { refusal } from './refusals.ts';
@@ -145,12 +146,10 @@ async function answerAt(url: string, { text, blocks }: Rendered, type: 'ephemera
   let status: number;
   let said: string;
   try {
-    const response = await fetch(url, {
-      method: 'POST',
+    const response = await httpPost(url, {
       headers: { 'content-type': 'application/json' },
       body,
       signal: AbortSignal.timeout(TIMEOUT_MS),
-      redirect: 'error',
     });
     status = response.status;
     said = await response.text();

@@ -1,7 +1,8 @@
-import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import http from 'node:http';
+import https from 'node:https';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ReceiverEvent } from '@slack/bolt';
-import { ping, WebSocket } from 'undici';
+import { WebSocket } from 'ws';
 import type { OwnReceiver, Processor } from './ack-first.ts';
 import { onceOnly } from './deduplicate.ts';
 import { type Log, reasonOf } from './log.ts';
@@ -67,7 +68,6 @@ class SocketReceiver implements OwnReceiver {
   /** Resolves once both connections stand; fails when the first cannot be opened. */
   async start(): Promise<void> {
     await this.#connect();
-    for (const channel of HEARD) subscribe(channel, this.#heard);
     this.#opening++;
     await this.#connect().catch((error: unknown) =>
       this.#options.log({ level: 'warn', says: 'second connection failed', reason: reasonOf(error) }),
@@ -82,7 +82,6 @@ class SocketReceiver implements OwnReceiver {
     this.#end.abort();
     clearInterval(this.#watch);
     clearTimeout(this.#stagger);
-    for (const channel of HEARD) unsubscribe(channel, this.#heard);
     await Promise.all([...this.#links].map(closed));
     this.#links.clear();
   }
@@ -129,20 +128,27 @@ class SocketReceiver implements OwnReceiver {
     const { signal } = this.#end;
     const address = await this.#options.address();
     signal.throwIfAborted();
-    const socket = new WebSocket(address);
+    // Node's own agent knows the proxy of NODE_USE_ENV_PROXY.
+    const agent = (address.startsWith('ws:') ? http : https).globalAgent;
+    const socket = new WebSocket(address, { agent, perMessageDeflate: false });
     const link: Link = { socket, leaving: false, heardAt: performance.now(), since: this.#options.now() };
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const late = setTimeout(() => reject(new Error('no hello')), HELLO_WITHIN_MS);
     const stopped = () => reject(new Error('stopped'));
     signal.addEventListener('abort', stopped);
-    socket.addEventListener('error', () => reject(new Error('the connection broke')));
-    socket.addEventListener('close', () => {
+    socket.on('error', () => reject(new Error('the connection broke')));
+    socket.on('close', () => {
       reject(new Error('closed before hello'));
       if (!this.#links.delete(link)) return;
       if (!link.leaving) this.#ended(link);
       this.#keep();
     });
-    socket.addEventListener('message', ({ data }) => this.#hear(link, String(data), resolve));
+    // Pings tell a dead connection from a quiet one; the pings of Slack count as well.
+    for (const sign of ['ping', 'pong'])
+      socket.on(sign, () => {
+        link.heardAt = performance.now();
+      });
+    socket.on('message', (data) => this.#hear(link, String(data), resolve));
     try {
       await promise;
     } catch (error) {
@@ -212,32 +218,24 @@ class SocketReceiver implements OwnReceiver {
     else this.#options.log({ level: 'warn', says: 'an acknowledgement found no open connection' });
   }
 
-  /** Pings tell a dead connection from a quiet one; the pings of Slack count as well. */
-  readonly #heard = (message: unknown): void => {
-    const { websocket } = message as { websocket: WebSocket };
-    for (const link of this.#links) if (link.socket === websocket) link.heardAt = performance.now();
-  };
-
   #check(): void {
     for (const link of this.#links) {
       if (performance.now() - link.heardAt > this.#silenceMs) {
         this.#options.log({ level: 'warn', says: 'a Socket Mode connection went silent' });
         this.#links.delete(link);
         link.socket.close();
-      } else ping(link.socket);
+      } else link.socket.ping();
     }
     this.#keep();
   }
 }
-
-const HEARD = ['undici:websocket:ping', 'undici:websocket:pong'];
 
 /** Closes and waits, but not for a peer that never answers. */
 function closed({ socket }: Link): Promise<void> {
   if (socket.readyState === WebSocket.CLOSED) return Promise.resolve();
   return new Promise((resolve) => {
     const late = setTimeout(resolve, 1000);
-    socket.addEventListener('close', () => {
+    socket.on('close', () => {
       clearTimeout(late);
       resolve();
     });
