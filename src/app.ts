@@ -1,3 +1,5 @@
+import { Settings } from 'luxon';
+import { Agent, getGlobalDispatcher, setGlobalDispatcher } from 'undici';
 import { openGithub } from '../adapters/github/index.ts';
 import { hasKey, openKey } from '../adapters/key-files/index.ts';
 import { connectProxmox } from '../adapters/proxmox/index.ts';
@@ -30,6 +32,11 @@ import type { Schedule } from './core/schedule.ts';
 import type { Store } from './core/store.ts';
 
 /** Builds the bot out of config, adapters, handlers and policies; starts nothing. */
+
+// The bot writes English. To find the language of the machine, luxon would load megabytes of calendars.
+Settings.defaultLocale = 'en-US';
+// HTTP/1.1, as with Node's own dispatcher. Where that one came first it stays: it may know a proxy.
+if (getGlobalDispatcher() instanceof Agent) setGlobalDispatcher(new Agent({ allowH2: false }));
 
 /** Policies for the registry's actions; throws Failed when one does not validate. */
 export function judgeFor(config: Pick<Config, 'policy' | 'roles'>): Judge {

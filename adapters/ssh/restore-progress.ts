@@ -62,9 +62,9 @@ export function temporaryFolder(args: NodeCall['args']): Record<string, Json> | 
   return { pathBase64: folder.toString('base64') };
 }
 
-const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
+const whole = (number: number) => number.toLocaleString('en', { maximumFractionDigits: 0 });
 const MiB = 1024 * 1024;
 
 function told({ entries, bytes, complete }: z.output<typeof weight>): string {
-  return `${complete ? '' : 'more than '}${whole.format(entries)} entries, ${whole.format(bytes / MiB)} MiB so far`;
+  return `${complete ? '' : 'more than '}${whole(entries)} entries, ${whole(bytes / MiB)} MiB so far`;
 }

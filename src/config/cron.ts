@@ -12,7 +12,7 @@ const HOURLY = /^\S+ \* \* \* \*$/;
  */
 export function nextDue(pattern: string, zone: string, now: number): number {
   const { offset } = DateTime.fromMillis(now, { zone });
-  const where = HOURLY.test(pattern.trim()) ? { utcOffset: offset } : { timezone: zone };
+  const where = zone === 'UTC' || HOURLY.test(pattern.trim()) ? { utcOffset: offset } : { timezone: zone };
   const next = new Cron(pattern, { mode: '5-part', ...where }).nextRun(new Date(now));
   if (!next) throw new Error('it is never due');
   return next.getTime();

@@ -87,7 +87,7 @@ export function examineText(source: string, file: string, env: NodeJS.ProcessEnv
   const secrets = fillIn(document, (says, offset) => wrong.push(`${at(offset)}: ${says}`), { file, env, needed });
   if (wrong.length > 0) throw badConfig(wrong, secrets);
   if (written === null) throw badConfig([`${file}: is empty; bascule.example.yaml shows what stands in it`], []);
-  const result = configSchema.safeParse(withSmallLetters(plain(document, file)), { error: issueText });
+  const result = configSchema.safeParse(withSmallLetters(plain(document, file)), { error: issueText, jitless: true });
   if (!result.success)
     throw badConfig(
       result.error.issues.flatMap(closestForm).flatMap((issue) => explain(issue, document, at)),

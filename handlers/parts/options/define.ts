@@ -81,10 +81,10 @@ export function oneOf<const T extends string>(
   spec: Pick<Spec<T>, 'summary' | 'example'>,
 ): Option<T> {
   const name = spec.example.split(':')[0];
-  const words = new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(choices);
+  const words = () => new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(choices);
   const read = (text: string): Reading<T> => {
     const value = choices.find((choice) => choice === text.toLowerCase());
-    return value === undefined ? { problem: `${name} is ${words}, not ${shown(text)}` } : { value };
+    return value === undefined ? { problem: `${name} is ${words()}, not ${shown(text)}` } : { value };
   };
   return option({ ...spec, choices, read });
 }

@@ -49,13 +49,18 @@ export function cut(text: string, max: number): string {
   return `${text.slice(0, lastBoundary(text, room))}${ELLIPSIS}`;
 }
 
-const graphemes = new Intl.Segmenter('en', { granularity: 'grapheme' });
+let segmenter: Intl.Segmenter | undefined;
+
+function graphemes(text: string): Intl.Segments {
+  segmenter ??= new Intl.Segmenter('en', { granularity: 'grapheme' });
+  return segmenter.segment(text);
+}
 
 /** The last grapheme boundary at or before `max`, or the last code point boundary when the first grapheme is longer. */
 function lastBoundary(text: string, max: number): number {
   // One more than fits is enough to see where the last grapheme that fits ends.
   let at = 0;
-  for (const { index } of graphemes.segment(text.slice(0, max + 64))) {
+  for (const { index } of graphemes(text.slice(0, max + 64))) {
     if (index > max) break;
     at = index;
   }
@@ -73,7 +78,7 @@ export function more(count: number, what: 'row' | 'line' | 'fact' | 'block' | 'b
 export function columnsOf(text: string): number {
   if (isPlain(text)) return text.length;
   let sum = 0;
-  for (const { segment } of graphemes.segment(text)) sum += WIDE.test(segment) ? 2 : 1;
+  for (const { segment } of graphemes(text)) sum += WIDE.test(segment) ? 2 : 1;
   return sum;
 }
 

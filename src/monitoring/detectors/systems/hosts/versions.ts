@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { SystemAdvice } from '../../../../core/systems.ts';
+import { naturalOrder } from '../../../../core/text/order.ts';
 import { someOf } from '../../guest-names.ts';
 import { maybe, name } from '../../read.ts';
 import { lastGood, type Readings } from '../readings.ts';
@@ -14,8 +15,6 @@ export interface VersionsMemory {
 }
 
 export const pinSchema = z.object({ pinned: name.nullable() });
-
-const byNumbers = new Intl.Collator('en', { numeric: true }).compare;
 
 /** `proxmox-kernel-6.14` only draws in the newest of its series. */
 const KERNEL = /^(?:proxmox|pve)-kernel-(\d[\d.]*-\d.*-pve|\d[\d.]*-\d+-pve)(?:-signed)?$/;
@@ -40,7 +39,7 @@ export const versionsSchema = z
       running: all.find(({ RunningKernel }) => RunningKernel)?.RunningKernel,
       newest: installed
         .flatMap(({ Package }) => KERNEL.exec(Package)?.[1] ?? [])
-        .sort(byNumbers)
+        .sort(naturalOrder)
         .at(-1),
     };
   });
@@ -67,7 +66,7 @@ export function judgeVersions(memory: VersionsMemory, scene: Scene): Pick<Judged
       all.filter(({ manager }) => manager),
       ({ manager }) => manager!,
     ),
-  ].sort(([a], [b]) => byNumbers(a, b));
+  ].sort(([a], [b]) => naturalOrder(a, b));
   const which = someOf(
     releases.map(([version, nodes]) => `${version} (${named(nodes)})`),
     3,
@@ -76,7 +75,7 @@ export function judgeVersions(memory: VersionsMemory, scene: Scene): Pick<Judged
   const behind = all.filter(({ updates }) => updates > 0);
   const due = all.filter(
     ({ running, newest, pin }) =>
-      running && (pin?.pinned ? pin.pinned !== running : newest && byNumbers(newest, running) > 0),
+      running && (pin?.pinned ? pin.pinned !== running : newest && naturalOrder(newest, running) > 0),
   );
   const advice: SystemAdvice[] = [];
   if (behind.length > 0)
