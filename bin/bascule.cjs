@@ -3,14 +3,18 @@
 // biome-ignore-all lint/style/useNodejsImportProtocol: old Nodes do not know it
 'use strict';
 // Old Nodes must be able to read this file: it finds a Node that is new enough, and runs Bascule with that.
-const spawn = require('child_process').spawn;
 const fs = require('fs');
 const path = require('path');
 
 const MAJOR = 24;
 const MINOR = 21;
-/** Less memory: one compiler thread, a limit to the nursery, and WebAssembly optimised only where it is hot. */
-const FLAGS = ['--v8-pool-size=1', '--max-semi-space-size=16', '--wasm-tiering-budget=100000000'];
+/** One compiler thread, a limit to the nursery; WebAssembly is checked as it is used, and optimised only where it is hot. */
+const FLAGS = [
+  '--v8-pool-size=1',
+  '--max-semi-space-size=16',
+  '--wasm-tiering-budget=100000000',
+  '--wasm-lazy-validation',
+];
 /** By itself glibc keeps what the compilers have freed. */
 const environment = Object.assign({ MALLOC_TRIM_THRESHOLD_: '262144' }, process.env);
 /** npm packages that hold the program `node` itself; npm installs the one for this machine. */
@@ -58,7 +62,7 @@ function refuse() {
  */
 function follow(node, args) {
   const env = Object.assign({}, environment, { BASCULE_PARENT: String(process.pid) });
-  const child = spawn(node, args, { stdio: 'inherit', env });
+  const child = require('child_process').spawn(node, args, { stdio: 'inherit', env });
   const parent = process.ppid;
   if (underNpm) setInterval(() => process.ppid === parent || child.kill('SIGTERM'), 500);
   /** @type {NodeJS.Signals[]} */
@@ -88,4 +92,4 @@ function start() {
 }
 
 if (require.main === module) start();
-module.exports = { FLAGS, NEEDED: `${MAJOR}.${MINOR}` };
+module.exports = { FLAGS, findNode, NEEDED: `${MAJOR}.${MINOR}` };

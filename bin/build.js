@@ -1,16 +1,19 @@
 // @ts-check
-import { cpSync, readdirSync, rmSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
+import launcher from './bascule.cjs';
+import { copyLicences, isExternal, withoutUnused } from './bundled.js';
 
-/**
- * Writes `dist/`, which the package and the image run: Node refuses TypeScript below `node_modules`. The packages that
- * Bascule needs stay outside, so that npm installs, audits and updates them as any others, apart from {@link BUNDLED}.
- */
+/** Writes `dist/`, which the package and the image run: Node refuses TypeScript below `node_modules`. */
 const root = resolve(import.meta.dirname, '..');
 const dist = join(root, 'dist');
 const sources = ['src', 'handlers', 'adapters', 'policies'];
-/** Hundreds of small files that every start would look up one by one. They need no other package and open no connection. */
-const BUNDLED = ['kysely', 'yaml', 'zod'];
+/** Compiled in advance, with all that they import. */
+const STARTED = ['src/main.ts', 'src/cli/start.ts', 'adapters/slack/index.ts'];
+const MAIN = `#!/usr/bin/env node
+process.getBuiltinModule('node:module').createRequire(import.meta.url)('./compiled.cjs').load('./main.cjs').run();
+`;
 
 /** A bundled file finds what is beside its source at the same path below `dist/`. */
 const besideSource = {
@@ -36,26 +39,45 @@ async function build() {
     input: join(root, 'src/main.ts'),
     cwd: root,
     platform: 'node',
-    external: (id) => /^[^./]/.test(id) && !BUNDLED.includes(id),
-    plugins: [besideSource],
+    transform: { define: { 'import.meta.main': 'false' } },
+    external: isExternal,
+    plugins: [besideSource, withoutUnused],
   });
-  await bundle.write({
+  const { output } = await bundle.write({
     dir: dist,
-    format: 'esm',
-    chunkFileNames: '[name].js',
+    // V8 can keep the compiled code of scripts. And an `import` of `node:http` would load the undici within Node too.
+    format: 'cjs',
+    strict: true,
+    dynamicImportInCjs: false,
+    entryFileNames: '[name].cjs',
+    chunkFileNames: '[name].cjs',
     sourcemap: true,
     // V8 keeps every source in memory, at two bytes a character if one of them needs that. Names and lines stay readable.
     comments: false,
     minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
   });
   await bundle.close();
-  for (const name of BUNDLED) cpSync(join(root, 'node_modules', name, 'LICENSE'), join(dist, 'licenses', name));
+  const chunks = output.filter((file) => file.type === 'chunk');
+  copyLicences(
+    chunks.flatMap(({ moduleIds }) => moduleIds),
+    join(dist, 'licenses'),
+  );
   for (const entry of sources.flatMap((name) =>
     readdirSync(join(root, name), { recursive: true, withFileTypes: true }),
   )) {
     const file = join(entry.parentPath, entry.name);
     if (entry.isFile() && !/\.(ts|md)$/.test(file)) cpSync(file, join(dist, relative(root, file)));
   }
+  cpSync(join(root, 'bin/compiled.cjs'), join(dist, 'compiled.cjs'));
+  writeFileSync(join(dist, 'main.js'), MAIN);
+  const started = chunks.filter(({ moduleIds }) => STARTED.some((file) => moduleIds.includes(join(root, file))));
+  const node = launcher.findNode();
+  if (node)
+    execFileSync(node, [
+      ...launcher.FLAGS,
+      join(dist, 'compiled.cjs'),
+      ...started.map(({ fileName }) => `./${fileName}`),
+    ]);
 }
 
 // `npm ci --omit=dev` runs `prepare` too. It installs no bundler, and needs none: a checkout runs its sources.

@@ -13,7 +13,8 @@ async function main(argv: readonly string[]): Promise<void> {
   if (typeof code === 'number') process.exitCode = code;
 }
 
-if (import.meta.main) {
+/** The package calls this itself: its build loads this file without starting anything. */
+export function run(): void {
   // Whoever reads may have had enough (`bascule replay … | head`).
   process.stdout.on('error', (error: NodeJS.ErrnoException) => process.exit(error.code === 'EPIPE' ? 0 : 1));
   main(process.argv.slice(2)).catch((error: unknown) => {
@@ -25,3 +26,5 @@ if (import.meta.main) {
     process.exit(1);
   });
 }
+
+if (import.meta.main) run();

@@ -1,5 +1,14 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
@@ -112,9 +121,11 @@ describe('every command works from the package', () => {
     await simulator?.close();
   });
 
-  test('start runs until it is told to end, and leaves a store', async () => {
+  test('start answers on Slack until it is told to end, and leaves a store', async () => {
     const bot = bascule(['start']);
     await until('it is ready', () => bot.out().includes('bascule is ready') || undefined);
+    slack.user('U000ALICE').says('/pve ct list', { channel: 'C000OPS' });
+    await until('it answers', () => JSON.stringify(slack.world.messages).includes('mongodb') || undefined);
     bot.child.kill('SIGTERM');
     expect(await bot.ended, bot.out()).toBe(0);
     expect(groupOf(bot)).toEqual([]);
@@ -205,4 +216,10 @@ test('what people read in the package is there', () => {
   const links = [...readme.matchAll(/\]\(([\w./-]+)\)/g)].map(([, path]) => path!);
   expect(links.length).toBeGreaterThan(10);
   for (const path of links) expect(() => readFileSync(join(installed, path)), path).not.toThrow();
+});
+
+test('what is bundled has its licence in the package, also what a bundled package needs', () => {
+  const files = readdirSync(join(folders['a tarball'], 'node_modules/bascule/dist/licenses'));
+  const names = files.map((file) => file.replace(/@\d.*/, ''));
+  expect(names).toEqual(expect.arrayContaining(['@slack+bolt', '@slack+web-api', 'undici', 'ws', 'zod']));
 });
