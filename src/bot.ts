@@ -157,7 +157,7 @@ export class Bot {
       nodes: new Map(parts.ssh.map(({ cluster, reader }) => [cluster, reader])),
     };
     this.poller = new Poller({ ...watching, onNews: leader.news });
-    const owning = { ...watching, ssh: side.ssh, side: runs, leader, loadNames: () => side.names.load() };
+    const owning = { ...watching, notices, ssh: side.ssh, side: runs, leader, loadNames: () => side.names.load() };
     const spread = config.spread && 'url' in config.store ? new Spread({ ...owning, ...config.store }) : undefined;
     this.#spread = spread;
     // Runs of a cluster that nobody has any more are the leader's to end.

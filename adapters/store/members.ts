@@ -2,9 +2,10 @@ import { randomInt } from 'node:crypto';
 import { type Kysely, sql, type Transaction } from 'kysely';
 import type { Address, Bell, Joining, Membership, Ownership, Roster } from '../../src/core/spread.ts';
 import { LostLead, type Store } from '../../src/core/store.ts';
-import { keepLetter } from './letters.ts';
+import { keepLetter, letterRows } from './letters.ts';
 import { LEADER_LOCK, openSession, type Session } from './postgres.ts';
 import type { Tables } from './schema.ts';
+import { limitHanging } from './transactions.ts';
 
 /**
  * Bots that share the clusters on one PostgreSQL. Each holds the leader's lock in shared mode. So a bot that would do
@@ -17,11 +18,16 @@ const MEMBER_LOCK = 0x6261_7362; // "basb"
 const FIRST_LOCK = 0x6261_736c; // "basl"
 const BELLS = 'bascule';
 const NOBODY = 0;
+/** Milliseconds between two signs of life. */
+const SIGN = 2000;
 
-const living = sql<number>`(
-  select objid::bigint from pg_locks
-  where locktype = 'advisory' and granted and classid = ${sql.lit(MEMBER_LOCK)} and objsubid = 2
-    and database = (select oid from pg_database where datname = current_database()))`;
+const isMemberLock = sql`locktype = 'advisory' and granted and classid = ${sql.lit(MEMBER_LOCK)} and objsubid = 2
+  and database = (select oid from pg_database where datname = current_database())`;
+const living = sql<number>`(select objid::bigint from pg_locks where ${isMemberLock})`;
+/** Null for a session of another database user, or without `track_activities`. */
+const silentFor = sql<number | null>`(
+  select (extract(epoch from now() - max(query_start)) * 1000)::bigint from pg_locks join pg_stat_activity using (pid)
+  where ${isMemberLock} and objid::bigint = members.id)`;
 
 /** Throws LostLead, or keeps the cluster from changing hands until the transaction ends. */
 export type Fence = (tx: Transaction<Tables>) => Promise<void>;
@@ -52,6 +58,7 @@ export async function join(
     return true;
   };
   const session = await openSession(url, enter, lost);
+  session?.signEvery(SIGN);
   return (
     session && {
       membership: membership(db, id, storeBehind),
@@ -65,7 +72,8 @@ function membership(db: Kysely<Tables>, id: number, storeBehind: (fence: Fence) 
   return {
     id,
     roster: () => roster(db),
-    claim: async (cluster) => ((await claim(db, cluster, id)) ? ownership(db, cluster, id, storeBehind) : undefined),
+    claim: async (cluster, hung) =>
+      (await claim(db, cluster, id, hung)) ? ownership(db, cluster, id, storeBehind) : undefined,
     async withRuns() {
       const open = db.selectFrom('requests').where('state', 'in', ['approved', 'running', 'undoing']);
       return (await open.select('cluster').distinct().execute()).map(({ cluster }) => cluster);
@@ -85,24 +93,56 @@ function membership(db: Kysely<Tables>, id: number, storeBehind: (fence: Fence) 
 
 async function roster(db: Kysely<Tables>): Promise<Roster> {
   const owners = await db.selectFrom('owners').select(['cluster', 'member']).where('member', '!=', NOBODY).execute();
-  const members = await db.selectFrom('members').selectAll().where('id', 'in', living).orderBy('id').execute();
+  const members = await db
+    .selectFrom('members')
+    .selectAll()
+    .select(silentFor.as('silent'))
+    .where('id', 'in', living)
+    .orderBy('id')
+    .execute();
   return {
-    members: members.map(({ id, clusters_json }) => ({ id, clusters: JSON.parse(clusters_json) })),
+    members: members.map(({ id, clusters_json, silent }) => ({
+      id,
+      clusters: JSON.parse(clusters_json),
+      silentFor: silent ?? undefined,
+    })),
     owners: new Map(owners.map(({ cluster, member }) => [cluster, member])),
   };
 }
 
-function claim(db: Kysely<Tables>, cluster: string, id: number): Promise<boolean> {
+function claim(db: Kysely<Tables>, cluster: string, id: number, hung?: number): Promise<boolean> {
   return db.transaction().execute(async (tx) => {
-    // Locks the row first: who lives is asked when its owner can no longer change.
-    await tx
-      .insertInto('owners')
-      .values({ cluster, member: NOBODY, pulse_json: '{}', guests_json: '[]', edition: 0 })
-      .onConflict((c) => c.column('cluster').doUpdateSet({ cluster }))
-      .execute();
-    const free = tx.updateTable('owners').where('cluster', '=', cluster).where('member', 'not in', living);
-    return (await free.set({ member: id }).executeTakeFirst()).numUpdatedRows > 0n;
+    await limitHanging(tx);
+    const row = tx.selectFrom('owners').select('member').where('cluster', '=', cluster);
+    if (!(await row.executeTakeFirst()))
+      await tx
+        .insertInto('owners')
+        .values({ cluster, member: NOBODY, pulse_json: '{}', guests_json: '[]', edition: 0 })
+        .onConflict((c) => c.doNothing())
+        .execute();
+    // Locks the row first: from here on its owner writes nothing. One that hangs in a write is not waited for.
+    const owner = await row.forUpdate().skipLocked().executeTakeFirst();
+    if (!owner) return false;
+    const any = tx.updateTable('owners').set({ member: id }).where('cluster', '=', cluster);
+    const isHarmless = owner.member === hung && !(await hasOpenCall(tx, cluster));
+    return (await (isHarmless ? any : any.where('member', 'not in', living)).executeTakeFirst()).numUpdatedRows > 0n;
   });
+}
+
+/** Written down, and neither ended nor known as a task of Proxmox. */
+async function hasOpenCall(tx: Transaction<Tables>, cluster: string): Promise<boolean> {
+  const runs = tx
+    .selectFrom('requests')
+    .select('id')
+    .where('cluster', '=', cluster)
+    .where('state', 'in', ['running', 'undoing']);
+  const open = tx
+    .selectFrom('steps')
+    .select('n')
+    .where('request', 'in', runs)
+    .where('state', '=', 'intent')
+    .where('upid', 'is', null);
+  return (await open.executeTakeFirst()) !== undefined;
 }
 
 function ownership(
@@ -118,12 +158,15 @@ function ownership(
   };
   const fenced = (work: (tx: Transaction<Tables>) => Promise<unknown>) =>
     db.transaction().execute(async (tx) => {
+      await limitHanging(tx);
       await fence(tx);
       await work(tx);
     });
   const row = (tx: Transaction<Tables>) => tx.updateTable('owners').where('cluster', '=', cluster);
   return {
     store: storeBehind(fence),
+    // A former owner that wakes must not take away what the next one waits for.
+    letters: { ...letterRows(db), forget: (letter) => fenced((tx) => letterRows(tx).forget(letter)) },
     send: (address, body) => fenced((tx) => send(tx, address, body)),
     publish(pulse, guests) {
       const changed = guests === undefined ? {} : { guests_json: guests, edition: sql<number>`edition + 1` };

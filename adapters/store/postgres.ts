@@ -34,6 +34,8 @@ export interface Session {
   /** Calls one of the functions that try to take an advisory lock. */
   takes(call: string, ...keys: number[]): Promise<boolean>;
   listen(channel: string, hear: (payload: string | undefined) => void): Promise<void>;
+  /** Shows in `pg_stat_activity` that this process is at work: the kernel keeps the session of one that hangs. */
+  signEvery(ms: number): void;
   release(): Promise<void>;
 }
 
@@ -69,6 +71,13 @@ export async function openSession(
     async listen(channel, hear) {
       client.on('notification', ({ payload }) => hear(payload));
       await client.query(`listen ${client.escapeIdentifier(channel)}`);
+    },
+    signEvery(ms) {
+      const next = () => setTimeout(sign, ms).unref();
+      const sign = () => {
+        if (held) client.query('select 1').then(next, (error: Error) => gone(error.message));
+      };
+      next();
     },
     async release() {
       held = false;

@@ -4,6 +4,8 @@
 export interface Member {
   readonly id: number;
   readonly clusters: readonly string[];
+  /** Milliseconds since its last sign of life, by the store's clock. Undefined: the store does not show that. */
+  readonly silentFor?: number | undefined;
 }
 
 export interface Roster {
@@ -45,8 +47,11 @@ export interface Joining {
 export interface Membership<S> {
   readonly id: number;
   roster(): Promise<Roster>;
-  /** Undefined while a bot that lives has it. */
-  claim(cluster: string): Promise<Ownership<S> | undefined>;
+  /**
+   * Undefined while a bot that lives has it. From the bot `hung` it is taken all the same, unless that one has written
+   * down a call and not its answer: it might send it when it wakes.
+   */
+  claim(cluster: string, hung?: number): Promise<Ownership<S> | undefined>;
   /** Clusters with a request that is approved or under way. */
   withRuns(): Promise<readonly string[]>;
   send(address: Address, body: object): Promise<void>;
@@ -60,6 +65,7 @@ export interface Membership<S> {
 export interface Ownership<S> {
   /** Its verbs marked (leader) are the owner's. */
   readonly store: S;
+  readonly letters: LetterRows;
   send(address: Address, body: object): Promise<void>;
   /** JSON; without `guests` they stay as they are. */
   publish(pulse: string, guests?: string): Promise<void>;

@@ -64,7 +64,7 @@ export class OwnedCluster {
       stepEnded: ({ id }, step, log) => this.#send({ kind: 'step-ended', run: id, step, log: log.slice(-LOG_LINES) }),
     };
     this.runner = new Runner({ ...own, side, cluster });
-    this.inbox = new Inbox(parts, (_, letter) => this.#read(letter));
+    this.inbox = new Inbox({ ...parts, store: ownership }, (_, letter) => this.#read(letter));
   }
 
   async start(): Promise<void> {

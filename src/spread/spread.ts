@@ -2,6 +2,7 @@ import type { Observation } from '../core/news.ts';
 import type { ChangedKey } from '../core/nodes.ts';
 import type { Bell, Membership } from '../core/spread.ts';
 import { LostLead, type Store } from '../core/store.ts';
+import { HungBots, type HungParts } from './hung-bots.ts';
 import type { Inbox } from './inbox.ts';
 import { type LeaderSide, leaderInbox } from './leader.ts';
 import { type ToLeader, type ToOwner, toLeader, toOwner } from './letters.ts';
@@ -9,7 +10,7 @@ import { OwnedCluster, type OwnerParts } from './owned-cluster.ts';
 import { shares } from './shares.ts';
 import { Summaries } from './summaries.ts';
 
-export interface SpreadParts extends OwnerParts {
+export interface SpreadParts extends OwnerParts, Pick<HungParts, 'notices'> {
   /** Of the store. */
   readonly url: string;
   /** Asked only while this bot leads. */
@@ -23,16 +24,21 @@ const LOOK = 1000;
 export class Spread {
   readonly summaries: Summaries;
   readonly #parts: SpreadParts;
+  readonly #hung: HungBots;
   readonly #owned = new Map<string, OwnedCluster>();
+  /** By cluster, the hung bot from which it could not be taken. */
+  readonly #keptBy = new Map<string, number | undefined>();
   readonly #naps = new Map<Bell, AbortController>();
   #joined: Membership<Store> | undefined;
   #asLeader: Inbox<ToLeader> | undefined;
-  #shares: ReadonlyMap<string, number> | undefined;
+  /** In the config of any bot. */
+  #configured: ReadonlySet<string> | undefined;
   #loops: Promise<unknown> = Promise.resolve();
   #stopped = false;
 
   constructor(parts: SpreadParts) {
     this.#parts = parts;
+    this.#hung = new HungBots(parts);
     this.summaries = new Summaries(parts.clock);
   }
 
@@ -84,7 +90,7 @@ export class Spread {
 
   /** No bot has it in its config any more. */
   isGone(cluster: string): boolean {
-    return !this.#parts.clusters.has(cluster) && this.#shares?.has(cluster) === false;
+    return !this.#parts.clusters.has(cluster) && this.#configured?.has(cluster) === false;
   }
 
   /** Of its own clusters, for `/metrics`. */
@@ -108,6 +114,9 @@ export class Spread {
     if (!this.#joined) return ['has no clusters while a bot without spread: true leads'];
     return [
       `clusters of this bot: ${[...this.#owned.keys()].sort().join(', ') || 'none'}`,
+      ...(this.#hung.any
+        ? ['another bot HANGS. Next: kill the one whose /healthz does not answer, and start it again']
+        : []),
       ...this.stalled.map((cluster) => `cluster ${cluster} is NOT MONITORED. Next: restart the bot that has it`),
     ];
   }
@@ -142,24 +151,36 @@ export class Spread {
   async #work(): Promise<void> {
     const { id } = this.#membership;
     const roster = await this.#membership.roster();
-    const living = new Set<number | undefined>(roster.members.map((member) => member.id));
     // A session can end without a word reaching us.
-    if (!living.has(id)) throw new LostLead('PostgreSQL has ended the session of this process; it stops writing');
-    this.#shares = shares(roster);
+    if (!roster.members.some((member) => member.id === id))
+      throw new LostLead('PostgreSQL has ended the session of this process; it stops writing');
+    for (const [cluster, { leaving }] of this.#owned)
+      if (!leaving && roster.owners.get(cluster) !== id)
+        throw new LostLead(`this process hung, and another has cluster ${cluster} now; it stops writing`);
+    this.#configured = new Set(roster.members.flatMap(({ clusters }) => clusters));
+    const hung = this.#hung.look(roster, id);
+    if (this.#asLeader) await this.#hung.report(roster);
+    const members = roster.members.filter((member) => !hung.has(member.id));
     const withRuns = await this.#membership.withRuns();
-    for (const [cluster, member] of this.#shares) {
+    for (const [cluster, member] of shares({ ...roster, members })) {
       if (this.#stopped) return;
       const owned = this.#owned.get(cluster);
-      if (!owned && member === id && !living.has(roster.owners.get(cluster))) await this.#take(cluster);
+      const owner = roster.members.find((one) => one.id === roster.owners.get(cluster));
+      if (!owned && member === id && (!owner || hung.has(owner.id))) await this.#take(cluster, owner?.id);
       // Even shares are no reason to cut a run.
       if (owned && member !== id && !withRuns.includes(cluster)) this.#giveUp(cluster, owned);
     }
     for (const cluster of withRuns) await this.#owned.get(cluster)?.runner.wake();
   }
 
-  async #take(cluster: string): Promise<void> {
-    const ownership = await this.#membership.claim(cluster);
-    if (!ownership) return;
+  async #take(cluster: string, hung?: number): Promise<void> {
+    const ownership = await this.#membership.claim(cluster, hung);
+    if (!ownership) {
+      if (hung !== undefined && this.#keptBy.get(cluster) !== hung)
+        this.#parts.log.warn({ cluster }, 'the cluster stays with a bot that hangs in the middle of a call or a write');
+      this.#keptBy.set(cluster, hung);
+      return;
+    }
     const owned = new OwnedCluster(cluster, ownership, this.#parts);
     await owned.start();
     this.#owned.set(cluster, owned);

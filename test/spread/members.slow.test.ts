@@ -70,7 +70,36 @@ describe.skipIf(!postgres)('bots that share a store that was of format 7', () =>
     expect(await second.store.steps('r1')).toHaveLength(1);
   });
 
-  test('nor once a bot leads alone', async () => {
+  test('a bot that hangs loses its cluster only while it has no call that it might still send', async () => {
+    const [first, second] = [await member(), await member()];
+    const old = (await first.claim('off'))!;
+    await old.store.move('r1', ['approved'], 'running', {}, []);
+    await old.store.writeStep({ ...step(0), state: 'intent', upid: undefined }, []);
+    expect(await second.claim('off', first.id)).toBeUndefined();
+    await old.store.writeStep({ ...step(0), state: 'intent', upid: 'UPID:ovh1' }, []);
+    expect(await second.claim('off', first.id + 1)).toBeUndefined();
+    const next = (await second.claim('off', first.id))!;
+    await expect(old.store.writeStep(step(1), [])).rejects.toThrow(LostLead);
+
+    const address = { reader: 'owner', cluster: 'off', topic: 'checked' } as const;
+    await second.send(address, {});
+    await expect(old.letters.forget((await old.letters.next(address))!.id)).rejects.toThrow(LostLead);
+    expect(await next.letters.next(address)).toBeDefined();
+  });
+
+  test('nobody waits for a bot that hangs in the middle of a write', async () => {
+    const [first, second] = [await member(), await member()];
+    await first.claim('off');
+    const { db } = openPostgres(url);
+    await db.transaction().execute(async (tx) => {
+      await tx.selectFrom('owners').selectAll().forUpdate().execute();
+      expect(await second.claim('off', first.id)).toBeUndefined();
+    });
+    await db.destroy();
+    expect(await second.claim('off', first.id)).toBeDefined();
+  });
+
+  test('a former owner writes nothing once a bot leads alone', async () => {
     const [first, alone] = [await member(), await open()];
     const old = (await first.claim('off'))!;
     await first.cut();

@@ -17,6 +17,8 @@ let store: SqlStore;
 let leader: EstateBot;
 let second: EstateBot;
 let third: EstateBot;
+/** It has lost its cluster, and logs that as an error. */
+let woken: EstateBot | undefined;
 
 describe.skipIf(!postgres)('three bots that share three clusters', () => {
   beforeEach(async () => {
@@ -33,7 +35,7 @@ describe.skipIf(!postgres)('three bots that share three clusters', () => {
   });
 
   afterEach(async () => {
-    const errors = estate.log().filter((line) => /"level":(50|"error")/.test(line));
+    const errors = estate.log().filter((line) => !woken?.lines.includes(line) && /"level":(50|"error")/.test(line));
     await store.close();
     await estate.close();
     await stage.close();
@@ -60,6 +62,64 @@ describe.skipIf(!postgres)('three bots that share three clusters', () => {
     expect(await alerts(cluster, 'storage/')).toHaveLength(1);
     await shared(leader, third, await estate.bot());
     for (const name of CLUSTERS) expect(told('Monitoring started', name, 'The bot sees')).toHaveLength(1);
+  });
+
+  test('two hang: one is replaced and ends when it wakes, one with an open call keeps its cluster, and nothing happens twice', async () => {
+    const [taken, kept] = [await clusterOf(second), await clusterOf(third)];
+    await pastFirstLook(taken);
+    const run = await creating(taken);
+    second.process.kill('SIGSTOP');
+    estate.simulator(taken).fillStorage('ovh3', 'local');
+    const { effects, faults } = estate.simulator(kept);
+    faults.onRequest({ method: 'POST', path: /\/lxc$/ }, { kind: 'hang', execute: true });
+    const open = await approved(`ct create hostname:late node:ovh1 cluster:${kept}`);
+    await until('its call has arrived', () => effects.count('create') > 0);
+    third.process.kill('SIGSTOP');
+
+    await until('one is taken over', () => told(`cluster ${taken} is monitored again`, 'taken over').length > 0, 120);
+    await createdOnce(taken, run);
+    await until('the other is told', () => told(`${kept} is NOT MONITORED`).length > 0);
+    await until('the leader has tried to take it', () =>
+      leader.lines.some((line) => line.includes('stays with') && line.includes(kept)),
+    );
+    expect(await leader.clusters()).not.toContain(kept);
+    expect(await leader.get('/healthz')).toContain('another bot HANGS');
+    await until('the full storage is told', async () => (await alerts(taken, 'storage/')).length > 0);
+
+    const writes = () => estate.simulator(taken).requests.filter(({ method }) => method !== 'GET').length;
+    const before = writes();
+    woken = second;
+    second.process.kill('SIGCONT');
+    await second.ended;
+    expect([second.process.exitCode, writes()]).toEqual([1, before]);
+    await third.kill();
+    await shared(leader);
+    await createdOnce(kept, open);
+    await until('that is told too', () => told(`cluster ${kept} is monitored again`).length > 0);
+    await allTold();
+    await createdOnce(taken, run);
+    expect(await alerts(taken, 'storage/')).toHaveLength(1);
+    expect([told('is monitored again').length, told('NOT MONITORED').length]).toEqual([2, 0]);
+  });
+
+  test('the leader hangs: it loses its cluster but not the lead, and what waited is told once after it woke and ended', async () => {
+    const own = await clusterOf(leader);
+    await pastFirstLook(own);
+    const run = await creating(own);
+    leader.process.kill('SIGSTOP');
+    estate.simulator(own).fillStorage('ovh3', 'local');
+    await until('the others notice', async () => (await second.get('/healthz')).includes('HANGS'), 120);
+    await shared(second, third);
+    await done(run);
+    expect([await second.leads(), await third.leads()]).toEqual([false, false]);
+
+    woken = leader;
+    leader.process.kill('SIGCONT');
+    await leader.ended;
+    await createdOnce(own, run);
+    await until('the full storage is told', async () => (await alerts(own, 'storage/')).length > 0);
+    await allTold();
+    expect(await alerts(own, 'storage/')).toHaveLength(1);
   });
 
   test('the leader is killed: runs go on, and the next one tells what it had not read yet', async () => {
