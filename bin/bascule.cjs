@@ -8,13 +8,8 @@ const path = require('path');
 
 const MAJOR = 24;
 const MINOR = 21;
-/** One compiler thread, a limit to the nursery; WebAssembly is checked as it is used, and optimised only where it is hot. */
-const FLAGS = [
-  '--v8-pool-size=1',
-  '--max-semi-space-size=16',
-  '--wasm-tiering-budget=100000000',
-  '--wasm-lazy-validation',
-];
+/** Less memory: one compiler thread, a limit to the nursery. With most other flags V8 compiles all of Node anew. */
+const FLAGS = ['--v8-pool-size=1', '--max-semi-space-size=16'];
 /** By itself glibc keeps what the compilers have freed. */
 const environment = Object.assign({ MALLOC_TRIM_THRESHOLD_: '262144' }, process.env);
 /** npm packages that hold the program `node` itself; npm installs the one for this machine. */

@@ -1,5 +1,6 @@
-import { type AuthorizationAnswer, type SchemaJson, statefulIsAuthorized } from '@cedar-policy/cedar-wasm/nodejs';
+import type { AuthorizationAnswer, SchemaJson } from '@cedar-policy/cedar-wasm/nodejs';
 import type { Circumstances, Judge, Question, Verdict } from '../src/core/policy.ts';
+import { cedar } from './cedar.ts';
 import { lint, type Remark } from './lint.ts';
 import { Memory } from './memory.ts';
 import type { Known } from './names.ts';
@@ -114,7 +115,7 @@ class CedarJudge implements Judge {
 
   decide(question: Question): Verdict {
     const { context } = question;
-    const ask = this.#asker(question);
+    const ask = onceEach(this.#asker(question));
     if (context.early) return this.#early(question, ask(withEverything(context, this.#roles.keys())));
     const now = ask(context);
     if (now.allowed) return { answer: 'allowed', needs: [], policies: now.policies, why: '' };
@@ -186,7 +187,9 @@ class CedarJudge implements Judge {
     };
     return (circumstances) => {
       try {
-        const answer = read(statefulIsAuthorized({ ...call, context: contextFor(circumstances, this.#roles.keys()) }));
+        const answer = read(
+          cedar().statefulIsAuthorized({ ...call, context: contextFor(circumstances, this.#roles.keys()) }),
+        );
         // An override replaces every approval: a permit for all actions at once hardly means that.
         const meant = question.action !== 'break-glass' || answer.policies.some((id) => this.#override.has(id));
         return answer.allowed && !meant ? { allowed: false, policies: [], errors: [] } : answer;
@@ -196,6 +199,16 @@ class CedarJudge implements Judge {
       }
     };
   }
+}
+
+/** The search for what is missing comes to the same circumstances by several ways. */
+function onceEach(ask: (circumstances: Circumstances) => Answer): (circumstances: Circumstances) => Answer {
+  const answers = new Map<string, Answer>();
+  return (circumstances) => {
+    const key = JSON.stringify(circumstances);
+    if (!answers.has(key)) answers.set(key, ask(circumstances));
+    return answers.get(key)!;
+  };
 }
 
 /**

@@ -1,5 +1,6 @@
-import { type PolicyJson, preparsePolicySet, statefulIsAuthorized } from '@cedar-policy/cedar-wasm/nodejs';
+import type { PolicyJson } from '@cedar-policy/cedar-wasm/nodejs';
 import type { Circumstances, Question, Resource } from '../src/core/policy.ts';
+import { cedar } from './cedar.ts';
 import { type Known, strangers } from './names.ts';
 import { MOST_VOTES, withEverything } from './needs.ts';
 import type { Policy } from './read.ts';
@@ -41,11 +42,11 @@ export function lint({ policies, files, roles, actions, known, schema }: Linted)
     policies.map(({ id, json }) => [id, { ...json, effect: 'permit' } as unknown as PolicyJson]),
   );
   const name = `${schema}/lint`;
-  const ready = preparsePolicySet(name, { staticPolicies: turned });
+  const ready = cedar().preparsePolicySet(name, { staticPolicies: turned });
   if (ready.type === 'failure') throw new Error(ready.errors.map(({ message }) => message).join('; '));
   const effects = new Map(policies.map(({ id, json }) => [id, json.effect]));
   const applying = (question: Question): readonly string[] => {
-    const answer = statefulIsAuthorized({
+    const answer = cedar().statefulIsAuthorized({
       principal: principalUid(question.person),
       action: actionUid(question.action),
       resource: resourceUid(question.resource),

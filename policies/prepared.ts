@@ -1,12 +1,8 @@
 import { createHash } from 'node:crypto';
-import {
-  type CheckParseAnswer,
-  preparsePolicySet,
-  preparseSchema,
-  type SchemaJson,
-} from '@cedar-policy/cedar-wasm/nodejs';
+import type { CheckParseAnswer, SchemaJson } from '@cedar-policy/cedar-wasm/nodejs';
 import type { Risk } from '../src/core/command.ts';
 import { fail } from '../src/core/failure.ts';
+import { cedar } from './cedar.ts';
 import type { Policy } from './read.ts';
 import { type BuiltIn, groupsOf, schemaFor } from './schema.ts';
 import { concerns, mentioned } from './shape.ts';
@@ -55,12 +51,12 @@ export class Prepared {
   }
 }
 
-export const prepareSchema = (schema: SchemaJson<string>): string => kept(schema, preparseSchema);
+export const prepareSchema = (schema: SchemaJson<string>): string => kept(schema, cedar().preparseSchema);
 
 function preparePolicies(policies: readonly Policy[]): string {
   // Cedar's whole numbers are larger than JavaScript's, so only a JSON form that is known to be exact replaces a text.
   const forms = policies.map(({ id, text, json, exact }) => [id, exact ? json : text] as const);
-  return kept({ staticPolicies: Object.fromEntries(forms) }, preparsePolicySet);
+  return kept({ staticPolicies: Object.fromEntries(forms) }, cedar().preparsePolicySet);
 }
 
 const KEPT = new Set<string>();

@@ -1,16 +1,10 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import {
-  checkParsePolicySet,
-  type DetailedError,
-  type PolicyJson,
-  policyToJson,
-  type SchemaJson,
-  validate,
-} from '@cedar-policy/cedar-wasm/nodejs';
+import type { DetailedError, PolicyJson, SchemaJson } from '@cedar-policy/cedar-wasm/nodejs';
 import { Failed, fail, failure } from '../src/core/failure.ts';
 import { fileProblem } from '../src/core/text/file-problem.ts';
+import { cedar } from './cedar.ts';
 import { countedRoles } from './shape.ts';
 import { lineAt, type PolicyText, splitPolicies } from './split.ts';
 
@@ -117,12 +111,12 @@ function refusal(faults: readonly string[]) {
 }
 
 function parse(text: PolicyText, faults: string[]): Policy | undefined {
-  const parsed = checkParsePolicySet({ staticPolicies: { policy: text.text } });
+  const parsed = cedar().checkParsePolicySet({ staticPolicies: { policy: text.text } });
   if (parsed.type === 'failure') {
     faults.push(...parsed.errors.map((error) => fault(text, error)));
     return undefined;
   }
-  const asJson = policyToJson(text.text);
+  const asJson = cedar().policyToJson(text.text);
   if (asJson.type === 'failure') {
     faults.push(...asJson.errors.map((error) => fault(text, error)));
     return undefined;
@@ -142,7 +136,7 @@ function misfits(
   schema: SchemaJson<string>,
 ): readonly string[] {
   const staticPolicies = Object.fromEntries([...policies].map(([id, { text }]) => [id, text]));
-  const answer = validate({ schema, policies: { staticPolicies } });
+  const answer = cedar().validate({ schema, policies: { staticPolicies } });
   if (answer.type === 'failure') return answer.errors.map(({ message }) => message);
   // An error makes the same policy "impossible" as well; the error alone says more.
   const wrong = new Set(answer.validationErrors.map(({ policyId }) => policyId));
