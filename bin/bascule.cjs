@@ -78,7 +78,7 @@ function start() {
   if (!node) return refuse();
   // A checkout runs its sources; the package has only what was built of them.
   const source = path.join(__dirname, '../src/main.ts');
-  const main = fs.existsSync(source) ? source : path.join(__dirname, '../dist/main.js');
+  const main = fs.existsSync(source) ? source : path.join(__dirname, '../dist/bascule.cjs');
   const args = process.execArgv.concat(FLAGS, main, process.argv.slice(2));
   // Newer Nodes can become the other program, so that no second process stays.
   if (!process.execve || process.platform === 'win32') return follow(node, args);

@@ -10,10 +10,12 @@ const root = resolve(import.meta.dirname, '..');
 const dist = join(root, 'dist');
 const sources = ['src', 'handlers', 'adapters', 'policies'];
 /** Compiled in advance, with all that they import. */
-const STARTED = ['src/main.ts', 'src/cli/start.ts', 'adapters/slack/index.ts'];
-const MAIN = `#!/usr/bin/env node
-process.getBuiltinModule('node:module').createRequire(import.meta.url)('./compiled.cjs').load('./main.cjs').run();
-`;
+const STARTED = ['src/main.ts', 'src/cli/start.ts', 'adapters/slack/index.ts', 'src/cli/rehearsal.ts'];
+/** The launcher runs the first, which spares Node its loader of modules. */
+const ENTRIES = {
+  'bascule.cjs': "require('./compiled.cjs').load('./main.cjs').run();\n",
+  'main.js': "#!/usr/bin/env node\nimport './bascule.cjs';\n",
+};
 
 /** A bundled file finds what is beside its source at the same path below `dist/`. */
 const besideSource = {
@@ -36,7 +38,7 @@ async function build() {
   const { rolldown } = await import('rolldown');
   rmSync(dist, { recursive: true, force: true });
   const bundle = await rolldown({
-    input: join(root, 'src/main.ts'),
+    input: [join(root, 'src/main.ts'), join(root, 'src/cli/rehearsal.ts')],
     cwd: root,
     platform: 'node',
     transform: { define: { 'import.meta.main': 'false' } },
@@ -69,7 +71,7 @@ async function build() {
     if (entry.isFile() && !/\.(ts|md)$/.test(file)) cpSync(file, join(dist, relative(root, file)));
   }
   cpSync(join(root, 'bin/compiled.cjs'), join(dist, 'compiled.cjs'));
-  writeFileSync(join(dist, 'main.js'), MAIN);
+  for (const [name, text] of Object.entries(ENTRIES)) writeFileSync(join(dist, name), text);
   const started = chunks.filter(({ moduleIds }) => STARTED.some((file) => moduleIds.includes(join(root, file))));
   const node = launcher.findNode();
   if (node)

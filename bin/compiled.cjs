@@ -44,9 +44,9 @@ function load(/** @type {string} */ id) {
   return one.exports;
 }
 
-/** Loads these files, and keeps all that V8 has compiled by then. */
-function keep(/** @type {readonly string[]} */ ids) {
-  for (const id of ids) load(id);
+/** Loads these files, lets them rehearse, and keeps all that V8 has compiled by then. */
+async function keep(/** @type {readonly string[]} */ ids) {
+  for (const id of ids) await load(id).rehearse?.();
   mkdirSync(folder, { recursive: true });
   for (const [id, { script, sum }] of loaded) {
     const code = script.createCachedData();
@@ -56,5 +56,5 @@ function keep(/** @type {readonly string[]} */ ids) {
   }
 }
 
-if (require.main === module) keep(process.argv.slice(2));
+if (require.main === module) void keep(process.argv.slice(2));
 module.exports = { load };

@@ -333,10 +333,11 @@ export async function migrate(
           `the store has schema version ${version}, this Bascule knows ${MIGRATIONS.length}: start the newer Bascule again`,
         );
       }
-      const next = version < to ? MIGRATIONS[version] : undefined;
-      if (!next) return true;
-      await next(tx);
-      await sql`update schema_version set version = ${version + 1} where one = 1`.execute(tx);
+      // A new file has nothing to lose, and waits for the disk once.
+      const steps = MIGRATIONS.slice(version, version === 0 && kind === 'sqlite' ? to : Math.min(to, version + 1));
+      if (steps.length === 0) return true;
+      for (const step of steps) await step(tx);
+      await sql`update schema_version set version = ${version + steps.length} where one = 1`.execute(tx);
       return false;
     });
     if (done) break;

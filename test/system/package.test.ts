@@ -170,7 +170,7 @@ describe('on Node 20 the launcher is to others what Bascule is', () => {
       cwd: folders['a tarball'],
       env: { PATH },
     });
-    await until('it waits', () => groupOf(waiting).some((args) => args.includes('dist/main.js')) || undefined);
+    await until('it waits', () => groupOf(waiting).some((args) => args.includes('dist/bascule.cjs')) || undefined);
     process.kill(-waiting.child.pid!, 'SIGINT');
     await until('nothing is left', () => groupOf(waiting).length === 0);
   });
