@@ -1,27 +1,13 @@
-import { People } from './access/people.ts';
-import { ReadOnly, saysWhoHolds } from './access/read-only.ts';
-import { SecondFactor } from './access/second-factor.ts';
-import { SeenNames } from './access/seen-names.ts';
+import type { People } from './access/people.ts';
+import type { ReadOnly } from './access/read-only.ts';
+import type { SecondFactor } from './access/second-factor.ts';
+import type { SeenNames } from './access/seen-names.ts';
+import { type BotParts, type RequestSide, requestSide } from './bot-parts.ts';
 import { connectChats } from './chat/connect.ts';
 import { ChatReceiver } from './chat/receive.ts';
-import type { Aliases } from './commands/parse.ts';
-import { makeRegistry, type SharedOptions } from './commands/registry.ts';
-import type { Config } from './config/schema.ts';
-import type { Chat, Platform } from './core/chat.ts';
-import type { Clock } from './core/clock.ts';
-import type { ClusterConnection } from './core/cluster.ts';
-import type { Command } from './core/command.ts';
-import type { Defaults } from './core/defaults.ts';
-import type { Github } from './core/github.ts';
-import type { KubernetesConnection } from './core/kubernetes.ts';
-import type { Log } from './core/log.ts';
+import type { Platform } from './core/chat.ts';
 import type { Observation } from './core/news.ts';
-import type { SshConnection } from './core/nodes.ts';
-import type { PbsConnection } from './core/pbs.ts';
-import type { Judge } from './core/policy.ts';
-import type { Schedule } from './core/schedule.ts';
-import type { Factors } from './core/second-factors.ts';
-import type { Store, StoredOffer } from './core/store.ts';
+import type { StoredOffer } from './core/store.ts';
 import { AuditAnchors } from './health/audit-anchors.ts';
 import { Heartbeat } from './health/heartbeat.ts';
 import { metricsText } from './health/metrics.ts';
@@ -32,16 +18,16 @@ import { chatWithPrefix } from './messages/command-prefix.ts';
 import { elsewhere } from './messages/fallback.ts';
 import { changedKeyNotice } from './messages/host-key-notice.ts';
 import { linkFinder } from './messages/links.ts';
-import { Notices } from './messages/notices.ts';
+import type { Notices } from './messages/notices.ts';
 import { Outbox } from './messages/outbox.ts';
 import { Poller } from './monitoring/poller.ts';
 import { serveWebhooks, type Webhooks } from './monitoring/webhooks.ts';
-import { RequestMessages } from './requests/messages.ts';
-import { Override } from './requests/override.ts';
-import { Planning, rootOf } from './requests/planning.ts';
+import type { RequestMessages } from './requests/messages.ts';
+import type { Override } from './requests/override.ts';
+import { type Planning, rootOf } from './requests/planning.ts';
 import { LastCheck } from './requests/recheck.ts';
 import { Reminders } from './requests/reminders.ts';
-import { Requests } from './requests/requests.ts';
+import type { Requests } from './requests/requests.ts';
 import { Alive } from './runs/downtime.ts';
 import type { RunnerSide } from './runs/parts.ts';
 import { Runner } from './runs/runner.ts';
@@ -61,33 +47,7 @@ const INCIDENTS_KEPT = 90 * 24 * 3_600_000;
 /** How long requests that are over can be looked at, with their plans and steps: whoever asks what was done a year ago. The audit stays for good. */
 const REQUESTS_KEPT = 400 * 24 * 3_600_000;
 
-export interface BotParts {
-  readonly config: Config;
-  readonly chats: readonly Chat[];
-  readonly clusters: readonly ClusterConnection[];
-  readonly store: Store;
-  readonly judge: Judge;
-  readonly commands: readonly Command[];
-  readonly automations: readonly Schedule[];
-  readonly sharedOptions: SharedOptions;
-  readonly aliases: Aliases;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly github: Github;
-  /** SSH to the nodes, of the clusters that have it (`connectNodes` of adapters/ssh). Closed with the bot. */
-  readonly ssh: readonly SshConnection[];
-  readonly defaults: ReadonlyMap<string, Defaults>;
-  /** Closed with the bot. */
-  readonly factors: Factors;
-  /** Closed with the bot. */
-  readonly pbs?: readonly PbsConnection[];
-  /** By cluster. Closed with the bot. */
-  readonly kubernetes?: ReadonlyMap<string, KubernetesConnection>;
-  /** by hand: nothing is looked at until `poller.poll` is called (tests). */
-  readonly polls?: 'always' | 'by hand';
-  /** The journal is out of reach or another process leads: the process must end and be started again. */
-  readonly onBroken: (error: unknown) => void;
-}
+export type { BotParts };
 
 /** The whole bot: waits until it leads, resumes what was under way, then opens the chats. With `spread` it has clusters while it waits. */
 export class Bot {
@@ -376,27 +336,4 @@ export class Bot {
     await store.close();
     this.#leading = false;
   }
-}
-
-type RequestSide = ReturnType<typeof requestSide>;
-
-/** From who somebody is and may do, to their request and its card. */
-function requestSide(parts: BotParts, outbox: Outbox) {
-  const { config, chats, store, clock, log, defaults, github } = parts;
-  const clusters = new Map(parts.clusters.map((connection) => [connection.name, connection]));
-  const ssh = new Map(parts.ssh.map((connection) => [connection.cluster, connection]));
-  const registry = makeRegistry(parts.commands, [...clusters.keys()], parts.sharedOptions);
-  const names = new SeenNames({ store, log });
-  const people = new People(config, chats, names);
-  const readOnly = new ReadOnly({ config, store, clock, nameOf: (id) => people.nameOf(id) });
-  const judge = saysWhoHolds(parts.judge, readOnly);
-  const notices = new Notices({ config, store, outbox, clock });
-  const secondFactor = new SecondFactor({ config, factors: parts.factors, store, notices, clock, log });
-  const factor = (person: string) => secondFactor.enrolled(person);
-  const looking = { readOnly, config, store, judge, clusters, ssh, defaults, github, people, clock, factor };
-  const planning = new Planning(looking);
-  const override = new Override({ config, store, people, planning, outbox, clock });
-  const messages = new RequestMessages({ config, store, people, registry, planning, override, outbox, clock, log });
-  const requests = new Requests({ override, config, store, people, planning, messages, clock });
-  return { ...looking, names, registry, notices, secondFactor, planning, messages, override, requests };
 }

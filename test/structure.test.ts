@@ -8,6 +8,7 @@ const FLOORS: Readonly<Record<string, number>> = {
   cli: 10,
   'app.ts': 9,
   'bot.ts': 8,
+  'bot-parts.ts': 7,
   schedules: 7,
   chat: 6,
   spread: 6,
