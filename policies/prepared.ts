@@ -21,7 +21,7 @@ export class Prepared {
   readonly #actions: readonly BuiltIn[];
   /** A condition may ask which group another action is in. */
   readonly #inConditions: ReadonlySet<string>;
-  readonly #byRisk = new Map<Risk, string>();
+  readonly #byRisk = new Map<Risk, () => string>();
   readonly #byAction = new Map<string, Names>();
 
   constructor(policies: readonly Policy[], roles: readonly string[], actions: readonly BuiltIn[]) {
@@ -32,7 +32,10 @@ export class Prepared {
     );
     for (const [risk, alike] of Map.groupBy(actions, ({ risk }) => risk)) {
       const names = new Set([...groupsOf(risk), ...alike.map(({ action }) => action)]);
-      this.#byRisk.set(risk, preparePolicies(policies.filter(({ json }) => concerns(json.action, names))));
+      const fitting = policies.filter(({ json }) => concerns(json.action, names));
+      // The shipped ones take milliseconds. A site may have hundreds, which must not hold up a running bot.
+      let name = fitting.every(({ exact }) => exact) ? undefined : preparePolicies(fitting);
+      this.#byRisk.set(risk, () => (name ??= preparePolicies(fitting)));
     }
   }
 
@@ -44,7 +47,7 @@ export class Prepared {
     const risk = needed.find((one) => one.action === action)?.risk;
     const names = {
       preparsedSchemaName: prepareSchema(schemaFor(this.#roles, needed)),
-      preparsedPolicySetId: risk ? this.#byRisk.get(risk)! : preparePolicies([]),
+      preparsedPolicySetId: risk ? this.#byRisk.get(risk)!() : preparePolicies([]),
     };
     if (risk) this.#byAction.set(action, names);
     return names;
