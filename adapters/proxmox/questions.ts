@@ -67,7 +67,7 @@ export class Questions {
 
   protected get<S extends z.ZodType>(read: Read, type: S): Promise<z.output<S>> {
     return this.once(`${read.path}?${JSON.stringify(read.query)}`, async () =>
-      schema.readAs(type, (await this.client.get(read)).data, this.client.attempt(read)),
+      schema.readInSlices(type, (await this.client.get(read)).data, this.client.attempt(read)),
     );
   }
 

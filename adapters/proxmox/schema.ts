@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { compiled } from '../../src/core/compiled-schema.ts';
 import { Failed } from '../../src/core/failure.ts';
+import { inSlices } from '../../src/core/slices.ts';
 import type { Attempt } from './errors.ts';
 import { unreadable } from './errors.ts';
 
@@ -20,8 +21,12 @@ function toText(value: unknown): string | undefined {
   return typeof value === 'number' ? String(value) : undefined;
 }
 
-const number = z.unknown().optional().transform(toNumber);
-const text = z.unknown().optional().transform(toText);
+/** Not `transform`, which makes four objects for each value: 29 MB for a list of 10,000 guests (zod 4.6). */
+const readBy = <T>(read: (value: unknown) => T | undefined) =>
+  z.unknown().overwrite(read).optional() as z.ZodType<T | undefined>;
+
+const number = readBy(toNumber);
+const text = readBy(toText);
 /** Only 1, "1" and true are true: `Boolean("0")` would be as well. */
 const flag = z
   .unknown()
@@ -306,5 +311,19 @@ export function readAs<S extends z.ZodType>(schema: S, data: unknown, attempt: A
   throw new Failed(unreadable(attempt, `${where}: ${issue?.message ?? 'odd'}`));
 }
 
+/** As {@link readAs}, but other commands get their turn within a long list. Lists have rules for single rows only. */
+export async function readInSlices<S extends z.ZodType>(
+  schema: S,
+  data: unknown,
+  attempt: Attempt,
+): Promise<z.output<S>> {
+  if (!(schema instanceof z.ZodArray) || !Array.isArray(data) || data.length <= SLICE)
+    return readAs(schema, data, attempt);
+  // Reading the whole throws, with the number that the odd row has there.
+  const read = (some: readonly unknown[]) => compiled(schema).safeParse(some).data ?? readAs(schema, data, attempt);
+  return (await inSlices(data, read, SLICE)) as z.output<S>;
+}
+
+const SLICE = 1000;
 /** Rows from which it pays to compile a schema; a small cluster never does. */
 const LONG = 200;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Resources, readAs } from '../../../adapters/proxmox/schema.ts';
+import { Resources, readAs, readInSlices } from '../../../adapters/proxmox/schema.ts';
 import { failureOf } from '../../fakes/failures.ts';
 
 const attempt = { cluster: 'off', method: 'GET', path: '/cluster/resources', token: 'a@pve!b=secret' } as const;
@@ -16,4 +16,15 @@ test('a long answer is read exactly as short ones are', () => {
 test('one bad row in a long answer is refused, and named', async () => {
   const read = async () => readAs(Resources, [...rows, { type: 'lxc', node: 'ovh1' }], attempt);
   expect(JSON.stringify(await failureOf(read()))).toContain('data.500: a guest without vmid');
+});
+
+test('an answer that is read in slices gives the same rows, and names the same bad one', async () => {
+  const many = [...rows, ...rows, ...rows];
+  expect(await readInSlices(Resources, many, attempt)).toEqual(readAs(Resources, many, attempt));
+  const bad = readInSlices(Resources, [...many, { type: 'lxc', node: 'ovh1' }], attempt);
+  expect(JSON.stringify(await failureOf(bad))).toContain('data.1500: a guest without vmid');
+});
+
+test('a row that lacks a needed field is refused, in a short answer and in a long one', () => {
+  for (const before of [[], rows]) expect(() => readAs(Resources, [...before, { node: 'ovh1' }], attempt)).toThrow();
 });
