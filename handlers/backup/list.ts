@@ -4,7 +4,7 @@ import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { perObject } from '../../src/core/per-object.ts';
 import { covers } from '../../src/core/pve/backup-jobs.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
-import { allInSlices, inSlices } from '../../src/core/slices.ts';
+import { fewAtOnce, inSlices } from '../../src/core/slices.ts';
 import { count, dateTime, size, span } from '../../src/core/text/format.ts';
 import { isGood, newestGood, notBackedUp, tooOld } from '../parts/backups.ts';
 import { attempt, findOrGone } from '../parts/guests.ts';
@@ -71,7 +71,7 @@ async function everyGuest(look: Look, context: ReadContext): Promise<Card> {
   const now = clock.now() / 1000;
   const guests = await reader.guests();
   const lacking = new Map(
-    await allInSlices(guests, async (guest) => [guest.vmid, await lacksOf(guest, reader)] as const),
+    await fewAtOnce(guests, async (guest) => [guest.vmid, await lacksOf(guest, reader)] as const),
   );
   const rows = (await inSlices(guests, (some) => some.map((guest) => rowOf(guest, look, now)))).sort(
     (a, b) => Number(b.overdue) - Number(a.overdue) || (a.last?.at ?? 0) - (b.last?.at ?? 0),
@@ -114,7 +114,7 @@ async function everyGuest(look: Look, context: ReadContext): Promise<Card> {
 /** Disks that no backup of it holds; none where its node does not tell. */
 async function lacksOf(guest: Guest, reader: ClusterReader): Promise<readonly string[]> {
   if (guest.status === 'unknown') return [];
-  const detail = await attempt(() => reader.guestDetail(guest));
+  const detail = await attempt(() => reader.guestConfigured(guest));
   return 'value' in detail ? notBackedUp(detail.value.volumes) : [];
 }
 
