@@ -11,6 +11,7 @@ import type {
 } from '../../src/core/cluster.ts';
 import type { ReadContext } from '../../src/core/command.ts';
 import { Failed } from '../../src/core/failure.ts';
+import { perObject } from '../../src/core/per-object.ts';
 import { scheduleText } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { count, mebibytes, percent, size, span, usedOf } from '../../src/core/text/format.ts';
@@ -74,8 +75,11 @@ export function statusOf(guest: Guest, offline: ReadonlySet<string>): string {
 
 function notesOf(guest: Guest): string {
   const notes = `${guest.lock ? `locked: ${guest.lock} ` : ''}${guest.hastate ? `HA ${guest.hastate} ` : ''}`;
-  return (notes + guest.tags.join(' ')).trimEnd();
+  return (notes + tagsText(guest.tags)).trimEnd();
 }
+
+/** Guests with the same tags share their list. */
+const tagsText = perObject((tags: readonly string[]) => tags.join(' '));
 
 export async function showGuest(type: GuestType, wanted: string, context: ReadContext): Promise<Card> {
   const { reader } = context;

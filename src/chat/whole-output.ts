@@ -14,20 +14,39 @@ export function withWholeOutput(card: Card, command: string): Card {
   return { ...card, files: [file] };
 }
 
+const GAP = 2;
+
+type Row = readonly string[];
+
 /** Columns beside each other, however wide: a file can be scrolled. */
 function asText({ columns, rows }: Table): string {
   const lines = [columns, ...rows];
-  const writers = columns.map((_, at) => padder(lines.map((row) => row[at] ?? '')));
-  return lines.map((_, n) => writers.reduce((line, write) => line + write(n), '').trimEnd()).join('\n');
+  const writers = columns.map((_, at) => padder(lines, at));
+  const cells = [...columns];
+  const lineOf = (row: Row) => {
+    for (let at = 0; at < cells.length; at++) cells[at] = writers[at]!(row[at] ?? '');
+    return cells.join('').trimEnd();
+  };
+  return lines.map(lineOf).join('\n');
 }
 
-const GAP = 2;
-
-/** Gives the cell of a line, with blanks up to where the next column begins. */
-function padder(column: readonly string[]): (line: number) => string {
-  const plain = isPlain(column.join(''));
-  const cells = plain ? column : column.map(visible);
-  const widths = cells.map((cell) => (plain ? cell.length : columnsOf(cell)));
-  const blanks = ' '.repeat(widths.reduce((most, width) => Math.max(most, width), 0) + GAP);
-  return (line) => cells[line] + blanks.slice(widths[line]);
+/** Gives a cell with blanks up to where the next column begins. Most cells of a long list repeat the one above. */
+function padder(rows: readonly Row[], at: number): (cell: string) => string {
+  let [widest, plain, above] = [0, true, ''];
+  for (const row of rows) {
+    const cell = row[at] ?? '';
+    if (cell === above) continue;
+    above = cell;
+    plain &&= isPlain(cell);
+    widest = Math.max(widest, plain ? cell.length : columnsOf(visible(cell)));
+  }
+  const blanks = ' '.repeat(widest + GAP);
+  let [last, padded] = ['', blanks];
+  return (cell) => {
+    if (cell === last) return padded;
+    last = cell;
+    const shown = plain ? cell : visible(cell);
+    padded = shown + blanks.slice(plain ? shown.length : columnsOf(shown));
+    return padded;
+  };
 }

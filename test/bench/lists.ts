@@ -15,7 +15,7 @@ async function manyGuests(): Promise<Row[]> {
   const cluster = await openLargeCluster({ nodes: 50, guests: 10_000, type: 'lxc' });
   const bot = await inProcess(join(folder, 'guests.sqlite'), cluster);
   const call = rawCall(cluster, '/cluster/resources');
-  const list = await inTurns(9, () => bot.asks('ct list', /^10000 containers/), call.once);
+  const list = await inTurns(31, () => bot.asks('ct list', /^10000 containers/), call.once);
   const first = await bot.completes('ct show', 'vmid', '');
   const keys: number[] = [];
   for (let vmid = 101; vmid < 10_000; vmid += 700)
