@@ -39,6 +39,7 @@ async function goesOn(seconds: number): Promise<void> {
 test('the thread unfolds in one message, tells who moved where and what was lost, and its button keeps the lost changes', async () => {
   world = await openWorld({
     watch: true,
+    automations: [],
     simulator: { speed: 1, world: withShared() },
     cluster: { alerts: [{ slack: OPS }] },
   });
@@ -65,8 +66,7 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   const thread = top.find((one) => world.slack.visibleText(one).includes('Failover from ovh2'))!;
   expect(top.filter((one) => world.slack.visibleText(one).includes('Failover from ovh2'))).toHaveLength(1);
   // The simulated replication keeps real time: whether it is late tells nothing here.
-  // The recovery plan comes at minute 50 of an hour, so only in some runs.
-  const alerts = top.map((one) => world.slack.visibleText(one)).filter((text) => !text.includes('Recovery plan:'));
+  const alerts = top.map((one) => world.slack.visibleText(one));
   expect(alerts.filter((text) => text.includes('ovh2')).length - found).toBe(1);
   const below = world.slack.messages(OPS).filter(({ threadTs }) => threadTs === thread.ts);
   const lines = below.map((one) => world.slack.visibleText(one));
