@@ -55,7 +55,7 @@ try {
 
 async function acks(): Promise<Row[]> {
   const cluster = await openCluster();
-  const effort = quick ? { warmUp: 64, alone: 150, crowds: 4 } : { warmUp: 320, alone: 1000, crowds: 20 };
+  const effort = quick ? { warmUp: 64, alone: 150, crowds: 4 } : { warmUp: 320, alone: 3000, crowds: 20 };
   try {
     return [
       ...ackRows('Slack, Socket Mode', await slackSocket(folder, cluster, effort)),
