@@ -25,13 +25,11 @@ export async function saveWatch(db: Kysely<Tables>, row: Tables['watch_memory'])
     .insertInto('watch_memory')
     .values(row)
     .onConflict((c) =>
-      c
-        .column('cluster')
-        .doUpdateSet((e) => ({
-          at: row.at,
-          memory_json: e.ref('excluded.memory_json'),
-          untaken_json: row.untaken_json,
-        })),
+      c.column('cluster').doUpdateSet((e) => ({
+        at: row.at,
+        memory_json: e.ref('excluded.memory_json'),
+        untaken_json: row.untaken_json,
+      })),
     )
     .execute();
 }
