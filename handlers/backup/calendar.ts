@@ -29,11 +29,11 @@ export const backupCalendar = defineCommand({
     // With thousands of guests each half takes long enough to hold up other commands.
     await nextTurn();
     const { last, guests } = lastNights(nights, all);
-    const { says, isBad } = lastNight(guests);
+    const { says, tone } = lastNight(guests);
     return {
       title: `${says}: cluster ${reader.name}`,
-      tone: isBad ? 'warning' : 'good',
-      lines: [...(look.blind ? [LACKING] : []), ...(isBad ? [`Next: ${root}backup list`] : [])],
+      tone,
+      lines: [...(look.blind ? [LACKING] : []), ...(tone === 'good' ? [] : [`Next: ${root}backup list`])],
       picture: calendarPicture({ last, guests }),
       offers: offersFor(guests, uncovered(all, look.jobs)).filter(({ command }) => context.mayRun(command)),
     };
@@ -77,19 +77,18 @@ function offersFor(guests: readonly GuestNights[], jobless: readonly Guest[]): r
 const NAMED = 2;
 
 /** The worst of it. */
-function lastNight(guests: readonly GuestNights[]): { readonly says: string; readonly isBad: boolean } {
+function lastNight(guests: readonly GuestNights[]): {
+  readonly says: string;
+  readonly tone: 'warning' | 'plain' | 'good';
+} {
   const those = (night: string) => guests.filter(({ nights }) => nights.endsWith(night));
   const whom = (some: readonly GuestNights[]) =>
     some.length > NAMED
       ? `${some.length} of ${count(guests.length, 'guest')}`
       : some.map(({ name }) => name).join(', ');
   const [failed, none, unknown] = ['x', '-', ' '].map(those) as [GuestNights[], GuestNights[], GuestNights[]];
-  if (failed.length > 0) return { says: `Backup FAILED last night, ${whom(failed)}`, isBad: true };
-  if (none.length > 0) return { says: `NO backup last night, ${whom(none)}`, isBad: true };
-  if (unknown.length > 0)
-    return {
-      says: `Backups of ${guests.length - unknown.length} of ${count(guests.length, 'guest')} last night`,
-      isBad: false,
-    };
-  return { says: `Backups OK last night, ${count(guests.length, 'guest')}`, isBad: false };
+  if (failed.length > 0) return { says: `Backup FAILED last night, ${whom(failed)}`, tone: 'warning' };
+  if (none.length > 0) return { says: `NO backup last night, ${whom(none)}`, tone: 'warning' };
+  if (unknown.length > 0) return { says: `No backup of last night known yet, ${whom(unknown)}`, tone: 'plain' };
+  return { says: `Backups OK last night, ${count(guests.length, 'guest')}`, tone: 'good' };
 }

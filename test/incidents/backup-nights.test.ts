@@ -1,4 +1,4 @@
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { openStore } from '../../adapters/store/index.ts';
 import { lastNights } from '../../src/core/backup-calendar.ts';
 import type { News } from '../../src/core/news.ts';
@@ -89,4 +89,11 @@ test('the report of a Monday has the picture', () => {
   };
   expect(dailyReportCard({ ...scene, backups: cards.calendar.picture }).picture).toEqual(cards.calendar.picture);
   expect(dailyReportCard(scene).picture).toBeUndefined();
+});
+
+test('a night of which nothing is known yet is not shown as a good one', async () => {
+  const fresh = await openWorld({ automations: [] });
+  onTestFinished(() => fresh.close());
+  await fresh.vera.says('backup calendar');
+  expect(await fresh.vera.reads('No backup of last night known yet', 'Next: /pve backup list')).not.toContain('✅');
 });
