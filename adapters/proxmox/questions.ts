@@ -8,6 +8,7 @@ import { type Read, reads } from './endpoints.ts';
 import { nothingVisible } from './errors.ts';
 import { nodesFrom } from './guests.ts';
 import { holds } from './missing-privileges.ts';
+import { arePlainResources } from './plain-resources.ts';
 import * as schema from './schema.ts';
 
 /** One look at a cluster: each question is asked at most once; a failed one may be asked again. */
@@ -27,8 +28,12 @@ export class Questions {
     return this.once('nodes', async () => nodesFrom(await this.resources()));
   }
 
-  protected resources() {
-    return this.get(reads.resources(), schema.Resources);
+  protected resources(): Promise<readonly schema.ResourceRow[]> {
+    return this.once('resources', async () => {
+      const read = reads.resources();
+      const { data } = await this.client.get(read);
+      return arePlainResources(data) ? data : schema.readInSlices(schema.Resources, data, this.client.attempt(read));
+    });
   }
 
   /** As Proxmox spells it; anything else in a path gives a 596 or a failed name lookup. */

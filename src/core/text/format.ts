@@ -12,7 +12,9 @@ export function size(bytes: number): string {
 }
 
 function tenth(value: number): string {
-  return String(Math.round(value * 10) / 10);
+  const tenths = Math.round(value * 10);
+  // Whole numbers become text several times as fast, which shows in a list of thousands.
+  return tenths % 10 > 0 ? `${Math.floor(tenths / 10)}.${tenths % 10}` : String(tenths / 10);
 }
 
 /** Used of total bytes: `27/32 GiB`. */

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { arePlainResources } from '../../../adapters/proxmox/plain-resources.ts';
 import { Resources, readAs, readInSlices } from '../../../adapters/proxmox/schema.ts';
 import { failureOf } from '../../fakes/failures.ts';
 
@@ -27,4 +28,16 @@ test('an answer that is read in slices gives the same rows, and names the same b
 
 test('a row that lacks a needed field is refused, in a short answer and in a long one', () => {
   for (const before of [[], rows]) expect(() => readAs(Resources, [...before, { node: 'ovh1' }], attempt)).toThrow();
+});
+
+test('a row is taken as it came only where the schema would read the same', () => {
+  const guest = { type: 'lxc', node: 'ovh1', vmid: 100 };
+  expect(arePlainResources([guest, { type: 'pool', pool: 'web' }])).toBe(true);
+  for (const odd of [null, {}, [null], ['lxc']]) expect(arePlainResources(odd)).toBe(false);
+  for (const field of Object.keys(Resources.element.shape))
+    for (const odd of ODD) {
+      const data: unknown = [{ ...guest, [field]: odd }];
+      if (arePlainResources(data))
+        expect(readAs(Resources, data, attempt)).toEqual([{ ...data[0], template: data[0]!.template === 1 }]);
+    }
 });
