@@ -6,6 +6,7 @@ import { KeptNights } from '../../src/incidents/backup-nights.ts';
 import { dailyReportCard } from '../../src/incidents/daily-report-card.ts';
 import { blankNotes } from '../../src/incidents/daily-report-notes.ts';
 import type { IncidentParts } from '../../src/incidents/parts.ts';
+import { openWorld } from '../fakes/bot-world.ts';
 import { cards } from '../fakes/sample-cards.ts';
 import { close, open, take, world } from './news-world.ts';
 import { news } from './samples.ts';
