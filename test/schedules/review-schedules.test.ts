@@ -57,6 +57,8 @@ test('a schedule that was put off for years by a clock that jumped is due again 
   const name = 'automation/off/morning/7 * * * */Europe/Paris';
   const due = await world.slack.waitFor(() => world.store.due(name), 'the schedule to have its row');
   expect(await world.store.advance(name, due!, due! + 10 * 365 * 24 * HOUR)).toBe(true);
+  // A running bot may believe for a while what it has read before.
+  await world.restart();
   await world.slack.waitFor(
     async () => (await world.store.due(name))! < world.clock.now() + 2 * HOUR,
     'an hour at most',
