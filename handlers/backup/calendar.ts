@@ -1,8 +1,8 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { calendarPicture, type GuestNights, lastNights } from '../../src/core/backup-calendar.ts';
 import { nightOf, withResults } from '../../src/core/backup-nights.ts';
 import type { Backup, BackupJob } from '../../src/core/backups.ts';
 import { defineCommand } from '../../src/core/command.ts';
+import { giveWay } from '../../src/core/give-way.ts';
 import type { Guest } from '../../src/core/guests.ts';
 import { covers } from '../../src/core/pve/backup-jobs.ts';
 import type { Offer } from '../../src/core/schedule.ts';
@@ -27,7 +27,7 @@ export const backupCalendar = defineCommand({
     // Archives also tell of nights before the bot was there.
     const nights = withResults(seen, archived(look.backups, zone));
     // With thousands of guests each half takes long enough to hold up other commands.
-    await nextTurn();
+    await giveWay();
     const { last, guests } = lastNights(nights, all);
     const { says, tone } = lastNight(guests);
     return {
