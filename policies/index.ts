@@ -1,5 +1,5 @@
 import type { AuthorizationAnswer, SchemaJson } from '@cedar-policy/cedar-wasm/nodejs';
-import type { Circumstances, Judge, Question, Verdict } from '../src/core/policy.ts';
+import { type Circumstances, type Judge, NOTHING_GIVEN, type Question, type Verdict } from '../src/core/policy.ts';
 import { cedar } from './cedar.ts';
 import { lint, type Remark } from './lint.ts';
 import { Memory } from './memory.ts';
@@ -78,13 +78,7 @@ const REHEARSAL: Question = {
     riskCodes: [],
     weekday: 1,
     minuteOfDay: 0,
-    approvals: {},
-    approvers: 0,
-    confirmed: false,
-    typed: false,
-    secondFactor: false,
-    proven: false,
-    reason: '',
+    ...NOTHING_GIVEN,
     readonly: false,
     early: false,
   },

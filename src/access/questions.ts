@@ -3,7 +3,7 @@ import type { Place } from '../core/chat.ts';
 import type { Guest } from '../core/cluster.ts';
 import type { Person } from '../core/person.ts';
 import type { Plan } from '../core/plan.ts';
-import type { Circumstances, Question, Resource } from '../core/policy.ts';
+import { type Circumstances, NOTHING_GIVEN, type Question, type Resource } from '../core/policy.ts';
 import type { RequestRecord, Vote } from '../core/request.ts';
 
 /** What every question has in common. */
@@ -28,13 +28,7 @@ export function circumstances(scene: Scene, risk: string): Circumstances {
     riskCodes: [],
     weekday: local.weekday,
     minuteOfDay: local.hour * 60 + local.minute,
-    approvals: {},
-    approvers: 0,
-    confirmed: false,
-    typed: false,
-    secondFactor: false,
-    proven: false,
-    reason: '',
+    ...NOTHING_GIVEN,
     readonly: scene.readonly,
     early: false,
   };

@@ -116,3 +116,14 @@ export interface Judge {
   /** Cheap yes or no, for filtering lists. */
   allows(question: Question): boolean;
 }
+
+/** The circumstances before anybody has approved, confirmed or proven anything. */
+export const NOTHING_GIVEN = {
+  approvals: {},
+  approvers: 0,
+  confirmed: false,
+  typed: false,
+  secondFactor: false,
+  proven: false,
+  reason: '',
+} as const satisfies Partial<Circumstances>;
