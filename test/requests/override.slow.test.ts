@@ -10,7 +10,9 @@ import { guesses } from '../fakes/guessed-button.ts';
 let world: World;
 afterEach(() => world?.close());
 const open = async (options: WorldOptions = {}) => {
-  world = await openWorld({ ...options, cluster: { alerts: [{ slack: OPS, mentions: ['S000ONCALL'] }] } });
+  // Reviews are asked for at the time of the daily report.
+  const cluster = { alerts: [{ slack: OPS, mentions: ['S000ONCALL'] }], digest: { at: '08:00' } };
+  world = await openWorld({ ...options, cluster, automations: [] });
   return world;
 };
 const stopped = () => world.simulator.effects.count('stop', 120);
@@ -128,6 +130,7 @@ test('an operator may not, and a plan that changed meanwhile is not run', async 
 
 test('whoever broke the glass for somebody else does not sign it either', async () => {
   const { alice, oscar, nina } = await open();
+  turnTo(3, 0);
   await oscar.says('ct stop 120');
   await alice.fills('Emergency override…', { reason: 'nobody else is awake' });
   await oscar.reads('CT 120 staging is stopped', 'EMERGENCY OVERRIDE by alice');
