@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { compiled } from '../../src/core/compiled-schema.ts';
+import { readerOf } from '../../src/core/compiled-schema.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { inSlices } from '../../src/core/slices.ts';
 import type { Attempt } from './errors.ts';
@@ -304,7 +304,7 @@ export const count = (value: unknown): number => toNumber(value) ?? 0;
 
 /** Reads an answer or throws Failed; the message says where it is odd and never what it holds. */
 export function readAs<S extends z.ZodType>(schema: S, data: unknown, attempt: Attempt): z.output<S> {
-  const result = (Array.isArray(data) && data.length > LONG ? compiled(schema) : schema).safeParse(data);
+  const result = (Array.isArray(data) ? readerOf(schema, data.length) : schema).safeParse(data);
   if (result.success) return result.data;
   const issue = result.error.issues[0];
   const where = ['data', ...(issue?.path ?? [])].map(String).join('.').slice(0, 100);
@@ -320,10 +320,9 @@ export async function readInSlices<S extends z.ZodType>(
   if (!(schema instanceof z.ZodArray) || !Array.isArray(data) || data.length <= SLICE)
     return readAs(schema, data, attempt);
   // Reading the whole throws, with the number that the odd row has there.
-  const read = (some: readonly unknown[]) => compiled(schema).safeParse(some).data ?? readAs(schema, data, attempt);
+  const read = (some: readonly unknown[]) =>
+    readerOf(schema, some.length).safeParse(some).data ?? readAs(schema, data, attempt);
   return (await inSlices(data, read, SLICE)) as z.output<S>;
 }
 
 const SLICE = 1000;
-/** Rows from which it pays to compile a schema; a small cluster never does. */
-const LONG = 200;

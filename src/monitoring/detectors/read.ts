@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { compiled } from '../../core/compiled-schema.ts';
+import { readerOf } from '../../core/compiled-schema.ts';
 import { perObject } from '../../core/per-object.ts';
 
 /**
@@ -31,7 +31,7 @@ export function orElse<T extends string | number | boolean>(schema: z.ZodType<T>
 /** The readable rows of a list; none when it is no list. */
 export function rows<S extends z.ZodType>(schema: S, data: unknown): z.output<S>[] {
   if (!Array.isArray(data) || data.length === 0) return [];
-  const reader = compiled(schema);
+  const reader = readerOf(schema, data.length);
   const found: z.output<S>[] = [];
   for (const row of data) {
     const read = reader.safeParse(row);
@@ -48,9 +48,10 @@ export function ofType(data: unknown, ...types: readonly string[]): unknown[] {
 /** The entries of an object whose values can be read. */
 export function entries<S extends z.ZodType>(schema: S, data: unknown): [string, z.output<S>][] {
   if (typeof data !== 'object' || data === null || Array.isArray(data)) return [];
-  const reader = compiled(schema);
+  const keys = Object.keys(data);
+  const reader = readerOf(schema, keys.length);
   const found: [string, z.output<S>][] = [];
-  for (const key of Object.keys(data)) {
+  for (const key of keys) {
     const read = reader.safeParse((data as Record<string, unknown>)[key]);
     if (read.success) found.push([key, read.data]);
   }
