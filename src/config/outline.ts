@@ -1,5 +1,5 @@
-import { z } from 'zod';
-import { configSchema } from './schema.ts';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 
 /** A setting as the JSON Schema of the config has it. */
 export interface Setting {
@@ -21,9 +21,9 @@ export interface Setting {
 
 let whole: readonly Setting[] | undefined;
 
-/** The whole config. */
+/** The whole config. `npm run docs` writes it down from the schema, which would slow each start; a test compares. */
 export function outline(): readonly Setting[] {
-  whole ??= forms(z.toJSONSchema(configSchema, { unrepresentable: 'any', io: 'input' }) as Setting);
+  whole ??= forms(JSON.parse(readFileSync(join(import.meta.dirname, 'outline.json'), 'utf8')));
   return whole;
 }
 

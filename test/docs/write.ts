@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { automations } from '../../handlers/index.ts';
 import { failoverCard, kindsList } from './cards.ts';
 import { commandsPage } from './commands-page.ts';
+import { outlineText } from './outline.ts';
 import { settingsTable } from './settings.ts';
 import { table } from './table.ts';
 
@@ -47,6 +48,7 @@ function cronWords(pattern: string): string {
 
 /** The whole text of a file as it should be. */
 export const documents: Readonly<Record<string, () => string>> = {
+  'src/config/outline.json': outlineText,
   'docs/alerts.md': () => filled('docs/alerts.md', { kinds: kindsList() }),
   'docs/node-failure.md': () => filled('docs/node-failure.md', { card: failoverCard() }),
   'docs/getting-started.md': () =>
