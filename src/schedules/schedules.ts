@@ -1,7 +1,7 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
-import { badPattern, nextDue } from '../config/cron.ts';
+import { nextDue } from '../config/cron.ts';
 import type { Config } from '../config/schema.ts';
 import { fail } from '../core/failure.ts';
+import { giveWay } from '../core/give-way.ts';
 import type { Schedule } from '../core/schedule.ts';
 import { nearest } from '../core/text/nearest.ts';
 import { places } from '../messages/places.ts';
@@ -31,15 +31,11 @@ export class Schedules {
   /** By row: between which times it was found not to be due, so that most ticks ask nothing of the store. */
   readonly #rests = new Map<string, { readonly from: number; readonly until: number }>();
 
-  /** Throws Failed bad-input for names or patterns in the config that do not exist or are never due. */
+  /** Throws Failed bad-input for names in the config that do not exist. */
   constructor(parts: SchedulesParts) {
     this.#parts = parts;
     const { automations, config, log } = parts;
     checkNames(config, automations);
-    for (const { name, schedule } of automations) {
-      const why = badPattern(schedule, 'UTC');
-      if (why !== undefined) throw new Error(`schedule ${name}: ${why}`);
-    }
     for (const cluster of Object.keys(config.clusters))
       if (automations.length > 0 && places(config, cluster).length === 0)
         log.warn({ cluster }, 'no schedule runs here: set alerts:, so that somebody hears when one fails');
@@ -91,9 +87,8 @@ export class Schedules {
 
   async #runDue(): Promise<void> {
     const { automations, clusters, config } = this.#parts;
-    for (const [n, cluster] of [...clusters.keys()].entries()) {
-      // Commands of people go first.
-      if (n > 0) await nextTurn();
+    for (const cluster of clusters.keys()) {
+      await giveWay();
       if (places(config, cluster).length === 0) continue;
       for (const automation of automations) {
         if (this.#stopped) return;

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { DateTime } from 'luxon';
 import { expect, test } from 'vitest';
+import { automations } from '../../handlers/index.ts';
 import { badPattern, nextDue } from '../../src/config/cron.ts';
 
 const PARIS = 'Europe/Paris';
@@ -68,4 +69,8 @@ test('what is no pattern says why', () => {
   expect(badPattern('* * * * * *', PARIS)).toContain('5-part');
   expect(badPattern('61 * * * *', PARIS)).toContain('Invalid value for minute: 61');
   expect(badPattern('0 0 30 2 *', PARIS)).toContain('never due');
+});
+
+test.each(automations)('the schedule $name has a pattern that comes due', ({ schedule }) => {
+  expect(badPattern(schedule, 'UTC')).toBeUndefined();
 });
