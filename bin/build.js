@@ -10,7 +10,13 @@ const root = resolve(import.meta.dirname, '..');
 const dist = join(root, 'dist');
 const sources = ['src', 'handlers', 'adapters', 'policies'];
 /** Compiled in advance, with all that they import. */
-const STARTED = ['src/main.ts', 'src/cli/start.ts', 'adapters/slack/index.ts', 'src/cli/rehearsal.ts'];
+const STARTED = [
+  'src/main.ts',
+  'src/cli/start.ts',
+  'src/cli/connect-ssh.ts',
+  'adapters/slack/index.ts',
+  'src/cli/rehearsal.ts',
+];
 /** The launcher runs the first, which spares Node its loader of modules. */
 const ENTRIES = {
   'bascule.cjs': "require('./compiled.cjs').load('./main.cjs').run();\n",
@@ -41,7 +47,8 @@ async function build() {
     input: [join(root, 'src/main.ts'), join(root, 'src/cli/rehearsal.ts')],
     cwd: root,
     platform: 'node',
-    transform: { define: { 'import.meta.main': 'false' } },
+    // By the second undici leaves out its experimental parser, as it does within Node.
+    transform: { define: { 'import.meta.main': 'false', esbuildDetection: 'true' } },
     external: isExternal,
     plugins: [besideSource, withoutUnused],
   });

@@ -65,6 +65,9 @@ export const withoutUnused = {
   resolveId: (id, importer = '') =>
     UNUSED.some(({ by, parts }) => parts.test(id) && by.test(withSlashes(importer))) ? `\0unused:${id}` : null,
   transform(code, id) {
+    // Node's HTTP/2 is loaded once a server speaks it.
+    if (withSlashes(id).endsWith('undici/lib/dispatcher/client.js'))
+      return { code: code.replace("require('./client-h2.js')", '(...given) => $&(...given)'), map: null };
     const names = /^import \{([^}]+)\} from 'undici'/m.exec(code)?.[1]?.split(',') ?? [];
     const lost = names
       .map((name) => name.trim().split(' ')[0])

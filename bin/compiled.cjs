@@ -46,6 +46,8 @@ function load(/** @type {string} */ id) {
 
 /** Loads these files, lets them rehearse, and keeps all that V8 has compiled by then. */
 async function keep(/** @type {readonly string[]} */ ids) {
+  // V8 marks the code with its flags, and a start loads it before it sets any.
+  require('node:v8').setFlagsFromString = () => undefined;
   for (const id of ids) await load(id).rehearse?.();
   mkdirSync(folder, { recursive: true });
   for (const [id, { script, sum }] of loaded) {

@@ -4,9 +4,6 @@ import { openGithub } from '../adapters/github/index.ts';
 import { hasKey, openKey } from '../adapters/key-files/index.ts';
 import { connectProxmox } from '../adapters/proxmox/index.ts';
 import { connectPbs } from '../adapters/proxmox/pbs.ts';
-import { nodeProgramSha256 } from '../adapters/ssh/agent/program.ts';
-import { connectNodes } from '../adapters/ssh/cluster.ts';
-import { openSsh } from '../adapters/ssh/index.ts';
 import { openEnrolments } from '../adapters/store/enrolments.ts';
 import type { SealerOf } from '../adapters/store/index.ts';
 import { SecondFactors } from '../adapters/totp/index.ts';
@@ -25,7 +22,7 @@ import type { Clock } from './core/clock.ts';
 import type { ClusterConnection } from './core/cluster.ts';
 import type { KubernetesConnection } from './core/kubernetes.ts';
 import type { Log } from './core/log.ts';
-import type { Ssh, SshConnection } from './core/nodes.ts';
+import type { SshConnection } from './core/nodes.ts';
 import type { PbsConnection } from './core/pbs.ts';
 import type { Judge } from './core/policy.ts';
 import type { Schedule } from './core/schedule.ts';
@@ -98,29 +95,6 @@ export function kubernetesOf(entry: NonNullable<ClusterConfig['systems']['kubern
     },
     close: async () => (await opened)?.close(),
   };
-}
-
-/** SSH to the nodes of the clusters that have it; connects to nothing yet. `wires` rules what the network may take. */
-export function connectSsh(config: Config, clock: Clock, log: Log, wires: Clock = clock): SshConnection[] {
-  return Object.entries(config.clusters).flatMap(([cluster, { shell }]) => {
-    if (!shell) return [];
-    const told = log.child({ cluster });
-    return [connectNodes(cluster, sshOf(shell, wires, told), clock)];
-  });
-}
-
-export function sshOf(shell: NonNullable<ClusterConfig['shell']>, clock: Clock, log: Log): Ssh {
-  const { key, agent, jump, nodes, user } = shell;
-  return openSsh({
-    nodes,
-    user,
-    ...(key === undefined ? {} : { key }),
-    ...(agent === undefined ? {} : { agent }),
-    ...(jump ? { jump } : {}),
-    sha256: nodeProgramSha256(),
-    clock,
-    log,
-  });
 }
 
 /** Opens nothing yet; the bot and a terminal may both have it. */

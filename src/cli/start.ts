@@ -1,6 +1,7 @@
 import { openPictures } from '../../adapters/pictures/index.ts';
 import { openStore } from '../../adapters/store/index.ts';
-import { assemble, auditSealer, connectBackupServers, connectClusters, connectSsh } from '../app.ts';
+import { withoutOptimising } from '../../policies/index.ts';
+import { assemble, auditSealer, connectBackupServers, connectClusters } from '../app.ts';
 import { examineConfig } from '../config/read.ts';
 import type { Config } from '../config/schema.ts';
 import type { Chat } from '../core/chat.ts';
@@ -78,12 +79,15 @@ export async function start({ config: file, health: port }: OptionValues): Promi
   const greeted = Promise.withResolvers<void>();
   const chats = isSeen ? opened.map((chat) => saysFirstPost(chat, config, greeted.promise)) : opened;
   const store = await openStore(config.store, auditSealer(config.keys));
+  const hasSsh = Object.values(config.clusters).some(({ shell }) => shell);
+  const ssh = hasSsh ? (await import('./connect-ssh.ts')).connectSsh(config, systemClock, log) : [];
+  if (!config.policy.directory) withoutOptimising();
   const bot = assemble({
     config,
     chats,
     store,
     clusters: connectClusters(config, systemClock, log),
-    ssh: connectSsh(config, systemClock, log),
+    ssh,
     pbs: connectBackupServers(config, systemClock),
     clock: systemClock,
     log,

@@ -9,8 +9,9 @@ import { type Simulator, type SimulatorOptions, startSimulator } from '../../ada
 import { createSlack } from '../../adapters/slack/index.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
-import { assemble, connectSsh } from '../../src/app.ts';
+import { assemble } from '../../src/app.ts';
 import type { Bot } from '../../src/bot.ts';
+import { connectSsh } from '../../src/cli/connect-ssh.ts';
 import { type Config, configSchema } from '../../src/config/schema.ts';
 import type { Sealer } from '../../src/core/audit-chain.ts';
 import type { Clock } from '../../src/core/clock.ts';
