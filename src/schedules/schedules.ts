@@ -86,30 +86,32 @@ export class Schedules {
   }
 
   async #runDue(): Promise<void> {
-    const { automations, clusters, config } = this.#parts;
+    const { automations, clock, clusters, config } = this.#parts;
+    let now = clock.now();
     for (const cluster of clusters.keys()) {
-      await giveWay();
       if (places(config, cluster).length === 0) continue;
       for (const automation of automations) {
         if (this.#stopped) return;
         const enabled = config.automations[automation.name]?.enabled ?? !automation.optIn;
         if (!enabled) continue;
         const soon = this.#soon.delete(`${cluster}/${automation.name}`);
-        if (!(await this.#isDue(automation, cluster)) && !soon) continue;
+        if (!(await this.#isDue(automation, cluster, now)) && !soon) continue;
         await workOf(automation, cluster, this.#parts);
+        now = clock.now();
       }
     }
   }
 
   /** True for one process and once for each time; another pattern or zone is another schedule. */
-  async #isDue(automation: Schedule, cluster: string): Promise<boolean> {
-    const { clock, config, store } = this.#parts;
+  async #isDue(automation: Schedule, cluster: string, now: number): Promise<boolean> {
+    const { config, store } = this.#parts;
     const pattern = config.automations[automation.name]?.schedule ?? automation.schedule;
     const zone = config.clusters[cluster]?.zone ?? 'UTC';
     const name = `automation/${cluster}/${automation.name}/${pattern}/${zone}`;
-    const now = clock.now();
     const rest = this.#rests.get(name);
     if (rest && rest.from <= now && now < rest.until) return false;
+    // Each row that is written waits for the disk.
+    await giveWay();
     const due = await store.due(name);
     if (due !== undefined && due > now && due - now < LONG) return this.#rest(name, now, due);
     const next = nextDue(pattern, zone, now);
