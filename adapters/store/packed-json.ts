@@ -1,4 +1,3 @@
-import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { createGzip, gunzip } from 'node:zlib';
@@ -18,7 +17,8 @@ export async function packed(value: object): Promise<string> {
   if (first.length < PIECE) return first;
   const gzip = createGzip({ level: 1 });
   gzip.write(first);
-  return MARK + (await pipeline(pieces, gzip, buffer)).toString('base64');
+  const [chunks] = await Promise.all([gzip.toArray(), pipeline(pieces, gzip)]);
+  return MARK + Buffer.concat(chunks).toString('base64');
 }
 
 export async function unpacked(text: string): Promise<object> {

@@ -26,14 +26,14 @@ export function* seeWorld(world: WorldMemory, { endpoint, status, data, at }: Ob
   const path = pathOf(endpoint);
   if (/^\/nodes\/[^/]+\/replication$/.test(path)) seeSyncs(world, data, at);
   if (path !== '/cluster/resources') return;
-  const guests = guestRows(data);
+  const guests = yield* guestRows.inSteps(data);
   yield;
   seeGuests(world, guests);
   yield;
   const nodes = nodeRows(data).filter(({ mem, maxmem }) => mem !== undefined && maxmem !== undefined);
   if (nodes.length > 0)
     world.memory = Object.fromEntries(nodes.map(({ node, mem, maxmem }) => [node, { used: mem!, total: maxmem! }]));
-  const storages = storageRows(data);
+  const storages = yield* storageRows.inSteps(data);
   if (storages.length > 0)
     world.storages = Object.fromEntries(storages.map(({ storage, shared }) => [storage, { shared }]));
 }

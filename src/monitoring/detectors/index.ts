@@ -1,8 +1,9 @@
 import { inOneGo, type Stepwise } from '../../core/give-way.ts';
 import type { Detector, DetectorWorld, MonitoringLimits, News, Observation } from '../../core/news.ts';
+import { archiveRows } from './backups/archives.ts';
 import { blankWorld, seeWorld, type WorldMemory } from './cluster-state.ts';
 import { otherDetectors } from './detector-list.ts';
-import { quorumSaid } from './ha/answers.ts';
+import { HA, quorumSaid, readCurrent } from './ha/answers.ts';
 import { haDetector, nodesOf, troubleOf } from './ha/index.ts';
 import type { HaMemory } from './ha/memory.ts';
 import { quorumDetector } from './quorum.ts';
@@ -85,6 +86,9 @@ export function* watching(
   // Whole seconds, as Proxmox counts them.
   const observation = Number.isInteger(seen.at) ? seen : { ...seen, at: Math.floor(seen.at) };
   yield;
+  // Watchers cannot give way, so long lists are read for them.
+  if (seen.endpoint === HA) yield* readCurrent.inSteps(seen.data);
+  else if (seen.endpoint.endsWith('/content?content=backup')) yield* archiveRows.inSteps(seen.data);
   const said = quorumSaid(observation);
   if (said !== undefined) memory.quorate[observation.via] = said;
   const frozen = memory.quorate[observation.via] === false;

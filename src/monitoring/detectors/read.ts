@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { readerOf } from '../../core/compiled-schema.ts';
+import { inOneGo, type Stepwise } from '../../core/give-way.ts';
 import { perObject } from '../../core/per-object.ts';
 
 /**
@@ -31,8 +32,25 @@ export function orElse<T extends string | number | boolean>(schema: z.ZodType<T>
 /** The readable rows of a list; none when it is no list. */
 export function rows<S extends z.ZodType>(schema: S, data: unknown): z.output<S>[] {
   if (!Array.isArray(data) || data.length === 0) return [];
+  return readable(readerOf(schema, data.length), data, []);
+}
+
+/** Rows that take a millisecond or two while their code is cold. */
+const STEP = 250;
+
+/** As {@link rows}, for lists with a row for each guest. */
+export function* rowsInSteps<S extends z.ZodType>(schema: S, data: unknown): Stepwise<z.output<S>[]> {
+  if (!Array.isArray(data)) return [];
   const reader = readerOf(schema, data.length);
   const found: z.output<S>[] = [];
+  for (let from = 0; from < data.length; from += STEP) {
+    yield;
+    readable(reader, data.slice(from, from + STEP), found);
+  }
+  return found;
+}
+
+function readable<S extends z.ZodType>(reader: S, data: readonly unknown[], found: z.output<S>[]): z.output<S>[] {
   for (const row of data) {
     const read = reader.safeParse(row);
     if (read.success) found.push(read.data);
@@ -62,6 +80,17 @@ export function entries<S extends z.ZodType>(schema: S, data: unknown): [string,
 export function once<T>(read: (data: unknown) => T): (data: unknown) => T {
   const known = perObject<object, T>(read);
   return (data) => (typeof data === 'object' && data !== null ? known(data) : read(data));
+}
+
+/** As {@link once}, for a long list: whoever meets it first reads it `inSteps`. */
+export function onceInSteps<T>(read: (data: unknown) => Stepwise<T>) {
+  const keptOf = once((): { read?: T } => ({}));
+  function* inSteps(data: unknown): Stepwise<T> {
+    const kept = keptOf(data);
+    kept.read ??= yield* read(data);
+    return kept.read;
+  }
+  return Object.assign((data: unknown): T => inOneGo(inSteps(data)), { inSteps });
 }
 
 /** `/nodes/ovh1/tasks?typefilter=vzdump` without its query. */

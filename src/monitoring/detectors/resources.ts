@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { flag, maybe, name, num, ofType, once, orElse, rows, text } from './read.ts';
+import { flag, maybe, name, num, ofType, once, onceInSteps, orElse, rows, rowsInSteps, text } from './read.ts';
 
 /** `/cluster/resources`, read. Pure. */
 
@@ -43,8 +43,10 @@ const nodeRow = z.object({
 /** Type and vmid of a guest whose config was asked for. */
 export const GUEST_CONFIG = /^\/nodes\/[^/]+\/(lxc|qemu)\/(\d+)\/config$/;
 
-export const storageRows = once((data): readonly StorageRow[] => rows(storageRow, ofType(data, 'storage')));
-export const guestRows = once((data): readonly GuestRow[] => rows(guestRow, ofType(data, 'lxc', 'qemu')));
+export const storageRows = onceInSteps<readonly StorageRow[]>((data) =>
+  rowsInSteps(storageRow, ofType(data, 'storage')),
+);
+export const guestRows = onceInSteps<readonly GuestRow[]>((data) => rowsInSteps(guestRow, ofType(data, 'lxc', 'qemu')));
 export const nodeRows = once((data): readonly z.output<typeof nodeRow>[] => rows(nodeRow, ofType(data, 'node')));
 
 /** By node, whether it is online by its own row. */

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { maybe, name, num, rows, text } from '../read.ts';
+import { maybe, name, num, onceInSteps, rowsInSteps, text } from '../read.ts';
 
 /** What lies on the backup storages: by storage and guest, the newest good archive. Pure but for the memory it is given. */
 
@@ -23,6 +23,7 @@ const contentRow = z.object({
   notes: maybe(text),
   verification: maybe(z.object({ state: maybe(name) })),
 });
+export const archiveRows = onceInSteps((data) => rowsInSteps(contentRow, data));
 type Archive = z.output<typeof contentRow>;
 
 interface Listing {
@@ -39,7 +40,7 @@ export function listArchives(
   { node, storage, data, at, vmid }: Listing,
   guests: Readonly<Record<number, { readonly name?: string }>>,
 ): void {
-  const byGuest = Map.groupBy(rows(contentRow, data), (row) => row.vmid ?? vmidIn(row.volid));
+  const byGuest = Map.groupBy(archiveRows(data), (row) => row.vmid ?? vmidIn(row.volid));
   const all = [...byGuest].filter((one): one is [number, Archive[]] => one[0] !== undefined);
   memory.empty ??= {};
   memory.goodOn ??= {};

@@ -1,6 +1,20 @@
 import { z } from 'zod';
+import type { Stepwise } from '../../../core/give-way.ts';
 import type { Observation } from '../../../core/news.ts';
-import { entries, flag, maybe, name, num, ofType, once, pathOf, rows, text } from '../read.ts';
+import {
+  entries,
+  flag,
+  maybe,
+  name,
+  num,
+  ofType,
+  once,
+  onceInSteps,
+  pathOf,
+  rows,
+  rowsInSteps,
+  text,
+} from '../read.ts';
 
 /** The answers that say what HA and the cluster believe, each with the quorum of the node that was asked. */
 
@@ -79,11 +93,13 @@ const serviceRow = z.object({
   failback: maybe(flag),
 });
 
-export const readCurrent = once(currentIn);
+export const readCurrent = onceInSteps(currentIn);
 export const readManager = once(managerIn);
 export const readClusterStatus = once(statusIn);
 
-function currentIn(data: unknown): HaCurrent {
+function* currentIn(data: unknown): Stepwise<HaCurrent> {
+  const lrms = yield* rowsInSteps(lrmRow, ofType(data, 'lrm'));
+  const services = yield* rowsInSteps(serviceRow, ofType(data, 'service'));
   const of = <S extends z.ZodType>(type: string, schema: S) => rows(schema, ofType(data, type));
   const quorum = of('quorum', quorumRow)[0];
   const master = of('master', masterRow)[0];
@@ -93,13 +109,13 @@ function currentIn(data: unknown): HaCurrent {
     ...(master ? { master: readMaster(master) } : {}),
     ...(fencing?.['armed-state'] ? { armed: fencing['armed-state'] } : {}),
     ...(fencing?.resource_mode ? { disarmMode: fencing.resource_mode } : {}),
-    lrms: of('lrm', lrmRow).map(({ node, status = '', timestamp }) => ({
+    lrms: lrms.map(({ node, status = '', timestamp }) => ({
       node,
       mode: modeIn(status),
       timestamp,
       masked: /\((old timestamp|detected time)/.test(status),
     })),
-    services: of('service', serviceRow).map(({ sid, node, state, failback, crm_state, request_state }) => ({
+    services: services.map(({ sid, node, state, failback, crm_state, request_state }) => ({
       sid,
       node,
       state,
