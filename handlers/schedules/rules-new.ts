@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { Guest } from '../../src/core/cluster.ts';
 import { giveWay } from '../../src/core/give-way.ts';
 import { defineSchedule, type Offer, type ScheduleContext } from '../../src/core/schedule.ts';
 import { count } from '../../src/core/text/format.ts';
@@ -18,6 +19,9 @@ export const rulesNew = defineSchedule({
 /** A new guest is still being set up. */
 const GRACE = 3_600_000;
 const BUTTONS = 3;
+/** Each guest costs its node a question: beyond so many they take turns, and all have had theirs after so many rounds. */
+const AT_ONCE = 500;
+const MOST_TURNS = 6;
 
 /** A breach is `103 swap` or `ovh1 sudo`. */
 const memorySchema = z.strictObject({
@@ -26,6 +30,8 @@ const memorySchema = z.strictObject({
   known: z.array(z.string()),
   /** Messages that stand open. */
   told: z.array(z.strictObject({ key: z.string(), breaches: z.array(z.string()) })),
+  /** Where guests take turns: the last one that had its own. */
+  last: z.number().optional(),
 });
 type Memory = z.infer<typeof memorySchema>;
 
@@ -40,9 +46,10 @@ interface Subject {
 async function run(context: ScheduleContext): Promise<void> {
   const { clock, recall, remember, tell } = context;
   const now = clock.now();
-  const { subjects, isSure } = await look(context);
-  await giveWay();
   const memory = memorySchema.safeParse(await recall()).data;
+  const { due, last } = turnOf(await context.reader.guests(), memory, now);
+  const { subjects, isSure } = await look(context, due);
+  await giveWay();
   const { since, known = [], told = [] }: Partial<Memory> = memory ?? {};
   const before = new Set(known);
   const current = new Set(subjects.flatMap(idsOf));
@@ -69,19 +76,35 @@ async function run(context: ScheduleContext): Promise<void> {
     since: seen,
     known: [...new Set([...known.filter(stands), ...fresh.flatMap(idsOf), ...subjects.filter(isOld).flatMap(idsOf)])],
     told: messages.filter((one) => !over.includes(one)),
+    ...(last === undefined ? {} : { last }),
   });
+}
+
+/** New guests and those in an open message are looked at in each round. */
+function turnOf(all: readonly Guest[], memory: Memory | undefined, now: number) {
+  if (!memory || all.length <= AT_ONCE) return { due: all, last: undefined };
+  const { since, told, last = 0 } = memory;
+  const numbers = all.map(({ vmid }) => vmid).sort((a, b) => a - b);
+  const queue = [...numbers.filter((vmid) => vmid > last), ...numbers.filter((vmid) => vmid <= last)];
+  const turn = queue.slice(0, Math.max(AT_ONCE, Math.ceil(all.length / MOST_TURNS)));
+  const wanted = new Set([...turn.map(String), ...told.flatMap(({ breaches }) => breaches.map(subjectOf))]);
+  const isNew = (vmid: number) => now - (since[vmid] ?? now) < 2 * GRACE;
+  return { due: all.filter(({ vmid }) => wanted.has(String(vmid)) || isNew(vmid)), last: turn.at(-1) };
 }
 
 const idsOf = ({ id, breaches }: Subject): readonly string[] => breaches.map(({ rule }) => `${id} ${rule}`);
 const subjectOf = (breach: string): string => breach.split(' ')[0]!;
 
 /** `isSure`: it was looked at, or is deleted. No answer is no sign that it follows a rule again. */
-async function look(context: ScheduleContext): Promise<{
+async function look(
+  context: ScheduleContext,
+  due: readonly Guest[],
+): Promise<{
   readonly subjects: readonly Subject[];
   readonly isSure: (id: string, replication?: boolean) => boolean;
 }> {
   const [guests, nodes, listed] = await Promise.all([
-    lookAtGuests(context),
+    lookAtGuests(context, due),
     lookAtNodes(context),
     context.reader.guests(),
   ]);

@@ -21,9 +21,9 @@ function settings({ urls, token, fingerprint }: Cluster, count: number) {
   return { clusters };
 }
 
-/** After the first look, and before the questions that come every 15 minutes or less often. */
+/** After the first look. Any ten minutes hold one round of `rules-new`. */
 export function watching(folder: string, quick: boolean): Promise<Row[]> {
-  const minutes = quick ? 1 : 5;
+  const minutes = quick ? 1 : 10;
   return Promise.all([cpuOf(folder, 10, SMALL, minutes), cpuOf(folder, 1, LARGE, minutes)]);
 }
 

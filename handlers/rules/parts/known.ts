@@ -1,5 +1,6 @@
 import type {
   BackupJob,
+  Guest,
   GuestDetail,
   HaService,
   ReplicationJob,
@@ -24,9 +25,9 @@ export interface Known {
   readonly storages: ReadonlyMap<string, readonly Storage[]>;
 }
 
-/** `replicates`: the rules ask for replication. */
-export async function readKnown(reader: VisibleCluster, replicates: boolean): Promise<Known> {
-  const [all, nodes, jobs] = await Promise.all([reader.guests(), reader.nodes(), reader.replicationJobs()]);
+/** `replicates`: the rules ask for replication. `only`: these guests instead of all. */
+export async function readKnown(reader: VisibleCluster, replicates: boolean, only?: readonly Guest[]): Promise<Known> {
+  const [all, nodes, jobs] = await Promise.all([only ?? reader.guests(), reader.nodes(), reader.replicationJobs()]);
   const up = nodes.filter(({ online }) => online).map(({ name }) => name);
   const copied = new Set(jobs.filter(({ disabled, removing }) => !disabled && !removing).map(({ guest }) => guest));
   const inQuestion = new Set(all.filter(({ vmid }) => replicates && !copied.has(vmid)).map(({ node }) => node));

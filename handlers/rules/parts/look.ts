@@ -1,4 +1,4 @@
-import type { VisibleCluster } from '../../../src/core/cluster.ts';
+import type { Guest, VisibleCluster } from '../../../src/core/cluster.ts';
 import type { Defaults } from '../../../src/core/defaults.ts';
 import { inSlices } from '../../../src/core/slices.ts';
 import { count, dateTime } from '../../../src/core/text/format.ts';
@@ -21,8 +21,8 @@ export interface Around {
   readonly zone: string;
 }
 
-export async function lookAtGuests({ reader, defaults, clock, zone }: Around): Promise<Look> {
-  const known = await readKnown(reader, replicates(defaults));
+export async function lookAtGuests({ reader, defaults, clock, zone }: Around, only?: readonly Guest[]): Promise<Look> {
+  const known = await readKnown(reader, replicates(defaults), only);
   const today = dateTime(clock.now(), zone).slice(0, 10);
   const all = await inSlices(known.guests, (some) => some.map((guest) => checkGuest(guest, defaults, known, today)));
   const checked = all.toSorted((a, b) => b.breaches.length - a.breaches.length || a.guest.vmid - b.guest.vmid);
