@@ -4,18 +4,23 @@ import { setImmediate } from 'node:timers/promises';
 const MOST = 12;
 /** Milliseconds of waiting that are worth another connection: its handshake costs as much as many answers. */
 const WIDER_AFTER = 30;
+/** With so many answers in that time, more connections would only make people's commands wait. */
+const QUICK = 18;
 
 /**
- * The answers, in the order of the questions. One is asked at a time while that goes quickly, and more at once the longer
- * it takes, so that a node that hangs holds up no question to the others.
+ * The answers, in the order of the questions. One is asked at a time while that goes quickly, and more at once while
+ * answers are slow to come, so that a node that hangs holds up no question to the others.
  */
 export function inTurn<Q, A>(questions: readonly Q[], ask: (question: Q) => Promise<A>): Promise<A>[] {
   if (questions.length === 0) return [];
   const answers = questions.map(() => Promise.withResolvers<A>());
   // Whoever waits for them in order meets the first failure, and no other.
   void Promise.allSettled(answers.map(({ promise }) => promise));
-  let [next, width] = [0, 0];
-  const widen = setInterval(() => void askOn(), WIDER_AFTER);
+  let [next, width, before] = [0, 0, 0];
+  const widen = setInterval(() => {
+    if (next - before < QUICK) void askOn();
+    before = next;
+  }, WIDER_AFTER);
   const askOn = async () => {
     width += 1;
     while (next < questions.length) {
