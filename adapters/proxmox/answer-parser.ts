@@ -15,6 +15,18 @@ export function parse(text: string): unknown {
   }
 }
 
+const scratch = Buffer.allocUnsafeSlow(2 * PIECE);
+
+/** Joined as bytes: joined texts would be copied once more on the heap. */
+function inBrackets(rows: Buffer): string {
+  const length = rows.length + 2;
+  const list = length <= scratch.length ? scratch : Buffer.allocUnsafe(length);
+  list.write('[');
+  rows.copy(list, 1);
+  list.write(']', length - 1);
+  return list.toString('utf8', 0, length);
+}
+
 /**
  * Parses an answer while it arrives. A long list is taken some rows a turn, so that people's commands overtake it. Where
  * a row ends is guessed: a cut inside a text or an inner list leaves no valid JSON, and is tried again further on.
@@ -61,7 +73,7 @@ export class AnswerParser {
     const from = this.#rows.length === 0 ? LIST.length : 0;
     const cut = bytes.lastIndexOf(BETWEEN_ROWS);
     if (cut < 0 || (from > 0 && bytes.toString('utf8', 0, from) !== LIST)) return 0;
-    const rows = parse(`[${bytes.toString('utf8', from, cut + 1)}]`);
+    const rows = parse(inBrackets(bytes.subarray(from, cut + 1)));
     if (!Array.isArray(rows)) return 0;
     this.#rows.push(rows);
     return cut + 2;

@@ -28,11 +28,14 @@ export function nodesFrom(rows: readonly ResourceRow[]): readonly Node[] {
  */
 export function guestsFrom(rows: readonly ResourceRow[], names: Map<number, string>): readonly Guest[] {
   const up = new Set(nodesFrom(rows).flatMap((node) => (node.online ? [node.name] : [])));
-  const tags = new Map([...new Set(rows.map((row) => row.tags))].map((text) => [text, tagsOf(text)]));
-  return rows
-    .filter((row) => isGuest(row) && !row.template)
-    .map((row) => guestFrom(row, up, names, tags.get(row.tags)))
-    .sort((a, b) => a.vmid - b.vmid);
+  const tags = new Map<string | undefined, Guest['tags']>();
+  const guests: Guest[] = [];
+  for (const row of rows) {
+    if (!isGuest(row) || row.template) continue;
+    if (!tags.has(row.tags)) tags.set(row.tags, tagsOf(row.tags));
+    guests.push(guestFrom(row, up, names, tags.get(row.tags)));
+  }
+  return guests.sort((a, b) => a.vmid - b.vmid);
 }
 
 const isGuest = ({ type }: ResourceRow): boolean => type === 'lxc' || type === 'qemu';

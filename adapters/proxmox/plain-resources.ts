@@ -17,7 +17,20 @@ function isPlain(row: Unread | null): boolean {
   if (row.vmid === undefined && (row.type === 'lxc' || row.type === 'qemu')) return false;
   return (
     (row.template === undefined || row.template === 0 || row.template === 1) &&
-    [row.node, row.status, row.name, row.tags, row.pool, row.lock, row.hastate].every(isText) &&
-    [row.vmid, row.cpu, row.maxcpu, row.mem, row.maxmem, row.disk, row.maxdisk, row.uptime].every(isNumber)
+    isText(row.node) &&
+    isText(row.status) &&
+    isText(row.name) &&
+    isText(row.tags) &&
+    isText(row.pool) &&
+    isText(row.lock) &&
+    isText(row.hastate) &&
+    isNumber(row.vmid) &&
+    isNumber(row.cpu) &&
+    isNumber(row.maxcpu) &&
+    isNumber(row.mem) &&
+    isNumber(row.maxmem) &&
+    isNumber(row.disk) &&
+    isNumber(row.maxdisk) &&
+    isNumber(row.uptime)
   );
 }

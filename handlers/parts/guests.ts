@@ -34,22 +34,19 @@ export async function listGuests(type: GuestType, filter: GuestFilter, context: 
   const [guests, nodes] = await Promise.all([reader.guests(), reader.nodes()]);
   const offline = new Set(nodes.filter((node) => !node.online).map((node) => node.name));
   const shown = guests.filter((guest) => guest.type === type && fits(guest, filter));
-  const running = shown.filter((guest) => statusOf(guest, offline) === 'running').length;
-  const unknown = shown.filter((guest) => statusOf(guest, offline).startsWith('unknown')).length;
+  let [running, unknown] = [0, 0];
+  const rows = shown.map((guest) => {
+    const status = statusOf(guest, offline);
+    if (status === 'running') running += 1;
+    else if (status.startsWith('unknown')) unknown += 1;
+    const memory = status === 'running' ? usedOf(guest.memoryUsed, guest.memoryTotal) : '';
+    return [`${guest.vmid} ${guest.name || '?'}`, status, guest.node, memory, notesOf(guest)];
+  });
   if (shown.length === 0) return noneOf(type, filter, nodes, context);
   return {
     title: `${count(shown.length, LABEL[type])}, ${running} running${unknown ? `, ${unknown} UNKNOWN` : ''}: cluster ${reader.name}`,
     tone: unknown > 0 ? 'warning' : 'plain',
-    table: {
-      columns: ['Guest', 'Status', 'Node', 'Memory', 'Notes'],
-      rows: shown.map((guest) => [
-        `${guest.vmid} ${guest.name || '?'}`,
-        statusOf(guest, offline),
-        guest.node,
-        statusOf(guest, offline) === 'running' ? usedOf(guest.memoryUsed, guest.memoryTotal) : '',
-        notesOf(guest),
-      ]),
-    },
+    table: { columns: ['Guest', 'Status', 'Node', 'Memory', 'Notes'], rows },
     footer: `${root}${NOUN[type]} show ${shown[0]!.vmid} for more`,
   };
 }
@@ -74,6 +71,7 @@ export function statusOf(guest: Guest, offline: ReadonlySet<string>): string {
 }
 
 function notesOf(guest: Guest): string {
+  if (!guest.lock && !guest.hastate) return tagsText(guest.tags);
   const notes = `${guest.lock ? `locked: ${guest.lock} ` : ''}${guest.hastate ? `HA ${guest.hastate} ` : ''}`;
   return (notes + tagsText(guest.tags)).trimEnd();
 }
