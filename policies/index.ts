@@ -135,6 +135,10 @@ class CedarJudge implements Judge {
     });
   }
 
+  isBlind(action: string): boolean {
+    return this.#memory.blind.has(action);
+  }
+
   #early(question: Question, best: Answer): Verdict {
     if (!best.allowed) return this.#denied(question, best);
     return { answer: 'allowed', needs: [], policies: best.policies, why: '' };

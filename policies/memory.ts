@@ -13,7 +13,7 @@ const KEPT = 256;
  * nothing is remembered for that action.
  */
 export class Memory {
-  readonly #blind: ReadonlySet<string>;
+  readonly blind: ReadonlySet<string>;
   readonly #answers = new Map<string, boolean>();
   /** A list asks with the very same person and context for each guest, so its key is made once. */
   #last: { readonly question: Question; readonly key: string } | undefined;
@@ -24,12 +24,12 @@ export class Memory {
       const names = new Set([action.action, ...groupsOf(action.risk)]);
       return !looking.some((constraint) => concerns(constraint, names));
     });
-    this.#blind = new Set(blind.map(({ action }) => action));
+    this.blind = new Set(blind.map(({ action }) => action));
   }
 
   /** The remembered answer, or that of `ask`. */
   answer(question: Question, ask: () => boolean): boolean {
-    if (!this.#blind.has(question.action)) return ask();
+    if (!this.blind.has(question.action)) return ask();
     const key = this.#keyOf(question);
     const known = this.#answers.get(key);
     if (known !== undefined) return known;

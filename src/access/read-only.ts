@@ -126,6 +126,7 @@ export function saysWhoHolds(judge: Judge, readOnly: ReadOnly): Judge {
   return {
     pools: judge.pools,
     allows: (question) => judge.allows(question),
+    isBlind: (action) => judge.isBlind(action),
     decide(question) {
       const verdict = judge.decide(question);
       if (verdict.answer !== 'denied' || !verdict.policies.includes(POLICY)) return verdict;

@@ -115,6 +115,8 @@ export interface Judge {
   decide(question: Question): Verdict;
   /** Cheap yes or no, for filtering lists. */
   allows(question: Question): boolean;
+  /** No policy for this action looks at the resource: one answer holds for a whole list. */
+  isBlind(action: string): boolean;
 }
 
 /** The circumstances before anybody has approved, confirmed or proven anything. */

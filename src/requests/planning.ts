@@ -16,7 +16,7 @@ import { recordsFor } from '../access/visible-records.ts';
 import type { Config } from '../config/schema.ts';
 import type { Place } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
-import type { ClusterConnection, ClusterReader, VisibleCluster } from '../core/cluster.ts';
+import type { ClusterConnection, ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
 import type { ChangeCommand, PlanContext, Records } from '../core/command.ts';
 import type { Defaults } from '../core/defaults.ts';
 import { fail } from '../core/failure.ts';
@@ -91,9 +91,12 @@ export class Planning {
   viewFor(person: Person, place: Place, reader: ClusterReader): VisibleCluster {
     const scene = this.scene(person, place, reader.name);
     const { clusters, judge } = this.#parts;
+    const sees = (guest: Guest) =>
+      judge.allows(question(scene, 'guest.see', 'read', guestResource(reader.name, guest)));
+    let seesAll: boolean | undefined;
     return scopedView(
       reader,
-      (guest) => judge.allows(question(scene, 'guest.see', 'read', guestResource(reader.name, guest))),
+      judge.isBlind('guest.see') ? (guest) => (seesAll ??= sees(guest)) : sees,
       (node) => judge.allows(question(scene, 'node.see', 'read', { type: 'Node', cluster: reader.name, node })),
       (guest, where) => mayRestoreGone(judge, scene, guest, { ...where, clusters: [...clusters.keys()] }),
     );
