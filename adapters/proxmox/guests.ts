@@ -30,8 +30,8 @@ export function guestsFrom(rows: readonly ResourceRow[], names: Map<number, stri
   const up = new Set(nodesFrom(rows).flatMap((node) => (node.online ? [node.name] : [])));
   const tags = new Map<string | undefined, Guest['tags']>();
   const guests: Guest[] = [];
-  for (const row of rows) {
-    if (!isGuest(row) || row.template) continue;
+  for (const row of rows.filter(isGuest)) {
+    if (row.template) continue;
     if (!tags.has(row.tags)) tags.set(row.tags, tagsOf(row.tags));
     guests.push(guestFrom(row, up, names, tags.get(row.tags)));
   }
