@@ -8,6 +8,7 @@ import { openEnrolments } from '../adapters/store/enrolments.ts';
 import type { SealerOf } from '../adapters/store/index.ts';
 import { SecondFactors } from '../adapters/totp/index.ts';
 import { aliases } from '../handlers/aliases.ts';
+import { checks } from '../handlers/checks/index.ts';
 import { automations, commands } from '../handlers/index.ts';
 import { sharedOptions } from '../handlers/parts/options.ts';
 import { type Known, loadPolicies, type PolicyOptions } from '../policies/index.ts';
@@ -160,6 +161,7 @@ export function assemble(parts: OpenParts): Bot {
     defaults: readDefaults(config),
     judge: judgeFor(parts.config),
     commands,
+    checks,
     automations: parts.automations ?? automations,
     sharedOptions,
     aliases,

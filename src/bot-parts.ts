@@ -5,6 +5,7 @@ import { SeenNames } from './access/seen-names.ts';
 import type { Aliases } from './commands/parse.ts';
 import { makeRegistry, type SharedOptions } from './commands/registry.ts';
 import type { Config } from './config/schema.ts';
+import type { Check } from './core/changes/check.ts';
 import type { Chat } from './core/chat.ts';
 import type { Clock } from './core/clock.ts';
 import type { ClusterConnection } from './core/cluster.ts';
@@ -34,6 +35,7 @@ export interface BotParts {
   readonly store: Store;
   readonly judge: Judge;
   readonly commands: readonly Command[];
+  readonly checks: readonly Check[];
   readonly automations: readonly Schedule[];
   readonly sharedOptions: SharedOptions;
   readonly aliases: Aliases;
@@ -70,7 +72,8 @@ export function requestSide(parts: BotParts, outbox: Outbox) {
   const notices = new Notices({ config, store, outbox, clock });
   const secondFactor = new SecondFactor({ config, factors: parts.factors, store, notices, clock, log });
   const factor = (person: string) => secondFactor.enrolled(person);
-  const looking = { readOnly, config, store, judge, clusters, ssh, defaults, github, people, clock, factor };
+  const { checks } = parts;
+  const looking = { readOnly, config, store, judge, checks, clusters, ssh, defaults, github, people, clock, factor };
   const planning = new Planning(looking);
   const override = new Override({ config, store, people, planning, outbox, clock });
   const messages = new RequestMessages({ config, store, people, registry, planning, override, outbox, clock, log });

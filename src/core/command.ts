@@ -10,7 +10,7 @@ import type { Alerts, AlertWriter, Incident, TestSent } from './incident.ts';
 import type { Severity } from './news.ts';
 import type { NodeReader } from './nodes.ts';
 import type { Person, RoleSource } from './person.ts';
-import type { Plan, PlanDraft } from './plan.ts';
+import type { AnyIntent, Intent, Plan, PlanBody } from './plan.ts';
 import type { Verdict } from './policy.ts';
 import type { KeptRecords } from './records-kept.ts';
 import type { AuditEntry, RequestRecord, RunRecord } from './request.ts';
@@ -19,6 +19,7 @@ import type { Enrolment } from './second-factors.ts';
 import type { SystemName } from './systems.ts';
 import type { BotHome, Site } from './where.ts';
 
+export type { PlanBody } from './plan.ts';
 export type { BotHome, Site } from './where.ts';
 
 /**
@@ -130,16 +131,16 @@ export interface ReadCommand<O extends Options = Options> extends Described<O> {
 export type Answered = Card & { readonly offers?: readonly Offer[] };
 
 /** Changes a cluster: plans, is approved, and then exactly the plan runs. */
-export interface ChangeCommand<O extends Options = Options> extends Described<O> {
+export interface ChangeCommand<O extends Options = Options, I extends Intent = AnyIntent> extends Described<O> {
   readonly risk: 'routine' | 'disruptive' | 'destructive';
   /** Raise when the same options mean something else; approvals of older versions do not count. */
   readonly version: number;
   /** Looks, never touches. Throws Failed with the reason when it cannot be done. */
-  plan(options: Values<O>, context: PlanContext): Promise<PlanDraft>;
+  plan(options: Values<O>, context: PlanContext<I>): Promise<PlanBody<I>>;
   /** What people see before anyone approves; the pipeline adds what is missing and the buttons, and puts the request's id where `{run}` stands. */
-  preview(plan: Plan): Card;
+  preview(plan: Plan<I>): Card;
   /** What people see when the run ended well; failures and undos are shown by the pipeline. */
-  result(plan: Plan, run: RunRecord): Answered;
+  result(plan: Plan<I>, run: RunRecord): Answered;
   /** The command that ends what `result` says, on the same target: then `result` is asked again, with `run.over`. */
   readonly until?: string;
 }
@@ -244,7 +245,7 @@ export interface Outage {
   readonly fencedAt?: number;
 }
 
-export interface PlanContext extends AskContext {
+export interface PlanContext<I extends Intent = AnyIntent> extends AskContext {
   /** Only what the asker may see. */
   readonly reader: VisibleCluster;
   /** Everything our token sees: for uniqueness checks only, never to be shown. */
@@ -253,7 +254,7 @@ export interface PlanContext extends AskContext {
   /** Names other requests have reserved ({@link Plan.reserves}); this request's own are not in it. */
   readonly reserved: ReadonlySet<string>;
   /** The approved plan, when planning again before the first step: keep its choices where they still hold. */
-  readonly previous?: Plan;
+  readonly previous?: Plan<I>;
   readonly nodes: NodeReader;
   readonly kept: KeptRecords;
   /** Of a node that is away; undefined: monitoring has never missed it. */
@@ -339,27 +340,14 @@ export interface Records {
   search(filter: AuditFilter): Promise<readonly AuditEntry[]>;
 }
 
-/** A plan as its command writes it: which command and version made it, and for which cluster, is filled in. */
-export type PlanBody = Omit<Plan, 'command' | 'version' | 'cluster'>;
-
-type ChangeDeclaration<O extends Options> = Omit<ChangeCommand<O>, 'plan'> & {
-  plan(options: Values<O>, context: PlanContext): Promise<PlanBody>;
-};
-
-/** Gives a command its exact option types, and its plans what they all say alike. */
+/** Gives a command the exact types of its options, and of the intent of its plans. */
 export function defineCommand<O extends Options>(command: ReadCommand<O>): ReadCommand<O>;
-export function defineCommand<O extends Options>(command: ChangeDeclaration<O>): ChangeCommand<O>;
+export function defineCommand<O extends Options, I extends Intent = AnyIntent>(
+  command: ChangeCommand<O, I>,
+): ChangeCommand<O, I>;
 export function defineCommand<O extends Options>(command: ControlCommand<O>): ControlCommand<O>;
 export function defineCommand<O extends Options>(command: AlertCommand<O>): AlertCommand<O>;
 export function defineCommand<O extends Options>(command: SwitchCommand<O>): SwitchCommand<O>;
-export function defineCommand(command: Command | ChangeDeclaration<Options>): unknown {
-  if (!('plan' in command)) return command;
-  const { name, version } = command;
-  const plan = async (options: Values<Options>, context: PlanContext): Promise<Plan> => ({
-    command: name,
-    version,
-    cluster: context.reader.name,
-    ...(await command.plan(options, context)),
-  });
-  return { ...command, plan };
+export function defineCommand(command: Command): Command {
+  return command;
 }

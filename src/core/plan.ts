@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Fact } from './card.ts';
+import type { Change, ChangedGuest } from './changes/change.ts';
 import type { Effect } from './effects.ts';
 import { canonical, type Json } from './json.ts';
 import type { Probe } from './probe.ts';
@@ -26,7 +27,7 @@ export type { Probe } from './probe.ts';
  * Exactly what will happen, as plain JSON: people approve it, its fingerprint binds their votes to it, and a
  * step can make no call that is not in it.
  */
-export interface Plan {
+export interface Plan<I extends Intent = AnyIntent> {
   /** Name and version of the command that made it. */
   readonly command: string;
   readonly version: number;
@@ -36,8 +37,11 @@ export interface Plan {
   readonly target: Target;
   /** A short phrase, verb first: `Create CT 112 robotoff on ovh1`. Cards put state and result in front. */
   readonly title: string;
-  /** Chosen values people rely on (node, storage, address, limits …). Hashed. */
-  readonly intent: { readonly [key: string]: Json };
+  /**
+   * The values that its command chose and people rely on (node, storage, address, limits …), in a type of that command.
+   * Only the command's own cards read them; checks and policies go by the changes of the steps. Hashed.
+   */
+  readonly intent: I;
   /** Conditions that held when planned and must hold again before the first step. Their codes are hashed. */
   readonly guards: readonly Guard[];
   /** What was seen, for people to judge (ages, free space, uptime). Not hashed. */
@@ -54,7 +58,13 @@ export interface Plan {
    * are part of the plan.
    */
   readonly also?: readonly OtherAction[];
+  /** Every guest that it changes. Hashed. Plans that an earlier version has stored have no such list. */
+  readonly guests?: readonly ChangedGuest[];
 }
+
+/** What the type of a command's intent must be: plain JSON, since it is stored. */
+export type Intent = { readonly [key: string]: Json | undefined };
+export type AnyIntent = Intent;
 
 /** `person` is whom it is about. */
 export interface OtherAction {
@@ -64,13 +74,15 @@ export interface OtherAction {
 }
 
 /** A plan as its command writes it: which command that is, and for which cluster, the pipeline knows itself. */
-export type PlanDraft = Omit<Plan, 'command' | 'version' | 'cluster'> &
-  Partial<Pick<Plan, 'command' | 'version' | 'cluster'>>;
+export type PlanBody<I extends Intent = AnyIntent> = Omit<Plan<I>, 'command' | 'version' | 'cluster' | 'guests'> & {
+  /** How the refusal of a check begins: `CT 103 robotoff was not started`. Without it, the title is used. */
+  readonly refusal?: string;
+};
 
 export const wholePlan = (
   { name, version }: { readonly name: string; readonly version: number },
   cluster: string,
-  draft: PlanDraft,
+  draft: PlanBody,
 ): Plan => ({ command: name, version, cluster, ...draft });
 
 /** `identity` is what makes it this very thing and not a namesake: MAC of net0, snapshot GUID, replication id. */
@@ -98,7 +110,12 @@ export interface Risk {
   readonly code: string;
   /** The consequence, spelled out. */
   readonly says: string;
+  /** The guest that it is a danger for. Without one it is a danger of the whole plan. */
+  readonly vmid?: number;
 }
+
+/** The same danger for another guest is another danger. */
+export const riskKey = ({ code, vmid }: Risk): string => (vmid === undefined ? code : `${vmid}:${code}`);
 
 /** Whether anything of it can be taken back once it is done. */
 export const wayBack = ({ steps }: Pick<Plan, 'steps'>): boolean => steps.some(({ undo = [] }) => undo.length > 0);
@@ -144,6 +161,8 @@ export interface PlannedStep<E extends Effect = Effect> {
   readonly own?: true;
   /** Not begun, or sent again, by a bot that was restarted meanwhile, once this node may run again. */
   readonly whileOff?: OffNode;
+  /** What Proxmox does by itself because of this call, such as the moves of HA when a maintenance begins. */
+  readonly causes?: readonly Change[];
 }
 
 /** A node that somebody saw to be off, or that HA fenced, at that time; epoch seconds. */
@@ -170,19 +189,20 @@ export interface UndoCall {
 }
 
 /**
- * sha256 over what people approve: command and version, cluster, target, intent, guard codes, risk codes, and
+ * sha256 over what people approve: command and version, cluster, target, intent, changed guests, guard codes, risk codes, and
  * every call with its probe and undo. Not over: observations, sayings, ages, run id (still a hole here).
  */
-export function fingerprint(plan: Plan, risks: readonly string[] = plan.risks.map((risk) => risk.code)): string {
+export function fingerprint(plan: Plan, risks: readonly string[] = plan.risks.map(riskKey)): string {
   const hashed = {
     command: plan.command,
     version: plan.version,
     cluster: plan.cluster,
     target: plan.target,
     intent: plan.intent,
+    guests: plan.guests,
     guards: plan.guards.map((guard) => guard.code).sort(),
     risks: [...risks].sort(),
-    steps: plan.steps.map(({ name, call, probe, repeat, settle, undo, alone, goesWith, needs, whileOff }) => ({
+    steps: plan.steps.map(({ name, call, probe, repeat, settle, undo, alone, goesWith, needs, whileOff, causes }) => ({
       name,
       call,
       probe,
@@ -192,6 +212,7 @@ export function fingerprint(plan: Plan, risks: readonly string[] = plan.risks.ma
       goesWith,
       needs,
       whileOff,
+      causes,
       undo: (undo ?? []).map(({ call, probe, needsMarker, settle }) => ({ call, probe, needsMarker, settle })),
     })),
     locks: [...plan.locks].sort(),

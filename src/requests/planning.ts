@@ -14,6 +14,8 @@ import type { ReadOnly } from '../access/read-only.ts';
 import { scopedView } from '../access/visible-cluster.ts';
 import { recordsFor } from '../access/visible-records.ts';
 import type { Config } from '../config/schema.ts';
+import type { Check } from '../core/changes/check.ts';
+import { checkedPlan } from '../core/changes/checked-plan.ts';
 import type { Place } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection, ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
@@ -23,7 +25,7 @@ import { fail } from '../core/failure.ts';
 import type { Github } from '../core/github.ts';
 import type { NodeReader, SshConnection } from '../core/nodes.ts';
 import type { Person } from '../core/person.ts';
-import { type OffNode, type Plan, wholePlan } from '../core/plan.ts';
+import type { OffNode, Plan } from '../core/plan.ts';
 import type { Circumstances, Judge, Need, Resource, Verdict } from '../core/policy.ts';
 import { type RequestRecord, reasonOf, type Vote } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
@@ -36,6 +38,7 @@ export interface PlanningParts {
   readonly config: Config;
   readonly store: Store;
   readonly judge: Judge;
+  readonly checks: readonly Check[];
   readonly clusters: ReadonlyMap<string, ClusterConnection>;
   /** Clusters without SSH access to their nodes have none. */
   readonly ssh: ReadonlyMap<string, Pick<SshConnection, 'reader'>>;
@@ -184,7 +187,7 @@ export class Planning {
         return other ? [{ name, reader: this.viewFor(who.person, who.place, other), nodes: this.nodes(name) }] : [];
       }),
     };
-    return wholePlan(command, who.cluster, await command.plan(values as never, context));
+    return checkedPlan(command, values, context, this.#parts.checks);
   }
 
   /** Second judgement: with the plan, and with the votes there are. */

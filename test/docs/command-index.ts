@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 
 /**
  * `npm run docs` writes handlers/index.ts first: it lists what the folders hold. `ct create` is `ct/create.ts`, a command
- * without a verb stands at the top, schedules have a folder of their own, and `parts/` holds no commands.
+ * without a verb stands at the top, schedules have a folder of their own, and `parts/` and `checks/` hold no commands.
  */
 const folder = new URL('../../handlers/', import.meta.url);
 const file = new URL('index.ts', folder);
@@ -15,7 +15,7 @@ interface Found {
 
 function found(): readonly Found[] {
   return readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter((path) => path.endsWith('.ts') && !/(^|\/)parts\//.test(path) && !NO_COMMANDS.includes(path))
+    .filter((path) => path.endsWith('.ts') && !/(^|\/)parts\/|^checks\//.test(path) && !NO_COMMANDS.includes(path))
     .sort()
     .map((path) => {
       const [, constant] = /^export const (\w+) = /m.exec(readFileSync(new URL(path, folder), 'utf8')) ?? [];

@@ -43,15 +43,13 @@ describe.each(stores.flatMap((store) => engines.map((engine) => ({ store, engine
     expect(effects('stop', 120)).toBe(1);
   });
 
-  test('a request that waits is approved by its old button, asked again where its undo got better, and runs once', async () => {
+  test('a request that waits is approved by its old button, asked again once, and runs once', async () => {
     const { alice, guest, settled, slack, store } = open.world;
     await alice.clicks('Approve', screen('waits'));
-    if (which.store === 'store-7') {
-      await slack.waitFor(async () => (await request('waits'))?.state === 'superseded');
-      expect(effects('create', 100)).toBe(0);
-      await alice.reads('Asked again: the plan changed', 'create CT 100 waits');
-      await alice.clicks('Approve', 'Asked again: the plan changed');
-    }
+    await slack.waitFor(async () => (await request('waits'))?.state === 'superseded');
+    expect(effects('create', 100)).toBe(0);
+    await alice.reads('Asked again: the plan changed', 'create CT 100 waits');
+    await alice.clicks('Approve', 'Asked again: the plan changed');
     await slack.waitFor(async () =>
       (await store.requests({ limit: 5 })).some(({ state, plan }) => state === 'done' && plan.target.vmid === 100),
     );

@@ -1,7 +1,9 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
+import { checks } from '../../handlers/checks/index.ts';
 import { commands } from '../../handlers/index.ts';
 import type { Card } from '../../src/core/card.ts';
+import { checkedPlan } from '../../src/core/changes/checked-plan.ts';
 import type { MenuEntry } from '../../src/core/chat.ts';
 import type {
   BotHome,
@@ -23,7 +25,7 @@ import type { Github } from '../../src/core/github.ts';
 import type { Alerts } from '../../src/core/incident.ts';
 import type { NodeReader } from '../../src/core/nodes.ts';
 import type { Person, RoleSource } from '../../src/core/person.ts';
-import { type Plan, wholePlan } from '../../src/core/plan.ts';
+import type { Plan } from '../../src/core/plan.ts';
 import type { KeptRecords } from '../../src/core/records-kept.ts';
 import type { Enrolment } from '../../src/core/second-factors.ts';
 import { fakeNodes } from './fake-nodes.ts';
@@ -191,7 +193,7 @@ export async function planOf(
     people: async () => around.people ?? [],
     clusters: [{ name: world.name, reader: fakeView(world, around.sees), nodes: around.nodes ?? fakeNodes([]) }],
   };
-  return wholePlan(command, context.reader.name, await command.plan(parse(command, given), context));
+  return checkedPlan(command, parse(command, given), context, checks);
 }
 
 /** The refusal of a plan; fails the test when there is none. */

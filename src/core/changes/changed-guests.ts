@@ -1,0 +1,79 @@
+import type { ClusterReader } from '../cluster.ts';
+import { Failed } from '../failure.ts';
+import type { Guest, GuestDetail } from '../guests.ts';
+import type { Plan } from '../plan.ts';
+import { fewAtOnce } from '../slices.ts';
+import { actionsOf } from './actions.ts';
+import type { ChangedGuest, ChangeOf, GuestAction, GuestChange } from './change.ts';
+
+/** A guest as the cluster lists it, and its configuration where that can be read. */
+export interface ReadGuest {
+  readonly guest: Guest;
+  readonly detail: GuestDetail | undefined;
+}
+
+/** Those of these numbers that exist. */
+export async function readGuests(
+  vmids: ReadonlySet<number>,
+  reader: ClusterReader,
+): Promise<ReadonlyMap<number, ReadGuest>> {
+  if (vmids.size === 0) return new Map();
+  const [guests, templates, nodes] = await Promise.all([reader.guests(), reader.guestTemplates(), reader.nodes()]);
+  const online = new Set(nodes.filter((node) => node.online).map(({ name }) => name));
+  const wanted = [...guests, ...templates].filter(({ vmid }) => vmids.has(vmid));
+  const read = await fewAtOnce(wanted, async (guest) => {
+    const detail = online.has(guest.node) ? await configurationOf(guest, reader) : undefined;
+    return [guest.vmid, { guest, detail }] as const;
+  });
+  return new Map(read);
+}
+
+/** What cannot be read stays unknown, and policies take that for the strictest case. */
+async function configurationOf(guest: Guest, reader: ClusterReader): Promise<GuestDetail | undefined> {
+  try {
+    return await reader.guestConfigured(guest);
+  } catch (error) {
+    if (error instanceof Failed) return undefined;
+    throw error;
+  }
+}
+
+export function changedGuest(
+  cluster: string,
+  { guest, detail }: ReadGuest,
+  changes: readonly GuestChange[],
+  more: readonly GuestAction[],
+): ChangedGuest {
+  const { vmid, type, name, node, pool } = guest;
+  const actions = [...changes.flatMap((change) => actionsOf(change, type)), ...more];
+  const risks = new Map(actions.map(({ action, risk }) => [action, risk]));
+  return {
+    cluster,
+    vmid,
+    type,
+    name,
+    node,
+    tags: (detail ?? guest).tags.toSorted(),
+    pool,
+    protected: detail?.protection ?? 'unknown',
+    identity: detail?.mac,
+    actions: [...risks].map(([action, risk]) => ({ action, risk })),
+  };
+}
+
+/** What a run does to a guest of its own making is part of making it, so no other action is asked about. */
+export function newGuest({ cluster, target }: Plan, { vmid, type, node }: ChangeOf<'create'>): ChangedGuest {
+  const { name, tags = [], pool } = target;
+  return {
+    cluster,
+    vmid,
+    type,
+    name,
+    node,
+    tags,
+    pool,
+    protected: target.protected ?? false,
+    isNew: true,
+    actions: [],
+  };
+}

@@ -1,0 +1,42 @@
+import type { Fact } from '../card.ts';
+import type { PlanContext } from '../command.ts';
+import type { Guest, GuestDetail } from '../guests.ts';
+import type { Guard, Plan, Risk } from '../plan.ts';
+import type { Change, ChangeKind, ChangeOf, GuestAction } from './change.ts';
+
+/** One danger, looked for in every plan that has a change of these kinds. The list is `handlers/checks/index.ts`. */
+export interface Check<K extends ChangeKind = ChangeKind> {
+  /** The name of its file. */
+  readonly name: string;
+  readonly kinds: readonly K[];
+  /** Narrows `kinds`, where only some changes of a kind can meet the danger. */
+  concerns?(change: ChangeOf<K>): boolean;
+  /** Gets at least one change. It throws Failed to refuse the plan. */
+  look(changes: readonly ChangeOf<K>[], context: CheckContext): Promise<Findings>;
+}
+
+export const defineCheck = <K extends ChangeKind>(check: Check<K>): Check => check as unknown as Check;
+
+/** What a check adds to the plan. */
+export interface Findings {
+  readonly guards?: readonly Guard[];
+  readonly risks?: readonly Risk[];
+  readonly observations?: readonly Fact[];
+  /** Policies are also asked about these. The guest counts as changed from then on, even if no step names it. */
+  readonly actions?: readonly (GuestAction & { readonly guest: Guest })[];
+}
+
+export interface CheckContext extends PlanContext {
+  /** As its command wrote it. */
+  readonly plan: Plan;
+  /** All its changes in this cluster, in the order of the steps. */
+  readonly changes: readonly Change[];
+  /** The first part of a refusal: `CT 103 robotoff was not started`. */
+  readonly what: string;
+  /** A changed guest as it is now. There is none for one that the run makes, or that does not exist any more. */
+  guest(vmid: number): Guest | undefined;
+  /** The same with its configuration. There is none either where that cannot be read, as on a node that is off. */
+  configured(vmid: number): GuestDetail | undefined;
+  /** `CT 103 robotoff`, or words that name no guest where the asker may not see it. */
+  label(guest: Pick<Guest, 'type' | 'vmid' | 'name'>): string;
+}

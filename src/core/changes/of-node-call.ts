@@ -1,0 +1,62 @@
+import type { NodeCall } from '../effects.ts';
+import { fail } from '../failure.ts';
+import type { Json } from '../json.ts';
+import type { Change } from './change.ts';
+
+/** What each verb of the node program changes. */
+
+const guestOf = ({ cluster, args }: NodeCall) => ({ cluster, vmid: Number(args['vmid']) });
+const textOf = (value: Json | undefined): string | undefined => (typeof value === 'string' ? value : undefined);
+const hasLines = ({ args }: NodeCall): boolean => Array.isArray(args['lines']) && args['lines'].length > 0;
+
+const restoreFile = (call: NodeCall): readonly Change[] => [
+  { ...guestOf(call), kind: 'restore-file', path: textOf(call.args['path']), inPlace: call.args['overwrite'] === true },
+];
+
+const inHa =
+  (how: 'add' | 'set' | 'remove') =>
+  (call: NodeCall): readonly Change[] => [{ ...guestOf(call), kind: 'ha', how, state: textOf(call.args['state']) }];
+
+const inProxy = (call: NodeCall): readonly Change[] => [{ ...guestOf(call), kind: 'web', as: 'proxy' }];
+
+const VERBS: Readonly<Record<string, (call: NodeCall) => readonly Change[]>> = {
+  'ceph.noout': ({ args }) => [{ kind: 'ceph-noout', enable: args['on'] === true }],
+  'ct.detach': (call) => [{ ...guestOf(call), kind: 'configure', values: {} }],
+  'ct.features': (call) => [{ ...guestOf(call), kind: 'configure', values: { features: 'nesting=1,keyctl=1' } }],
+  'ct.keys.set': (call) => [{ ...guestOf(call), kind: 'access', how: hasLines(call) ? 'give' : 'end' }],
+  'ct.ports': () => [{ kind: 'look' }],
+  'ct.quota': (call) => [{ ...guestOf(call), kind: 'resize-disk', bytes: Number(call.args['mib']) * 1024 ** 2 }],
+  'ct.script': (call) => [{ ...guestOf(call), kind: 'run-script' }],
+  'ct.unlock': (call) => [{ ...guestOf(call), kind: 'unlock' }],
+  // An account without keys lets nobody in. The same verb takes sudo away again.
+  'ct.user.ensure': (call) => [{ ...guestOf(call), kind: 'access', how: call.args['sudo'] === true ? 'give' : 'end' }],
+  'ct.user.remove': (call) => [{ ...guestOf(call), kind: 'access', how: 'end' }],
+  'file.restore': restoreFile,
+  'file.undo': (call) => [{ ...guestOf(call), kind: 'undo-file' }],
+  'file.unpack': restoreFile,
+  'guest.adopt': (call) => [{ ...guestOf(call), kind: 'recover', from: String(call.args['from']), target: call.node }],
+  'ha.add': inHa('add'),
+  'ha.group': ({ args }) => [{ kind: 'ha-rule', name: String(args['group']) }],
+  'ha.remove': inHa('remove'),
+  'ha.rule': ({ args }) => [{ kind: 'ha-rule', name: String(args['rule']) }],
+  'ha.set': inHa('set'),
+  'jump.keys.set': ({ node }) => [{ kind: 'jump-keys', node }],
+  'node.maintenance': ({ node, args }) => [{ kind: 'maintenance', node, enable: args['on'] === true }],
+  'proxy.certificate': inProxy,
+  'proxy.remove': inProxy,
+  'proxy.site': (call) => [
+    ...inProxy(call),
+    { cluster: call.cluster, vmid: Number(call.args['guest']), kind: 'web', as: 'site' },
+  ],
+};
+
+/** A verb that is missing above cannot be planned: nobody could check what it does. */
+export function changesOfNodeCall(call: NodeCall): readonly Change[] {
+  const changes = VERBS[call.verb];
+  if (changes) return changes(call);
+  return fail('internal', {
+    what: 'Nothing was done: an error in Bascule',
+    why: `it is not written down what the verb ${call.verb} changes`,
+    next: 'please report this',
+  });
+}

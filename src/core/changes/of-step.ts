@@ -1,0 +1,120 @@
+import { type Call, isApiCall, type KeepRecord } from '../effects.ts';
+import { fail } from '../failure.ts';
+import type { Plan, PlannedStep } from '../plan.ts';
+import type { Probe } from '../probe.ts';
+import { DRAINS, GRANTS, QUEUE } from '../records-kept.ts';
+import type { Change } from './change.ts';
+import { changesOfNodeCall } from './of-node-call.ts';
+
+/** All that a plan changes, in the order of its steps. It also works for plans that an earlier version has stored. */
+export const changesOf = ({ steps }: Pick<Plan, 'steps'>): readonly Change[] => steps.flatMap(changesOfStep);
+
+/**
+ * A step's probe names the state that the step brings about, and every step has one. So no author can leave a change
+ * out, and a new kind of probe does not compile until it is listed here.
+ */
+export function changesOfStep(step: Pick<PlannedStep, 'call' | 'probe' | 'causes'>): readonly Change[] {
+  const call = isApiCall(step.call) ? step.call : undefined;
+  return [...changesOfProbe(step.probe, call), ...(step.causes ?? [])];
+}
+
+function changesOfProbe(probe: Probe, call: Call | undefined): readonly Change[] {
+  const params = call?.params ?? {};
+  const backup = String(params['ostemplate'] ?? params['archive']);
+  switch (probe.kind) {
+    case 'ct-created':
+      return [{ kind: 'create', vmid: probe.vmid, node: probe.node, type: 'lxc' }];
+    case 'guest-restored':
+      return [{ kind: 'create', vmid: probe.vmid, node: probe.node, type: probe.type, backup }];
+    case 'guest-replaced':
+      return [{ kind: 'replace', vmid: probe.vmid, node: probe.node, type: probe.type, backup }];
+    case 'guest-gone':
+      return [{ kind: 'destroy', vmid: probe.vmid }];
+    case 'guest-running':
+      if (probe.want) return [{ kind: 'start', vmid: probe.vmid, node: probe.node }];
+      return [{ kind: 'stop', vmid: probe.vmid, how: call?.path.endsWith('/shutdown') ? 'shutdown' : 'force' }];
+    case 'guest-task':
+      if (!probe.task.endsWith('reboot')) return unknown(`a task ${probe.task}`);
+      return [{ kind: 'stop', vmid: probe.vmid, how: 'reboot' }];
+    case 'guest-moved':
+      return [{ kind: 'move', vmid: probe.vmid, target: probe.target, running: probe.running }];
+    case 'guest-config':
+      return [{ kind: 'configure', vmid: probe.vmid, values: { [probe.key]: probe.value } }];
+    case 'guest-settings':
+      return [{ kind: 'configure', vmid: probe.vmid, values: probe.values }];
+    case 'disk-size':
+      return [{ kind: 'resize-disk', vmid: probe.vmid, bytes: probe.bytes }];
+    case 'snapshot-exists':
+      return [{ kind: 'snapshot', how: 'create', vmid: probe.vmid, snapshot: probe.snapshot }];
+    case 'snapshot-gone':
+      return [{ kind: 'snapshot', how: 'delete', vmid: probe.vmid, snapshot: probe.snapshot }];
+    case 'snapshot-rolled-back':
+      return [{ kind: 'rollback', vmid: probe.vmid, snapshot: probe.snapshot }];
+    case 'backup-made':
+      return [{ kind: 'back-up', vmid: probe.vmid, storage: probe.storage }];
+    case 'backup-job-takes': {
+      if (!probe.want) return unknown('leaving a backup job');
+      const pool = params['poolid'] === undefined ? undefined : String(params['poolid']);
+      return probe.vmids.map((vmid) => ({ kind: 'join-backup-job', vmid, job: probe.job, pool }));
+    }
+    case 'backup-job-keeps':
+      return [{ kind: 'set-retention', job: probe.job, keep: probe.keep }];
+    case 'replication-exists':
+    case 'replication-stays':
+      return [{ ...ofJob(probe.id), how: 'add', target: probe.target }];
+    case 'replication-gone':
+    case 'replication-removed':
+      return [{ ...ofJob(probe.id), how: 'remove' }];
+    case 'replication-disabled':
+      return [{ ...ofJob(probe.id), how: probe.want ? 'disable' : 'enable' }];
+    case 'replication-ran':
+      return [{ ...ofJob(probe.id), how: 'run' }];
+    case 'ha-entry':
+      return [ofHaEntry(probe, call)];
+    case 'node-power':
+      return [
+        { kind: 'node-off', node: probe.node, reboot: probe.want !== 'off' },
+        ...(probe.goes ?? []).map((vmid) => ({ kind: 'stop', vmid, how: 'with-node' }) as const),
+      ];
+    case 'ceph-noout':
+      return [{ kind: 'ceph-noout', enable: probe.want }];
+    case 'template-there':
+      return [{ kind: 'download-template', node: probe.node }];
+    case 'node-verb':
+      return changesOfNodeCall(probe.call);
+    case 'book':
+      return [ofRecord(probe.call)];
+    // These say only whether something else has settled, and nothing of a call.
+    case 'guest-unused':
+    case 'node-empty':
+      return unknown(`a call that is probed by ${probe.kind}`);
+  }
+}
+
+/** The id of a replication job begins with the number of its guest: `103-0`. */
+const ofJob = (job: string) => ({ kind: 'replication', vmid: Number.parseInt(job, 10), job }) as const;
+
+function ofHaEntry({ of, id, want }: Extract<Probe, { kind: 'ha-entry' }>, call: Call | undefined): Change {
+  if (of !== 'resources') return { kind: 'ha-rule', name: id };
+  const vmid = Number(id.split(':')[1]);
+  if (want === null) return { kind: 'ha', how: 'remove', vmid };
+  return { kind: 'ha', how: call?.method === 'POST' ? 'add' : 'set', vmid, state: want['state'] };
+}
+
+/** Access that waits for a stopped container is given later without another approval, so its record counts as access. */
+function ofRecord({ shelf, key, value }: KeepRecord): Change {
+  const [cluster = '', name = ''] = key.split('/');
+  if (shelf === DRAINS && value !== null) return { kind: 'node-emptied', node: name };
+  if (shelf !== GRANTS && shelf !== QUEUE) return { kind: 'record', shelf };
+  // Of what waits in the queue, a `revoke` ends access and `keys` only takes keys away.
+  const ends = value === null || (typeof value === 'object' && 'kind' in value && value['kind'] !== 'grant');
+  return { kind: 'access', cluster, vmid: Number(name), how: ends ? 'end' : 'give' };
+}
+
+function unknown(what: string): never {
+  return fail('internal', {
+    what: 'Nothing was done: an error in Bascule',
+    why: `it is not written down what ${what} changes`,
+    next: 'please report this',
+  });
+}
