@@ -253,6 +253,8 @@ export interface PlanContext<I extends Intent = AnyIntent> extends AskContext {
   readonly defaults: Defaults;
   /** Names other requests have reserved ({@link Plan.reserves}); this request's own are not in it. */
   readonly reserved: ReadonlySet<string>;
+  /** Plans of the other requests in this cluster that are approved or run, whoever asked: never to be shown. */
+  underWay(): Promise<readonly Plan[]>;
   /** The approved plan, when planning again before the first step: keep its choices where they still hold. */
   readonly previous?: Plan<I>;
   readonly nodes: NodeReader;

@@ -163,6 +163,7 @@ export class Planning {
       });
     const everything = connection.reader();
     const kept = recordsOf(store, people);
+    let underWay: Promise<readonly Plan[]> | undefined;
     const context: PlanContext = {
       asker: who.person,
       clock,
@@ -172,6 +173,7 @@ export class Planning {
       everything,
       defaults: this.defaults(who.cluster),
       reserved: await store.reserved(who.cluster, who.except),
+      underWay: () => (underWay ??= plansUnderWay(store, who.cluster, who.except)),
       ...(who.previous ? { previous: who.previous } : {}),
       nodes: this.nodes(who.cluster),
       outage: (node) => outageOf(store, who.cluster, node),
@@ -245,6 +247,11 @@ export class Planning {
     const also = action === 'approve' || action === 'break-glass' ? (request.plan.also ?? []) : [];
     return strictest([decide(whole), ...also.map((one) => decide({ ...whole, ...one }))]);
   }
+}
+
+async function plansUnderWay(store: Store, cluster: string, except: string | undefined): Promise<readonly Plan[]> {
+  const requests = await store.requests({ cluster, states: ['approved', 'running'], limit: 1000 });
+  return requests.filter(({ id }) => id !== except).map(({ plan }) => plan);
 }
 
 /** What nobody but who asked can give. */

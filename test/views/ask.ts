@@ -190,6 +190,7 @@ export async function planOf(
     findPerson: around.findPerson ?? nobody,
     records: around.records ?? noRecords,
     outage: async () => around.outage,
+    underWay: async () => [],
     people: async () => around.people ?? [],
     clusters: [{ name: world.name, reader: fakeView(world, around.sees), nodes: around.nodes ?? fakeNodes([]) }],
   };
