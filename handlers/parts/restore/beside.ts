@@ -2,7 +2,7 @@ import type { ArchivedGuest } from '../../../src/core/backups.ts';
 import type { Backup, Guest, GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { MARKER, type Plan, type PlannedStep, type Risk } from '../../../src/core/plan.ts';
+import type { Plan, PlannedStep, Risk } from '../../../src/core/plan.ts';
 import { guestLabel, startStep } from '../../../src/core/pve/operations.ts';
 import { restoreStep } from '../../../src/core/pve/restore-operations.ts';
 import { date, dateTimeWithZone, dayNear, size, span } from '../../../src/core/text/format.ts';
@@ -15,6 +15,7 @@ import { holds } from '../token-rights.ts';
 import { mayRestore, mustBeIts, readArchive } from './archive.ts';
 import { briefNumber } from './brief-number.ts';
 import { copyParameters, missingIn, newAddress } from './copy.ts';
+import { copyDescription } from './copy-mark.ts';
 import { jobsFor, numbersWithBackups } from './jobs.ts';
 import { detachStep } from './on-node.ts';
 import { nodeWithBackup, pickBackup } from './pick-backup.ts';
@@ -81,10 +82,9 @@ export type Chosen = Awaited<ReturnType<typeof chooseCopy>>;
 /** What makes the copy; its description tells whoever finds it what it is. */
 export function copySteps(guest: Guest, chosen: Chosen, { asker, zone }: PlanContext): readonly PlannedStep[] {
   const { address, archived, backup, copy, detach, network, pool, room } = chosen;
-  const from = `${guestLabel(guest)} as of ${dateTimeWithZone(backup.at * 1000, zone)}`;
   const params = copyParameters(archived, {
     ...{ type: guest.type, name: copy.name, storage: room.storage.id, network, address, pool },
-    description: `${from}, restored for ${asker.id} by Bascule\n${MARKER}`,
+    description: copyDescription(guest, dateTimeWithZone(backup.at * 1000, zone), asker.id),
   });
   return [restoreStep(copy, backup.volid, params), ...(detach && 'step' in detach ? [detach.step] : [])];
 }

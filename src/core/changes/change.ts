@@ -16,10 +16,17 @@ interface OfGuest {
 
 type Life =
   /** It takes a number and is put on a node. `backup`: it is restored from that volume. */
-  | { readonly kind: 'create'; readonly node: string; readonly type: GuestType; readonly backup?: string }
+  | (Made & { readonly kind: 'create'; readonly backup?: string })
   /** Its disks are deleted, and those of that backup take their place. */
-  | { readonly kind: 'replace'; readonly node: string; readonly type: GuestType; readonly backup: string }
+  | (Made & { readonly kind: 'replace'; readonly backup: string })
   | { readonly kind: 'destroy' };
+
+interface Made {
+  readonly node: string;
+  readonly type: GuestType;
+  /** The parameters of the call, as Proxmox names them. Each wins over the setting of that name in a backup. */
+  readonly given: Readonly<Record<string, string>>;
+}
 
 type Power =
   | { readonly kind: 'start'; readonly node: string }

@@ -21,13 +21,14 @@ export function changesOfStep(step: Pick<PlannedStep, 'call' | 'probe' | 'causes
 function changesOfProbe(probe: Probe, call: Call | undefined): readonly Change[] {
   const params = call?.params ?? {};
   const backup = String(params['ostemplate'] ?? params['archive']);
+  const given = Object.fromEntries(Object.entries(params).map(([key, value]) => [key, String(value)]));
   switch (probe.kind) {
     case 'ct-created':
-      return [{ kind: 'create', vmid: probe.vmid, node: probe.node, type: 'lxc' }];
+      return [{ kind: 'create', vmid: probe.vmid, node: probe.node, type: 'lxc', given }];
     case 'guest-restored':
-      return [{ kind: 'create', vmid: probe.vmid, node: probe.node, type: probe.type, backup }];
+      return [{ kind: 'create', vmid: probe.vmid, node: probe.node, type: probe.type, backup, given }];
     case 'guest-replaced':
-      return [{ kind: 'replace', vmid: probe.vmid, node: probe.node, type: probe.type, backup }];
+      return [{ kind: 'replace', vmid: probe.vmid, node: probe.node, type: probe.type, backup, given }];
     case 'guest-gone':
       return [{ kind: 'destroy', vmid: probe.vmid }];
     case 'guest-running':
