@@ -8,7 +8,6 @@ import { scheduleText } from '../../src/core/pve/calendar-event.ts';
 import { type Keep, keepParameter, keepText } from '../../src/core/pve/retention.ts';
 import { count, date, size } from '../../src/core/text/format.ts';
 import { intentText, previewCard, resultCard } from '../parts/cards.ts';
-import { quorate } from '../parts/checks.ts';
 import { backupJob, retention } from '../parts/options.ts';
 import { seeBackups } from '../parts/privileges.ts';
 import { findBackupJob, jobPath, mayChange, nodeFor } from './parts/job-changes.ts';
@@ -49,7 +48,6 @@ async function plan(
 ): Promise<PlanBody> {
   const { reader, everything } = context;
   const what = `Backup job ${wanted} was not changed`;
-  const guard = quorate(await reader.membership(), what);
   const job = findBackupJob(await everything.backupJobs(), wanted, what);
   const guests = (await withTemplates(everything)).filter((guest) => covers(job, guest));
   const seen = new Set((await withTemplates(reader)).map(({ vmid }) => vmid));
@@ -63,6 +61,7 @@ async function plan(
   const backups = lost.flatMap((each) => each.backups);
   const step = await stepOf(job, keep, context, what);
   return {
+    refusal: what,
     target: { kind: 'cluster', id: reader.name, name: reader.name },
     title: `${backups.length > 0 ? `DELETE ${count(backups.length, 'backup')}: keep` : 'Keep'} ${keepText(keep)} in job ${job.id}`,
     intent: {
@@ -83,7 +82,7 @@ async function plan(
         .digest('hex'),
       through: isNodeCall(step.call) ? step.call.node : null,
     },
-    guards: [guard, { code: `backup-job:${job.id}`, says: `backup job ${job.id} keeps ${keepText(before)}` }],
+    guards: [{ code: `backup-job:${job.id}`, says: `backup job ${job.id} keeps ${keepText(before)}` }],
     observations: lost.map((each) => lostText(each, context)),
     risks:
       backups.length > 0

@@ -7,8 +7,7 @@ import { backupStep, guestLabel } from '../../src/core/pve/operations.ts';
 import { size, span } from '../../src/core/text/format.ts';
 import { jobsIfSeen, newestGood, notBackedUp } from '../parts/backups.ts';
 import { guestTarget, intentText, previewCard, resultCard, staysAsItIs } from '../parts/cards.ts';
-import { quorate, reachable, unlocked } from '../parts/checks.ts';
-import { hasItsDisks } from '../parts/disks.ts';
+import { reachable } from '../parts/checks.ts';
 import { guest, optional, storage } from '../parts/options.ts';
 import { seeBackups } from '../parts/privileges.ts';
 import { idle, mayAddOne, pickStorage, previous, roomFor } from './parts/place.ts';
@@ -59,26 +58,22 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
   const found = await reader.findGuest(wanted.vmid);
   const label = guestLabel(found);
   const what = `${label} was not backed up`;
-  const guards = [
-    quorate(await reader.membership(), what),
-    await reachable(found, context, what),
-    unlocked(found, what),
-  ];
+  await reachable(found, context, what);
   const [detail, storages, able, all] = await Promise.all([
     reader.guestDetail(found),
     everything.storages(found.node),
     reader.canSnapshot(found),
     jobsIfSeen(() => everything.backupJobs()),
   ]);
-  await hasItsDisks(detail, context, what);
   const jobs = (all ?? []).filter((job) => covers(job, found));
   const store = pickStorage(wanted.storage ?? previousStorage(context), jobs, storages, found.node, what);
-  guards.push(await idle(found.node, context, what));
+  const guards = [await idle(found.node, context, what)];
   const stored = await previous(found.vmid, found.node, store, context);
   const last = newestGood(stored);
   await mayAddOne(stored, found.node, store, context, what);
   guards.push(...roomFor(store, last, found.node, what));
   return {
+    refusal: what,
     target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
     title: `Back up ${label} on ${found.node} to ${store.id}`,
     intent: { guest: label, node: found.node, storage: store.id },

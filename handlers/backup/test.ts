@@ -51,6 +51,7 @@ async function plan(guest: Guest, from: string | undefined, context: PlanContext
   const isNewest = from === undefined || from === 'latest';
   const compared = 'step' in services ? await comparePorts(guest, copy, isNewest, context) : { ports: [], steps: [] };
   return {
+    refusal: what,
     target: guestTarget(guest, { identity: detail?.mac ?? archived.mac ?? '' }),
     title: `Test the backup of ${label} on ${copy.node}`,
     intent: {

@@ -1,10 +1,20 @@
 import type { Check } from '../../src/core/changes/check.ts';
+import { disksThere } from './disks-there.ts';
+import { lock } from './lock.ts';
+import { nodeOnline } from './node-online.ts';
+import { production } from './production.ts';
 import { quorum } from './quorum.ts';
+import { quorumMargin } from './quorum-margin.ts';
 
 /** What every plan passes, after its command has made it and again before its run. The first refusal is the one shown. */
 export const checks: readonly Check[] = [
   // Whether anything can be changed now.
   quorum,
+  nodeOnline,
+  lock,
+  disksThere,
+  production,
+  quorumMargin,
 
   // Whether a guest can run where it is put.
 

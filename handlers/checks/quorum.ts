@@ -1,6 +1,7 @@
 import type { Change } from '../../src/core/changes/change.ts';
 import { defineCheck } from '../../src/core/changes/check.ts';
-import { quorate } from '../parts/checks.ts';
+import type { PlanContext } from '../../src/core/command.ts';
+import { fail } from '../../src/core/failure.ts';
 
 /** These write below /etc/pve, or let a guest run that may then run twice. */
 const KINDS = [
@@ -33,5 +34,22 @@ const KINDS = [
 export const quorum = defineCheck({
   name: 'quorum',
   kinds: KINDS,
-  look: async (_changes, { reader, what }) => ({ guards: [quorate(await reader.membership(), what)] }),
+  async look(_changes, context) {
+    await assertQuorum(context, context.what);
+    return { guards: [{ code: 'quorate', says: 'the cluster has quorum' }] };
+  },
+  // A node without quorum lists the others as offline, so a command finds many things amiss that have this one cause.
+  async explain({ kind, what }, { privileges = [] }, context) {
+    if (privileges.length > 0 && (kind === 'unavailable' || kind === 'conflict')) await assertQuorum(context, what);
+  },
 });
+
+async function assertQuorum({ reader }: PlanContext, what: string): Promise<void> {
+  const { quorate, present, needed, asked } = await reader.membership();
+  if (quorate) return;
+  fail('no-quorum', {
+    what,
+    why: `The cluster has no quorum: ${present} of ${needed} needed votes, says ${asked}`,
+    next: 'bring a node or the network link back; until then nothing can be changed',
+  });
+}

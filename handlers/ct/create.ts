@@ -1,4 +1,3 @@
-import type { Membership } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext, type Values } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { type Call, MARKER, type Plan, type PlannedStep, type Risk } from '../../src/core/plan.ts';
@@ -7,11 +6,9 @@ import { addReplicationStep, createCtStep, startStep } from '../../src/core/pve/
 import { downloadTemplateStep } from '../../src/core/pve/template-operations.ts';
 import { mebibytes, size, usedOf } from '../../src/core/text/format.ts';
 import { inside } from '../parts/address.ts';
-import { quorate } from '../parts/checks.ts';
 import * as options from '../parts/options.ts';
 import { diskSpace, onGuests, power, replicateIfReplicated } from '../parts/privileges.ts';
 import { freeJobId } from '../parts/replication-targets.ts';
-import { noSpareNode } from '../parts/risks.ts';
 import { mayReplicate } from '../parts/token-rights.ts';
 import { type NewGuest, newcomers, newcomersIntent } from './parts/create-access.ts';
 import { backupOf } from './parts/create-backup.ts';
@@ -133,8 +130,6 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
   const { reader, defaults } = context;
   const { hostname } = wanted;
   const what = `${hostname} was not created`;
-  const membership = await reader.membership();
-  const quorum = quorate(membership, what);
   await freeHostname(hostname, context, what);
   const chosen = await choose(wanted, context, what);
   const { job, numbered, people, place, size, tags } = chosen;
@@ -144,6 +139,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
   const steps = await stepsOf(chosen, context, what);
   const backup = await backupOf(wanted.backup, { vmid, node, ...pool }, context, what);
   return {
+    refusal: what,
     target: {
       kind: 'guest',
       id: String(vmid),
@@ -157,7 +153,6 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
     title: `Create CT ${vmid} ${hostname} on ${node}`,
     intent: { ...intentOf(chosen, context), ...backup.intent },
     guards: [
-      quorum,
       ...place.guards,
       { code: `vmid-free:${vmid}`, says: `the number ${vmid} is free` },
       { code: `hostname-free:${hostname}`, says: `the name ${hostname} is free` },
@@ -168,11 +163,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
       ...backup.observations,
       ...(job?.unchecked ? [{ label: 'Token rights', value: job.unchecked }] : []),
     ],
-    risks: [
-      ...risks(numbered, chosen.unread, membership, context),
-      ...tooMuch(size.memory, place.node),
-      ...(people?.risks ?? []),
-    ],
+    risks: [...risks(numbered, chosen.unread, context), ...tooMuch(size.memory, place.node), ...(people?.risks ?? [])],
     steps: [...steps, ...backup.steps],
     reserves: [
       `vmid/${reader.name}/${vmid}`,
@@ -272,12 +263,7 @@ async function planJob(vmid: number, target: string, context: PlanContext, what:
   };
 }
 
-function risks(
-  { address }: Numbered,
-  unread: readonly string[],
-  membership: Membership,
-  { defaults }: PlanContext,
-): readonly Risk[] {
+function risks({ address }: Numbered, unread: readonly string[], { defaults }: PlanContext): readonly Risk[] {
   const { gateway } = defaults.ct;
   return [
     ...(inside(address, gateway)
@@ -292,7 +278,6 @@ function risks(
       code: `addresses-unread:${node}`,
       says: `${node} is unreachable: one of its guests may already use ${address.ip}.`,
     })),
-    ...noSpareNode(membership, 'it cannot be started again'),
   ];
 }
 

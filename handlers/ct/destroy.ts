@@ -14,12 +14,11 @@ import { deleteReplicaStep, destroyStep, guestLabel } from '../../src/core/pve/o
 import { span } from '../../src/core/text/format.ts';
 import { newestGood, notBackedUp } from '../parts/backups.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { quorate, reachable, unlocked } from '../parts/checks.ts';
-import { hasItsDisks } from '../parts/disks.ts';
+import { reachable } from '../parts/checks.ts';
 import { attempt, backupText, describe } from '../parts/guests.ts';
 import { confirm, ct, oneOf, optional } from '../parts/options.ts';
 import { onGuests, replicateIfReplicated } from '../parts/privileges.ts';
-import { haServiceOf, prodTag } from '../parts/risks.ts';
+import { haServiceOf } from '../parts/risks.ts';
 import { publishedFact } from '../proxy/parts/published.ts';
 
 const replicas = oneOf(['delete', 'leave'], {
@@ -78,11 +77,7 @@ async function plan({ vmid, confirm: typed, replicas }: Wanted, context: PlanCon
       next: `type its number again: confirm:${guest.vmid}`,
     });
   }
-  const guards = [
-    quorate(await reader.membership(), what),
-    await reachable(guest, context, what),
-    unlocked(guest, what),
-  ];
+  await reachable(guest, context, what);
   const detail = await reader.guestDetail(guest);
   await mayGo(detail, context, what);
   const [service, jobs, states, nodes, backups, disks] = await Promise.all([
@@ -100,6 +95,7 @@ async function plan({ vmid, confirm: typed, replicas }: Wanted, context: PlanCon
   const now = context.clock.now() / 1000;
   const identity = detail.mac ?? '';
   return {
+    refusal: what,
     target: guestTarget(guest, { identity, protected: detail.protection }),
     title: `Destroy ${label} on ${guest.node}`,
     intent: {
@@ -110,7 +106,6 @@ async function plan({ vmid, confirm: typed, replicas }: Wanted, context: PlanCon
       leaves: leaves ? own.map((job) => job.target) : [],
     },
     guards: [
-      ...guards,
       { code: 'guest:stopped', says: 'it is stopped' },
       { code: 'unprotected', says: 'its protection is off' },
     ],
@@ -135,7 +130,6 @@ async function plan({ vmid, confirm: typed, replicas }: Wanted, context: PlanCon
       ...(leaves ? [] : newerElsewhere(own, 'value' in states ? states.value : [], guest.node)),
       ...onlyCopy(detail),
       ...noBackup('value' in backups ? backups.value : undefined, now),
-      ...prodTag(guest),
     ],
     steps: [
       ...(leaves ? [] : own.map((job) => deleteReplicaStep(job, leave))),
@@ -161,7 +155,6 @@ async function mayGo(detail: GuestDetail, context: PlanContext, what: string): P
       next: `if you are sure, on ${detail.node}: pct set ${detail.vmid} --protection 0`,
     });
   }
-  await hasItsDisks(detail, context, what, { orGone: true });
 }
 
 /** Bind mounts stay where they are. */

@@ -3,7 +3,7 @@ import { fail } from '../../src/core/failure.ts';
 import type { Call, Probe } from '../../src/core/plan.ts';
 import { apiPath } from '../../src/core/pve/operations.ts';
 import { guestTarget, intentText, previewCard, resultCard, staysAsItIs } from '../parts/cards.ts';
-import { quorate, reachable, unlocked } from '../parts/checks.ts';
+import { reachable } from '../parts/checks.ts';
 import { ct, hostname } from '../parts/options.ts';
 import { onGuests } from '../parts/privileges.ts';
 import { freeHostname } from './parts/create-names.ts';
@@ -37,11 +37,7 @@ async function plan(wanted: string, hostname: string, context: PlanContext): Pro
   const { node, vmid, name } = guest;
   const what = `${vmid} ${name} was not renamed`;
   if (name === hostname) fail('conflict', { what, why: `It is already called ${hostname}`, next: 'nothing to do' });
-  const guards = [
-    quorate(await reader.membership(), what),
-    await reachable(guest, context, what),
-    unlocked(guest, what),
-  ];
+  await reachable(guest, context, what);
   await freeHostname(hostname, context, what, vmid);
   const { mac, protection } = await reader.guestDetail(guest);
   const call = (name: string): Call => ({
@@ -51,10 +47,11 @@ async function plan(wanted: string, hostname: string, context: PlanContext): Pro
   });
   const probe = (value: string): Probe => ({ kind: 'guest-config', node, type: 'lxc', vmid, key: 'hostname', value });
   return {
+    refusal: what,
     target: guestTarget(guest, { ...(mac ? { identity: mac } : {}), protected: protection }),
     title: `Rename ${vmid} ${name} to ${hostname}`,
     intent: { node, vmid, from: name, hostname },
-    guards,
+    guards: [],
     observations: [{ label: 'State', value: guest.status }],
     risks: [],
     steps: [

@@ -7,7 +7,7 @@ import { guestLabel } from '../../src/core/pve/operations.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import { dateTime } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { quorate, reachable } from '../parts/checks.ts';
+import { reachable } from '../parts/checks.ts';
 import { ct } from '../parts/options.ts';
 
 export const ctUnlock = defineCommand({
@@ -37,7 +37,7 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody> {
   const found = await reader.findGuest(wanted, 'lxc');
   const label = guestLabel(found);
   const what = `${label} was not unlocked`;
-  const guards = [quorate(await reader.membership(), what), await reachable(found, context, what)];
+  await reachable(found, context, what);
   lockedByCreate(found, what);
   withAccess(found, context, what);
   const made = await makerOf(found, context, what);
@@ -54,11 +54,11 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody> {
   // The node looks for running tasks and at the evidence, and throws what it would refuse.
   await nodes.dryRun(call);
   return {
+    refusal: what,
     target: guestTarget(found),
     title: `Unlock ${label} on ${found.node}`,
     intent: { node: found.node, vmid: found.vmid, lock: 'create', run: made.request.id, upid: made.upid ?? null },
     guards: [
-      ...guards,
       { code: 'locked:create', says: 'its lock is that of a create' },
       { code: `killed:${made.request.id}`, says: `run ${made.request.id} made it, and has ended` },
     ],

@@ -7,7 +7,7 @@ import { guestLabel } from '../../src/core/pve/operations.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { count, dateTime, fileSize, span } from '../../src/core/text/format.ts';
 import { guestTarget, intentText, previewCard, resultCard } from '../parts/cards.ts';
-import { quorate, reachable, unlocked } from '../parts/checks.ts';
+import { reachable } from '../parts/checks.ts';
 import { refusedAs } from '../parts/guests.ts';
 import { ct, from, optional, overwrite, path } from '../parts/options.ts';
 import { asked, isProtected, shownPath, split, typedPath } from '../parts/paths.ts';
@@ -64,11 +64,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
   const what = `${shown} was not restored`;
   const guest = await containerOf(wanted.vmid, what, context);
   const label = guestLabel(guest);
-  const guards = [
-    quorate(await reader.membership(), what),
-    await reachable(guest, context, what),
-    unlocked(guest, what),
-  ];
+  await reachable(guest, context, what);
   const found = await restorable(guest, wanted.path, wanted.from, what, context);
   const { version, live, archive } = found;
   // Where nothing is, nothing can be in the way: a deleted file comes back under its own name.
@@ -86,6 +82,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
   await refusedAs(what, () => nodes.dryRun(call), live ? undefined : folderGone(wanted.path));
   const undo: NodeCall = { ...here, verb: 'file.undo', args: { vmid: guest.vmid, run: '{run}' } };
   return {
+    refusal: what,
     target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
     title: `Restore ${shown} of ${label} from ${version.from}`,
     intent: {
@@ -100,7 +97,6 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
       replaces,
     },
     guards: [
-      ...guards,
       archive
         ? { code: `archive:${archive.sha256}`, says: `${version.from} holds the same as when it was read` }
         : {

@@ -8,7 +8,7 @@ import { guestLabel } from '../../src/core/pve/operations.ts';
 import type { RequestRecord, RunRecord } from '../../src/core/request.ts';
 import { dateTime } from '../../src/core/text/format.ts';
 import { guestTarget, intentText, previewCard, resultCard } from '../parts/cards.ts';
-import { quorate, reachable, unlocked } from '../parts/checks.ts';
+import { reachable } from '../parts/checks.ts';
 import { refusedAs } from '../parts/guests.ts';
 import { option } from '../parts/options.ts';
 import { stateText } from '../parts/requests.ts';
@@ -54,11 +54,7 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody> {
   const { request, call, names } = await undoable(wanted, context, what);
   const guest = await sameContainer(request, call, context, what, byHand(names));
   const label = guestLabel(guest);
-  const guards = [
-    quorate(await reader.membership(), what),
-    await reachable(guest, context, what),
-    unlocked(guest, what),
-  ];
+  await reachable(guest, context, what);
   const undo: NodeCall = {
     cluster: reader.name,
     node: guest.node,
@@ -69,6 +65,7 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody> {
   if (nothingToDo(would)) fail('conflict', { what, why: 'It was undone already', next: 'nothing to do' });
   const { identity, protected: isProtected } = guest;
   return {
+    refusal: what,
     target: guestTarget(guest, { ...(identity ? { identity } : {}), protected: isProtected }),
     title: `Undo the restore of ${String(request.plan.intent['path'])} in ${label}`,
     intent: {
@@ -79,7 +76,7 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody> {
       restored: names.restored,
       kept: names.kept ?? null,
     },
-    guards: [...guards, { code: `restore:${request.id}`, says: 'what was restored is untouched since' }],
+    guards: [{ code: `restore:${request.id}`, says: 'what was restored is untouched since' }],
     observations: [
       { label: 'Restored', value: dateTime(request.endedAt ?? request.createdAt, zone) },
       { label: 'From', value: String(request.plan.intent['from']) },

@@ -6,11 +6,10 @@ import { scheduleText } from '../../src/core/pve/calendar-event.ts';
 import { addToHa, haStep, removeFromHa } from '../../src/core/pve/ha-operations.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { guestTarget, intentText, previewCard, resultCard } from '../parts/cards.ts';
-import { quorate, reachable, unlocked } from '../parts/checks.ts';
-import { hasItsDisks } from '../parts/disks.ts';
+import { reachable } from '../parts/checks.ts';
 import { failover, type Holdings, homeText, landings, readHoldings } from '../parts/failover.ts';
 import { guest, homeOptions } from '../parts/options.ts';
-import { haSid, prodTag } from '../parts/risks.ts';
+import { haSid } from '../parts/risks.ts';
 import { haDoer, notMigrating, outlivesItsNode, rehearsed } from './parts/doer.ts';
 import { groupFor, type HomeWish, homeFor, homeRisks, ruleSteps, sparesNewerData } from './parts/home.ts';
 
@@ -50,12 +49,8 @@ async function plan({ vmid, failback = true, ...wish }: Wanted, context: PlanCon
   const label = guestLabel(found);
   const what = `${label} was not put under HA`;
   const membership = await reader.membership();
-  const guards = [
-    quorate(membership, what),
-    await reachable(found, context, what),
-    unlocked(found, what, ['backup', 'snapshot', 'snapshot-delete']),
-    outlivesItsNode(membership, found, what),
-  ];
+  await reachable(found, context, what);
+  const guards = [outlivesItsNode(membership, found, what)];
   const sid = haSid(found);
   const services = await everything.haServices();
   if (services.some((service) => service.sid === sid))
@@ -70,7 +65,6 @@ async function plan({ vmid, failback = true, ...wish }: Wanted, context: PlanCon
     everything.haSetup(),
   ]);
   notMigrating(setup, what);
-  await hasItsDisks(detail, context, what);
   canRunElsewhere(detail, holdings, context, what);
   const state = stateOf(detail, what);
   const home = homeFor(detail, wish, holdings, what);
@@ -86,6 +80,7 @@ async function plan({ vmid, failback = true, ...wish }: Wanted, context: PlanCon
   const steps: readonly PlannedStep[] = group ? [...group.steps, add] : [add, ...ruleSteps(detail, home, setup, doer)];
   await rehearsed(steps, context, what, line);
   return {
+    refusal: what,
     target: guestTarget(found, { ...(detail.mac ? { identity: detail.mac } : {}), protected: detail.protection }),
     title: `Put ${label} under HA`,
     intent: { node: found.node, vmid: found.vmid, state, home: homeText(home), failback },
@@ -96,7 +91,6 @@ async function plan({ vmid, failback = true, ...wish }: Wanted, context: PlanCon
       ...(services.some(({ node, requested }) => node === found.node && requested !== 'ignored')
         ? []
         : firstThere(found.node)),
-      ...prodTag(found),
     ],
     steps,
     reserves: [],

@@ -4,10 +4,10 @@ import type { PlannedStep } from '../../src/core/plan.ts';
 import { haStep, removeFromHa, setHaGroup } from '../../src/core/pve/ha-operations.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { guestTarget, intentText, previewCard, resultCard, staysAsItIs } from '../parts/cards.ts';
-import { quorate, reachable } from '../parts/checks.ts';
+import { reachable } from '../parts/checks.ts';
 import { homeText } from '../parts/failover.ts';
 import { guest } from '../parts/options.ts';
-import { haSid, prodTag } from '../parts/risks.ts';
+import { haSid } from '../parts/risks.ts';
 import { haDoer, rehearsed } from './parts/doer.ts';
 import { ANYWHERE, currentRule } from './parts/home.ts';
 
@@ -38,7 +38,7 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody> {
   const label = guestLabel(found);
   const sid = haSid(found);
   const what = `${label} was not taken out of HA`;
-  const guards = [quorate(await reader.membership(), what), await reachable(found, context, what)];
+  await reachable(found, context, what);
   const [services, setup] = await Promise.all([everything.haServices(), everything.haSetup()]);
   const service = services.find((each) => each.sid === sid);
   if (!service) return fail('conflict', { what, why: 'It is not under HA', next: 'nothing to do' });
@@ -53,15 +53,16 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody> {
   }
   await rehearsed(steps, context, what, line);
   return {
+    refusal: what,
     target: guestTarget(found),
     title: `Take ${label} out of HA`,
     intent: { node: found.node, vmid: found.vmid },
-    guards: [...guards, { code: 'in-ha', says: 'it is under HA' }],
+    guards: [{ code: 'in-ha', says: 'it is under HA' }],
     observations: [
       { label: 'State', value: found.status },
       { label: 'HA may run it on', value: homeText(rule ?? ANYWHERE) },
     ],
-    risks: prodTag(found),
+    risks: [],
     steps,
     reserves: [],
     locks: [`guest/${reader.name}/${found.vmid}`, `ha/${reader.name}`],

@@ -5,10 +5,10 @@ import type { Plan, PlannedStep, Risk } from '../../src/core/plan.ts';
 import { type HaDoer, type HaSettings, haStep, setInHa } from '../../src/core/pve/ha-operations.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { guestTarget, intentText, previewCard, resultCard } from '../parts/cards.ts';
-import { quorate, reachable } from '../parts/checks.ts';
+import { reachable } from '../parts/checks.ts';
 import { failover, type Home, homeText, readHoldings } from '../parts/failover.ts';
 import { guest, haState, homeOptions, optional } from '../parts/options.ts';
-import { haSid, prodTag } from '../parts/risks.ts';
+import { haSid } from '../parts/risks.ts';
 import { haDoer, notMigrating, rehearsed } from './parts/doer.ts';
 import { currentRule, groupFor, type HomeWish, homeFor, homeRisks, ruleSteps, sparesNewerData } from './parts/home.ts';
 
@@ -56,7 +56,7 @@ async function plan({ vmid, failback, state, ...wish }: Wanted, context: PlanCon
   const label = guestLabel(found);
   const sid = haSid(found);
   const what = `HA of ${label} was not changed`;
-  const guards = [quorate(await reader.membership(), what), await reachable(found, context, what)];
+  await reachable(found, context, what);
   const [services, homes, setup] = await Promise.all([
     everything.haServices(),
     everything.haHomes(),
@@ -89,10 +89,11 @@ async function plan({ vmid, failback, state, ...wish }: Wanted, context: PlanCon
   await rehearsed(steps, context, what, line);
   const to = failover(detail, home, holdings).to;
   return {
+    refusal: what,
     target: guestTarget(found, { ...(detail.mac ? { identity: detail.mac } : {}), protected: detail.protection }),
     title: `Change HA of ${label}`,
     intent: { node: found.node, vmid: found.vmid, state: wanted.after, home: homeText(home), failback: back },
-    guards: [...guards, { code: 'in-ha', says: 'it is under HA' }],
+    guards: [{ code: 'in-ha', says: 'it is under HA' }],
     observations: [
       { label: 'So far', value: `${wanted.before}; ${homeText(now)}` },
       {
@@ -104,7 +105,6 @@ async function plan({ vmid, failback, state, ...wish }: Wanted, context: PlanCon
       ...(wanted.after === 'ignored' ? [] : homeRisks(detail, home, holdings, back)),
       ...stateRisks(wanted.after, wanted.before, detail.status),
       ...togetherRisks(now),
-      ...prodTag(found),
     ],
     steps,
     reserves: [],

@@ -10,7 +10,7 @@ import { shutdownStep } from '../../src/core/pve/operations.ts';
 import { DRAINS, drainSchema, readRecords } from '../../src/core/records-kept.ts';
 import { count } from '../../src/core/text/format.ts';
 import { intentText, previewCard, resultCard } from '../parts/cards.ts';
-import { knownNode, online, quorate } from '../parts/checks.ts';
+import { knownNode, online } from '../parts/checks.ts';
 import { keepsConnections } from '../parts/migration/plan.ts';
 import { besideOthers, meanwhile, paceOf, secondsToMove } from '../parts/migration/time.ts';
 import { node, optional, silenceFor, untilTime } from '../parts/options.ts';
@@ -74,8 +74,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
   const found = knownNode(nodes, wanted.node, `${wanted.node} was not emptied`);
   const { name } = found;
   const what = `${name} was not emptied`;
-  const membership = await reader.membership();
-  const guards = [quorate(membership, what), online(found, nodes, what)];
+  const guards = [online(found, nodes, what)];
   const quiet = quietTime(wanted, context, what);
   await noneUnclear(context, what);
   await spared(name, context, what);
@@ -94,6 +93,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
   if (quiet) steps.push(quietStep(name, quiet, context));
   const { running, stopped } = here;
   return {
+    refusal: what,
     target: { kind: 'node', id: name, name, node: name },
     title: `Empty node ${name}`,
     intent: {

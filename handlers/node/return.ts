@@ -10,7 +10,7 @@ import { startStep } from '../../src/core/pve/operations.ts';
 import { DRAINS } from '../../src/core/records-kept.ts';
 import { count } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { knownNode, online, quorate } from '../parts/checks.ts';
+import { knownNode, online } from '../parts/checks.ts';
 import { keepsConnections } from '../parts/migration/plan.ts';
 import { surroundingsOf } from '../parts/migration/read.ts';
 import { migrationTargets } from '../parts/migration/targets.ts';
@@ -61,7 +61,7 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody> {
   const found = knownNode(nodes, wanted, `${wanted} did not return`);
   const { name, hastate } = found;
   const what = `${name} did not return`;
-  const guards = [quorate(await reader.membership(), what), online(found, nodes, what)];
+  const guards = [online(found, nodes, what)];
   await noneUnclear(context, what);
   const away = await drained(name, context);
   const guests = await everything.guests();
@@ -82,6 +82,7 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody> {
   if (steps.length === 0)
     fail('conflict', { what, why: `${name} is not in maintenance, and nothing was moved away`, next: 'nothing to do' });
   return {
+    refusal: what,
     target: { kind: 'node', id: name, name, node: name },
     title: `Return node ${name}`,
     intent: { node: name, drain: away.run ?? null, steps: steps.map((step) => step.name) },

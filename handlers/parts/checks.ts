@@ -1,4 +1,4 @@
-import type { Guest, Membership, Node, Storage } from '../../src/core/cluster.ts';
+import type { Guest, Node, Storage } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Guard } from '../../src/core/plan.ts';
@@ -8,15 +8,6 @@ import { sentence, size } from '../../src/core/text/format.ts';
  * Conditions of a change. Each either holds and returns the guard that says so, or throws the refusal.
  * `what` is the refusal's first part: `robotoff was not created`.
  */
-
-export function quorate(membership: Membership, what: string): Guard {
-  if (membership.quorate) return { code: 'quorate', says: 'the cluster has quorum' };
-  return fail('no-quorum', {
-    what,
-    why: `The cluster has no quorum: ${membership.present} of ${membership.needed} needed votes, says ${membership.asked}`,
-    next: 'bring a node or the network link back; until then nothing can be changed',
-  });
-}
 
 export function knownNode(nodes: readonly Node[], wanted: string, what: string, option = 'node'): Node {
   const found = nodes.find((node) => node.name.toLowerCase() === wanted.toLowerCase());
@@ -40,7 +31,7 @@ export function online(node: Node, nodes: readonly Node[], what: string, option 
   });
 }
 
-/** The guest's own node must be up: otherwise nothing about the guest can be changed or believed. */
+/** The guest's own node must be up. A command calls this before it reads the guest, which would otherwise time out. */
 export async function reachable(guest: Guest, { everything }: PlanContext, what: string): Promise<Guard> {
   const node = (await everything.nodes()).find((candidate) => candidate.name === guest.node);
   if (node?.online) return { code: `node-online:${node.name}`, says: `${node.name} is online` };

@@ -1,5 +1,5 @@
 import type { Card } from '../../src/core/card.ts';
-import type { Guest, HaService, Membership } from '../../src/core/cluster.ts';
+import type { Guest, HaService } from '../../src/core/cluster.ts';
 import type { ChangeCommand, Option, PlanBody, PlanContext } from '../../src/core/command.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -7,12 +7,12 @@ import type { GuestType, Plan, PlannedStep, Risk } from '../../src/core/plan.ts'
 import { guestLabel, rebootStep, shutdownStep, startStep, stopStep } from '../../src/core/pve/operations.ts';
 import { span } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from './cards.ts';
-import { quorate, reachable, unlocked } from './checks.ts';
+import { reachable } from './checks.ts';
 import { hasItsDisks } from './disks.ts';
 import { attempt } from './guests.ts';
 import { ct, optional, timeout, vm } from './options.ts';
 import { power } from './privileges.ts';
-import { haServiceOf, noSpareNode, prodTag } from './risks.ts';
+import { haServiceOf } from './risks.ts';
 
 /** Power of containers and VMs: eight commands that differ in one row of the table below. */
 
@@ -96,12 +96,6 @@ const VERBS: Readonly<Record<Verb, VerbRow>> = {
   },
 };
 
-/** A mounted container starts and stops, and a start is how a hibernated VM wakes up (pve-container 6.1, qemu-server 9.2, source). */
-const PASSES: Readonly<Record<GuestType, Partial<Record<Verb, readonly string[]>>>> = {
-  lxc: { start: ['mounted'], stop: ['mounted'] },
-  qemu: { start: ['suspended'] },
-};
-
 const DEFAULT_SECONDS = { lxc: 60, qemu: 180 } as const;
 const NOUN = { lxc: 'ct', qemu: 'vm' } as const;
 
@@ -147,26 +141,23 @@ async function planPower(
   const row = VERBS[verb];
   const guest = await asItIs(await reader.findGuest(wanted, type), context);
   const what = `${guestLabel(guest)} was not ${row.done}`;
-  const membership = await reader.membership();
-  const guards = [
-    quorate(membership, what),
-    await reachable(guest, context, what),
-    unlocked(guest, what, PASSES[type][verb]),
-  ];
+  await reachable(guest, context, what);
   const service = await haServiceOf(context, guest);
-  // That HA gave up on it comes from this.
-  if (verb === 'start') await hasItsDisks(await reader.guestDetail(guest), context, what);
+  // Missing disks may be why HA gave up on it, and then they are what to mend.
+  if (verb === 'start' && service?.crmState === 'error')
+    await hasItsDisks(await reader.guestDetail(guest), context, what);
   refuseWrongState(guest, verb, service, what);
   return {
+    refusal: what,
     target: guestTarget(guest),
     title: `${row.order} ${guestLabel(guest)} on ${guest.node}`,
     intent: { node: guest.node, seconds: verb === 'shutdown' || verb === 'reboot' ? seconds : null },
-    guards: [...guards, { code: `guest:${row.needs}`, says: `it is ${row.needs}` }],
+    guards: [{ code: `guest:${row.needs}`, says: `it is ${row.needs}` }],
     observations: [
       { label: 'State', value: `${guest.status}${guest.uptime ? ` for ${span(guest.uptime)}` : ''}` },
       { label: 'HA', value: service ? `${service.state ?? service.crmState ?? 'queued'}` : 'no' },
     ],
-    risks: risksOf(guest, verb, service, membership),
+    risks: risksOf(verb, service),
     steps: [row.step(guest, seconds)],
     reserves: [],
     locks: [`guest/${reader.name}/${guest.vmid}`],
@@ -231,13 +222,8 @@ function inError({ node, status, type, vmid }: Guest, verb: Verb, { sid }: HaSer
   });
 }
 
-function risksOf(guest: Guest, verb: Verb, service: HaService | undefined, membership: Membership): readonly Risk[] {
-  if (verb === 'start') return [];
-  return [
-    ...(service ? [{ code: 'ha-managed', says: VERBS[verb].ha }] : []),
-    ...prodTag(guest),
-    ...noSpareNode(membership, 'it cannot be started again'),
-  ];
+function risksOf(verb: Verb, service: HaService | undefined): readonly Risk[] {
+  return service && verb !== 'start' ? [{ code: 'ha-managed', says: VERBS[verb].ha }] : [];
 }
 
 function preview(plan: Plan, row: VerbRow): Card {

@@ -1,8 +1,7 @@
-import type { Guest, HaService, Membership } from '../../src/core/cluster.ts';
+import type { Guest, HaService } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { perObject } from '../../src/core/per-object.ts';
 import type { GuestType, Risk } from '../../src/core/plan.ts';
-import { spareNodes } from './quorum.ts';
 
 /** Dangers that several commands look for. */
 
@@ -25,11 +24,6 @@ const bySid = perObject((services: readonly HaService[]) => Map.groupBy(services
 
 export function haSid(guest: { readonly type: GuestType; readonly vmid: number }): string {
   return `${guest.type === 'lxc' ? 'ct' : 'vm'}:${guest.vmid}`;
-}
-
-export function noSpareNode(membership: Membership, consequence: string): readonly Risk[] {
-  if (membership.members.length <= 1 || spareNodes(membership) > 0) return [];
-  return [{ code: 'quorum-margin-0', says: `The cluster can lose no more nodes: if one fails now, ${consequence}.` }];
 }
 
 const PROD = new Set(['prod', 'production']);

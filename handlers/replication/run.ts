@@ -4,7 +4,6 @@ import { runReplicationStep } from '../../src/core/pve/operations.ts';
 import { count, span } from '../../src/core/text/format.ts';
 import { intentText, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
-import { hasItsDisks } from '../parts/disks.ts';
 import { job } from '../parts/options.ts';
 import { replicate } from '../parts/privileges.ts';
 import { noSecondCopy } from '../parts/second-copy.ts';
@@ -45,7 +44,6 @@ export const replicationRun = defineCommand({
       await reachable(guest, context, what),
       await noSecondCopy(guest, known.job.target, context, what),
     ];
-    await hasItsDisks(await context.reader.guestDetail(guest), context, what);
     const state = await stateOf(known.job, guest, context);
     if (state?.running) {
       fail('conflict', {

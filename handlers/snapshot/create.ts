@@ -3,8 +3,7 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import { createSnapshotStep, guestLabel } from '../../src/core/pve/operations.ts';
 import { guestTarget, intentText, previewCard, resultCard, staysAsItIs } from '../parts/cards.ts';
-import { notReserved, quorate, reachable, unlocked } from '../parts/checks.ts';
-import { hasItsDisks } from '../parts/disks.ts';
+import { notReserved, reachable } from '../parts/checks.ts';
 import { description, guest, newSnapshot, optional } from '../parts/options.ts';
 import { makeSnapshots } from '../parts/privileges.ts';
 import { keepOf } from '../parts/snapshot-retention.ts';
@@ -46,17 +45,12 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
   const found = await reader.findGuest(wanted.vmid);
   const label = guestLabel(found);
   const what = `Snapshot ${name} of ${label} was not created`;
-  const guards = [
-    quorate(await reader.membership(), what),
-    await reachable(found, context, what),
-    unlocked(found, what),
-  ];
+  await reachable(found, context, what);
   const [detail, list, able] = await Promise.all([
     reader.guestDetail(found),
     reader.snapshots(found),
     reader.canSnapshot(found),
   ]);
-  await hasItsDisks(detail, context, what);
   const twin = list.all.find((each) => each.name === name);
   if (twin) {
     fail('conflict', {
@@ -70,6 +64,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
   if (!able) refuseUnable(detail, what);
   const [ground, copies] = [await groundOf(detail, context), await copiesOf(found, context)];
   return {
+    refusal: what,
     target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
     title: `Create snapshot ${name} of ${label} on ${found.node}`,
     intent: {
@@ -80,7 +75,6 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
       copies: targetsOf(copies),
     },
     guards: [
-      ...guards,
       { code: `snapshot-free:${name}`, says: `it has no snapshot ${name}` },
       { code: 'snapshot-possible', says: 'all its disks can be snapshotted' },
     ],

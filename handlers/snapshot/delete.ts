@@ -3,8 +3,7 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import type { Risk } from '../../src/core/plan.ts';
 import { deleteSnapshotStep, guestLabel } from '../../src/core/pve/operations.ts';
 import { guestTarget, intentText, previewCard, resultCard } from '../parts/cards.ts';
-import { quorate, reachable, unlocked } from '../parts/checks.ts';
-import { hasItsDisks } from '../parts/disks.ts';
+import { reachable } from '../parts/checks.ts';
 import { guest, snapshot } from '../parts/options.ts';
 import { makeSnapshots } from '../parts/privileges.ts';
 import { prodTag } from '../parts/risks.ts';
@@ -35,26 +34,22 @@ async function plan(wanted: string, name: string, context: PlanContext): Promise
   const found = await reader.findGuest(wanted);
   const label = guestLabel(found);
   const what = `Snapshot ${name} of ${label} was not deleted`;
-  const guards = [
-    quorate(await reader.membership(), what),
-    await reachable(found, context, what),
-    unlocked(found, what),
-  ];
+  await reachable(found, context, what);
   const [detail, list, copies] = await Promise.all([
     reader.guestDetail(found),
     reader.snapshots(found),
     copiesOf(found, context),
   ]);
-  await hasItsDisks(detail, context, what);
   const known = findSnapshot(list, name, found, what, context);
   notNeeded(copies, await onNode(context.nodes, found), what, context);
   const busy = busyText(copies);
   const written = remark(known.snapshot);
   return {
+    refusal: what,
     target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
     title: `Delete snapshot ${name} of ${label} on ${found.node}`,
     intent: { guest: label, node: found.node, snapshot: name, at: known.snapshot.at },
-    guards: [...guards, known.guard],
+    guards: [known.guard],
     observations: [
       { label: 'Snapshot', value: ageOf(known.snapshot, context) },
       { label: 'Made by', value: madeBy(known.snapshot) },

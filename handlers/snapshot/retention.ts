@@ -7,7 +7,6 @@ import { createSnapshotStep, deleteSnapshotStep, guestLabel } from '../../src/co
 import type { RunRecord } from '../../src/core/request.ts';
 import { count } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { quorate } from '../parts/checks.ts';
 import { option, shown } from '../parts/options/define.ts';
 import { guest, optional } from '../parts/options.ts';
 import { makeSnapshots } from '../parts/privileges.ts';
@@ -67,20 +66,20 @@ async function plan(
       next: `an admin adds some under house.snapshots; or create one yourself: ${root}snapshot create`,
     });
   }
-  const quorum = quorate(await reader.membership(), WHAT);
   const only = wanted === undefined ? undefined : await reader.findGuest(wanted);
   const work = await snapshotWork(only ? [only] : await reader.guests(), { ...context, spared: keep ?? [] });
   if (work.guests.length === 0) refuseIdle(work, only && guestLabel(only));
   const steps = work.guests.flatMap(stepsOf);
   const made = work.guests.reduce((sum, { make }) => sum + make.length, 0);
   return {
+    refusal: WHAT,
     target: await targetOf(only, context),
     title: `Scheduled snapshots: create ${made}, delete ${steps.length - made}`,
     intent: {
       items: work.guests.flatMap(itemsOf),
       table: work.guests.map(row),
     },
-    guards: [quorum, ...online(work.guests), ...work.guests.flatMap(guardsOf)],
+    guards: [...online(work.guests), ...work.guests.flatMap(guardsOf)],
     observations: [
       ...(work.left.length > 0 ? [{ label: 'Not now', value: shortened(work.left) }] : []),
       ...(work.later > 0 ? [{ label: 'Later', value: count(work.later, 'more guest') }] : []),

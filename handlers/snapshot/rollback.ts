@@ -7,12 +7,11 @@ import { deleteSnapshotStep, guestLabel, rollbackStep, startStep } from '../../s
 import type { RunRecord } from '../../src/core/request.ts';
 import { count, span } from '../../src/core/text/format.ts';
 import { guestTarget, intentText, previewCard, resultCard } from '../parts/cards.ts';
-import { quorate, reachable, unlocked } from '../parts/checks.ts';
-import { hasItsDisks } from '../parts/disks.ts';
+import { reachable } from '../parts/checks.ts';
 import { attempt, backupText, describe } from '../parts/guests.ts';
 import { guest, optional, snapshot, yesNo } from '../parts/options.ts';
 import { onGuests } from '../parts/privileges.ts';
-import { haServiceOf, prodTag } from '../parts/risks.ts';
+import { haServiceOf } from '../parts/risks.ts';
 import { scheduledAs } from '../parts/snapshot-retention.ts';
 import {
   ageOf,
@@ -67,11 +66,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
   const found = await reader.findGuest(wanted.vmid);
   const label = guestLabel(found);
   const what = `${label} was not rolled back`;
-  const guards = [
-    quorate(await reader.membership(), what),
-    await reachable(found, context, what),
-    unlocked(found, what),
-  ];
+  await reachable(found, context, what);
   const [detail, list, copies, service, backups, node] = await Promise.all([
     reader.guestDetail(found),
     reader.snapshots(found),
@@ -80,7 +75,6 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
     attempt(() => reader.backups(found)),
     onNode(context.nodes, found),
   ]);
-  await hasItsDisks(detail, context, what);
   const known = findSnapshot(list, wanted.snapshot, found, what, context);
   const ground = await groundOf(detail, context);
   const newer = newerOnes(list, known.snapshot, ground, found, what, context);
@@ -91,10 +85,11 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
   const now = context.clock.now() / 1000;
   const busy = busyText(copies);
   return {
+    refusal: what,
     target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
     title: `Roll ${label} on ${found.node} back to snapshot ${wanted.snapshot}`,
     intent: { guest: label, node: found.node, snapshot: wanted.snapshot, at: known.snapshot.at, afterwards },
-    guards: [...guards, known.guard, ...newer.guards],
+    guards: [known.guard, ...newer.guards],
     observations: [
       { label: 'Snapshot', value: ageOf(known.snapshot, context) },
       { label: 'It has', value: overview(list, context) },
@@ -113,7 +108,6 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
       ...(found.status === 'stopped' ? [] : [{ code: 'running', says: 'It runs now, and is forced off first.' }]),
       ...haRisk(service, found),
       ...basesLost(copies, known.snapshot, ground, node, context),
-      ...prodTag(found),
     ],
     steps: [
       ...newer.scheduled.map(({ name, at }) => ({ ...deleteSnapshotStep(found, name, at), name: `delete-${name}` })),

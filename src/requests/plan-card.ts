@@ -41,7 +41,7 @@ export function planCard(request: RequestRecord, scene: CardScene): Card {
   const { plan } = request;
   const preview = scene.command?.preview(plan) ?? { title: plan.title, tone: 'plain' as const };
   const said = new Set(preview.lines ?? []);
-  const risks = plan.risks.map((risk) => risk.says).filter((line) => !said.has(line));
+  const risks = [...new Set(plan.risks.map((risk) => risk.says))].filter((line) => !said.has(line));
   const reason = reasonOf(request);
   const isTold = reason === '' || preview.facts?.some(({ value }) => value === reason);
   // What a person is to type about this very request: its id is not known where the preview is made.

@@ -70,11 +70,12 @@ describe('risks', () => {
     expect(codes(await planOf('replication remove', { job: '103-0' }, world))).toEqual([]);
   });
 
-  test('disabling a job asks no node anything, so that a rescue is fast while nodes are down', async () => {
+  test('disabling a job asks no node that is down, so that a rescue is fast', async () => {
     const world = fourNodes();
-    world.nodes[2] = { ...world.nodes[2]!, online: false };
-    await planOf('replication disable', { job: '103-0' }, world);
-    expect([...new Set(world.asked)].sort()).toEqual(['findGuest', 'membership', 'replicationJobs']);
+    world.nodes[0] = { ...world.nodes[0]!, online: false };
+    const plan = await planOf('replication disable', { job: '103-0' }, world);
+    expect(world.asked.filter((name) => /Detail|Configured|State|storages|disksOf/.test(name))).toEqual([]);
+    expect(plan.guests).toMatchObject([{ vmid: 103, protected: 'unknown' }]);
   });
 
   test('enabling a job that has not run from this side warns that it overwrites the target', async () => {

@@ -8,7 +8,6 @@ import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { keepText } from '../../../src/core/pve/retention.ts';
 import { count } from '../../../src/core/text/format.ts';
 import { guestTarget } from '../../parts/cards.ts';
-import { quorate } from '../../parts/checks.ts';
 import { findBackupJob, joinStep } from './job-changes.ts';
 import { joinPoolStep } from './pool.ts';
 
@@ -21,7 +20,6 @@ export interface WantedCover {
 export async function coverPlan(wanted: WantedCover, context: PlanContext): Promise<PlanBody> {
   const { reader, everything } = context;
   const what = wanted.vmid ? `${wanted.vmid.join(', ')}: no backup job was changed` : 'No backup job was changed';
-  const guard = quorate(await reader.membership(), what);
   const jobs = await everything.backupJobs();
   const asked = wanted.vmid
     ? await Promise.all(wanted.vmid.map((each) => reader.findGuest(each)))
@@ -36,6 +34,7 @@ export async function coverPlan(wanted: WantedCover, context: PlanContext): Prom
     only && others.length === 0 ? guestTarget(only) : { kind: 'cluster', id: reader.name, name: reader.name };
   const who = others.length === 0 ? guestLabel(only!) : count(joining.length, 'guest');
   return {
+    refusal: what,
     target,
     title: `Add ${who} to backup job ${job.id}`,
     intent: {
@@ -46,7 +45,7 @@ export async function coverPlan(wanted: WantedCover, context: PlanContext): Prom
       keep: job.keep ? keepText(job.keep) : 'as the storage says',
       through: isNodeCall(step.call) ? step.call.node : null,
     },
-    guards: [guard, { code: `backup-job:${job.id}`, says: `backup job ${job.id} is enabled` }],
+    guards: [{ code: `backup-job:${job.id}`, says: `backup job ${job.id} is enabled` }],
     observations: [
       { label: 'Guests', value: joining.map(({ vmid, name }) => `${vmid} ${name}`).join(', ') },
       ...(job.comment ? [{ label: 'The job says', value: job.comment }] : []),

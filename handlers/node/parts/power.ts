@@ -16,7 +16,7 @@ import { DRAINS } from '../../../src/core/records-kept.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { count, duration, span } from '../../../src/core/text/format.ts';
 import { intentText, previewCard, resultCard } from '../../parts/cards.ts';
-import { knownNode, online, quorate } from '../../parts/checks.ts';
+import { knownNode, online } from '../../parts/checks.ts';
 import { node, optional } from '../../parts/options.ts';
 import { power } from '../../parts/privileges.ts';
 import { returnOffer } from './drained.ts';
@@ -66,7 +66,7 @@ async function plan(
   const { name, uptime } = found;
   const what = `${name} was not ${done}`;
   const membership = await reader.membership();
-  const guards = [quorate(membership, what), online(found, nodes, what)];
+  const guards = [online(found, nodes, what)];
   await noneUnclear(context, what);
   const here = await guestsOn(name, context);
   noneBusy(here, what);
@@ -77,6 +77,7 @@ async function plan(
   const sole = membership.members.length === 1;
   const emptied = (await context.kept.entry(DRAINS, `${reader.name}/${name}`)) !== undefined;
   return {
+    refusal: what,
     target: { kind: 'node', id: name, name, node: name },
     title: `${order} node ${name}`,
     intent: { node: name, guests: vmids, ...(sole ? { sole } : {}), ...(emptied ? { emptied } : {}) },

@@ -2,16 +2,14 @@ import type { Fact } from '../../../src/core/card.ts';
 import type { GuestDetail, GuestType, ReplicationJob } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { Risk } from '../../../src/core/plan.ts';
 import { migrateStep } from '../../../src/core/pve/migration.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { size, span } from '../../../src/core/text/format.ts';
 import { guestTarget } from '../cards.ts';
-import { knownNode, quorate, reachable, unlocked } from '../checks.ts';
-import { hasItsDisks } from '../disks.ts';
+import { knownNode, reachable } from '../checks.ts';
 import { attempt } from '../guests.ts';
 import { reasons } from '../reasons.ts';
-import { noSpareNode, prodTag, serviceOf } from '../risks.ts';
+import { serviceOf } from '../risks.ts';
 import type { Place, Surroundings } from './parts.ts';
 import { surroundingsOf } from './read.ts';
 import { migrationTargets } from './targets.ts';
@@ -32,14 +30,11 @@ export async function planMigration(type: GuestType, wanted: Wanted, context: Pl
   const found = await reader.findGuest(wanted.vmid, type);
   const label = guestLabel(found);
   const what = `${label} was not moved`;
-  const membership = await reader.membership();
-  const guards = [quorate(membership, what), await reachable(found, context, what)];
+  await reachable(found, context, what);
   const guest = await reader.guestDetail(found);
-  guards.push(unlocked(guest, what));
   if (guest.status === 'unknown') {
     fail('unavailable', { what, why: `${guest.node} does not report whether it runs`, next: 'try again in a minute' });
   }
-  await hasItsDisks(guest, context, what);
   const around = await surroundingsOf(guest, context);
   notCopying(guest, around, what);
   const place = await choose(wanted.target, guest, around, context, what);
@@ -48,11 +43,11 @@ export async function planMigration(type: GuestType, wanted: Wanted, context: Pl
   const running = guest.status !== 'stopped';
   const managed = serviceOf(guest, around.services) !== undefined;
   return {
+    refusal: what,
     target: guestTarget(guest, { ...(guest.mac ? { identity: guest.mac } : {}) }),
     title: `Move ${label} from ${guest.node} to ${target}`,
     intent: { from: guest.node, to: target, running, managed, replica: place.replica?.id ?? null },
     guards: [
-      ...guards,
       { code: `node-online:${target}`, says: `${target} is online` },
       { code: `takes:${target}`, says: `${target} has the storages, the room and the memory for it` },
     ],
@@ -62,11 +57,7 @@ export async function planMigration(type: GuestType, wanted: Wanted, context: Pl
       ...shorterWay(guest, place, around),
       ...afterwards(guest, place, managed, around.jobs),
     ],
-    risks: [
-      ...place.risks,
-      ...prodTag(guest),
-      ...(running && type === 'lxc' ? noSpareNode(membership, 'it cannot be started again') : ([] as Risk[])),
-    ],
+    risks: place.risks,
     steps: [
       migrateStep(guest, {
         ...{ target, running, managed },

@@ -7,7 +7,6 @@ import { guestLabel, startStep, switchReplicationStep } from '../../../src/core/
 import { clock, span } from '../../../src/core/text/format.ts';
 import { guestTarget } from '../cards.ts';
 import { knownNode, online } from '../checks.ts';
-import { prodTag } from '../risks.ts';
 import { linesToStart } from './by-hand.ts';
 import { type Copy, copyOn, tiedTo } from './copies.ts';
 import { hasQuorum, isSilent, notInHa, proofThatOff } from './proof.ts';
@@ -44,6 +43,7 @@ export async function planRecovery(type: GuestType, wanted: Wanted, context: Pla
   await context.nodes.dryRun(take.call as NodeCall);
   const paused = jobs.filter(({ disabled }) => !disabled);
   return {
+    refusal: what,
     target: guestTarget(guest, identity(copy)),
     title: `Start ${label} on ${to} instead of ${from}`,
     intent: { from, to, ...proven, copy: copy.taken ?? null, replication: jobs.map(({ id }) => id).sort(), lock },
@@ -52,7 +52,7 @@ export async function planRecovery(type: GuestType, wanted: Wanted, context: Pla
       { label: `Why ${from} is off`, value: proven.proof },
       { label: `Disks on ${to}`, value: ageOf(copy, context) },
     ],
-    risks: [...lost(copy, from, zone), ...newer, ...needsThere(copy, from), ...prodTag(guest)],
+    risks: [...lost(copy, from, zone), ...newer, ...needsThere(copy, from)],
     steps: [
       ...paused.map((job) => pauseStep(job, from)),
       { ...take, whileOff },

@@ -5,11 +5,9 @@ import type { GuestType, Risk } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { growDiskStep, sizesStep } from '../../../src/core/pve/size-operations.ts';
 import { guestTarget } from '../cards.ts';
-import { quorate, reachable, unlocked } from '../checks.ts';
-import { hasItsDisks } from '../disks.ts';
+import { reachable } from '../checks.ts';
 import { ct, type DiskSize, diskSize, memory, newCores, optional, swap, vm, volume } from '../options.ts';
 import { diskSpace, onGuests } from '../privileges.ts';
-import { prodTag } from '../risks.ts';
 import { facts, preview, result, sizeWords } from './cards.ts';
 import { chooseDisk, type NewDisk, newDisk, roomToGrow } from './disk.ts';
 import { shrinkStep } from './shrink.ts';
@@ -73,9 +71,8 @@ async function plan(type: GuestType, wish: Wish, context: PlanContext): Promise<
   const found = await reader.findGuest(wish.vmid, type);
   const what = `${guestLabel(found)} was not resized`;
   namesSomething(found.vmid, type, wish, what);
-  const reached = [quorate(await reader.membership(), what), await reachable(found, context, what)];
+  await reachable(found, context, what);
   const guest = await reader.guestDetail(found);
-  const guards = [...reached, unlocked(guest, what)];
   const [settings, node] = await Promise.all([reader.settings(guest), reader.node(guest.node)]);
   const { sizes, before, waits } = newSizes(guest, wished(wish), settings);
   if (typeof sizes['cores'] === 'number') coresFit(guest, sizes['cores'], settings, node, what);
@@ -88,6 +85,7 @@ async function plan(type: GuestType, wish: Wish, context: PlanContext): Promise<
   const room = changesDisk && !smaller ? await roomToGrow(guest, disk, context, what) : [];
   const words = sizeWords(sizes, changesDisk ? disk : undefined);
   return {
+    refusal: what,
     target: guestTarget(guest, { ...(guest.mac ? { identity: guest.mac } : {}), protected: guest.protection }),
     title: `Resize ${guestLabel(guest)}: ${words.join(', ')}`,
     intent: {
@@ -98,9 +96,9 @@ async function plan(type: GuestType, wish: Wish, context: PlanContext): Promise<
         ? { disk: disk.disk.key, volume: disk.disk.volid, bytes: disk.to, smaller: smaller !== undefined }
         : {}),
     },
-    guards: [...guards, ...room],
+    guards: room,
     observations: facts(guest, sizes, before, changesDisk ? disk : undefined),
-    risks: [...risksOf(guest, sizes['memory'], node), ...(changesDisk ? prodTag(guest) : [])],
+    risks: risksOf(guest, sizes['memory'], node),
     steps: [
       ...(Object.keys(sizes).length > 0 ? [sizesStep(guest, sizes, before)] : []),
       // Last, since nothing takes back a larger one.
@@ -139,6 +137,5 @@ async function diskOf(
   what: string,
 ): Promise<NewDisk | undefined> {
   if (!wish.disk) return undefined;
-  await hasItsDisks(guest, context, what);
   return newDisk(guest, chooseDisk(guest, wish.volume, what), wish.disk, context, what);
 }

@@ -9,7 +9,7 @@ import { date, dateTimeWithZone, dayNear, size, span } from '../../../src/core/t
 import { chooseNumber, freeHostname, takenAddresses } from '../../ct/parts/create-names.ts';
 import { isGood } from '../backups.ts';
 import { guestTarget } from '../cards.ts';
-import { knownNode, online, quorate } from '../checks.ts';
+import { knownNode, online } from '../checks.ts';
 import { attempt } from '../guests.ts';
 import { holds } from '../token-rights.ts';
 import { mayRestore, mustBeIts, readArchive } from './archive.ts';
@@ -40,7 +40,6 @@ export interface Wanted {
 /** All that was asked for or follows from it, each found free and possible. */
 export async function chooseCopy(guest: Guest, wanted: Wanted, context: PlanContext, what: string) {
   const { reader, everything } = context;
-  const quorum = quorate(await reader.membership(), what);
   const nodes = await reader.nodes();
   const node = knownNode(nodes, wanted.node ?? (await nodeWithBackup(guest, nodes, context)), what);
   const up = online(node, nodes, what);
@@ -73,7 +72,7 @@ export async function chooseCopy(guest: Guest, wanted: Wanted, context: PlanCont
   const jobs = await jobsFor({ ...copy, pool }, context);
   return {
     ...{ archived, backup, copy, detach, detail, jobs, missing, pool, room, address: numbered.address },
-    ...{ start: wanted.start ?? false, network: wanted.network ?? false, guards: [quorum, up, ...room.guards] },
+    ...{ start: wanted.start ?? false, network: wanted.network ?? false, guards: [up, ...room.guards] },
   };
 }
 
@@ -109,9 +108,11 @@ export function heldFor({ address, backup, copy: { name, vmid }, guards }: Chose
 
 export async function planBeside(guest: Guest, wanted: Wanted, context: PlanContext): Promise<PlanBody> {
   const label = guestLabel(guest);
-  const chosen = await chooseCopy(guest, wanted, context, `${label} was not restored`);
+  const what = `${label} was not restored`;
+  const chosen = await chooseCopy(guest, wanted, context, what);
   const { archived, backup, copy, detail, room, start } = chosen;
   return {
+    refusal: what,
     target: guestTarget(guest, { identity: detail?.mac ?? archived.mac ?? '' }),
     title: `Restore ${wanted.gone ? '' : 'a copy of '}${label} on ${copy.node}, as ${copy.vmid} ${copy.name}`,
     intent: { ...intentOf(label, chosen), ...(wanted.gone ? { gone: true } : {}) },

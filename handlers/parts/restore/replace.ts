@@ -13,9 +13,8 @@ import { freeHostname, takenAddresses } from '../../ct/parts/create-names.ts';
 import { bareIp } from '../address.ts';
 import { jobsIfSeen, newestGood, notBackedUp } from '../backups.ts';
 import { guestTarget } from '../cards.ts';
-import { knownNode, notReserved, online, quorate, unlocked } from '../checks.ts';
-import { hasItsDisks } from '../disks.ts';
-import { haServiceOf, prodTag } from '../risks.ts';
+import { knownNode, notReserved, online } from '../checks.ts';
+import { haServiceOf } from '../risks.ts';
 import { mayRestore, mustBeIts, readArchive } from './archive.ts';
 import { damaged, type Wanted } from './beside.ts';
 import { diskText, ownDisks } from './copy.ts';
@@ -51,7 +50,7 @@ async function planOver(guest: Guest, wanted: Wanted, context: PlanContext, what
   if (wanted.node !== undefined && wanted.node !== guest.node)
     fail('bad-input', { what, why: `It is on ${guest.node}`, next: 'leave node: out, and move it afterwards' });
   const detail = await reader.guestDetail(guest);
-  const guards = [unlocked(guest, what), ...(await mayBeReplaced(detail, context, what))];
+  const guards = await mayBeReplaced(detail, context, what);
   const source = await chooseSource(guest, detail, wanted, context, what);
   const safety = await safetyBackup(detail, source.backup.storage, context, what);
   const identity = detail.mac ?? '';
@@ -62,6 +61,7 @@ async function planOver(guest: Guest, wanted: Wanted, context: PlanContext, what
     : await keepOldCopies(guest, { node: guest.node, storage: source.storage }, context);
   const at = dayNear(backup.at * 1000, context.clock.now(), context.zone);
   return {
+    refusal: what,
     target: guestTarget(guest, { identity, protected: detail.protection }),
     title: `Replace ${guestLabel(guest)} on ${guest.node} with its backup of ${at}`,
     intent: {
@@ -72,7 +72,7 @@ async function planOver(guest: Guest, wanted: Wanted, context: PlanContext, what
     },
     guards: [...source.guards, ...guards, ...safety.guards],
     observations: [{ label: 'Backup', value: `${at}, on ${backup.storage}` }],
-    risks: [...(await lostWith(detail, at, copies.jobs.length > 0, context)), ...source.risks, ...prodTag(guest)],
+    risks: [...(await lostWith(detail, at, copies.jobs.length > 0, context)), ...source.risks],
     steps: [
       ...copies.steps,
       ...safety.steps,
@@ -101,6 +101,7 @@ async function planBack(guest: Guest, wanted: Wanted, context: PlanContext, what
   const description = `Restored from its backup of ${at} for ${asker.id} by Bascule\n${MARKER}`;
   const service = (await everything.haServices()).find(({ sid }) => sid === `${type === 'lxc' ? 'ct' : 'vm'}:${vmid}`);
   return {
+    refusal: what,
     target: guestTarget(guest, { identity: archived.mac ?? '' }),
     title: `Restore ${guestLabel(guest)} on ${copy.node}, with its old number`,
     intent: { ...intentOf({ ...guest, node: copy.node }, source, wanted), back: true, ...copiesIntent(copies) },
@@ -136,7 +137,6 @@ async function chooseSource(
   what: string,
 ): Promise<Source> {
   const { everything, reader } = context;
-  const quorum = quorate(await reader.membership(), what);
   const nodes = await reader.nodes();
   const node = knownNode(nodes, wanted.node ?? guest.node, what);
   const up = online(node, nodes, what);
@@ -164,7 +164,7 @@ async function chooseSource(
       archived,
       backup,
       storage: room.storage,
-      guards: [quorum, up, ...room.guards],
+      guards: [up, ...room.guards],
       risks: [...room.risks, ...damaged(backup)],
     },
     params: paramsOf(guest, archived, room.storage.id, wanted.storage === undefined ? storages : []),
@@ -238,7 +238,6 @@ async function mayBeReplaced(detail: GuestDetail, context: PlanContext, what: st
       why: 'HA wants it to run, and could start it half restored',
       next: `first: {root}ha set vmid:${vmid} state:stopped`,
     });
-  await hasItsDisks(detail, context, what, { orGone: true });
   return [
     { code: 'guest:stopped', says: 'it is stopped' },
     { code: 'unprotected', says: 'its protection is off' },

@@ -3,8 +3,7 @@ import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { addReplicationStep, guestLabel } from '../../../src/core/pve/operations.ts';
 import { guestTarget } from '../../parts/cards.ts';
-import { quorate, reachable } from '../../parts/checks.ts';
-import { hasItsDisks } from '../../parts/disks.ts';
+import { reachable } from '../../parts/checks.ts';
 import { refusedAs } from '../../parts/guests.ts';
 import { freeJobId, replicates, storagesToCopy, targetNode } from '../../parts/replication-targets.ts';
 import { mayReplicate } from '../../parts/token-rights.ts';
@@ -29,8 +28,7 @@ export async function replicationPlan(wanted: WantedReplication, context: PlanCo
   const { reader, everything, defaults } = context;
   const guest = await reader.findGuest(wanted.vmid);
   const what = `${guestLabel(guest)} is not replicated to ${wanted.target}`;
-  const membership = await reader.membership();
-  const guards = [quorate(membership, what), await reachable(guest, context, what)];
+  await reachable(guest, context, what);
   const destination = targetNode(await reader.nodes(), wanted.target, guest.node, what, 'target');
   const [detail, old, here, there, jobs] = await Promise.all([
     reader.guestDetail(guest),
@@ -39,7 +37,6 @@ export async function replicationPlan(wanted: WantedReplication, context: PlanCo
     reader.storages(destination.name),
     everything.replicationJobs(),
   ]);
-  await hasItsDisks(detail, context, what);
   const volumes = [
     ...detail.volumes,
     ...old.filter(({ volid }) => !detail.volumes.some((disk) => disk.volid === volid)),
@@ -57,11 +54,11 @@ export async function replicationPlan(wanted: WantedReplication, context: PlanCo
   const event = wanted.schedule ?? defaults.ct.replicateSchedule;
   const id = freeJobId(guest.vmid, own, context.reserved, reader.name);
   return {
+    refusal: what,
     target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
     title: `Replicate ${guestLabel(guest)} from ${guest.node} to ${destination.name}`,
     intent: { job: id, source: guest.node, target: destination.name, schedule: event, storages },
     guards: [
-      ...guards,
       destination.guard,
       ...storages.map((storage) =>
         replicates(storage, sides, what, otherStorage(volumes.filter((volume) => volume.storage === storage))),

@@ -3,8 +3,7 @@ import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Risk } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
-import { hasItsDisks } from '../../parts/disks.ts';
-import { haServiceOf, prodTag } from '../../parts/risks.ts';
+import { haServiceOf } from '../../parts/risks.ts';
 import type { KnownJob } from './jobs.ts';
 
 /** What must hold, and what may be lost, when the copy of a replication job is deleted. */
@@ -22,7 +21,6 @@ export async function isNotAllThereIs(
       why: `${guest.node} is unreachable, so the copy on ${job.target} may be all that is left of ${guestLabel(guest)}`,
       next: `wait until ${guest.node} is back`,
     });
-  await hasItsDisks(await context.reader.guestDetail(guest), context, what);
 }
 
 /** After a failover the job is reversed, and its target is the node that failed (Proxmox VE 9.1). */
@@ -59,6 +57,5 @@ export async function withoutReplica({ job, guest }: KnownJob, context: PlanCont
           },
         ]
       : []),
-    ...prodTag(guest),
   ];
 }

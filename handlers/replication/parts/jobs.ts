@@ -4,7 +4,6 @@ import { Failed, fail } from '../../../src/core/failure.ts';
 import type { Guard, Plan, PlannedStep, Risk, Target } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { span } from '../../../src/core/text/format.ts';
-import { quorate } from '../../parts/checks.ts';
 
 /** Changing a replication job that exists: removing, disabling and enabling differ only in their step. */
 
@@ -12,6 +11,8 @@ export interface KnownJob {
   readonly job: ReplicationJob;
   readonly guest: Guest;
   readonly guards: readonly Guard[];
+  /** How a refusal begins. */
+  readonly what: string;
 }
 
 /** `103-0`, or `103` when it has only one job. */
@@ -38,7 +39,6 @@ export async function findJob(wanted: string, context: PlanContext, done: string
       next: `name one: ${matches.map((each) => `job:${each.id}`).join(', ')}`,
     });
   }
-  const guard = quorate(await reader.membership(), what);
   if (job.removing) {
     return fail('conflict', {
       what,
@@ -50,7 +50,8 @@ export async function findJob(wanted: string, context: PlanContext, done: string
   return {
     job,
     guest,
-    guards: [guard, { code: `replication:${job.id}`, says: `job ${job.id} to ${job.target} exists` }],
+    what,
+    guards: [{ code: `replication:${job.id}`, says: `job ${job.id} to ${job.target} exists` }],
   };
 }
 
@@ -94,12 +95,13 @@ function jobTarget(job: ReplicationJob, guest: Guest): Target {
 
 export function jobPlan(
   verb: string,
-  { job, guest, guards }: KnownJob,
+  { job, guest, guards, what }: KnownJob,
   context: PlanContext,
   more: { readonly step: PlannedStep; readonly risks: readonly Risk[]; readonly observations: Plan['observations'] },
 ): PlanBody {
   const { reader } = context;
   return {
+    refusal: what,
     target: jobTarget(job, guest),
     title: `${verb} replication ${job.id}: ${guestLabel(guest)} to ${job.target}`,
     intent: { job: job.id, target: job.target, guest: guest.vmid },

@@ -4,7 +4,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { type Call, fillHoles, type Probe } from '../../../src/core/plan.ts';
 import { apiPath, guestLabel } from '../../../src/core/pve/operations.ts';
 import { guestTarget } from '../../parts/cards.ts';
-import { quorate, reachable, unlocked } from '../../parts/checks.ts';
+import { reachable } from '../../parts/checks.ts';
 import { type Exception, exceptionTag, notesWith } from './exceptions.ts';
 
 /** Puts the tag and the reason of an exception on a guest, or takes both away. */
@@ -17,11 +17,7 @@ export async function exceptionPlan(
   const found = await reader.findGuest(wanted);
   const label = guestLabel(found);
   const what = `${label} has the same exceptions as before`;
-  const guards = [
-    quorate(await reader.membership(), what),
-    await reachable(found, context, what),
-    unlocked(found, what),
-  ];
+  await reachable(found, context, what);
   const guest = await reader.guestDetail(found);
   const { description, node, tags, type, vmid } = guest;
   const tag = exceptionTag(rule);
@@ -50,12 +46,13 @@ export async function exceptionPlan(
     probe: { kind: 'guest-config', node, type, vmid, key, value: values[key] },
   });
   return {
+    refusal: what,
     target: guestTarget(guest, { ...(guest.mac ? { identity: guest.mac } : {}), protected: guest.protection }),
     title: exception
       ? `Let ${label} differ from house rule ${rule}`
       : `End the exception of ${label} from house rule ${rule}`,
     intent: { node, rule, reason: exception?.reason ?? null, until: exception?.until ?? null },
-    guards,
+    guards: [],
     observations: [{ label: 'Tags', value: after.tags.replaceAll(';', ', ') || 'none' }],
     risks: [],
     steps: [

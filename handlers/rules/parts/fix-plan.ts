@@ -7,7 +7,7 @@ import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { count } from '../../../src/core/text/format.ts';
 import { coverPlan } from '../../backup/parts/cover-plan.ts';
 import { guestTarget } from '../../parts/cards.ts';
-import { quorate, reachable, unlocked } from '../../parts/checks.ts';
+import { reachable, unlocked } from '../../parts/checks.ts';
 import { replicationPlan } from '../../replication/parts/add-plan.ts';
 import type { Breach, Checked } from './breaches.ts';
 import { breachText } from './cards.ts';
@@ -33,7 +33,6 @@ type Part = Pick<PlanBody, 'guards' | 'risks' | 'steps' | 'reserves' | 'locks'> 
 export async function fixPlan(wanted: WantedFix, context: PlanContext): Promise<PlanBody> {
   const { reader } = context;
   const what = await whatOf(wanted, context);
-  const quorum = quorate(await reader.membership(), what);
   const look = await lookAtGuests(context);
   const broken = await chosen(wanted, look, context, what);
   const some = broken.slice(0, MOST);
@@ -55,12 +54,16 @@ export async function fixPlan(wanted: WantedFix, context: PlanContext): Promise<
   const who = only && others.length === 0 ? guestLabel(only) : count(changes.length, 'guest');
   return {
     target,
+    refusal: what,
     title: `Apply ${wanted.rule ? `house rule ${wanted.rule}` : 'the house rules'} to ${who}`,
     intent: {
       ...Object.assign({}, ...parts.map(({ intent = {} }) => intent)),
       changes: changes.flatMap(({ guest, texts }) => texts.map((text): Json => [`${guest.vmid} ${guest.name}`, text])),
     },
-    guards: unique([quorum, ...parts.flatMap(({ guards }) => guards)], ({ code }) => code),
+    guards: unique(
+      parts.flatMap(({ guards }) => guards),
+      ({ code }) => code,
+    ),
     observations: [
       ...refused.map(({ label, error }) => ({ label: `NOT changed: ${label}`, value: error.failure.why })),
       ...(left > 0 ? [{ label: 'Later', value: `${count(left, 'guest')} more: ask again after this` }] : []),

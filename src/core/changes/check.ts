@@ -1,5 +1,6 @@
 import type { Fact } from '../card.ts';
-import type { PlanContext } from '../command.ts';
+import type { ChangeCommand, PlanContext } from '../command.ts';
+import type { Failure } from '../failure.ts';
 import type { Guest, GuestDetail } from '../guests.ts';
 import type { Guard, Plan, Risk } from '../plan.ts';
 import type { Change, ChangeKind, ChangeOf, GuestAction } from './change.ts';
@@ -13,6 +14,8 @@ export interface Check<K extends ChangeKind = ChangeKind> {
   concerns?(change: ChangeOf<K>): boolean;
   /** Gets at least one change. It throws Failed to refuse the plan. */
   look(changes: readonly ChangeOf<K>[], context: CheckContext): Promise<Findings>;
+  /** Where a command cannot make its plan at all, a check may know the real cause. It then throws that instead. */
+  explain?(failure: Failure, command: ChangeCommand, context: PlanContext): Promise<void>;
 }
 
 export const defineCheck = <K extends ChangeKind>(check: Check<K>): Check => check as unknown as Check;

@@ -1,6 +1,7 @@
 import type { ChangeCommand, Options, PlanContext, Values } from '../command.ts';
+import { Failed } from '../failure.ts';
 import type { Guest } from '../guests.ts';
-import { type Plan, riskKey, wholePlan } from '../plan.ts';
+import { type Plan, type PlanBody, riskKey, wholePlan } from '../plan.ts';
 import { planned } from '../plan-title.ts';
 import { guestLabel } from '../pve/operations.ts';
 import { type Change, type ChangedGuest, type GuestChange, isGuestChange } from './change.ts';
@@ -15,7 +16,7 @@ export async function checkedPlan(
   context: PlanContext,
   checks: readonly Check[],
 ): Promise<Plan> {
-  const { refusal, ...draft } = await command.plan(values, context);
+  const { refusal, ...draft } = await ownPlan(command, values, context, checks);
   const plan = wholePlan(command, context.reader.name, draft);
   const all = changesOf(plan);
   const changes = all.filter((change) => !isGuestChange(change) || (change.cluster ?? plan.cluster) === plan.cluster);
@@ -33,6 +34,22 @@ export async function checkedPlan(
     observations: [...plan.observations, ...findings.flatMap(({ observations = [] }) => observations)],
     guests: [...here, ...elsewhere],
   };
+}
+
+async function ownPlan(
+  command: ChangeCommand,
+  values: Values<Options>,
+  context: PlanContext,
+  checks: readonly Check[],
+): Promise<PlanBody> {
+  try {
+    return await command.plan(values, context);
+  } catch (error) {
+    // A failure with `sent` is the answer to a call, or the lack of one, and says itself what is wrong.
+    if (error instanceof Failed && error.failure.sent === undefined)
+      for (const check of checks) await check.explain?.(error.failure, command, context);
+    throw error;
+  }
 }
 
 /** The changes that a check looks at. */

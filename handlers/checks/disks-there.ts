@@ -1,0 +1,25 @@
+import { defineCheck } from '../../src/core/changes/check.ts';
+import { allInSlices } from '../../src/core/slices.ts';
+import { hasItsDisks } from '../parts/disks.ts';
+import { guestsAtHome, refusalFor } from './parts/guests.ts';
+
+/** HA may have put a guest on a node without its disks. Its copies on other nodes are then all there is of it. */
+export const disksThere = defineCheck({
+  name: 'disks-there',
+  kinds: ['replace', 'destroy', 'start', 'move', 'rollback', 'snapshot', 'back-up', 'resize-disk', 'replication', 'ha'],
+  concerns(change) {
+    if (change.kind === 'replication') return change.how !== 'disable';
+    return change.kind !== 'ha' || change.how === 'add';
+  },
+  async look(changes, context) {
+    const givenUp = new Set(
+      changes.flatMap(({ kind, vmid }) => (kind === 'destroy' || kind === 'replace' ? [vmid] : [])),
+    );
+    const readable = guestsAtHome(changes, context).filter(({ vmid }) => context.configured(vmid));
+    await allInSlices(readable, async (guest) => {
+      const detail = await context.everything.guestDetail(guest);
+      await hasItsDisks(detail, context, refusalFor(guest, context), { orGone: givenUp.has(guest.vmid) });
+    });
+    return {};
+  },
+});

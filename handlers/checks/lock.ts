@@ -1,0 +1,44 @@
+import type { GuestChange } from '../../src/core/changes/change.ts';
+import { defineCheck } from '../../src/core/changes/check.ts';
+import { unlocked } from '../parts/checks.ts';
+import { guestsAtHome, refusalFor } from './parts/guests.ts';
+
+/** Proxmox locks a guest while it works on it, and refuses other work then. */
+export const lock = defineCheck({
+  name: 'lock',
+  kinds: [
+    'replace',
+    'destroy',
+    'start',
+    'stop',
+    'move',
+    'rollback',
+    'snapshot',
+    'back-up',
+    'configure',
+    'resize-disk',
+    'ha',
+    'restore-file',
+    'undo-file',
+    'run-script',
+  ],
+  concerns: (change) => change.kind !== 'ha' || change.how === 'add',
+  async look(changes, context) {
+    const byGuest = Map.groupBy(changes, ({ vmid }) => vmid);
+    const guards = guestsAtHome(changes, context).flatMap((listed) => {
+      // The list of the cluster is up to ten seconds old.
+      const guest = context.configured(listed.vmid) ?? listed;
+      const own = byGuest.get(guest.vmid) ?? [];
+      return own.map((change) => unlocked(guest, refusalFor(guest, context), harmlessLocks(change)));
+    });
+    return { guards };
+  },
+});
+
+/** A mounted container starts and stops, and a start is how a hibernated VM wakes up (pve-container 6.1, qemu-server 9.2, source). */
+function harmlessLocks(change: GuestChange): readonly string[] {
+  if (change.kind === 'start') return ['mounted', 'suspended'];
+  if (change.kind === 'stop' && (change.how === 'force' || change.how === 'with-node')) return ['mounted'];
+  if (change.kind === 'ha') return ['backup', 'snapshot', 'snapshot-delete'];
+  return [];
+}

@@ -1,0 +1,33 @@
+import { defineCheck } from '../../src/core/changes/check.ts';
+import { reachable } from '../parts/checks.ts';
+import { guestsAtHome, refusalFor } from './parts/guests.ts';
+
+/** The node of a guest does the work. While it is offline, nothing about the guest can be changed or believed. */
+export const nodeOnline = defineCheck({
+  name: 'node-online',
+  kinds: [
+    'replace',
+    'destroy',
+    'start',
+    'stop',
+    'move',
+    'rollback',
+    'snapshot',
+    'back-up',
+    'replication',
+    'configure',
+    'resize-disk',
+    'unlock',
+    'ha',
+    'restore-file',
+    'undo-file',
+    'run-script',
+    'web',
+  ],
+  // A job is switched off and on in the cluster's configuration, and after a failover that must be possible.
+  concerns: (change) => change.kind !== 'replication' || !['disable', 'enable'].includes(change.how),
+  async look(changes, context) {
+    const guests = guestsAtHome(changes, context);
+    return { guards: await Promise.all(guests.map((guest) => reachable(guest, context, refusalFor(guest, context)))) };
+  },
+});

@@ -1,0 +1,20 @@
+import { defineCheck } from '../../src/core/changes/check.ts';
+import { prodTag } from '../parts/risks.ts';
+import { guestsOf } from './parts/guests.ts';
+
+/** Who approves an interruption or a loss should know that the guest is tagged as production. */
+export const production = defineCheck({
+  name: 'production',
+  kinds: ['replace', 'destroy', 'stop', 'move', 'recover', 'rollback', 'resize-disk', 'ha', 'replication'],
+  concerns: (change) => change.kind !== 'replication' || change.how === 'remove',
+  async look(changes, context) {
+    const tagged = guestsOf(changes, context).filter((guest) => prodTag(guest).length > 0);
+    const isTarget = tagged.every(({ vmid }) => vmid === context.plan.target.vmid);
+    const names = [...new Set(tagged.map(context.label))];
+    const ofAll = `People depend on what is tagged as production: ${names.join(', ')}.`;
+    const risks = tagged.flatMap((guest) =>
+      prodTag(guest).map(({ code, says }) => ({ code, says: isTarget ? says : ofAll, vmid: guest.vmid })),
+    );
+    return { risks };
+  },
+});
