@@ -165,14 +165,9 @@ export function goldenPlan(
   return { text: goldenJson({ plan, preview: preview(plan), result: result(plan, run) }), file };
 }
 
-export async function planOf(
-  name: string,
-  given: Readonly<Record<string, string>>,
-  world: FakeWorld,
-  around: Around = {},
-): Promise<Plan> {
-  const command = commandNamed(name) as ChangeCommand;
-  const context: PlanContext = {
+/** What a plan gets to look at in that world. */
+export function planContext(world: FakeWorld, around: Around = {}): PlanContext {
+  return {
     asker: around.asker ?? alice,
     factor: async (person) => around.factors?.[person],
     rolesOf: async () => around.roles ?? [],
@@ -194,7 +189,16 @@ export async function planOf(
     people: async () => around.people ?? [],
     clusters: [{ name: world.name, reader: fakeView(world, around.sees), nodes: around.nodes ?? fakeNodes([]) }],
   };
-  return checkedPlan(command, parse(command, given), context, checks);
+}
+
+export async function planOf(
+  name: string,
+  given: Readonly<Record<string, string>>,
+  world: FakeWorld,
+  around: Around = {},
+): Promise<Plan> {
+  const command = commandNamed(name) as ChangeCommand;
+  return checkedPlan(command, parse(command, given), planContext(world, around), checks);
 }
 
 /** The refusal of a plan; fails the test when there is none. */

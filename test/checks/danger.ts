@@ -1,0 +1,33 @@
+import type { Change } from '../../src/core/changes/change.ts';
+import type { Plan } from '../../src/core/plan.ts';
+import type { Around } from '../views/ask.ts';
+import type { FakeGuest, FakeWorld } from '../views/fake-view.ts';
+
+/** How to bring the danger of one check into a world: see dangers/README.md. */
+export interface Danger {
+  /** `false`: this change cannot meet the danger, as a guest that the run makes cannot be locked. */
+  arrange(scene: Scene): Around | false | undefined;
+  /** Found in the refusal, or in a danger, fact or action that the check adds. */
+  readonly said: RegExp;
+}
+
+export interface Scene {
+  readonly world: FakeWorld;
+  readonly around: Around;
+  /** As it was made while the danger was not there. */
+  readonly plan: Plan;
+  /** One of its changes that the check looks at. */
+  readonly change: Change;
+  /** The guest of that change; there is none where the run makes it. */
+  readonly guest: FakeGuest | undefined;
+}
+
+export function changeGuest(world: FakeWorld, vmid: number, change: Partial<FakeGuest>): void {
+  world.guests = world.guests.map((guest) => (guest.vmid === vmid ? { ...guest, ...change } : guest));
+}
+
+export function switchOff(world: FakeWorld, node: string): void {
+  world.nodes = world.nodes.map((each) => (each.name === node ? { ...each, online: false } : each));
+}
+
+export const isRecovery = ({ command }: Plan): boolean => command.endsWith(' recover');

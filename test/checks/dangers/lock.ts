@@ -1,0 +1,9 @@
+import { changeGuest, type Danger, isRecovery } from '../danger.ts';
+
+export const danger: Danger = {
+  arrange({ guest, plan, world }) {
+    if (!guest || isRecovery(plan)) return false;
+    changeGuest(world, guest.vmid, { lock: 'rollback' });
+  },
+  said: /locked \(rollback\)/,
+};
