@@ -56,7 +56,7 @@ export const reads = {
   }),
   guestCards: (node: string) => read(`which guests have a network card on ${node}`, ['nodes', node, 'netstat']),
   nodeTime: (node: string) => read(`the clock of ${node}`, ['nodes', node, 'time']),
-  /** any_bridge: Linux and Open vSwitch bridges, not SDN vnets. */
+  /** any_bridge: Linux and Open vSwitch bridges, and the vnets of SDN. */
   bridges: (node: string) => read(`the bridges of ${node}`, ['nodes', node, 'network'], { type: 'any_bridge' }),
   storages: (node: string) => read(`the storages of ${node}`, ['nodes', node, 'storage']),
   storageConfig: () => read('how the storages are configured', ['storage']),
@@ -99,6 +99,10 @@ export const reads = {
   replicationState: (node: string) => read(`the replication state of ${node}`, ['nodes', node, 'replication']),
   replicationStatus: (node: string, id: string) =>
     read(`the state of replication job ${id}`, ['nodes', node, 'replication', id, 'status']),
+  /** What it has now. */
+  currentConfig: (node: string, type: GuestType, vmid: number) =>
+    read(`the configuration of ${guestWord(type, vmid)}`, ['nodes', node, type, vmid, 'config'], { current: 1 }),
+  /** What is pending stands here as if it were so. */
   guestConfig: (node: string, type: GuestType, vmid: number) =>
     read(`the configuration of ${guestWord(type, vmid)}`, ['nodes', node, type, vmid, 'config']),
   guestSettings: (node: string, type: GuestType, vmid: number) =>

@@ -83,11 +83,16 @@ export function statusOf(status: string | undefined, qmp: string | undefined): G
   return said === undefined || said === 'unknown' ? 'unknown' : 'paused';
 }
 
-/** One guest in full, from its status, its configuration and, for pool and HA, its row in the list. */
+function pendingIn(now: Config, next: Config): Pick<GuestDetail, 'next'> {
+  const differs = Object.keys({ ...now, ...next }).some((key) => now[key] !== next[key]);
+  return differs ? { next: fromConfig(next) } : {};
+}
+
+/** One guest in full, from its status, its configuration of now and of its next start and, for pool and HA, its row in the list. */
 export function detailFrom(
   guest: Pick<Guest, 'vmid' | 'node' | 'type'>,
   status: z.output<typeof GuestStatus>,
-  config: Config,
+  { now: config, next }: { readonly now: Config; readonly next: Config },
   row: Guest | undefined,
 ): GuestDetail {
   return {
@@ -108,5 +113,6 @@ export function detailFrom(
     diskTotal: status.maxdisk,
     uptime: status.uptime,
     ...fromConfig(config),
+    ...pendingIn(config, next),
   };
 }

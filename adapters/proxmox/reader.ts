@@ -127,19 +127,21 @@ export class View extends StorageReader implements ClusterReader {
 
   async guestDetail(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<GuestDetail> {
     const { node, type, vmid } = guest;
-    const [status, config, listed] = await Promise.all([
+    // The list of pending settings would tell both, but lacks the raw lines of a container (PVE 9.2, source).
+    const [status, now, next, listed] = await Promise.all([
       this.get(reads.guestStatus(node, type, vmid), schema.GuestStatus),
+      this.get(reads.currentConfig(node, type, vmid), schema.GuestConfig),
       this.get(reads.guestConfig(node, type, vmid), schema.GuestConfig),
       this.#listed(),
     ]);
     const row = byVmid(listed).get(vmid)?.[0];
-    return detailFrom(guest, status, config, row);
+    return detailFrom(guest, status, { now, next }, row);
   }
 
   async guestConfigured(guest: Guest): Promise<GuestDetail> {
     const { node, type, vmid, status } = guest;
     if (status === 'unknown') return this.guestDetail(guest);
-    const config = await this.get(reads.guestConfig(node, type, vmid), schema.GuestConfig);
+    const config = await this.get(reads.currentConfig(node, type, vmid), schema.GuestConfig);
     return { ...guest, tags: tagsOf(config['tags']), lock: config['lock'], ...fromConfig(config) };
   }
 
@@ -151,7 +153,7 @@ export class View extends StorageReader implements ClusterReader {
     const { name } = await this.named(node);
     const rows = await this.get(reads.bridges(name), schema.Bridges);
     return rows
-      .filter((row) => row.type === undefined || /bridge/i.test(row.type))
+      .filter((row) => row.type === undefined || /bridge|vnet/i.test(row.type))
       .map((row) => row.iface)
       .sort();
   }

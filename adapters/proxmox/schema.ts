@@ -249,9 +249,18 @@ export const GuestStatus = z.object({
   ha: z.object({ managed: flag, state: text }).nullish().catch(undefined),
 });
 
-/** Property strings by key; the keys are open (net0, mp3, scsi1 …). Values that are neither text nor number are dropped. */
+/** The raw lines of a container come as a list of pairs, and become the lines that its file has. */
+function rawLines(pairs: unknown): string | undefined {
+  if (!Array.isArray(pairs)) return undefined;
+  return pairs
+    .filter(Array.isArray)
+    .map(([key, value]) => `${toText(key)}: ${toText(value) ?? ''}`)
+    .join('\n');
+}
+
+/** Property strings by key; the keys are open (net0, mp3, scsi1 …). Other values than text and numbers are dropped. */
 export const GuestConfig = z.record(z.string(), z.unknown()).transform((raw) => {
-  const entries = Object.entries(raw).map(([key, value]) => [key, toText(value)] as const);
+  const entries = Object.entries(raw).map(([key, value]) => [key, (key === 'lxc' ? rawLines : toText)(value)] as const);
   return Object.fromEntries(entries.filter((entry): entry is [string, string] => entry[1] !== undefined));
 });
 

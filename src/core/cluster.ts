@@ -19,7 +19,19 @@ import type { Probe, ProbeAnswer, Trace } from './probe.ts';
 import type { Keep } from './pve/retention.ts';
 
 export type { Backup, BackupFile, BackupJob, BackupPlace, BackupWeight, RunningBackup } from './backups.ts';
-export type { Device, Guest, GuestDetail, GuestType, NetworkCard, Snapshot, Snapshots, Volume } from './guests.ts';
+export type {
+  Device,
+  Guest,
+  GuestDetail,
+  GuestSetup,
+  GuestType,
+  NetworkCard,
+  RawLine,
+  Snapshot,
+  Snapshots,
+  Snippet,
+  Volume,
+} from './guests.ts';
 export type { HaHome, HaManager, HaRule, HaService, HaSetup } from './ha.ts';
 export type { Member, Membership, Node, NodeDetail } from './membership.ts';
 export type { ProbeAnswer, Trace } from './probe.ts';
@@ -48,7 +60,10 @@ export interface ClusterReader {
   /** Numbers of the guests that have a network card there, so run there, wherever their configuration is. */
   cardsOn(node: string): Promise<readonly number[]>;
   guestDetail(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<GuestDetail>;
-  /** The same with one question less, for looks at all guests: state and load are those of the list, seconds old. */
+  /**
+   * The same with one question, for looks at all guests: state and load are those of the list, seconds old, and what is
+   * pending (`next`) is not read.
+   */
   guestConfigured(guest: Guest): Promise<GuestDetail>;
   /** What is set, and what waits for the next start of a running guest. */
   settings(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<Settings>;
@@ -64,6 +79,7 @@ export interface ClusterReader {
   templates(node: string): Promise<readonly Template[]>;
   /** CT templates that the node can download: plain distributions first, of these the newest. */
   offeredTemplates(node: string): Promise<readonly OfferedTemplate[]>;
+  /** Its bridges and vnets of SDN. Proxmox leaves out those on which our token has no right. */
   bridges(node: string): Promise<readonly string[]>;
   /** Smallest free vmid outside `skip`, within `range` if given; asks Proxmox, since guests may be hidden from our token. */
   nextVmid(skip: ReadonlySet<number>, range?: readonly [number, number]): Promise<number>;

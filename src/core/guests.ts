@@ -25,7 +25,17 @@ export interface Guest {
   readonly uptime?: number;
 }
 
-export interface GuestDetail extends Guest {
+/** A guest in full. Its settings are those that it has now, which decide a live move and what a backup holds. */
+export interface GuestDetail extends Guest, GuestSetup {
+  /** All its settings as they will be after its next start. It is there only while a change is pending. */
+  readonly next?: GuestSetup;
+}
+
+/** The settings with which a guest starts the next time. */
+export const atNextStart = (guest: GuestSetup & Pick<GuestDetail, 'next'>): GuestSetup => guest.next ?? guest;
+
+/** What the configuration of a guest says, be it of now, of its next start or in a backup. */
+export interface GuestSetup {
   readonly protection: boolean;
   readonly onboot: boolean;
   /** Its place when a node starts its guests: the lowest first, those without one last. */
@@ -36,29 +46,63 @@ export interface GuestDetail extends Guest {
   readonly mac?: string;
   readonly networks: readonly NetworkCard[];
   readonly volumes: readonly Volume[];
+  /** The volume that holds the memory of a VM that hibernates, or of a snapshot. */
+  readonly vmstate?: string;
+  /** MiB; undefined: the default of Proxmox. */
+  readonly memory?: number;
   readonly swap?: number;
+  /** Sockets times cores; undefined where neither is set. */
+  readonly processors?: number;
   readonly features?: string;
   /** Of a VM, when it is not the default of Proxmox: `host`, `x86-64-v3`. */
   readonly cpuType?: string;
   /** What ties it to the hardware of its node. */
   readonly devices?: readonly Device[];
+  readonly snippets?: readonly Snippet[];
+  /** The `lxc.*` lines of a container, in their order. Proxmox hands them to LXC without looking at them. */
+  readonly rawLines?: readonly RawLine[];
   readonly digest: string;
 }
 
-/** `mapping`: the name under which several nodes can have it. */
 export interface Device {
   /** `hostpci0`, `usb1`, `dev0` … */
   readonly key: string;
+  /** The name under which several nodes can have it. */
   readonly mapping?: string;
 }
 
+/** A file that the node reads whenever the guest starts. No move and no backup takes it along. */
+export interface Snippet {
+  readonly key: 'hookscript' | 'cicustom';
+  /** `local:snippets/wait-for-nas.sh` */
+  readonly volid: string;
+  readonly storage: string;
+}
+
+export interface RawLine {
+  /** `lxc.idmap`, `lxc.mount.entry` … A key may come several times. */
+  readonly key: string;
+  readonly value: string;
+}
+
 export interface NetworkCard {
+  /** `eth0` in a container, `net0` in a VM. */
   readonly name: string;
+  /** A bridge of the node, or a vnet of SDN. */
   readonly bridge?: string;
-  /** CIDR, `dhcp` or `manual`. */
+  /** CIDR, `dhcp` or `manual`. Of a VM only what cloud-init gives it. */
   readonly ip?: string;
   readonly gateway?: string;
+  /** CIDR, `auto`, `dhcp` or `manual`. */
+  readonly ip6?: string;
+  readonly gateway6?: string;
   readonly mac?: string;
+  /** Its VLAN. */
+  readonly tag?: number;
+  /** The VLANs that pass through it, as Proxmox writes them: `10;20-29`. */
+  readonly trunks?: string;
+  /** Its cable is pulled. It needs its bridge all the same. */
+  readonly linkDown?: true;
 }
 
 export interface Volume {
@@ -66,7 +110,16 @@ export interface Volume {
   readonly key: string;
   readonly storage?: string;
   readonly volid: string;
+  /** As it is written, for people: `8G`. */
   readonly size?: string;
+  /** Never 0: undefined where no size is written, or where it has no limit. */
+  readonly bytes?: number;
+  /** `size=0`: it may grow until its storage is full. */
+  readonly unlimited?: true;
+  /** The number in its name. Proxmox moves and deletes a volume only with the guest of that number. */
+  readonly owner?: number;
+  /** Of a linked clone, the disk of the template that it builds on: `base-900-disk-0`. */
+  readonly base?: string;
   /** False for mount points with replicate=0. */
   readonly replicate: boolean;
   /** vzdump leaves it out: a mount point without backup=1, a VM's disk with backup=0, an unused disk, a bind mount. */
