@@ -58,6 +58,13 @@ export const reads = {
   nodeTime: (node: string) => read(`the clock of ${node}`, ['nodes', node, 'time']),
   /** any_bridge: Linux and Open vSwitch bridges, and the vnets of SDN. */
   bridges: (node: string) => read(`the bridges of ${node}`, ['nodes', node, 'network'], { type: 'any_bridge' }),
+  vnets: () => read('the vnets of SDN', ['cluster', 'sdn', 'vnets']),
+  machineMove: (node: string, vmid: number) =>
+    read(`where ${guestWord('qemu', vmid)} can move`, ['nodes', node, 'qemu', vmid, 'migrate']),
+  containerMove: (node: string, vmid: number): Read => ({
+    ...read(`where ${guestWord('lxc', vmid)} can move`, ['nodes', node, 'lxc', vmid, 'migrate']),
+    only: 9,
+  }),
   storages: (node: string) => read(`the storages of ${node}`, ['nodes', node, 'storage']),
   storageConfig: () => read('how the storages are configured', ['storage']),
   content: (node: string, storage: string, content: 'vztmpl') =>

@@ -1,9 +1,9 @@
 import type { z } from 'zod';
-import type { Guest, GuestDetail, Node } from '../../src/core/cluster.ts';
+import type { Guest, GuestDetail, MoveObjections, Node } from '../../src/core/cluster.ts';
 import type { GuestType } from '../../src/core/plan.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import { type Config, fromConfig, tagsOf } from './guest-config.ts';
-import type { GuestStatus, ResourceRow } from './schema.ts';
+import type { GuestStatus, MovePrecondition, ResourceRow } from './schema.ts';
 
 export function nodesFrom(rows: readonly ResourceRow[]): readonly Node[] {
   return rows
@@ -114,5 +114,24 @@ export function detailFrom(
     uptime: status.uptime,
     ...fromConfig(config),
     ...pendingIn(config, next),
+  };
+}
+
+export function objectionsFrom(answer: z.output<typeof MovePrecondition>): MoveObjections {
+  const mapped = Object.entries(answer['mapped-resource-info']);
+  const nodes = Object.entries({ ...answer.not_allowed_nodes, ...answer['not-allowed-nodes'] });
+  return {
+    notAlive: answer.local_resources,
+    alive: mapped.filter(([, device]) => device['live-migration']).map(([key]) => key),
+    nodes: new Map(
+      nodes.map(([node, lacks]) => [
+        node,
+        {
+          storages: lacks.unavailable_storages,
+          devices: lacks['unavailable-resources'],
+          ha: lacks['blocking-ha-resources'].length > 0,
+        },
+      ]),
+    ),
   };
 }

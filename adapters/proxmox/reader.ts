@@ -10,6 +10,7 @@ import type {
   HaService,
   HaSetup,
   Membership,
+  MoveObjections,
   NodeDetail,
   PveVersion,
   ReplicationJob,
@@ -27,7 +28,7 @@ import { cephFrom } from './ceph.ts';
 import type { Asker } from './client.ts';
 import { reads } from './endpoints.ts';
 import { fromConfig, tagsOf } from './guest-config.ts';
-import { detailFrom, guestsFrom, guestTemplatesFrom } from './guests.ts';
+import { detailFrom, guestsFrom, guestTemplatesFrom, objectionsFrom } from './guests.ts';
 import { homesFrom, managerFrom, setupFrom } from './ha-homes.ts';
 import { membership } from './membership.ts';
 import { unlessMissing } from './probes/lookups.ts';
@@ -156,6 +157,16 @@ export class View extends StorageReader implements ClusterReader {
       .filter((row) => row.type === undefined || /bridge|vnet/i.test(row.type))
       .map((row) => row.iface)
       .sort();
+  }
+
+  async vnetZones(): Promise<ReadonlyMap<string, string>> {
+    return new Map((await this.get(reads.vnets(), schema.Vnets)).map(({ vnet, zone }) => [vnet, zone]));
+  }
+
+  async moveObjections({ node, type, vmid }: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<MoveObjections> {
+    if (type === 'lxc' && (await this.version()).major < 9) return { notAlive: [], alive: [], nodes: new Map() };
+    const read = type === 'lxc' ? reads.containerMove : reads.machineMove;
+    return objectionsFrom(await this.get(read(node, vmid), schema.MovePrecondition));
   }
 
   async nextVmid(skip: ReadonlySet<number>, range?: readonly [number, number]): Promise<number> {

@@ -176,6 +176,28 @@ export const BackupConfig = needText;
 
 export const Bridges = z.array(z.object({ iface: needText, type: text }));
 
+export const Vnets = z.array(z.object({ vnet: needText, zone: needText }));
+
+const names = z.array(needText).catch([]);
+const objectedNodes = z
+  .record(
+    z.string(),
+    z.object({
+      unavailable_storages: names,
+      'unavailable-resources': names,
+      'blocking-ha-resources': z.array(z.unknown()).catch([]),
+    }),
+  )
+  .catch({});
+
+/** The answer for a container has only the nodes, and spells their key with hyphens. */
+export const MovePrecondition = z.object({
+  local_resources: names,
+  'mapped-resource-info': z.record(z.string(), z.object({ 'live-migration': flag })).catch({}),
+  not_allowed_nodes: objectedNodes,
+  'not-allowed-nodes': objectedNodes,
+});
+
 export const ReplicationJobs = z.array(replicationJob());
 export const OneReplicationJob = replicationJob();
 export type ReplicationJobRow = z.output<typeof OneReplicationJob>;

@@ -77,6 +77,9 @@ export function scopedView(
     templates: async (node) => reader.templates(await spelled(node)),
     offeredTemplates: async (node) => reader.offeredTemplates(await spelled(node)),
     bridges: async (node) => reader.bridges(await spelled(node)),
+    vnetZones: () => reader.vnetZones(),
+    moveObjections: async (guest) =>
+      (await visible(guest.vmid)) ? reader.moveObjections(guest) : hidden(`guest ${guest.vmid}`),
     nextVmid: (skip, range) => reader.nextVmid(skip, range),
     vmidFree: (vmid) => reader.vmidFree(vmid),
     replicationJobs: async () => {

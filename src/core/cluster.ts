@@ -81,6 +81,10 @@ export interface ClusterReader {
   offeredTemplates(node: string): Promise<readonly OfferedTemplate[]>;
   /** Its bridges and vnets of SDN. Proxmox leaves out those on which our token has no right. */
   bridges(node: string): Promise<readonly string[]>;
+  /** The zone of each vnet of SDN that our token may audit, by the name of the vnet. */
+  vnetZones(): Promise<ReadonlyMap<string, string>>;
+  /** What Proxmox itself has against moving this guest. It throws where the guest is locked. */
+  moveObjections(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<MoveObjections>;
   /** Smallest free vmid outside `skip`, within `range` if given; asks Proxmox, since guests may be hidden from our token. */
   nextVmid(skip: ReadonlySet<number>, range?: readonly [number, number]): Promise<number>;
   vmidFree(vmid: number): Promise<boolean>;
@@ -228,6 +232,19 @@ export interface Storage {
   /** Bytes. */
   readonly free?: number;
   readonly total?: number;
+}
+
+/** Devices are named by their keys: `hostpci0`. */
+export interface MoveObjections {
+  /** What a running VM cannot take along: devices, and such settings as `clipboard=vnc`. */
+  readonly notAlive: readonly string[];
+  /** Mapped devices that it can take along while it runs. */
+  readonly alive: readonly string[];
+  /** By node, what that lacks; `ha`: a rule of HA keeps the guest from there. */
+  readonly nodes: ReadonlyMap<
+    string,
+    { readonly storages: readonly string[]; readonly devices: readonly string[]; readonly ha: boolean }
+  >;
 }
 
 export interface Template {

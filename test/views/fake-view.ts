@@ -358,6 +358,8 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       nodeUp(node);
       return known(vmid) ?? fail('not-found', { what: `${vmid} was not found`, why: 'no such guest', next: 'ct list' });
     },
+    vnetZones: async () => new Map(),
+    moveObjections: async () => ({ notAlive: [], alive: [], nodes: new Map() }),
     guestConfigured(guest) {
       return this.guestDetail(guest);
     },

@@ -91,7 +91,7 @@ async function download(call: Call): Promise<Bytes> {
 /** The file /etc/pve/lxc/ID.conf as it was. */
 export const configText = (guest: Guest): string =>
   Object.entries(configOf(guest))
-    .map(([key, value]) => `${key}: ${value}\n`)
+    .map(([key, value]) => (key === 'lxc' ? `${value}\n` : `${key}: ${value}\n`))
     .join('');
 
 /** One made before the world began has no configuration of its own. */

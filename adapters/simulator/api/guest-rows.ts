@@ -23,6 +23,9 @@ export function diskSize(guest: Guest, key?: string): number {
   return bytesOf(/(?:^|,)size=([^,]+)/.exec(String(first ?? ''))?.[1] ?? '0');
 }
 
+/** Of a VM; a container without `cores` has all of its node. */
+export const processors = ({ config }: Guest): number => Number(config.sockets ?? 1) * Number(config.cores ?? 1);
+
 const memoryMiB = (guest: Guest) => Number(guest.config.memory ?? 512);
 
 function loadOf(guest: Guest, now: number) {
@@ -54,7 +57,7 @@ export function listRow(guest: Guest, now: number, cores: number): Record<string
     vmid: guest.vmid,
     name: guestName(guest),
     status: guest.running ? 'running' : 'stopped',
-    cpus: Number(guest.config.cores ?? (guest.kind === 'lxc' ? cores : 1)),
+    cpus: guest.kind === 'lxc' ? Number(guest.config.cores ?? cores) : processors(guest),
     cpu,
     disk,
     maxdisk,
@@ -103,7 +106,7 @@ export function resourceRow(call: Call, guest: Guest): Record<string, unknown> {
   return {
     ...id,
     ...load,
-    maxcpu: Number(guest.config.cores ?? (guest.kind === 'lxc' ? node.cores : 1)),
+    maxcpu: guest.kind === 'lxc' ? Number(guest.config.cores ?? node.cores) : processors(guest),
     name: guestName(guest),
     status: shown.running ? 'running' : 'stopped',
     template: guest.template ? 1 : 0,
@@ -116,14 +119,17 @@ export function resourceRow(call: Call, guest: Guest): Record<string, unknown> {
 /** GET …/config: what waits for the next start stands there as if it were so, unless `current` is asked for. */
 export const shownConfig = (guest: Guest, current: boolean): Record<string, unknown> => {
   const { pending = {} } = guest;
-  if (current) return configOf(guest);
-  const kept = Object.entries({ ...configOf(guest), ...pending }).filter(([, value]) => value !== null);
-  return Object.fromEntries(kept);
+  const { lxc, ...settings } = configOf(guest);
+  const kept = Object.entries({ ...settings, ...(current ? {} : pending) }).filter(([, value]) => value !== null);
+  const pairs = String(lxc)
+    .split('\n')
+    .map((line) => line.split(/: (.*)/, 2));
+  return { ...Object.fromEntries(kept), ...(lxc !== undefined && { lxc: pairs }) };
 };
 
-/** GET …/pending: a row for each setting, with what it is and what it will be. */
+/** GET …/pending: a row for each setting, with what it is and what it will be. Raw lines are not among them. */
 export const pendingRows = (guest: Guest): unknown[] => {
-  const config = configOf(guest);
+  const { lxc: _rawLines, ...config } = configOf(guest);
   const { pending = {} } = guest;
   const waits = (key: string) =>
     pending[key] === undefined ? {} : pending[key] === null ? { delete: 1 } : { pending: pending[key] };

@@ -4,6 +4,7 @@ import type { TaskRun } from '../cluster/tasks.ts';
 import { badParameters, broken, type Call, forbidden, has, may, need, needAny, needQuorum, on } from './call.ts';
 import { splitList } from './formats.ts';
 import { networkRule, privilegeFor } from './lxc-rules.ts';
+import { needBridge } from './networks.ts';
 import { startContainer } from './power.ts';
 import { parseProperties } from './verify.ts';
 
@@ -81,12 +82,6 @@ function needFeatures(call: Call, guestPath: string, pool: string | undefined): 
     throw forbidden('changing feature flags (except nesting) is only allowed for root@pam');
   }
   needHereOrInPool(call, guestPath, pool, 'VM.Allocate');
-}
-
-function needBridge(call: Call, network: string): void {
-  const { bridge, tag } = parseProperties(networkRule, network) as Record<string, string>;
-  if (bridge === undefined) return;
-  need(call, `/sdn/zones/localnetwork/${bridge}${tag === undefined ? '' : `/${tag}`}`, 'SDN.Use');
 }
 
 /** One disk to make: of `local-zfs:16,mp=/data` the size is a number of GiB without unit. */

@@ -1,4 +1,5 @@
 import { migrateGuest } from '../cluster/migration.ts';
+import { devicesOf, unmappedOn } from '../cluster/needs.ts';
 import type { Guest } from '../cluster/state.ts';
 import { sidOf } from '../cluster/world.ts';
 import { badParameters, broken, type Call, guestOf, has, label, needQuorum, on, onGuest, type Route } from './call.ts';
@@ -77,17 +78,31 @@ function precondition(call: Call, kind: Guest['kind']): unknown {
       return nodes !== undefined && !nodes.includes(name);
     });
   const local = call.world.volumes.filter((each) => each.vmid === guest.vmid && each.node === guest.node);
+  const against = (name: string) => {
+    const [storages, devices] = [lacking(name), unmappedOn(call.world, guest, name)];
+    return {
+      ...(storages.length > 0 && { unavailable_storages: storages }),
+      ...(devices.length > 0 && { 'unavailable-resources': devices }),
+    };
+  };
+  const devices = devicesOf(guest);
+  const mapped = devices.filter(({ mapping }) => mapping !== undefined);
+  const isLive = (mapping = '') => call.state.mappings.get(mapping)?.live;
+  // A mapped card is no obstacle for a VM that is off. Other mapped devices are listed even then.
+  const inTheWay = devices.filter(
+    ({ key, mapping }) => !(mapping && key.startsWith('hostpci') && (isLive(mapping) || !guest.running)),
+  );
   return {
     running,
-    allowed_nodes: others.filter((name) => lacking(name).length === 0),
+    allowed_nodes: others.filter((name) => Object.keys(against(name)).length === 0),
     // Every node is named, the good ones with nothing.
-    not_allowed_nodes: Object.fromEntries(
-      others.map((name) => [name, lacking(name).length === 0 ? {} : { unavailable_storages: lacking(name) }]),
-    ),
+    not_allowed_nodes: Object.fromEntries(others.map((name) => [name, against(name)])),
     local_disks: local.map(({ volid, size }) => localDisk(guest, volid, size)),
-    local_resources: [],
-    'mapped-resources': [],
-    'mapped-resource-info': {},
+    local_resources: inTheWay.map(({ key }) => key),
+    'mapped-resources': mapped.map(({ key }) => key),
+    'mapped-resource-info': Object.fromEntries(
+      mapped.map(({ key, mapping }) => [key, { name: mapping, ...(isLive(mapping) && { 'live-migration': 1 }) }]),
+    ),
     ...(call.world.pve === '9.2' && { 'has-dbus-vmstate': 1, ...dependent }),
   };
 }

@@ -2,6 +2,7 @@ import { seconds } from '../cluster/clock.ts';
 import { hostOf } from '../systems/hosts.ts';
 import { type Call, needs, type Route } from './call.ts';
 import { versions } from './cluster.ts';
+import { sdnRoutes, seesBridge, vnetRows } from './networks.ts';
 import { nodeRow, nodeStatus } from './node-rows.ts';
 import { node, oneOf, type Rule } from './verify.ts';
 
@@ -15,20 +16,22 @@ const interfaceType: Rule = {
 
 /** One bridge per entry of the world, and the card behind it. */
 function network(call: Call): unknown[] {
-  const bridges = call.node.bridges.map(({ iface, cidr }) => ({
-    iface,
-    type: 'bridge',
-    active: 1,
-    autostart: 1,
-    bridge_fd: '0',
-    bridge_ports: 'eth0',
-    bridge_stp: 'off',
-    families: ['inet'],
-    method: cidr ? 'static' : 'manual',
-    method6: 'manual',
-    priority: 4,
-    ...(cidr && { cidr, address: cidr.split('/')[0], netmask: cidr.split('/')[1] }),
-  }));
+  const bridges = call.node.bridges
+    .filter(({ iface }) => seesBridge(call, iface))
+    .map(({ iface, cidr }) => ({
+      iface,
+      type: 'bridge',
+      active: 1,
+      autostart: 1,
+      bridge_fd: '0',
+      bridge_ports: 'eth0',
+      bridge_stp: 'off',
+      families: ['inet'],
+      method: cidr ? 'static' : 'manual',
+      method6: 'manual',
+      priority: 4,
+      ...(cidr && { cidr, address: cidr.split('/')[0], netmask: cidr.split('/')[1] }),
+    }));
   const card = {
     iface: 'eth0',
     type: 'eth',
@@ -39,9 +42,10 @@ function network(call: Call): unknown[] {
     priority: 3,
   };
   const wanted = call.params.type;
-  return [...bridges, card].filter(
+  const own = [...bridges, card].filter(
     (each) => wanted === undefined || each.type === wanted || (wanted.startsWith('any_') && each.type === 'bridge'),
   );
+  return wanted === 'any_bridge' || wanted === 'vnet' ? [...own, ...vnetRows(call)] : own;
 }
 
 /** Of every guest that really runs there, wherever its configuration is. Numbers are texts, as in Proxmox. */
@@ -84,6 +88,7 @@ function powerCommand({ caller, effects, node: to, params, world }: Call): null 
 }
 
 export const nodeRoutes = (fingerprint: () => string): Route[] => [
+  ...sdnRoutes,
   {
     method: 'GET',
     path: '/nodes',

@@ -1,3 +1,4 @@
+import { checkNeeds } from '../cluster/needs.ts';
 import { takeUpPending } from '../cluster/pending.ts';
 import type { Guest } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
@@ -46,6 +47,7 @@ export async function startGuest(context: PowerContext, guest: Guest, run: TaskR
   }
   if (guest.running) return;
   takeUpPending(guest);
+  checkNeeds(context.world, guest, guest.node);
   guest.running = true;
   guest.pid = context.tasks.nextPid();
   guest.startedAt = context.world.clock.now();

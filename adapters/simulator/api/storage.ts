@@ -46,9 +46,10 @@ function find(call: Call): Storage {
   return storage;
 }
 
-/** Backups and disks need rights on their guest; entries without them are left out. */
+/** Backups and disks need rights on their guest, snippets the right to manage the storage; entries without them are left out. */
 function readable(call: Call, storage: Storage, volume: Volume): boolean {
   if (may(call, `/storage/${storage.id}`, 'Datastore.Allocate')) return true;
+  if (volume.content === 'snippets') return false;
   if (volume.content === 'backup') {
     const mayWrite = may(call, `/storage/${storage.id}`, 'Datastore.AllocateSpace');
     return volume.vmid !== undefined && may(call, `/vms/${volume.vmid}`, 'VM.Backup') && mayWrite;

@@ -132,6 +132,8 @@ function buildState(spec: WorldSpec, pve: Pve, storages: Storage[]): ClusterStat
     roles: new Map<string, { privs: string[]; special: boolean }>([...builtIn, ...own]),
     acl: (spec.acl ?? []).map((each) => ({ ...each, propagate: each.propagate ?? true })),
     storages: byId(storages),
+    vnets: byId(spec.vnets ?? []),
+    mappings: byId(spec.mappings ?? []),
     options: {},
     backupJobs: byId(
       (spec.backupJobs ?? []).map((job) => ({
@@ -213,9 +215,9 @@ function templateVolumes(
 ): Volume[] {
   const storage = template.volid.split(':')[0] as string;
   const shared = storages.find((each) => each.id === storage)?.shared;
-  const kind = template.volid.includes(':iso/') ? ('iso' as const) : ('vztmpl' as const);
-  const format = kind === 'iso' ? 'iso' : template.volid.endsWith('.gz') ? 'tgz' : 'tzst';
-  const one = {
+  const kind = (['iso', 'snippets'] as const).find((each) => template.volid.includes(`:${each}/`)) ?? 'vztmpl';
+  const format = { iso: 'iso', snippets: 'snippet', vztmpl: template.volid.endsWith('.gz') ? 'tgz' : 'tzst' }[kind];
+  const one: Volume = {
     volid: template.volid,
     storage,
     content: kind,
@@ -241,6 +243,7 @@ function buildGuest(spec: GuestSpec, storages: Storage[], volumes: Volume[], clo
     kind,
     node: spec.node,
     config: { ...guestConfig(spec, kind, root, clock), ...spec.config },
+    pending: spec.pending && { ...spec.pending },
     lock: spec.lock,
     running,
     pid: running ? 2000 + spec.vmid : undefined,

@@ -1,5 +1,6 @@
 import { type PowerContext, startGuest } from '../api/power.ts';
 import { seconds } from './clock.ts';
+import { checkNeeds, devicesOf, unmappedOn } from './needs.ts';
 import { replicatable, stateOn } from './replication.ts';
 import { sendVolumes } from './replication-run.ts';
 import type { Guest, ReplicationJob } from './state.ts';
@@ -41,11 +42,40 @@ function check(world: World, guest: Guest, options: MigrationOptions): void {
     if (storage?.nodes && !storage.nodes.includes(options.target))
       throw new Error(`storage '${storage.id}' is not available on node '${options.target}'`);
   }
+  if (kind === 'qemu') checkDevices(world, guest, options.target);
   if (!world.reaches(guest.node, options.target))
     throw new Error("Can't connect to destination address using public key");
   if (kind === 'qemu' && running && !options.withLocalDisks && localDisks(world, guest).length > 0)
     if (!jobTo(world, guest, options.target))
       throw new Error(`can't live migrate attached local disks without with-local-disks option`);
+}
+
+function checkDevices(world: World, guest: Guest, target: string): void {
+  const devices = devicesOf(guest);
+  const own = devices.filter(({ mapping }) => mapping === undefined).map(({ key }) => key);
+  if (own.length > 0) throw new Error(`can't migrate VM which uses local devices: ${own.join(', ')}`);
+  const missing = unmappedOn(world, guest, target);
+  if (missing.length > 0) throw new Error(`can't migrate to '${target}': missing mapped devices ${missing.join(', ')}`);
+  const held = devices.filter(({ mapping = '' }) => !world.state.mappings.get(mapping)?.live);
+  if (!guest.running || held.length === 0) return;
+  const names = held.map(({ key, mapping }) => `${key}:${mapping}`).join(', ');
+  throw new Error(`can't live migrate running VM which uses following mapped devices: ${names}`);
+}
+
+/** Looked at only after a container was shut down. The reason stands in the log, and not in the last words. */
+function checkVolumes(world: World, guest: Guest, say: (line: string) => void): void {
+  for (const [key, value] of Object.entries(guest.config)) {
+    const volid = String(value).split(',')[0] ?? '';
+    const storage = world.state.storages.get(volid.split(':')[0] ?? '');
+    if (!disk.test(key) || !storage || storage.shared) continue;
+    const owner = /(?:vm|subvol|base|basevol)-(\d+)-[^/]*$/.exec(volid)?.[1];
+    const base = /(base(?:vol)?-\d+-[^/]+)\//.exec(volid)?.[1];
+    const foreign = owner !== undefined && Number(owner) !== guest.vmid;
+    if (!foreign && base === undefined) continue;
+    const why = foreign ? `owned by other guest (owner = ${owner})` : `clone of '${base}'`;
+    say(`can't migrate local volume '${volid}': ${why}`);
+    throw new Error(`can't migrate ${guest.kind === 'lxc' ? 'CT' : 'VM'} - check log`);
+  }
 }
 
 const jobTo = (world: World, guest: Guest, target: string): ReplicationJob | undefined =>
@@ -105,6 +135,8 @@ export async function migrateGuest(
     guest.lock = 'migrate';
     const local = localDisks(world, guest);
     for (const volid of local) say(`found local volume '${volid}' (in current VM config)`);
+    checkVolumes(world, guest, say);
+    if (guest.kind === 'qemu' && wasRunning) checkNeeds(world, guest, target, true);
     await run.pass(0.4, 'copying');
     const job = jobTo(world, guest, target);
     const sent = job ? replicate(world, guest, job, say) : [];

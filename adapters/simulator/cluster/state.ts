@@ -1,3 +1,5 @@
+import type { MappingSpec, VnetSpec } from './types.ts';
+
 /** What a world is made of at run time. Plain data: a node that loses quorum keeps a copy of it, frozen. */
 
 export interface Snapshot {
@@ -16,7 +18,7 @@ export interface Guest {
   vmid: number;
   kind: 'lxc' | 'qemu';
   node: string;
-  /** Keys as in the configuration file, without `lock` and `digest`. */
+  /** Keys as in the configuration file, without `lock` and `digest`. Its raw lines are one text, under `lxc`. */
   config: Record<string, string | number>;
   /** Settings that wait for its next start; null: one that then goes. */
   pending?: Record<string, string | number | null>;
@@ -196,6 +198,8 @@ export interface ClusterState {
   roles: Map<string, { privs: string[]; special: boolean }>;
   acl: Acl[];
   storages: Map<string, Storage>;
+  vnets: Map<string, VnetSpec>;
+  mappings: Map<string, MappingSpec>;
   backupJobs: Map<string, BackupJob>;
   /** What is set in datacenter.cfg beside what every cluster has. */
   options: { max_workers?: number };
@@ -207,7 +211,7 @@ export interface Volume {
   storage: string;
   node?: string;
   vmid?: number;
-  content: 'rootdir' | 'images' | 'vztmpl' | 'iso' | 'backup';
+  content: 'rootdir' | 'images' | 'vztmpl' | 'iso' | 'snippets' | 'backup';
   format: string;
   /** Bytes. */
   size: number;

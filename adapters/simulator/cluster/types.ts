@@ -23,6 +23,22 @@ export interface NodeSpec {
   bridges?: { iface: string; cidr?: string }[];
 }
 
+/** A network of SDN. Guests name it as they name a bridge. */
+export interface VnetSpec {
+  id: string;
+  zone: string;
+  /** Nodes of its zone; all when missing. */
+  nodes?: string[];
+}
+
+/** A name for a PCI or USB device, or for a folder, that several nodes have. */
+export interface MappingSpec {
+  id: string;
+  nodes: string[];
+  /** A VM can move with it while it runs. */
+  live?: boolean;
+}
+
 export interface StorageSpec {
   id: string;
   /** Proxmox's type. Only `zfspool` replicates; `dir` has no snapshots. */
@@ -41,7 +57,7 @@ export interface StorageSpec {
 }
 
 export interface TemplateSpec {
-  /** `local:vztmpl/debian-13-standard_13.1-2_amd64.tar.zst` */
+  /** `local:vztmpl/debian-13-standard_13.1-2_amd64.tar.zst`; also an ISO or a snippet. */
   volid: string;
   size?: number;
   /** Nodes that have it; all when missing. */
@@ -56,6 +72,8 @@ export interface GuestSpec {
   running?: boolean;
   /** Configuration keys as Proxmox names them; they win over what is derived from the rest. */
   config?: Record<string, string | number>;
+  /** Settings that wait for its next start; null: one that then goes. */
+  pending?: Record<string, string | number | null>;
   storage?: string;
   /** GiB of the first disk. */
   disk?: number;
@@ -152,6 +170,8 @@ export interface WorldSpec {
   nodes: NodeSpec[];
   storages: StorageSpec[];
   templates?: TemplateSpec[];
+  vnets?: VnetSpec[];
+  mappings?: MappingSpec[];
   guests?: GuestSpec[];
   pools?: { id: string; comment?: string }[];
   replication?: ReplicationSpec[];

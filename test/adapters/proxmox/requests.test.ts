@@ -68,6 +68,13 @@ const samples: { readonly [K in keyof typeof reads]: readonly Parameters<(typeof
     ['ovh1', 'lxc', 103],
     ['ovh1', 'qemu', 200],
   ],
+  currentConfig: [
+    ['ovh1', 'lxc', 103],
+    ['ovh1', 'qemu', 200],
+  ],
+  vnets: [[]],
+  machineMove: [['pve1', 200]],
+  containerMove: [['pve1', 110]],
   snapshotConfig: [['ovh1', 'lxc', 103, 'before-upgrade']],
   nodeGuests: [
     ['ovh1', 'lxc'],
