@@ -1,7 +1,7 @@
 import type { ArchivedCard, ArchivedDisk, ArchivedGuest } from '../../src/core/backups.ts';
+import { type Config, fromConfig, isBackedUp, parts, tagsOf, volumeKey } from '../../src/core/pve/guest-config.ts';
 import { bytesOf } from '../../src/core/pve/volumes.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
-import { type Config, fromConfig, isBackedUp, parts, tagsOf, volumeKey } from './guest-config.ts';
 
 /** The configuration in a backup: `key: value` lines as its file has them, notes behind `#`, snapshots behind `[name]`. */
 export function archivedIn(file: string): ArchivedGuest {

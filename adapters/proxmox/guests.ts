@@ -1,8 +1,8 @@
 import type { z } from 'zod';
 import type { Guest, GuestDetail, MoveObjections, Node } from '../../src/core/cluster.ts';
 import type { GuestType } from '../../src/core/plan.ts';
+import { type Config, fromConfig, tagsOf } from '../../src/core/pve/guest-config.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
-import { type Config, fromConfig, tagsOf } from './guest-config.ts';
 import type { GuestStatus, MovePrecondition, ResourceRow } from './schema.ts';
 
 export function nodesFrom(rows: readonly ResourceRow[]): readonly Node[] {

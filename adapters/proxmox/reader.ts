@@ -22,12 +22,12 @@ import type {
 import { Failed } from '../../src/core/failure.ts';
 import type { Settings } from '../../src/core/guest-settings.ts';
 import { perObject } from '../../src/core/per-object.ts';
+import { fromConfig, tagsOf } from '../../src/core/pve/guest-config.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import { backupJobsFrom, runningBackupsFrom } from './backup-jobs.ts';
 import { cephFrom } from './ceph.ts';
 import type { Asker } from './client.ts';
 import { reads } from './endpoints.ts';
-import { fromConfig, tagsOf } from './guest-config.ts';
 import { detailFrom, guestsFrom, guestTemplatesFrom, objectionsFrom } from './guests.ts';
 import { homesFrom, managerFrom, setupFrom } from './ha-homes.ts';
 import { membership } from './membership.ts';

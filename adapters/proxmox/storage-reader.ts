@@ -12,6 +12,7 @@ import type {
 } from '../../src/core/cluster.ts';
 import type { StoredVolume } from '../../src/core/guest-settings.ts';
 import type { BackupSource } from '../../src/core/plan.ts';
+import { ownerIn } from '../../src/core/pve/guest-config.ts';
 import { type Keep, keepFrom } from '../../src/core/pve/retention.ts';
 import { diskContent } from '../../src/core/pve/volumes.ts';
 import { inSlices } from '../../src/core/slices.ts';
@@ -22,7 +23,6 @@ import { archiveOfBackup } from './backup-archive.ts';
 import { archiveOf, filesOf, inArchive } from './backup-files.ts';
 import { limitFrom } from './backup-jobs.ts';
 import { reads } from './endpoints.ts';
-import { ownerIn } from './guest-config.ts';
 import { Questions } from './questions.ts';
 import * as schema from './schema.ts';
 import { contentsFrom } from './settings.ts';

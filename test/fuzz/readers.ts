@@ -6,7 +6,6 @@ import { rememberedSchema } from '../../adapters/github/cache.ts';
 import { judge, readOffer } from '../../adapters/github/keys.ts';
 import { signerOf } from '../../adapters/github/signature.ts';
 import { refused } from '../../adapters/proxmox/errors.ts';
-import { fromConfig, hasMarker, macOf } from '../../adapters/proxmox/guest-config.ts';
 import { jobFrom, stateFrom } from '../../adapters/proxmox/replication.ts';
 import * as proxmox from '../../adapters/proxmox/schema.ts';
 import { snapshotsFrom } from '../../adapters/proxmox/snapshots.ts';
@@ -26,6 +25,7 @@ import { checkOptions, missingOptions, parseStructured, parseText } from '../../
 import { makeRegistry } from '../../src/commands/registry.ts';
 import type { Card } from '../../src/core/card.ts';
 import { Failed } from '../../src/core/failure.ts';
+import { fromConfig, hasMarker, macOf } from '../../src/core/pve/guest-config.ts';
 import { Masker } from '../../src/core/text/mask-secrets.ts';
 import { causeAbove } from '../../src/monitoring/detectors/backups/failure-cause.ts';
 import { readVzdumpLog } from '../../src/monitoring/detectors/backups/vzdump-log.ts';

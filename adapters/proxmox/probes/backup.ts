@@ -1,12 +1,12 @@
 import type { ProbeAnswer } from '../../../src/core/cluster.ts';
 import { fillHoles, MARKER, type Probe } from '../../../src/core/plan.ts';
 import { covers } from '../../../src/core/pve/backup-jobs.ts';
+import { hasMarker } from '../../../src/core/pve/guest-config.ts';
 import { keepParameter } from '../../../src/core/pve/retention.ts';
 import { succeeded, wasKilled } from '../../../src/core/pve/upid.ts';
 import { archivedIn } from '../archived-guest.ts';
 import type { Asker } from '../client.ts';
 import { guestWord, reads } from '../endpoints.ts';
-import { hasMarker } from '../guest-config.ts';
 import { backupJobNow } from '../job-members.ts';
 import { BackupConfig, Content, Resources, readAs } from '../schema.ts';
 import { answer, configOf, ourTask, type Timed, wherever } from './lookups.ts';

@@ -1,9 +1,9 @@
 import type { ProbeAnswer } from '../../../src/core/cluster.ts';
 import { fillHoles, MARKER, type Probe } from '../../../src/core/plan.ts';
+import { type Config, hasMarker, macOf, tagsOf } from '../../../src/core/pve/guest-config.ts';
 import { readUpid, succeeded, wasKilled } from '../../../src/core/pve/upid.ts';
 import type { Asker } from '../client.ts';
 import { guestWord } from '../endpoints.ts';
-import { type Config, hasMarker, macOf, tagsOf } from '../guest-config.ts';
 import { statusOf } from '../guests.ts';
 import {
   answer,

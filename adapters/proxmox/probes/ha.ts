@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import type { ProbeAnswer, Trace } from '../../../src/core/cluster.ts';
 import { fillHoles, MARKER, type Probe } from '../../../src/core/plan.ts';
+import { hasMarker } from '../../../src/core/pve/guest-config.ts';
 import type { Asker } from '../client.ts';
 import { reads } from '../endpoints.ts';
-import { hasMarker } from '../guest-config.ts';
 import { readAs } from '../schema.ts';
 import { answer, unlessMissing } from './lookups.ts';
 

@@ -2,10 +2,10 @@ import type { z } from 'zod';
 import type { ProbeAnswer, Trace } from '../../../src/core/cluster.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import type { GuestType } from '../../../src/core/plan.ts';
+import type { Config } from '../../../src/core/pve/guest-config.ts';
 import { readUpid } from '../../../src/core/pve/upid.ts';
 import type { Asker } from '../client.ts';
 import { type Read, reads } from '../endpoints.ts';
-import type { Config } from '../guest-config.ts';
 import { GuestConfig, GuestStatus, NextVmid, NodeTime, Resources, readAs } from '../schema.ts';
 import { ourTasks, taskState } from '../tasks.ts';
 

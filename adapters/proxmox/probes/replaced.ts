@@ -1,9 +1,9 @@
 import type { ProbeAnswer } from '../../../src/core/cluster.ts';
 import type { Probe } from '../../../src/core/plan.ts';
+import { fromConfig } from '../../../src/core/pve/guest-config.ts';
 import { readUpid, succeeded, wasKilled } from '../../../src/core/pve/upid.ts';
 import type { Asker } from '../client.ts';
 import { guestWord } from '../endpoints.ts';
-import { fromConfig } from '../guest-config.ts';
 import { tasksOf } from '../tasks.ts';
 import { answer, configOf, ourTask, sinceOn, type Timed } from './lookups.ts';
 

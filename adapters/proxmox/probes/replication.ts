@@ -1,8 +1,8 @@
 import type { ProbeAnswer, ReplicationJob, Trace } from '../../../src/core/cluster.ts';
 import { fillHoles, MARKER, type Probe } from '../../../src/core/plan.ts';
+import { hasMarker } from '../../../src/core/pve/guest-config.ts';
 import type { Asker } from '../client.ts';
 import { reads } from '../endpoints.ts';
-import { hasMarker } from '../guest-config.ts';
 import { jobFrom } from '../replication.ts';
 import { OneReplicationJob, OneReplicationState, readAs } from '../schema.ts';
 import { answer, sinceOn, type Timed, unlessMissing } from './lookups.ts';

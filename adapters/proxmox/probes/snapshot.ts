@@ -1,10 +1,10 @@
 import type { z } from 'zod';
 import type { ProbeAnswer } from '../../../src/core/cluster.ts';
 import { fillHoles, MARKER, type Probe } from '../../../src/core/plan.ts';
+import { hasMarker } from '../../../src/core/pve/guest-config.ts';
 import { succeeded, wasKilled } from '../../../src/core/pve/upid.ts';
 import type { Asker } from '../client.ts';
 import { guestWord, reads } from '../endpoints.ts';
-import { hasMarker } from '../guest-config.ts';
 import { readAs, SnapshotRows } from '../schema.ts';
 import { answer, configOf, type OurTask, ourTask, type Spot, type Timed, unlessMissing, wherever } from './lookups.ts';
 

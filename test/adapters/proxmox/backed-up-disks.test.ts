@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { fromConfig } from '../../../adapters/proxmox/guest-config.ts';
 import { notBackedUp } from '../../../handlers/parts/backups.ts';
+import { fromConfig } from '../../../src/core/pve/guest-config.ts';
 
 test.each([
   [

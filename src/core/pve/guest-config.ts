@@ -1,6 +1,6 @@
-import type { GuestSetup, NetworkCard, RawLine, Snippet, Volume } from '../../src/core/cluster.ts';
-import { bytesOf } from '../../src/core/pve/volumes.ts';
-import { naturalOrder } from '../../src/core/text/order.ts';
+import type { GuestSetup, NetworkCard, RawLine, Snippet, Volume } from '../guests.ts';
+import { naturalOrder } from '../text/order.ts';
+import { bytesOf } from './volumes.ts';
 
 /** A guest's configuration: text by key, as Proxmox prints it. The raw lines of a container are one text, under `lxc`. */
 export type Config = Readonly<Record<string, string>>;
