@@ -165,16 +165,6 @@ when { context.early || context.riskCodes.contains("ended") };
 forbid (principal is Person, action in Action::"destructive", resource)
 unless { context.typed };
 
-// Restoring a guest in its place destroys its disks too, so the same holds for it, and only admins ask for it.
-@id("common.replaces-typed")
-forbid (
-  principal is Person,
-  action in [Action::"ct.restore", Action::"vm.restore"],
-  resource
-)
-when { context.riskCodes.contains("replaces-guest") }
-unless { context.typed && principal in Role::"admin" };
-
 // Nobody approves their own request.
 @id("common.own-request")
 @says("You asked for this yourself; someone else has to approve it.")

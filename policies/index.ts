@@ -1,6 +1,14 @@
 import type { AuthorizationAnswer, SchemaJson } from '@cedar-policy/cedar-wasm/nodejs';
-import { type Circumstances, type Judge, NOTHING_GIVEN, type Question, type Verdict } from '../src/core/policy.ts';
+import {
+  type Aspect,
+  type Circumstances,
+  type Judge,
+  NOTHING_GIVEN,
+  type Question,
+  type Verdict,
+} from '../src/core/policy.ts';
 import { cedar } from './cedar.ts';
+import { Likeness } from './likeness.ts';
 import { lint, type Remark } from './lint.ts';
 import { Memory } from './memory.ts';
 import type { Known } from './names.ts';
@@ -92,6 +100,8 @@ class CedarJudge implements Judge {
   readonly #counted: readonly string[];
   /** Permits that name the action `break-glass`. */
   readonly #override: ReadonlySet<string>;
+  readonly #risks: ReadonlyMap<string, string>;
+  readonly #likeness: Likeness;
   readonly #memory: Memory;
   readonly #prepared: Prepared;
 
@@ -102,6 +112,8 @@ class CedarJudge implements Judge {
     this.#counted = [...new Set(policies.flatMap((policy) => policy.counts))];
     const override = policies.filter(({ json }) => mentioned(json).entities('Action').includes('break-glass'));
     this.#override = new Set(override.map(({ id }) => id));
+    this.#risks = new Map(actions.map(({ action, risk }) => [action, risk]));
+    this.#likeness = new Likeness(policies);
     this.#memory = new Memory(policies, actions);
     this.#prepared = new Prepared(policies, [...roles.keys()], actions);
     // Cedar's code is compiled as it first runs, and a role that it cannot use shows: both belong to the start.
@@ -109,22 +121,43 @@ class CedarJudge implements Judge {
   }
 
   decide(question: Question): Verdict {
-    const { context } = question;
-    const ask = onceEach(this.#asker(question));
-    if (context.early) return this.#early(question, ask(withEverything(context, this.#roles.keys())));
-    const now = ask(context);
-    if (now.allowed) return { answer: 'allowed', needs: [], policies: now.policies, why: '' };
-    if (now.errors.length > 0) return this.#denied(question, now);
-    const best = ask(withEverything(context, this.#roles.keys()));
-    if (!best.allowed) return this.#denied(question, best);
+    const { action, resource, context } = question;
+    return this.decideAll(question, [{ action, resource, context: { risk: context.risk } }]).verdict;
+  }
+
+  decideAll<A extends Aspect>(
+    { person, context }: Pick<Question, 'person' | 'context'>,
+    aspects: readonly [A, ...A[]],
+  ): { readonly verdict: Verdict; readonly refused?: A } {
+    const parts = this.#different(aspects).map((aspect) => {
+      const question = { person, ...aspect, context: { ...context, ...aspect.context } };
+      const ask = onceEach(this.#asker(question, aspect.permitted));
+      return { aspect, question, ask: (shared: Circumstances) => ask({ ...shared, ...aspect.context }) };
+    });
+    const denial = (shared: Circumstances, counts = (answer: Answer) => !answer.allowed) => {
+      const part = parts.find(({ ask }) => counts(ask(shared)));
+      return part && { verdict: this.#denied(part.question, part.ask(shared)), refused: part.aspect };
+    };
+    const best = withEverything(context, this.#roles.keys());
+    // Before there is a plan, only what no approval can lift counts.
+    const given = context.early ? best : context;
+    const refused = denial(given);
+    const deciding = parts.map(({ ask }) => ask(given)).filter(({ allowed }) => allowed === !refused);
+    const policies = [...new Set(deciding.flatMap((answer) => answer.policies))];
+    if (!refused) return { verdict: { answer: 'allowed', needs: [], policies, why: '' } };
+    const final = denial(given, ({ errors }) => errors.length > 0) ?? denial(best);
+    if (final) return final;
     const needs = findNeeds(context, {
-      ask: (circumstances) => ask(circumstances).allowed,
+      ask: (shared) => parts.every(({ ask }) => ask(shared).allowed),
       roles: this.#roles,
       counted: this.#counted,
-      approver: () => this.#approver(question),
+      approver: () => this.#approver(parts[0]!.question),
     });
-    if (needs.length === 0) return this.#denied(question, now);
-    return { answer: 'needs', needs, policies: now.policies, why: '' };
+    return needs.length === 0 ? refused : { verdict: { answer: 'needs', needs, policies, why: '' } };
+  }
+
+  riskOf(action: string): string | undefined {
+    return this.#risks.get(action);
   }
 
   allows(question: Question): boolean {
@@ -139,9 +172,12 @@ class CedarJudge implements Judge {
     return this.#memory.blind.has(action);
   }
 
-  #early(question: Question, best: Answer): Verdict {
-    if (!best.allowed) return this.#denied(question, best);
-    return { answer: 'allowed', needs: [], policies: best.policies, why: '' };
+  /** The first of those that get the same answer in any case. */
+  #different<A extends Aspect>(aspects: readonly A[]): readonly A[] {
+    const alike = Map.groupBy(aspects, ({ action, resource, context, permitted }) =>
+      JSON.stringify([action, this.#likeness.of(resource), context, permitted]),
+    );
+    return [...alike.values()].map(([first]) => first!);
   }
 
   #denied(question: Question, { policies, errors }: Answer): Verdict {
@@ -174,14 +210,25 @@ class CedarJudge implements Judge {
     return weakestFirst.find(mayApprove) ?? 'operator';
   }
 
-  /** Turns a question into entities once, to be asked under several circumstances. */
-  #asker(question: Question): (circumstances: Circumstances) => Answer {
+  /** To be asked under several circumstances. `permitted`: where no forbid applies, it is allowed. */
+  #asker(question: Question, permitted = false): (circumstances: Circumstances) => Answer {
+    const ways = this.#likeness.ways(question.resource).map((resource) => this.#cedar({ ...question, resource }));
+    const passes = ({ allowed, errors, policies }: Answer) =>
+      allowed || (permitted && policies.length === 0 && errors.length === 0);
+    return (circumstances) => {
+      const answers = ways.map((ask) => ask(circumstances));
+      return answers.find((answer) => !passes(answer)) ?? { ...answers[0]!, allowed: true };
+    };
+  }
+
+  /** Turns a question into entities once. */
+  #cedar(question: Question): (circumstances: Circumstances) => Answer {
     const call = {
       principal: principalUid(question.person),
       action: actionUid(question.action),
       resource: resourceUid(question.resource),
       entities: entitiesFor(question, this.#roles),
-      ...this.#prepared.for(question.action),
+      ...this.#prepared.for(question.action, question.context.risk),
       validateRequest: true,
     };
     return (circumstances) => {

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { CheckParseAnswer, SchemaJson } from '@cedar-policy/cedar-wasm/nodejs';
+import { isAbove } from '../src/core/changes/risk.ts';
 import type { Risk } from '../src/core/command.ts';
 import { fail } from '../src/core/failure.ts';
 import { cedar } from './cedar.ts';
@@ -17,6 +18,7 @@ interface Names {
  * that Cedar is given, so it gets the policies whose head fits an action of that risk, and a schema of that action.
  */
 export class Prepared {
+  readonly #policies: readonly Policy[];
   readonly #roles: readonly string[];
   readonly #actions: readonly BuiltIn[];
   /** A condition may ask which group another action is in. */
@@ -25,6 +27,7 @@ export class Prepared {
   readonly #byAction = new Map<string, Names>();
 
   constructor(policies: readonly Policy[], roles: readonly string[], actions: readonly BuiltIn[]) {
+    this.#policies = policies;
     this.#roles = roles;
     this.#actions = actions;
     this.#inConditions = new Set(
@@ -40,17 +43,26 @@ export class Prepared {
   }
 
   /** An action that there is not is in no schema and has no permit: Cedar refuses it. */
-  for(action: string): Names {
-    const known = this.#byAction.get(action);
-    if (known) return known;
-    const needed = this.#actions.filter((one) => one.action === action || this.#inConditions.has(one.action));
-    const risk = needed.find((one) => one.action === action)?.risk;
-    const names = {
-      preparsedSchemaName: prepareSchema(schemaFor(this.#roles, needed)),
-      preparsedPolicySetId: risk ? this.#byRisk.get(risk)!() : preparePolicies([]),
-    };
-    if (risk) this.#byAction.set(action, names);
+  for(action: string, askedRisk: string): Names {
+    const own = this.#actions.find((one) => one.action === action);
+    if (!own) return this.#names([], preparePolicies([]));
+    const risk = isAbove(askedRisk, own.risk) ? (askedRisk as Risk) : own.risk;
+    const key = `${action} ${risk}`;
+    const names = this.#byAction.get(key) ?? this.#names([{ ...own, risk }], this.#policiesFor(own, risk));
+    this.#byAction.set(key, names);
     return names;
+  }
+
+  /** Asked at a higher risk than its own, an action is in the group of that risk. */
+  #policiesFor(own: BuiltIn, risk: Risk): string {
+    if (risk === own.risk) return this.#byRisk.get(risk)!();
+    const names = new Set([own.action, ...groupsOf(risk)]);
+    return preparePolicies(this.#policies.filter(({ json }) => concerns(json.action, names)));
+  }
+
+  #names(asked: readonly BuiltIn[], preparsedPolicySetId: string): Names {
+    const others = this.#actions.filter(({ action }) => this.#inConditions.has(action) && action !== asked[0]?.action);
+    return { preparsedSchemaName: prepareSchema(schemaFor(this.#roles, [...asked, ...others])), preparsedPolicySetId };
   }
 }
 

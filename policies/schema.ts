@@ -45,6 +45,8 @@ export const BUILT_IN_ACTIONS: readonly BuiltIn[] = [
   { action: 'run.cancel', risk: 'control', on: ['Request'] },
   { action: 'break-glass', risk: 'control', on: ['Request'] },
   { action: 'break-glass.review', risk: 'control', on: ['Request'] },
+  /** No command does only this, but a restore in its place deletes the disks of a VM. */
+  { action: 'vm.destroy', risk: 'destructive', on: ANYTHING },
   // Named by the shipped policies, whether or not the command is there.
   { action: 'ssh.who', risk: 'read', on: ANYTHING },
   /** Who may see the text of files; `file.show` alone shows size, owner and times. */
@@ -142,6 +144,11 @@ function entityTypes(roles: readonly string[]): SchemaJson<string>[string]['enti
         risk: text,
         /** Id of the person it is about; empty for everything else. */
         person: text,
+        // Of the guests that it changes: `tags` has those of any of them, `sharedTags` those of all.
+        vmids: { type: 'Set', element: whole },
+        pools: texts,
+        tags: texts,
+        sharedTags: texts,
       }),
     },
   };
@@ -159,6 +166,9 @@ function members(roles: readonly string[], actions: readonly BuiltIn[]): Record<
     channel: text,
     risk: text,
     riskCodes: texts,
+    cores: whole,
+    memoryMiB: whole,
+    diskGiB: whole,
     weekday: whole,
     minuteOfDay: whole,
     approvals: record(Object.fromEntries(roles.map((role) => [role, whole]))),

@@ -12,6 +12,13 @@ export function countedRoles(policy: PolicyJson): readonly string[] {
   return [...found];
 }
 
+/** Names of the attributes that its conditions read or ask for, of whatever they are. */
+export function attributesRead(policy: PolicyJson): readonly string[] {
+  const found: unknown[] = [];
+  visit(policy.conditions, (node) => found.push(node['attr']));
+  return found.flat().filter((name) => typeof name === 'string');
+}
+
 function isApprovals(value: unknown): boolean {
   const access = (value as { '.'?: { left?: { Var?: string }; attr?: string } } | null)?.['.'];
   return access?.attr === 'approvals' && access.left?.Var === 'context';

@@ -39,16 +39,6 @@ unless
 forbid (principal is Person, action in Action::"destructive", resource)
 unless { context.approvals.operator >= 2 && context.secondFactor };
 
-// Restoring a guest in its place destroys its disks as well.
-@id("strict.replaces")
-forbid (
-  principal is Person,
-  action in [Action::"ct.restore", Action::"vm.restore"],
-  resource
-)
-when { context.riskCodes.contains("replaces-guest") }
-unless { context.approvals.operator >= 2 && context.secondFactor };
-
 // A lost phone: two admins other than who asked and than whose it is approve.
 // Where there are too few, the terminal of the bot's machine is the way: bascule enrol PERSON.
 @id("strict.factor-reset")

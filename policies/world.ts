@@ -57,7 +57,7 @@ function resourceEntities(resource: Resource): EntityJson[] {
       return [nodeEntity(resource.cluster, resource.node), clusterEntity(resource.cluster)];
     case 'Guest': {
       const { cluster, vmid, name, node, tags, pool } = resource;
-      const attrs = { vmid, name, node, cluster, tags: [...tags], protected: resource.protected };
+      const attrs = { vmid, name, node, cluster, tags: [...tags], protected: resource.protected !== false };
       return [
         {
           uid,
@@ -70,10 +70,21 @@ function resourceEntities(resource: Resource): EntityJson[] {
     }
     case 'Request': {
       const { id, requester, cluster, command, action, risk, person } = resource;
-      const attrs = { id, requester, cluster, command, action, risk, person };
+      const attrs = { id, requester, cluster, command, action, risk, person, ...ofGuests(resource) };
       return [{ uid, attrs, parents: [clusterUid(cluster)] }, clusterEntity(cluster)];
     }
   }
+}
+
+/** Cedar has no loops, so it gets sets. A guest without a pool counts too: `pools == ["dev"]` must not hold with it. */
+function ofGuests({ guests = [] }: Extract<Resource, { readonly type: 'Request' }>) {
+  const tags = [...new Set(guests.flatMap((guest) => guest.tags))];
+  return {
+    vmids: guests.map(({ vmid }) => vmid),
+    pools: [...new Set(guests.map(({ pool = '' }) => pool))],
+    tags,
+    sharedTags: tags.filter((tag) => guests.every((guest) => guest.tags.includes(tag))),
+  };
 }
 
 const clusterEntity = (name: string): EntityJson => ({ uid: clusterUid(name), attrs: { name }, parents: [] });
@@ -93,6 +104,9 @@ export function contextFor(circumstances: Circumstances, roles: Iterable<string>
     channel: rest.channel,
     risk: rest.risk,
     riskCodes: [...riskCodes],
+    cores: rest.sizes?.cores ?? 0,
+    memoryMiB: rest.sizes?.memoryMiB ?? 0,
+    diskGiB: rest.sizes?.diskGiB ?? 0,
     weekday: rest.weekday,
     minuteOfDay: rest.minuteOfDay,
     approvals: Object.fromEntries(counted),

@@ -2,7 +2,7 @@ import type { Config } from '../config/schema.ts';
 import type { Command } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
 import { type Judge, needLine, type Resource, type Verdict } from '../core/policy.ts';
-import { question, requestResource, type Scene } from './questions.ts';
+import { type GuestResource, question, requestResource, type Scene } from './questions.ts';
 
 export interface Explaining {
   readonly config: Config;
@@ -25,8 +25,6 @@ export interface Imagined {
   readonly channel?: string | undefined;
   readonly cluster?: string | undefined;
 }
-
-export type GuestResource = Extract<Resource, { readonly type: 'Guest' }>;
 
 interface Somebody {
   readonly name: string;

@@ -98,7 +98,8 @@ export function mayRestoreGone(judge: Judge, scene: Scene, guest: Guest, { nodes
   // Read-only mode keeps nobody from looking.
   const looking = { ...scene, readonly: false };
   const terms = (cluster: string, node: string, pool: string | undefined): string | undefined => {
-    const about = guestResource(cluster, { ...guest, node, ...(pool === undefined ? {} : { pool }) });
+    // Proxmox destroys no protected guest.
+    const about = { ...guestResource(cluster, { ...guest, node, pool }), protected: false };
     if (!judge.allows(question(looking, 'guest.see', 'read', about))) return undefined;
     const { answer, needs } = judge.decide(question(looking, action, 'disruptive', about));
     return answer === 'denied' ? undefined : JSON.stringify(needs);

@@ -1,6 +1,7 @@
 import { DateTime } from 'luxon';
+import type { ChangedGuest } from '../core/changes/change.ts';
 import type { Place } from '../core/chat.ts';
-import type { Guest } from '../core/cluster.ts';
+import type { Guest, GuestDetail } from '../core/cluster.ts';
 import type { Person } from '../core/person.ts';
 import type { Plan } from '../core/plan.ts';
 import { type Circumstances, NOTHING_GIVEN, type Question, type Resource } from '../core/policy.ts';
@@ -87,43 +88,47 @@ export function overrideVote(request: Pick<RequestRecord, 'votes' | 'fingerprint
   return request.votes.find((vote) => vote.kind === 'break-glass' && vote.fingerprint === request.fingerprint);
 }
 
+export type GuestResource = Extract<Resource, { readonly type: 'Guest' }>;
+
+type Targeted = Pick<Plan, 'cluster' | 'target' | 'guests'>;
+
 /** What the plan acts on, as policy sees it. */
-export function targetOf(plan: Plan): Resource {
-  const { target, cluster } = plan;
+export function targetOf({ cluster, guests, target }: Targeted): Resource {
+  const changed = guests?.find((guest) => guest.vmid === target.vmid && guest.cluster === cluster);
+  if (changed) return changedResource(changed);
   if (target.vmid !== undefined) {
-    return {
-      type: 'Guest',
-      cluster,
-      vmid: target.vmid,
-      name: target.name,
-      node: target.node ?? '',
-      tags: target.tags ?? [],
-      ...(target.pool ? { pool: target.pool } : {}),
-      protected: target.protected ?? false,
-    };
+    const { vmid, name, node = '', tags = [], pool } = target;
+    // Either the guest is gone, or an earlier version has stored the plan, which is then made anew before it runs.
+    return changedResource({ cluster, vmid, name, node, tags, pool, protected: target.protected === true });
   }
   return target.kind === 'node' ? { type: 'Node', cluster, node: target.id } : { type: 'Cluster', cluster };
 }
 
-export function guestResource(cluster: string, guest: Guest): Extract<Resource, { readonly type: 'Guest' }> {
-  return {
-    type: 'Guest',
-    cluster,
-    vmid: guest.vmid,
-    name: guest.name,
-    node: guest.node,
-    tags: guest.tags,
-    ...(guest.pool ? { pool: guest.pool } : {}),
-    // The list does not tell; rules about protected guests are asked again with the plan, which does.
-    protected: false,
-  };
+/** The guests that a plan changes. One that an earlier version has stored tells only of its target. */
+export function guestsOfPlan(plan: Targeted): readonly GuestResource[] {
+  if (plan.guests?.length) return plan.guests.map(changedResource);
+  const target = targetOf(plan);
+  return target.type === 'Guest' ? [target] : [];
+}
+
+export function changedResource(guest: Omit<GuestResource, 'type'> | ChangedGuest): GuestResource {
+  const { cluster, vmid, name, node, tags, pool } = guest;
+  return { type: 'Guest', cluster, vmid, name, node, tags, ...(pool ? { pool } : {}), protected: guest.protected };
+}
+
+/** The list of guests does not tell which are protected; only a guest's configuration does. */
+export function guestResource(cluster: string, guest: Guest | GuestDetail): GuestResource {
+  const { vmid, name, node, tags, pool } = guest;
+  const known = 'protection' in guest ? guest.protection : 'unknown';
+  return { type: 'Guest', cluster, vmid, name, node, tags, ...(pool ? { pool } : {}), protected: known };
 }
 
 export function requestResource(
   request: Pick<RequestRecord, 'cluster' | 'id' | 'requester' | 'command' | 'action' | 'risk'> &
     Partial<Pick<RequestRecord, 'plan'>>,
-): Resource {
+): Extract<Resource, { readonly type: 'Request' }> {
   const { cluster, id, requester, command, action, risk, plan } = request;
   const person = plan?.target.kind === 'person' ? plan.target.id : '';
-  return { type: 'Request', cluster, id, requester, command, action, risk, person };
+  const guests = plan ? guestsOfPlan(plan) : [];
+  return { type: 'Request', cluster, id, requester, command, action, risk, person, guests };
 }

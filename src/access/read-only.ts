@@ -3,7 +3,7 @@ import type { Config } from '../config/schema.ts';
 import type { Clock } from '../core/clock.ts';
 import type { Hold, ToldHold } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
-import type { Judge } from '../core/policy.ts';
+import type { Judge, Resource, Verdict } from '../core/policy.ts';
 import type { NewAudit, Store } from '../core/store.ts';
 import { dateAndTime } from '../core/text/format.ts';
 
@@ -123,15 +123,20 @@ export class ReadOnly {
 
 /** Whatever is refused for read-only mode says who switched it on, why and until when. */
 export function saysWhoHolds(judge: Judge, readOnly: ReadOnly): Judge {
+  const told = (verdict: Verdict, resource: Resource): Verdict => {
+    if (verdict.answer !== 'denied' || !verdict.policies.includes(POLICY)) return verdict;
+    const hold = readOnly.of('cluster' in resource ? resource.cluster : undefined);
+    return hold ? { ...verdict, why: `${verdict.why} ${hold.says}` } : verdict;
+  };
   return {
     pools: judge.pools,
     allows: (question) => judge.allows(question),
     isBlind: (action) => judge.isBlind(action),
-    decide(question) {
-      const verdict = judge.decide(question);
-      if (verdict.answer !== 'denied' || !verdict.policies.includes(POLICY)) return verdict;
-      const hold = readOnly.of('cluster' in question.resource ? question.resource.cluster : undefined);
-      return hold ? { ...verdict, why: `${verdict.why} ${hold.says}` } : verdict;
+    riskOf: (action) => judge.riskOf(action),
+    decide: (question) => told(judge.decide(question), question.resource),
+    decideAll(asked, aspects) {
+      const { verdict, refused } = judge.decideAll(asked, aspects);
+      return { verdict: told(verdict, aspects[0].resource), refused };
     },
   };
 }

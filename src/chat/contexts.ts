@@ -120,7 +120,7 @@ export class Contexts {
             next: 'try again in a minute',
           });
         const on = named().name;
-        const about = guest ? { ...guestResource(on, guest), protected: guest.protection } : anyGuest(on);
+        const about = guest ? guestResource(on, guest) : anyGuest(on);
         return verdictFor(judge, found, planning.scene(other, place, on), about);
       },
       records: this.records(person, place),

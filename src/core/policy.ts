@@ -1,3 +1,5 @@
+import type { Sizes } from './changes/change.ts';
+
 /** The question policy answers. Pure data: who, what, about which thing, under which circumstances. */
 export interface Question {
   readonly person: { readonly id: string; readonly roles: readonly string[]; readonly automation?: string };
@@ -18,7 +20,8 @@ export type Resource =
       readonly node: string;
       readonly tags: readonly string[];
       readonly pool?: string;
-      readonly protected: boolean;
+      /** Where it is `unknown`, the stricter of both answers counts. */
+      readonly protected: boolean | 'unknown';
     }
   | {
       readonly type: 'Request';
@@ -31,6 +34,8 @@ export type Resource =
       readonly risk: string;
       /** Id of the person it is about; empty for everything else. */
       readonly person: string;
+      /** Those that it changes. */
+      readonly guests?: readonly { readonly vmid: number; readonly pool?: string; readonly tags: readonly string[] }[];
     }
   /** For commands that need no cluster: the bot itself. */
   | { readonly type: 'Bot' };
@@ -38,8 +43,11 @@ export type Resource =
 export interface Circumstances {
   readonly platform: string;
   readonly channel: string;
+  /** Where it is above that of the action, the action is in this group instead of its own. */
   readonly risk: string;
   readonly riskCodes: readonly string[];
+  /** What the guest is to get. */
+  readonly sizes?: Sizes;
   /** 1 (Monday) to 7, and minutes since midnight, in the cluster's zone. */
   readonly weekday: number;
   readonly minuteOfDay: number;
@@ -59,6 +67,16 @@ export interface Circumstances {
   readonly readonly: boolean;
   /** True for the first question, before there is a plan: only refusals that no approval can lift count. */
   readonly early: boolean;
+}
+
+/** One of several things that are decided together, by the same person and with the same votes. */
+export interface Aspect {
+  readonly action: string;
+  readonly resource: Resource;
+  /** What differs from the circumstances that all share. */
+  readonly context: Pick<Circumstances, 'risk'> & Partial<Pick<Circumstances, 'riskCodes' | 'sizes' | 'confirmed'>>;
+  /** The permit of another aspect covers it, so only forbids count. */
+  readonly permitted?: boolean;
 }
 
 /** What would turn a no into a yes, exactly as it goes on the card. */
@@ -104,6 +122,8 @@ export interface Verdict {
   readonly policies: readonly string[];
   /** One line for people, for denied. */
   readonly why: string;
+  /** Which part of a plan was refused, as a sentence; `why` then begins with it. */
+  readonly part?: string;
   /** Nothing forbids it, but no policy permits it for the roles of this person. */
   readonly unpermitted?: true;
 }
@@ -113,6 +133,13 @@ export interface Judge {
   readonly pools: readonly string[];
   /** Never throws for a well-formed question; any evaluation error is a denial that names it. */
   decide(question: Question): Verdict;
+  /** The strictest answer, with the least that satisfies all. A denial comes with the first aspect that was refused. */
+  decideAll<A extends Aspect>(
+    asked: Pick<Question, 'person' | 'context'>,
+    aspects: readonly [A, ...A[]],
+  ): { readonly verdict: Verdict; readonly refused?: A };
+  /** The risk that an action has by itself. */
+  riskOf(action: string): string | undefined;
   /** Cheap yes or no, for filtering lists. */
   allows(question: Question): boolean;
   /** No policy for this action looks at the resource: one answer holds for a whole list. */

@@ -220,7 +220,7 @@ export class Incidents implements Alerts {
     const guests = new Map(news.flatMap((one) => badGuests(one)).map((guest) => [guest.vmid, guest]));
     return [...guests.values()].map(({ vmid, name = '' }) => {
       const { tags = [], pool, node = '' } = this.#parts.marks?.(cluster, vmid) ?? {};
-      return { type: 'Guest', cluster, vmid, name, node, tags, ...(pool ? { pool } : {}), protected: false };
+      return { type: 'Guest', cluster, vmid, name, node, tags, ...(pool ? { pool } : {}), protected: 'unknown' };
     });
   }
 

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { riskOf } from '../core/changes/risk.ts';
 import type { Actor, Place } from '../core/chat.ts';
 import type { ChangeCommand } from '../core/command.ts';
 import type { Person } from '../core/person.ts';
@@ -32,7 +33,7 @@ export function draftOf(
     cluster: plan.cluster,
     command: command.name,
     action: command.action,
-    risk: command.risk,
+    risk: riskOf(command.risk, plan),
     options,
     requester: person.id,
     actor,

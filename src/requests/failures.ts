@@ -32,12 +32,12 @@ export const sentence = (text: string): string =>
 /** What policy refuses to this person, as a failure; `next` says whom to ask. */
 export function notAllowed(
   what: string,
-  { unpermitted, why }: Verdict,
+  { part, unpermitted, why }: Verdict,
   { roles }: Pick<Person, 'roles'>,
   next: string,
   doubt?: string,
 ): Failure {
-  const reason = unpermitted ? rolesInWords(roles) : why;
+  const reason = unpermitted ? [part, rolesInWords(roles)].filter(Boolean).join(' ') : why;
   return { kind: 'forbidden', what, why: doubt ? `${reason}\n${doubt}` : reason, next };
 }
 

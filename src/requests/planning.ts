@@ -1,14 +1,16 @@
 import { everybody, finder, recordsOf } from '../access/github-links.ts';
 import { mayRestoreGone } from '../access/gone-guests.ts';
 import { type People, roleTable } from '../access/people.ts';
+import { aspectsOf, isTarget, type PlanAspect } from '../access/plan-questions.ts';
 import {
+  changedResource,
   guestResource,
   overrideVote,
   question,
+  reading,
   requestResource,
   type Scene,
   tally,
-  targetOf,
 } from '../access/questions.ts';
 import type { ReadOnly } from '../access/read-only.ts';
 import { scopedView } from '../access/visible-cluster.ts';
@@ -27,6 +29,7 @@ import type { NodeReader, SshConnection } from '../core/nodes.ts';
 import type { Person } from '../core/person.ts';
 import type { OffNode, Plan } from '../core/plan.ts';
 import type { Circumstances, Judge, Need, Resource, Verdict } from '../core/policy.ts';
+import { guestLabel } from '../core/pve/operations.ts';
 import { type RequestRecord, reasonOf, type Vote } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
 import { noNodes } from '../runs/no-nodes.ts';
@@ -199,26 +202,42 @@ export class Planning {
     person: Person,
     place: Place,
   ): Verdict {
-    const { plan, action, risk, requester, options } = request;
+    const { judge } = this.#parts;
+    const { plan, action, requester, options } = request;
     const scene = this.scene(person, place, plan.cluster);
-    const decide = (counted: readonly Vote[]) => {
-      const more = {
-        riskCodes: plan.risks.map((r) => r.code),
+    // The request has the risk of its effects, which may be above that of its action.
+    const own = { action, risk: judge.riskOf(action) ?? request.risk };
+    const aspects = aspectsOf(plan, own, person.automation !== undefined);
+    const decide = (counted: readonly Vote[]): Verdict => {
+      const asked = reading(scene);
+      const context = {
+        ...asked.context,
         ...tally(counted, requester, request.fingerprint),
         ...this.#inEmergency(counted, request.fingerprint),
         reason: reasonOf({ options, requester, votes: counted }),
       };
-      const about = { type: 'Cluster', cluster: plan.cluster } as const;
-      return strictest([
-        this.#parts.judge.decide(question(scene, action, risk, targetOf(plan), more)),
-        ...(plan.also ?? []).map((one) => this.#parts.judge.decide(question(scene, one.action, one.risk, about, more))),
-      ]);
+      const { verdict, refused } = judge.decideAll({ ...asked, context }, aspects);
+      const because = refused && this.#refusedPart(request, refused, scene);
+      return because ? { ...verdict, part: because, why: `${because} ${verdict.why}` } : verdict;
     };
     const all = decide(votes);
     // Where each yes takes a second factor, one without is none: what is missing is asked for as if it were not there.
     const counted = votes.filter((vote) => vote.factor || !takesFactor(vote.kind, all.needs));
     const verdict = counted.length < votes.length ? decide(counted) : all;
     return provable(request) ? verdict : { ...verdict, needs: verdict.needs.map(withoutProof) };
+  }
+
+  /** Which guest and which effect a refusal is about, where that is not what was asked for in so many words. */
+  #refusedPart(
+    { action, plan }: Pick<RequestRecord, 'action' | 'plan'>,
+    { action: refused, context, guest }: PlanAspect,
+    scene: Scene,
+  ): string | undefined {
+    if (!guest) return undefined;
+    const isSeen = this.#parts.judge.allows(question(scene, 'guest.see', 'read', changedResource(guest)));
+    const label = isSeen ? guestLabel(guest) : 'a guest that you may not see';
+    if (refused !== action) return `For ${label} it counts as ${refused.replace('.', ' ')} (${context.risk}).`;
+    return isTarget(plan, guest) ? undefined : `It also changes ${label}.`;
   }
 
   /** What policy says of a request as it stands; nothing once it does not wait any more. In doubt it only waits. */

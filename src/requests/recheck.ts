@@ -1,6 +1,7 @@
 import type { People } from '../access/people.ts';
 import { checkOptions, parseStructured } from '../commands/parse.ts';
 import type { Registry } from '../commands/registry.ts';
+import { riskOf } from '../core/changes/risk.ts';
 import type { Clock } from '../core/clock.ts';
 import type { ChangeCommand, PlanContext } from '../core/command.ts';
 import { Failed, fail, failure } from '../core/failure.ts';
@@ -91,7 +92,7 @@ export class LastCheck {
         next: `ask an admin to check {root}audit show id:${request.id}`,
       });
     const command = this.#parts.registry.commands.get(request.command);
-    const same = command?.action === request.action && command.risk === request.risk;
+    const same = command?.action === request.action && riskOf(command.risk, request.plan) === request.risk;
     if (!command || !('plan' in command) || !same || command.version !== request.plan.version)
       return fail('changed', {
         what,

@@ -80,20 +80,6 @@ describe('who may do what, and what it takes', () => {
     );
   });
 
-  test('restoring a guest in its place takes what destroying it takes; a copy beside it does not', () => {
-    const over = { riskCodes: ['replaces-guest'] };
-    const answer = (preset: 'team' | 'strict' | 'solo', who: string, more: object) =>
-      bound(preset).decide(ask(who, 'ct.restore', robotoff, { ...over, ...more })).answer;
-    for (const preset of ['team', 'strict', 'solo'] as const) {
-      expect(answer(preset, 'olga', { ...votesOf(2), typed: true, secondFactor: true })).toBe('denied');
-      expect(answer(preset, 'ada', { ...votesOf(2), secondFactor: true })).toBe('needs');
-      expect(answer(preset, 'ada', { ...votesOf(2), typed: true, secondFactor: true })).toBe('allowed');
-    }
-    expect(answer('team', 'ada', { ...votesOf(1), typed: true })).toBe('allowed');
-    expect(answer('strict', 'ada', { ...votesOf(1), typed: true, secondFactor: true })).toBe('needs');
-    expect(answer('strict', 'olga', { ...votesOf(1), riskCodes: [] })).toBe('allowed');
-  });
-
   test('a second factor of those who approved does not speak for those who are still to come', () => {
     const half = { ...votesOf(1), typed: true, secondFactor: true };
     expect(judge({ preset: 'strict' }).decide(ask('ada', 'ct.destroy', robotoff, half)).needs).toEqual([

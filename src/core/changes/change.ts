@@ -109,6 +109,14 @@ export interface ChangedGuest {
   readonly isNew?: true;
   /** The single commands that have the same effects on it. */
   readonly actions: readonly GuestAction[];
+  readonly sizes?: Sizes;
+}
+
+/** What a guest is to get when it is made, restored or resized. What the plan does not set is missing. */
+export interface Sizes {
+  readonly cores?: number;
+  readonly memoryMiB?: number;
+  readonly diskGiB?: number;
 }
 
 export interface GuestAction {

@@ -5,6 +5,7 @@ import type { Plan } from '../plan.ts';
 import { fewAtOnce } from '../slices.ts';
 import { actionsOf } from './actions.ts';
 import type { ChangedGuest, ChangeOf, GuestAction, GuestChange } from './change.ts';
+import { highestRisk } from './risk.ts';
 
 /** A guest as the cluster lists it, and its configuration where that can be read. */
 export interface ReadGuest {
@@ -46,7 +47,6 @@ export function changedGuest(
 ): ChangedGuest {
   const { vmid, type, name, node, pool } = guest;
   const actions = [...changes.flatMap((change) => actionsOf(change, type)), ...more];
-  const risks = new Map(actions.map(({ action, risk }) => [action, risk]));
   return {
     cluster,
     vmid,
@@ -57,12 +57,22 @@ export function changedGuest(
     pool,
     protected: detail?.protection ?? 'unknown',
     identity: detail?.mac,
-    actions: [...risks].map(([action, risk]) => ({ action, risk })),
+    actions: eachOnce(actions),
   };
 }
 
-/** What a run does to a guest of its own making is part of making it, so no other action is asked about. */
-export function newGuest({ cluster, target }: Plan, { vmid, type, node }: ChangeOf<'create'>): ChangedGuest {
+const eachOnce = (actions: readonly GuestAction[]): readonly GuestAction[] =>
+  [...Map.groupBy(actions, ({ action }) => action)].map(([action, same]) => ({
+    action,
+    risk: highestRisk('routine', same),
+  }));
+
+/** What a run does to a guest of its own making is part of making it. Only what a check has found is asked about besides. */
+export function newGuest(
+  { cluster, target }: Plan,
+  { vmid, type, node }: ChangeOf<'create'>,
+  more: readonly GuestAction[],
+): ChangedGuest {
   const { name, tags = [], pool } = target;
   return {
     cluster,
@@ -74,6 +84,6 @@ export function newGuest({ cluster, target }: Plan, { vmid, type, node }: Change
     pool,
     protected: target.protected ?? false,
     isNew: true,
-    actions: [],
+    actions: eachOnce(more),
   };
 }

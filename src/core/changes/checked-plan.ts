@@ -105,8 +105,10 @@ async function guestsHere(
     findings.flatMap(({ actions = [] }) => actions),
     ({ guest }) => guest.vmid,
   );
-  const made = changes.filter((change) => change.kind === 'create').map((change) => newGuest(plan, change));
-  const vmids = new Set([...existing(changes), ...found.keys()]);
+  const made = changes
+    .filter((change) => change.kind === 'create')
+    .map((change) => newGuest(plan, change, found.get(change.vmid) ?? []));
+  const vmids = new Set([...existing(changes), ...found.keys()]).difference(new Set(madeBy(changes)));
   // The target counts even where no step names it, like the original of a restored copy.
   if (plan.target.vmid !== undefined && !madeBy(changes).includes(plan.target.vmid)) vmids.add(plan.target.vmid);
   const read = await readGuests(vmids, everything);
