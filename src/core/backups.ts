@@ -1,3 +1,4 @@
+import type { GuestSetup } from './guests.ts';
 import type { Keep } from './pve/retention.ts';
 
 export interface Backup {
@@ -74,11 +75,12 @@ export interface ArchivedGuest {
   /** Of net0. */
   readonly mac?: string;
   readonly tags?: readonly string[];
-  readonly unprivileged: boolean;
-  /** Runs on the node whenever the guest starts or stops. */
-  readonly hookscript?: string;
-  /** Devices of its node that were passed to it: `hostpci0`, `dev0` … */
-  readonly devices: readonly string[];
+  readonly setup: GuestSetup;
+  /** The `args` of a VM give QEMU a file, device, port or network of the node. They may hold secrets, so only this is kept. */
+  readonly argsUseNode?: true;
+  /** A VM draws random numbers from the hardware of its node. */
+  readonly hardwareRandom?: true;
+  /** Its network cards and disks once more, as a restore has to send them. */
   readonly cards: readonly ArchivedCard[];
   readonly disks: readonly ArchivedDisk[];
 }
@@ -99,7 +101,7 @@ export interface ArchivedDisk {
   /** Undefined: a folder or device of the node. */
   readonly storage?: string;
   readonly mountpoint?: string;
-  /** Bytes; 0 where it is not said. */
+  /** Bytes; 0 where it has no limit or none is said, which is also how a restore asks for no limit. */
   readonly size: number;
   /** The backup holds its data. */
   readonly held: boolean;

@@ -23,6 +23,7 @@ import type {
 } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Setting, StoredVolume } from '../../src/core/guest-settings.ts';
+import type { GuestSetup } from '../../src/core/guests.ts';
 import type { Keep } from '../../src/core/pve/retention.ts';
 
 /** A guest of the fake world; everything a detail adds has a default. */
@@ -70,7 +71,7 @@ export interface FakeWorld {
   /** Of backups that are of another container than their number says now. */
   backupOwners: Record<string, { name?: string; mac?: string }>;
   /** What a backup holds, where it is other than its guest now. */
-  archived?: Record<string, Partial<ArchivedGuest>>;
+  archived?: Record<string, Partial<Omit<ArchivedGuest, 'setup'>> & { readonly setup?: Partial<GuestSetup> }>;
   backupFiles: Record<string, Record<string, { type?: string; text?: string; mtime?: number; size?: number | null }>>;
   /** Proxmox breaks off while it packs a folder, and nobody is told. */
   brokenArchives?: boolean;
@@ -472,16 +473,16 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
         world.backups.find((backup) => backup.volid === volid) ??
         fail('not-found', { what: volid, why: 'it is gone', next: 'n' });
       const owner = world.guests.find((guest) => guest.vmid === vmid) ?? { vmid, name: `gone-${vmid}`, node: name };
-      const { mac, name: called, unprivileged } = detailed(owner);
+      const { next: _pending, ...now } = detailed(owner);
+      const { setup, ...other } = world.archived?.[volid] ?? {};
       const ip = `10.1.0.${vmid}/24`;
       return {
-        name: called,
-        ...(mac ? { mac } : {}),
-        unprivileged,
-        devices: [],
+        name: now.name,
+        ...(now.mac ? { mac: now.mac } : {}),
+        setup: { ...now, ...setup },
         cards: [{ key: 'net0', ip, gateway: '10.1.0.1', rest: 'name=eth0,bridge=vmbr0,type=veth' }],
         disks: [{ key: 'rootfs', storage: 'local-zfs', mountpoint: '/', size: 8 * GIB, held: true, rest: '' }],
-        ...world.archived?.[volid],
+        ...other,
       };
     },
     async backupFile(name, _storage, volid, path, limit) {

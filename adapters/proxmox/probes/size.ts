@@ -38,10 +38,11 @@ export async function diskSize(client: Asker, wanted: Asked<'disk-size'>, trace:
     if (!(await configOf(asker, spot))) return undefined;
     const read = reads.disks(spot.node, volid.split(':')[0]!, spot.vmid);
     const rows = readAs(Content, (await asker.get(read)).data, asker.attempt(read));
-    return rows.find((row) => row.volid === volid)?.size ?? 0;
+    return { row: rows.find((row) => row.volid === volid) };
   });
-  if (!found?.seen) return answer('unknown', `${volid} is not to be seen`, task?.upid);
-  const evidence = `${volid} has ${size(found.seen)}${task ? `; task ${task.upid} ended: ${task.exit}` : ''}`;
-  if (found.seen < bytes) return answer('absent', evidence, task?.upid);
+  const has = found?.seen.row?.size;
+  if (has === undefined) return answer('unknown', `${volid} is not to be seen`, task?.upid);
+  const evidence = `${volid} has ${has === 0 ? 'no limit' : size(has)}${task ? `; task ${task.upid} ended: ${task.exit}` : ''}`;
+  if (has < bytes) return answer('absent', evidence, task?.upid);
   return answer(task ? 'done' : 'already', evidence, task?.upid);
 }

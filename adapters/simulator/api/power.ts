@@ -85,9 +85,20 @@ export async function stopGuest(
   });
 }
 
+/** The task of a reboot only stops the guest. If its start fails afterwards, that task has ended well all the same. */
+function canStart(world: World, guest: Guest): boolean {
+  try {
+    checkNeeds(world, guest, guest.node);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 async function rebootGuest(context: PowerContext, guest: Guest, run: TaskRun): Promise<void> {
   await run.pass(0.5, 'stopping');
   takeUpPending(guest);
+  if (!canStart(context.world, guest)) return haltGuest(guest);
   guest.running = true;
   guest.startedAt = context.world.clock.now();
   guest.pid = context.tasks.nextPid();

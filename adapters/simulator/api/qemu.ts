@@ -1,7 +1,8 @@
 import { setConfig } from '../cluster/pending.ts';
 import type { Guest } from '../cluster/state.ts';
+import { hotplugged, mebibytesIn, plugsMemory } from '../cluster/vm-memory.ts';
 import { guestDigest } from '../cluster/world.ts';
-import { broken, type Call, guestOf, has, needAny, type Route } from './call.ts';
+import { badParameters, broken, type Call, guestOf, has, needAny, type Route } from './call.ts';
 import { splitList } from './formats.ts';
 import { needWritableConfig } from './guest.ts';
 import { configValue } from './lxc-create.ts';
@@ -21,28 +22,33 @@ const settings: Rules = {
   sockets: optional(integer(1)),
   tags: optional(format('pve-tag-list')),
   delete: optional(format('pve-configid-list')),
+  revert: optional(format('pve-configid-list')),
   digest: optional(text({ maxLength: 40 })),
 };
 
 const settingNames = (call: Call) =>
-  Object.keys(call.params).filter((key) => !['node', 'vmid', 'delete', 'digest'].includes(key));
+  Object.keys(call.params).filter((key) => !['node', 'vmid', 'delete', 'revert', 'digest'].includes(key));
 
 function change(call: Call): Guest {
   const guest = guestOf(call, 'qemu');
-  if (settingNames(call).length === 0 && !has(call, 'delete')) throw broken('no options specified');
+  if (settingNames(call).length === 0 && !has(call, 'delete') && !has(call, 'revert'))
+    throw broken('no options specified');
   if (has(call, 'digest') && call.params.digest !== guestDigest(guest)) {
     throw broken('detected modified configuration - file changed by other user? Try again.');
   }
   if (guest.lock !== undefined) throw broken(`VM is locked (${guest.lock})`);
   const memory = Number(/\d+/.exec(call.params.memory ?? '')?.[0] ?? Number.NaN);
-  if (Number(guest.config.balloon ?? 0) > memory)
+  if (Number(guest.pending?.balloon || guest.config.balloon) > memory)
     throw broken('balloon value too large (must be smaller than assigned memory)');
   needWritableConfig(call, 'qemu', guest.vmid);
   return guest;
 }
 
 function apply(call: Call, guest: Guest): void {
-  for (const key of settingNames(call)) setConfig(guest, key, configValue(key, call.params[key] as string));
+  for (const key of splitList(call.params.revert ?? '')) setConfig(guest, key, guest.config[key] ?? null);
+  const plugs = guest.running && plugsMemory(guest) && has(call, 'memory');
+  for (const key of settingNames(call).filter((name) => !(plugs && name === 'memory')))
+    setConfig(guest, key, configValue(key, call.params[key] as string));
   for (const key of splitList(call.params.delete ?? '')) setConfig(guest, key, null);
   call.effects.add({
     kind: 'config',
@@ -51,6 +57,17 @@ function apply(call: Call, guest: Guest): void {
     by: call.caller.full,
     at: call.world.clock.now(),
   });
+  if (plugs) plugMemory(guest, mebibytesIn(call.params.memory));
+}
+
+/** A value that cannot be plugged in is refused, and stays pending all the same. The other values of the call hold. */
+function plugMemory(guest: Guest, mib: number): void {
+  try {
+    setConfig(guest, 'memory', hotplugged(guest, mib));
+  } catch (error) {
+    guest.pending = { ...guest.pending, memory: mib };
+    throw badParameters({ memory: `hotplug problem - ${(error as Error).message}` });
+  }
 }
 
 const sync = (call: Call): null => {

@@ -84,7 +84,8 @@ export function sizeText(bytes: number): string {
 
 /** In the configuration and on the storage; of a container's volume on ZFS the quota. */
 export function setDiskSize({ world }: Pick<Call, 'world'>, guest: Guest, disk: string, bytes: number): void {
-  guest.config[disk] = String(guest.config[disk]).replace(/size=[^,]+/, `size=${sizeText(bytes)}`);
+  const [line, size] = [String(guest.config[disk]), `size=${sizeText(bytes)}`];
+  guest.config[disk] = line.includes('size=') ? line.replace(/size=[^,]+/, size) : `${line},${size}`;
   const volid = String(guest.config[disk]).split(',')[0];
   const volume = world.volumes.find(
     (each) => each.volid === volid && (each.node === undefined || each.node === guest.node),

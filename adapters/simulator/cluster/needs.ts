@@ -1,5 +1,6 @@
 import { processors } from '../api/guest-rows.ts';
 import type { Guest } from './state.ts';
+import { checkLayout } from './vm-memory.ts';
 import type { World } from './world.ts';
 
 /** What a guest needs of the node on which it starts (pve-container 6.1 and qemu-server 9.2, source). */
@@ -34,6 +35,7 @@ export function checkNeeds(world: World, guest: Guest, node: string, arrives = f
   }
   if (guest.kind === 'qemu' && processors(guest) > cores)
     throw new Error(`MAX ${cores} vcpus allowed per VM on this node`);
+  if (guest.kind === 'qemu' && !arrives) checkLayout(guest);
   const [unmapped] = unmappedOn(world, guest, node);
   if (unmapped) throw new Error(`device mapping not found for '${unmapped}'`);
   for (const [, card] of linesOf(guest, /^net\d+$/)) {

@@ -1,7 +1,8 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
-import { type ChangeCommand, defineCommand, type PlanBody, type PlanContext } from '../../../src/core/command.ts';
+import { defineCommand, type PlanBody, type PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { GuestType, Risk } from '../../../src/core/plan.ts';
+import type { Settings } from '../../../src/core/guest-settings.ts';
+import type { GuestType } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { growDiskStep, sizesStep } from '../../../src/core/pve/size-operations.ts';
 import { guestTarget } from '../cards.ts';
@@ -10,8 +11,9 @@ import { ct, type DiskSize, diskSize, memory, newCores, optional, swap, vm, volu
 import { diskSpace, onGuests } from '../privileges.ts';
 import { facts, preview, result, sizeWords } from './cards.ts';
 import { chooseDisk, type NewDisk, newDisk, roomToGrow } from './disk.ts';
+import type { ResizeIntent } from './intent.ts';
 import { shrinkStep } from './shrink.ts';
-import { coresFit, memoryFits, memoryRisks, newSizes, type SizeWish } from './sizes.ts';
+import { keysOf, newSizes, type SizeWish } from './sizes.ts';
 
 /** `ct resize` and `vm resize`. */
 
@@ -40,7 +42,7 @@ const SHARED = {
   result,
 } as const;
 
-export const resizeContainer: ChangeCommand = defineCommand({
+export const resizeContainer = defineCommand({
   ...SHARED,
   name: 'ct resize',
   summary: 'Change cores, memory, swap or the size of a disk of a container, while it runs',
@@ -51,7 +53,7 @@ export const resizeContainer: ChangeCommand = defineCommand({
   plan: (wish, context) => plan('lxc', wish, context),
 });
 
-export const resizeMachine: ChangeCommand = defineCommand({
+export const resizeMachine = defineCommand({
   ...SHARED,
   name: 'vm resize',
   summary: 'Change cores, memory or the size of a disk of a VM; some changes need a vm reboot',
@@ -66,76 +68,72 @@ export const resizeMachine: ChangeCommand = defineCommand({
   plan: (wish, context) => plan('qemu', wish, context),
 });
 
-async function plan(type: GuestType, wish: Wish, context: PlanContext): Promise<PlanBody> {
+async function plan(type: GuestType, wish: Wish, context: PlanContext<ResizeIntent>): Promise<PlanBody<ResizeIntent>> {
   const { reader } = context;
   const found = await reader.findGuest(wish.vmid, type);
   const what = `${guestLabel(found)} was not resized`;
   namesSomething(found.vmid, type, wish, what);
   await reachable(found, context, what);
-  const guest = await reader.guestDetail(found);
-  const [settings, node] = await Promise.all([reader.settings(guest), reader.node(guest.node)]);
-  const { sizes, before, waits } = newSizes(guest, wished(wish), settings);
-  if (typeof sizes['cores'] === 'number') coresFit(guest, sizes['cores'], settings, node, what);
-  if (typeof sizes['memory'] === 'number') memoryFits(guest, sizes['memory'], settings, node, what);
-  const disk = await diskOf(guest, wish, context, what);
-  const changesDisk = disk !== undefined && disk.to !== disk.from;
-  if (Object.keys(sizes).length === 0 && !changesDisk)
-    fail('conflict', { what, why: 'It has these sizes already', next: 'nothing to do' });
-  const smaller = changesDisk && disk.to < disk.from ? await shrinkStep(guest, disk, context, what) : undefined;
-  const room = changesDisk && !smaller ? await roomToGrow(guest, disk, context, what) : [];
-  const words = sizeWords(sizes, changesDisk ? disk : undefined);
+  const [guest, settings] = await Promise.all([reader.guestDetail(found), reader.settings(found)]);
+  const { sizes, before, waits, roundedFrom } = newSizes(guest, wish, settings);
+  const changesSizes = keysOf(sizes).length > 0;
+  const asked = wish.disk && (await newDisk(guest, chooseDisk(guest, wish.volume, what), wish.disk, context, what));
+  const disk = asked && asked.to !== asked.from ? asked : undefined;
+  if (!changesSizes && !disk) nothingChanges(guest, wish, settings, what);
+  const ofDisk = disk && (await diskPlan(guest, disk, context, what));
   return {
-    refusal: what,
     target: guestTarget(guest, { ...(guest.mac ? { identity: guest.mac } : {}), protected: guest.protection }),
-    title: `Resize ${guestLabel(guest)}: ${words.join(', ')}`,
+    refusal: what,
+    title: `Resize ${guestLabel(guest)}: ${sizeWords(sizes, disk).join(', ')}`,
     intent: {
       node: guest.node,
+      running: guest.status !== 'stopped',
       ...sizes,
+      ...(roundedFrom === undefined ? {} : { roundedFrom }),
       waits,
-      ...(changesDisk
-        ? { disk: disk.disk.key, volume: disk.disk.volid, bytes: disk.to, smaller: smaller !== undefined }
-        : {}),
+      ...ofDisk?.intent,
     },
-    guards: room,
-    observations: facts(guest, sizes, before, changesDisk ? disk : undefined),
-    risks: risksOf(guest, sizes['memory'], node),
-    steps: [
-      ...(Object.keys(sizes).length > 0 ? [sizesStep(guest, sizes, before)] : []),
-      // Last, since nothing takes back a larger one.
-      ...(changesDisk ? [smaller ?? growDiskStep(guest, disk.disk.key, disk.disk.volid, disk.to)] : []),
-    ],
+    guards: ofDisk?.guards ?? [],
+    observations: facts(guest, sizes, before, disk),
+    risks: [],
+    // The disk comes last, since nothing takes back a larger one.
+    steps: [...(changesSizes ? [sizesStep(guest, sizes, before)] : []), ...(ofDisk ? [ofDisk.step] : [])],
     reserves: [],
     locks: [`guest/${reader.name}/${guest.vmid}`],
   };
 }
 
-const wished = ({ cores, memory: mib, swap: swapped }: Wish): SizeWish => ({
-  ...(cores === undefined ? {} : { cores }),
-  ...(mib === undefined ? {} : { memory: mib }),
-  ...(swapped === undefined ? {} : { swap: swapped }),
-});
+async function diskPlan(guest: GuestDetail, change: NewDisk, context: PlanContext, what: string) {
+  const { disk, from, to } = change;
+  const intent = { disk: disk.key, volume: disk.volid, bytes: to, smaller: false };
+  const step = growDiskStep(guest, disk.key, disk.volid, to);
+  if (typeof from !== 'number') {
+    const says = `Setting the size of ${disk.key} of ${guestLabel(guest)}`;
+    return { intent: { ...intent, capped: guest.type === 'lxc' }, step: { ...step, says }, guards: [] };
+  }
+  if (to > from) return { intent, step, guards: await roomToGrow(guest, change, to - from, context, what) };
+  return {
+    intent: { ...intent, smaller: true },
+    step: await shrinkStep(guest, change, from, context, what),
+    guards: [],
+  };
+}
+
+function nothingChanges({ type, vmid }: GuestDetail, wish: Wish, settings: Settings, what: string): never {
+  if (type === 'qemu' && keysOf(wish).some((key) => settings.get(key)?.next !== undefined))
+    return fail('conflict', {
+      what,
+      why: 'These sizes are set already, and wait for its next start',
+      next: `{root}vm reboot vmid:${vmid}`,
+    });
+  return fail('conflict', { what, why: 'It has these sizes already', next: 'nothing to do' });
+}
 
 function namesSomething(vmid: number, type: GuestType, wish: Wish, what: string): void {
-  if (Object.keys(wished(wish)).length > 0 || wish.disk) return;
+  if (keysOf(wish).length > 0 || wish.disk) return;
   fail('bad-input', {
     what,
     why: 'No new size was given',
     next: `for example: {root}${type === 'lxc' ? 'ct' : 'vm'} resize vmid:${vmid} memory:4096, or disk:+10G`,
   });
-}
-
-const risksOf = (
-  guest: GuestDetail,
-  mib: number | null | undefined,
-  node: Parameters<typeof memoryRisks>[2],
-): readonly Risk[] => (typeof mib === 'number' ? memoryRisks(guest, mib, node) : []);
-
-async function diskOf(
-  guest: GuestDetail,
-  wish: Wish,
-  context: PlanContext,
-  what: string,
-): Promise<NewDisk | undefined> {
-  if (!wish.disk) return undefined;
-  return newDisk(guest, chooseDisk(guest, wish.volume, what), wish.disk, context, what);
 }

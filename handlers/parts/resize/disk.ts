@@ -1,22 +1,25 @@
-import type { GuestDetail, ReplicationJob, Storage, Volume } from '../../../src/core/cluster.ts';
+import type { ClusterReader, Guest, GuestDetail, Storage, Volume } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Guard } from '../../../src/core/plan.ts';
-import { bytesOf, isMedium } from '../../../src/core/pve/volumes.ts';
+import { isMedium, nodePathKind } from '../../../src/core/pve/volumes.ts';
 import { size } from '../../../src/core/text/format.ts';
 import { attempt } from '../guests.ts';
 import type { DiskSize } from '../options.ts';
+import type { ResizeIntent } from './intent.ts';
 
 /** One disk of a guest and its new size. */
 
 export interface NewDisk {
   readonly disk: Volume;
   readonly storage: Storage;
+  readonly from: PresentSize;
   /** Bytes. */
-  readonly from: number;
   readonly to: number;
-  readonly guards: readonly Guard[];
 }
+
+/** Bytes, where it has a limit that is known. */
+export type PresentSize = number | 'unlimited' | 'unknown';
 
 /** What can have a size at all: no bind mount, no medium, no disk that is not attached. */
 const isDisk = ({ key, storage, volid }: Volume): boolean =>
@@ -26,12 +29,19 @@ const isDisk = ({ key, storage, volid }: Volume): boolean =>
 const described = ({ key, mountpoint, size: text }: Volume): string =>
   [`volume:${key}`, [text && `${text}`, mountpoint].filter(Boolean).join(', ')].filter(Boolean).join(' ');
 
-export function chooseDisk({ volumes }: GuestDetail, wanted: string | undefined, what: string): Volume {
+export function chooseDisk({ node, type, volumes }: GuestDetail, wanted: string | undefined, what: string): Volume {
+  const isWanted = ({ key, mountpoint }: Volume) => wanted === undefined || key === wanted || mountpoint === wanted;
   const disks = volumes.filter(isDisk);
+  const found = disks.filter(isWanted);
+  const path = volumes.find((volume) => isWanted(volume) && volume.volid.startsWith('/'));
+  if (found.length === 0 && path)
+    fail('bad-input', {
+      what,
+      why: `Its ${path.key} is a ${nodePathKind(type, path.volid)} (${path.volid} on ${node}), and Proxmox does not manage its size`,
+      next: `change the size of ${path.volid} on ${node} itself`,
+    });
   if (disks.length === 0)
     fail('not-found', { what, why: 'It has no disk that can change its size', next: 'check its disks in Proxmox' });
-  const found =
-    wanted === undefined ? disks : disks.filter((disk) => disk.key === wanted || disk.mountpoint === wanted);
   const [disk, ...others] = found;
   if (disk && others.length === 0) return disk;
   return fail('bad-input', {
@@ -45,50 +55,64 @@ export async function newDisk(
   guest: GuestDetail,
   disk: Volume,
   wish: DiskSize,
-  context: PlanContext,
+  { reader, previous }: PlanContext<ResizeIntent>,
   what: string,
 ): Promise<NewDisk> {
-  const { reader, previous } = context;
-  const storage = (await reader.storages(guest.node)).find(({ id }) => id === disk.storage);
+  const [storages, from] = await Promise.all([reader.storages(guest.node), sizeOf(guest, disk, reader)]);
+  const storage = storages.find(({ id }) => id === disk.storage);
   if (!storage?.active)
     return fail('unavailable', {
       what,
       why: `Its storage ${disk.storage} is not active on ${guest.node}`,
       next: 'check the storage in Proxmox',
     });
-  const from = await sizeOf(guest, disk, context);
+  const bytes = wish.mib * 1024 ** 2;
+  if (!wish.more) return { disk, storage, from, to: bytes };
+  if (from === 'unlimited')
+    return fail('bad-input', {
+      what,
+      why: `Its ${disk.key} has no limit, so there is nothing to add to. Proxmox would cap it at ${size(bytes)}`,
+      next: `if it is full, free space on ${storage.id}; to give it a limit, name the whole size without +`,
+    });
+  if (from === 'unknown')
+    return fail('bad-input', {
+      what,
+      why: `The size of its ${disk.key} cannot be read, and it may have no limit`,
+      next: 'name the whole size without +',
+    });
   // Planned again before it runs, `+10G` means what people approved, not ten more than there are by then.
-  const planned = previous?.intent['bytes'];
-  const to = wish.more && typeof planned === 'number' ? planned : (wish.more ? from : 0) + wish.mib * 1024 ** 2;
-  return { disk, storage, from, to, guards: [] };
+  return { disk, storage, from, to: previous?.intent.bytes ?? from + bytes };
 }
 
 /** As the storage has it, where our token may see that: the size in the configuration is only a note. */
-async function sizeOf({ node }: GuestDetail, disk: Volume, { reader }: PlanContext): Promise<number> {
-  const seen = await attempt(() => reader.contents(node, disk.storage!));
-  const there = 'value' in seen ? seen.value.find(({ volid }) => volid === disk.volid)?.size : undefined;
-  return there || bytesOf(disk.size);
+export async function sizeOf({ node }: Guest, disk: Volume, reader: ClusterReader): Promise<PresentSize> {
+  const { storage } = disk;
+  if (storage === undefined) return 'unknown';
+  const seen = await attempt(() => reader.contents(node, storage));
+  const listed = 'value' in seen ? seen.value.find(({ volid }) => volid === disk.volid)?.size : undefined;
+  if (listed) return listed;
+  // Only a subvolume can be without a limit.
+  if (listed === 0 && /[:/](subvol|basevol)-/.test(disk.volid)) return 'unlimited';
+  return disk.unlimited ? 'unlimited' : (disk.bytes ?? 'unknown');
 }
 
 /** What it may grow by must fit, also where it is replicated to: a full storage there ends the replication. */
 export async function roomToGrow(
   guest: GuestDetail,
-  { disk, storage, from, to }: NewDisk,
-  context: PlanContext,
+  { disk, storage }: NewDisk,
+  more: number,
+  { everything }: PlanContext,
   what: string,
 ): Promise<readonly Guard[]> {
-  const { everything, reader } = context;
-  const more = to - from;
-  const jobs = disk.replicate && storage.type === 'zfspool' ? await reader.replicationJobs() : [];
-  const targets = jobs
-    .filter((job) => job.guest === guest.vmid && !job.removing)
-    .map((job: ReplicationJob) => job.target);
-  const nodes = await everything.nodes();
+  const isReplicated = disk.replicate && storage.type === 'zfspool';
+  const [nodes, jobs] = await Promise.all([everything.nodes(), isReplicated ? everything.replicationJobs() : []]);
+  const targets = jobs.filter((job) => job.guest === guest.vmid && !job.removing).map(({ target }) => target);
+  // Nothing can be known of a node that is off, and the guest may need the room now.
+  const up = [guest.node, ...new Set(targets)].filter((node) => nodes.find(({ name }) => name === node)?.online);
+  const lists = await Promise.all(up.map(async (node) => ({ node, storages: await everything.storages(node) })));
   const guards: Guard[] = [];
-  for (const node of [guest.node, ...new Set(targets)]) {
-    // Nothing can be known of a node that is off, and the guest may need the room now.
-    if (!nodes.find(({ name }) => name === node)?.online) continue;
-    const there = node === guest.node ? storage : (await everything.storages(node)).find(({ id }) => id === storage.id);
+  for (const { node, storages } of lists) {
+    const there = storages.find(({ id }) => id === storage.id);
     if (there?.free === undefined) continue;
     if (there.free < more)
       fail('conflict', {

@@ -15,7 +15,8 @@ import type { NewDisk } from './disk.ts';
  */
 export async function shrinkStep(
   guest: GuestDetail,
-  { disk, from, storage, to }: NewDisk,
+  { disk, storage, to }: NewDisk,
+  from: number,
   context: PlanContext,
   what: string,
 ): Promise<PlannedStep> {

@@ -65,13 +65,13 @@ const ROOT_ONLY = /^(hostpci|usb|virtiofs)\d/;
 
 export async function mayRestore(
   { type, vmid }: Guest,
-  { devices, unprivileged }: ArchivedGuest,
+  { setup: { devices = [], unprivileged } }: ArchivedGuest,
   node: string,
   what: string,
   context: PlanContext,
 ): Promise<void> {
   const next = `restore it in Proxmox as root: ${node} → storage → Backups → Restore, with Unique`;
-  const device = devices.find((key) => ROOT_ONLY.test(key));
+  const device = devices.find(({ key }) => ROOT_ONLY.test(key))?.key;
   if (type === 'qemu' && device !== undefined)
     fail('no-privilege', {
       what,

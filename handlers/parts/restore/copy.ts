@@ -72,11 +72,15 @@ export interface Missing {
   readonly tied: readonly string[];
 }
 
-export function missingIn({ devices, disks, hookscript }: ArchivedGuest): Missing {
+export function missingIn({ argsUseNode, disks, setup }: ArchivedGuest): Missing {
   const label = ({ key, mountpoint }: ArchivedDisk) => `${key}${mountpoint ? ` ${mountpoint}` : ''}`;
   return {
     empty: disks.filter(({ storage, held }) => storage !== undefined && !held).map(label),
     folders: disks.filter(({ storage }) => storage === undefined).map(label),
-    tied: [...(hookscript ? ['hookscript'] : []), ...devices],
+    tied: [
+      ...(setup.snippets?.some(({ key }) => key === 'hookscript') ? ['hookscript'] : []),
+      ...(argsUseNode ? ['args'] : []),
+      ...(setup.devices ?? []).map(({ key }) => key),
+    ],
   };
 }

@@ -56,7 +56,8 @@ type Data =
 type Setup =
   /** By key, as Proxmox names them; an empty text is the default. */
   | { readonly kind: 'configure'; readonly values: Readonly<Record<string, string>> }
-  | { readonly kind: 'resize-disk'; readonly bytes: number }
+  /** `disk` is its key: `rootfs`, `scsi0`. */
+  | { readonly kind: 'resize-disk'; readonly disk: string; readonly bytes: number }
   | { readonly kind: 'unlock' }
   /** `state`: what HA is to keep it in from now on, where that changes. */
   | { readonly kind: 'ha'; readonly how: 'add' | 'set' | 'remove'; readonly state?: string };

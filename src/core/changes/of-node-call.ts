@@ -25,7 +25,14 @@ const VERBS: Readonly<Record<string, (call: NodeCall) => readonly Change[]>> = {
   'ct.features': (call) => [{ ...guestOf(call), kind: 'configure', values: { features: 'nesting=1,keyctl=1' } }],
   'ct.keys.set': (call) => [{ ...guestOf(call), kind: 'access', how: hasLines(call) ? 'give' : 'end' }],
   'ct.ports': () => [{ kind: 'look' }],
-  'ct.quota': (call) => [{ ...guestOf(call), kind: 'resize-disk', bytes: Number(call.args['mib']) * 1024 ** 2 }],
+  'ct.quota': (call) => [
+    {
+      ...guestOf(call),
+      kind: 'resize-disk',
+      disk: String(call.args['disk']),
+      bytes: Number(call.args['mib']) * 1024 ** 2,
+    },
+  ],
   'ct.script': (call) => [{ ...guestOf(call), kind: 'run-script' }],
   'ct.unlock': (call) => [{ ...guestOf(call), kind: 'unlock' }],
   // An account without keys lets nobody in. The same verb takes sudo away again.

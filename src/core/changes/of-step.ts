@@ -44,7 +44,7 @@ function changesOfProbe(probe: Probe, call: Call | undefined): readonly Change[]
     case 'guest-settings':
       return [{ kind: 'configure', vmid: probe.vmid, values: probe.values }];
     case 'disk-size':
-      return [{ kind: 'resize-disk', vmid: probe.vmid, bytes: probe.bytes }];
+      return [{ kind: 'resize-disk', vmid: probe.vmid, disk: String(params['disk']), bytes: probe.bytes }];
     case 'snapshot-exists':
       return [{ kind: 'snapshot', how: 'create', vmid: probe.vmid, snapshot: probe.snapshot }];
     case 'snapshot-gone':

@@ -8,6 +8,12 @@ export const diskContent = (type: GuestType): 'rootdir' | 'images' => (type === 
 /** A CD drive, with or without a medium, or a cloud-init drive: neither is copied to another node. */
 export const isMedium = (volid: string): boolean => /^(none|cdrom)$|:iso\/|[-:/]cloudinit/.test(volid);
 
+/** What a path of the node is called where a guest has it in place of a volume. */
+export function nodePathKind(type: GuestType, path: string): string {
+  if (type === 'qemu') return 'disk of the node';
+  return path.startsWith('/dev/') ? 'device of the node' : 'bind mount';
+}
+
 const UNITS: Readonly<Record<string, number>> = { '': 1, K: 1024, M: 1024 ** 2, G: 1024 ** 3, T: 1024 ** 4 };
 
 /** Bytes of `8G` and the like; a disk without a size counts nothing. */

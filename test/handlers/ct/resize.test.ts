@@ -100,6 +100,36 @@ describe('ct resize', () => {
     expect(plan.title).toBe('Resize CT 103 robotoff: mp0 101 GiB');
   });
 
+  test('a disk without a limit gets none by adding to it, and a whole size is said to cap it', async () => {
+    world = await openWorld();
+    world.guest(120)!.config['rootfs'] = 'local-zfs:subvol-120-disk-0,size=0T';
+    world.simulator.world.volumes.find(({ volid }) => volid === 'local-zfs:subvol-120-disk-0')!.size = 0;
+    await world.oscar.says('ct resize 120 disk:+10G');
+    await world.oscar.reads('was not resized', 'Its rootfs has no limit, so there is nothing to add to');
+    await world.oscar.says('ct resize 120 disk:10G');
+    const asked = await world.oscar.reads('resize CT 120 staging: rootfs 10 GiB', 'no limit → 10 GiB');
+    expect(asked).toContain('Its rootfs has NO limit now. This caps it at 10 GiB');
+    expect(asked).not.toContain('larger');
+    await world.oscar.clicks('Run it', 'resize CT 120');
+    await world.oscar.reads('Resized: CT 120 staging has rootfs 10 GiB');
+  });
+
+  test('the storage decides whether a disk has a limit, and a cap below its content is refused', async () => {
+    const world = fourNodes();
+    const root = { volid: 'local-zfs:subvol-103-disk-0', content: 'rootdir', size: 0, at: 0, protected: false };
+    world.contents = { 'ovh1/local-zfs': [root] };
+    world.guests[0] = { ...world.guests[0]!, disk: 600 * GIB };
+    const { why } = await refusalOf('ct resize', { vmid: '103', disk: '100G' }, world);
+    expect(why).toBe('Its rootfs holds 600 GiB, so it cannot be capped at 100 GiB');
+  });
+
+  test('calls a bind mount what it is', async () => {
+    const world = fourNodes();
+    world.guests[0] = { ...world.guests[0]!, volumes: [{ ...data, storage: undefined, volid: '/tank/photos' }] };
+    const { why } = await refusalOf('ct resize', { vmid: '103', disk: '+1G', volume: 'mp0' }, world);
+    expect(why).toBe('Its mp0 is a bind mount (/tank/photos on ovh1), and Proxmox does not manage its size');
+  });
+
   test('refuses what would harm it, what does not fit, and what changes nothing', async () => {
     const world = fourNodes();
     world.guests[0] = { ...world.guests[0]!, memoryUsed: 3 * GIB };

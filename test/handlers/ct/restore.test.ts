@@ -106,7 +106,14 @@ describe('ct restore', () => {
 
   test('a hook script comes along, so it is not started before root has taken that away', async () => {
     const world = backedUp();
-    world.archived = { [NEWEST]: { hookscript: 'local:snippets/mount-nas.pl', devices: ['dev0'] } };
+    world.archived = {
+      [NEWEST]: {
+        setup: {
+          snippets: [{ key: 'hookscript', volid: 'local:snippets/mount-nas.pl', storage: 'local' }],
+          devices: [{ key: 'dev0' }],
+        },
+      },
+    };
     expect((await refusal({ start: 'yes' }, world)).why).toContain('would share hookscript, dev0 with the original');
     const { preview } = commandNamed('ct restore') as ChangeCommand;
     expect(preview(await restoring({}, world)).lines?.at(-1)).toContain(
@@ -165,7 +172,7 @@ describe('ct restore', () => {
   test('refuses a name that is taken, and a privileged container that our token may not make', async () => {
     expect((await refusal({ hostname: 'metabase' })).why).toContain('taken by CT 110');
     const world = backedUp();
-    world.archived = { [NEWEST]: { unprivileged: false } };
+    world.archived = { [NEWEST]: { setup: { unprivileged: false } } };
     expect((await refusal({}, world)).why).toContain('privileged container');
   });
 });

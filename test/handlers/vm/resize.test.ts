@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { openWorld, type World } from '../../fakes/bot-world.ts';
 import { goldenPlan, planOf, refusalOf } from '../../views/ask.ts';
-import { fourNodes } from '../../views/fake-view.ts';
+import { anywhere, fourNodes, GIB } from '../../views/fake-view.ts';
 
 const machine = () => {
   const world = fourNodes();
@@ -52,10 +52,62 @@ describe('vm resize', () => {
     const world = machine();
     const why = async (more: Record<string, string>) =>
       (await refusalOf('vm resize', { vmid: '200', ...more }, world)).why;
-    world.settings = { 200: { sockets: { now: '2' }, balloon: { now: '4096' }, vcpus: { now: '6' } } };
+    world.settings = { 200: { sockets: { now: '2' }, balloon: { now: '2048', next: '4096' }, vcpus: { now: '4' } } };
     expect(await why({ cores: '9' })).toBe('ovh3 has 16 cores, not 18 (2 sockets with 9 each)');
-    expect(await why({ cores: '1' })).toContain('Its setting vcpus is 6');
+    expect(await why({ cores: '1' })).toContain('Its setting vcpus is 4');
     expect(await why({ disk: '10' })).toContain('Only disks of containers on ZFS can become smaller');
     expect(await why({ memory: '2560' })).toContain('Its minimum memory (balloon) is 4 GiB');
+  });
+
+  const on = { now: '1' };
+  const hotplug = { hotplug: { now: 'disk,memory' }, numa: on };
+
+  test.each([
+    [hotplug, { memory: '700' }, 'with memory hotplug it needs at least 1 GiB'],
+    [{ ...hotplug, hotplug: { now: 'memory', next: null } }, { memory: '700' }, 'it needs at least 1 GiB'],
+    [{ ...hotplug, hugepages: { now: '1024' }, sockets: { now: '2' } }, { memory: '1536' }, 'at least 2 GiB'],
+    [{ ...hotplug, memory: { now: '2048', next: '700' } }, { cores: '4' }, 'With 700 MiB memory it would not start'],
+    [{ hotplug: { next: 'memory' } }, { memory: '4G' }, 'needs NUMA switched on'],
+    [{ numa: on, numa0: { now: 'cpus=0-1,memory=2048' } }, { memory: '4G' }, '(numa0) have 2048 MiB together'],
+    [{ numa: on, numa0: { now: 'cpus=0-1,memory=2048' } }, { cores: '1' }, 'numa0 names CPU 1'],
+    [{ numa: on, hugepages: { now: '1024' } }, { memory: '2560' }, 'in huge pages of 1 GiB'],
+    [{ sockets: { now: '1', next: '4' } }, { cores: '5' }, 'ovh3 has 16 cores, not 20'],
+  ])('with the settings %j, %j is refused', async (settings, wish, why) => {
+    const world = { ...machine(), settings: { 200: settings } };
+    expect((await refusalOf('vm resize', { vmid: '200', ...wish }, world)).why).toContain(why);
+  });
+
+  test.each([
+    [hotplug, '17500', 18_432],
+    [{ ...hotplug, hotplug: { next: 'memory' } }, '3000', 3072],
+    [{ hotplug: on }, '3000', 3000],
+  ])('with the settings %j, memory:%s asks Proxmox for %i', async (settings, memory, sent) => {
+    const plan = await planOf('vm resize', { vmid: '200', memory }, { ...machine(), settings: { 200: settings } });
+    expect(plan.steps[0]?.call).toMatchObject({ params: { memory: sent } });
+  });
+
+  test('says that memory is rounded up to whole modules, and the VM starts with it', async () => {
+    world = await openWorld();
+    Object.assign(world.guest(200)!, { running: false }).config.hotplug = 'memory';
+    world.guest(200)!.config.numa = 1;
+    await world.oscar.says('vm resize 200 memory:3000');
+    expect(await world.oscar.reads('resize VM 200')).toContain('3000 MiB are rounded up to 3072 MiB');
+    await world.oscar.clicks('Run it', 'resize VM 200');
+    await world.oscar.reads('Resized: VM 200 docker-staging has memory 3 GiB');
+    await world.oscar.says('vm start 200');
+    await world.oscar.clicks('Run it', 'start VM 200');
+    await world.becomes('done', 'vm start');
+  });
+
+  test('does not outgrow the nodes of its HA rule, and names those that HA takes last', async () => {
+    const world = machine();
+    const nodes = ['ovh3', 'ovh4'].map((name) => ({ name, priority: 1 }));
+    world.services = [{ sid: 'vm:200', node: 'ovh3', state: 'started' }];
+    world.homes = [{ ...anywhere('vm:200'), rule: 'big', nodes }];
+    world.nodes[0] = { ...world.nodes[0]!, cores: 4 };
+    world.nodes[3] = { ...world.nodes[3]!, memoryTotal: 16 * GIB };
+    expect((await refusalOf('vm resize', { vmid: '200', memory: '20G' }, world)).why).toContain('ovh4 has 16 GiB');
+    const { risks } = await planOf('vm resize', { vmid: '200', cores: '8' }, world);
+    expect(risks).toMatchObject([{ code: 'too-large-for-ha', says: expect.stringContaining('ovh1 has 4 cores') }]);
   });
 });

@@ -45,7 +45,7 @@ describe('vm restore', () => {
 
   test('refuses a VM with a device of its node, which only root may restore', async () => {
     const world = backedUp();
-    world.archived = { [VOLID]: { devices: ['hostpci0'] } };
+    world.archived = { [VOLID]: { setup: { devices: [{ key: 'hostpci0' }] } } };
     expect((await refusalOf('vm restore', { vmid: '200' }, world)).why).toContain('a device of its node (hostpci0)');
   });
 

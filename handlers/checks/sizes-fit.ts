@@ -1,0 +1,86 @@
+import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import type { GuestDetail, Node } from '../../src/core/cluster.ts';
+import { fail } from '../../src/core/failure.ts';
+import type { Settings } from '../../src/core/guest-settings.ts';
+import type { Risk } from '../../src/core/plan.ts';
+import { count, mebibytes, size } from '../../src/core/text/format.ts';
+import { nextLayout } from '../parts/resize/vm-layout.ts';
+import { refusalFor } from './parts/guests.ts';
+import { type Resized, resized, setsSize } from './parts/resized.ts';
+
+/** New cores and memory must fit the node of the guest, and the memory must hold what runs in the guest now. */
+export const sizesFit = defineCheck({
+  name: 'sizes-fit',
+  kinds: ['configure'],
+  concerns: setsSize,
+  async look(changes, context) {
+    const risks = await Promise.all(resized(changes, context).map((one) => risksOf(one, context)));
+    return { risks: risks.flat() };
+  },
+});
+
+async function risksOf({ guest, values }: Resized, context: CheckContext): Promise<readonly Risk[]> {
+  const { everything } = context;
+  const what = refusalFor(guest, context);
+  const [detail, settings, nodes] = await Promise.all([
+    everything.guestDetail(guest),
+    everything.settings(guest),
+    everything.nodes(),
+  ]);
+  const node = nodes.find(({ name }) => name === guest.node);
+  if (!node) return [];
+  coresFit(detail, values, settings, node, what);
+  if (!values['memory']) return [];
+  const mib = Number(values['memory']);
+  memoryFits(detail, mib, node, what);
+  return memoryRisks(detail, mib, node);
+}
+
+/**
+ * Of a VM Proxmox accepts more cores than the node has, and then it does not start (qemu-server 9.2, source). So those
+ * that are pending count too.
+ */
+function coresFit({ type }: GuestDetail, values: Resized['values'], settings: Settings, node: Node, what: string) {
+  if (type === 'lxc' && !values['cores']) return;
+  const { cores, sockets } = nextLayout(settings, values);
+  if (node.cores === undefined || cores * sockets <= node.cores) return;
+  const each = sockets > 1 ? ` (${sockets} sockets with ${cores} each)` : '';
+  fail('conflict', {
+    what,
+    why: `${node.name} has ${count(node.cores, 'core')}, not ${cores * sockets}${each}`,
+    next: `choose cores:${Math.max(1, Math.floor(node.cores / sockets))} or fewer`,
+  });
+}
+
+/** With less than it uses, the kernel of the node ends processes in a running container. */
+function memoryFits({ memoryUsed = 0, status, type, vmid }: GuestDetail, mib: number, node: Node, what: string): void {
+  const bytes = mib * 1024 ** 2;
+  if (node.memoryTotal !== undefined && bytes > node.memoryTotal)
+    fail('conflict', {
+      what,
+      why: `${node.name} has ${size(node.memoryTotal)} memory in all, less than ${mebibytes(mib)}`,
+      next: 'choose less memory',
+    });
+  if (status === 'stopped' || bytes > memoryUsed) return;
+  fail('conflict', {
+    what,
+    why: `It uses ${size(memoryUsed)} memory now, not less than ${mebibytes(mib)}: its processes could be killed`,
+    next: `choose more, or shut it down first: {root}${type === 'lxc' ? 'ct' : 'vm'} shutdown vmid:${vmid}`,
+  });
+}
+
+/** Little room above what is in use now, or more promised than the node has. */
+function memoryRisks({ memoryUsed = 0, status, vmid }: GuestDetail, mib: number, node: Node): readonly Risk[] {
+  const bytes = mib * 1024 ** 2;
+  const free = (node.memoryTotal ?? Number.POSITIVE_INFINITY) - (node.memoryUsed ?? 0);
+  const risks: Risk[] = [];
+  if (status !== 'stopped' && bytes < memoryUsed * 1.25) {
+    const says = `It uses ${size(memoryUsed)} now: if it needs more, its processes are killed.`;
+    risks.push({ code: 'memory-tight', says, vmid });
+  }
+  if (bytes - memoryUsed > free) {
+    const says = `${node.name} has only ${size(Math.max(0, free))} memory free: if the guest uses all of its own, the node runs out.`;
+    risks.push({ code: 'node-memory', says, vmid });
+  }
+  return risks;
+}

@@ -1,0 +1,74 @@
+import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import type { Guest, Node } from '../../src/core/cluster.ts';
+import { fail } from '../../src/core/failure.ts';
+import type { Risk } from '../../src/core/plan.ts';
+import { count, size } from '../../src/core/text/format.ts';
+import { type Layout, nextLayout } from '../parts/resize/vm-layout.ts';
+import { haServiceOf, haSid } from '../parts/risks.ts';
+import { refusalFor } from './parts/guests.ts';
+import { type Resized, resized, setsSize } from './parts/resized.ts';
+
+/** HA may put a VM on a node with too few cores or too little memory, where it stays down. A container starts anywhere. */
+export const sizesForHa = defineCheck({
+  name: 'sizes-for-ha',
+  kinds: ['configure'],
+  concerns: setsSize,
+  async look(changes, context) {
+    const machines = resized(changes, context).filter(({ guest }) => guest.type === 'qemu');
+    return { risks: (await Promise.all(machines.map((one) => risksOf(one, context)))).flat() };
+  },
+});
+
+async function risksOf({ guest, values }: Resized, context: CheckContext): Promise<readonly Risk[]> {
+  const { everything } = context;
+  const { vmid } = guest;
+  if (!(await haServiceOf(context, guest))) return [];
+  const [settings, { first, last }] = await Promise.all([everything.settings(guest), nodesOfHa(guest, context)]);
+  const [before, after] = [nextLayout(settings), nextLayout(settings, values)];
+  // Where it did not fit before, nothing gets worse.
+  const lacks = (nodes: readonly Node[]) =>
+    nodes.flatMap((node) => (lackOf(node, before) ? [] : (lackOf(node, after) ?? [])));
+  const [lack] = lacks(first);
+  const large = [guest.node, ...first.filter((node) => !lackOf(node, after)).map(({ name }) => name)];
+  if (lack)
+    fail('conflict', {
+      what: refusalFor(guest, context),
+      why: `HA may put it on a node where it would not start any more: ${lack}`,
+      next: `choose less, or first give HA only larger nodes: {root}ha set vmid:${vmid} nodes:${large.join(',')}`,
+    });
+  const risks: Risk[] = [];
+  const lackOfLast = lacks(last);
+  if (lackOfLast.length > 0) {
+    const says = `If all nodes of its HA rule fail, HA may put it where it does not start: ${lackOfLast.join('; ')}.`;
+    risks.push({ code: 'too-large-for-ha', says, vmid });
+  }
+  const unknown = first.filter(({ cores, memoryTotal }) => !cores || !memoryTotal).map(({ name }) => name);
+  const grows = after.cores * after.sockets > before.cores * before.sockets || after.memory > before.memory;
+  if (grows && unknown.length > 0) {
+    const says = `HA may put it on ${unknown.join(' or ')}, whose cores and memory cannot be read now: it may not start there.`;
+    risks.push({ code: 'ha-node-size-unknown', says, vmid });
+  }
+  return risks;
+}
+
+/** The other nodes that HA chooses from, and those that it takes only when all of these are down. */
+async function nodesOfHa(guest: Guest, { everything }: CheckContext) {
+  const [nodes, homes, jobs] = await Promise.all([
+    everything.nodes(),
+    everything.haHomes(),
+    everything.replicationJobs(),
+  ]);
+  const home = homes.find(({ sid }) => sid === haSid(guest));
+  // A replicated VM starts only where its disks are, however large it is.
+  const replicas = jobs.filter((job) => job.guest === guest.vmid).map(({ target }) => target);
+  const others = nodes.filter(({ name }) => name !== guest.node && (replicas.length === 0 || replicas.includes(name)));
+  if (!home || home.nodes.length === 0) return { first: others, last: [] };
+  const isInRule = ({ name }: Node) => home.nodes.some((node) => node.name === name);
+  return { first: others.filter(isInRule), last: home.strict ? [] : others.filter((node) => !isInRule(node)) };
+}
+
+function lackOf({ name, cores, memoryTotal }: Node, layout: Layout): string | undefined {
+  if (cores && cores < layout.cores * layout.sockets) return `${name} has ${count(cores, 'core')}`;
+  if (memoryTotal && memoryTotal < layout.memory * 1024 ** 2) return `${name} has ${size(memoryTotal)} memory`;
+  return undefined;
+}

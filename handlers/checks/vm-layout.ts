@@ -1,0 +1,104 @@
+import { defineCheck } from '../../src/core/changes/check.ts';
+import type { Guest } from '../../src/core/cluster.ts';
+import { fail } from '../../src/core/failure.ts';
+import type { Settings } from '../../src/core/guest-settings.ts';
+import { count, mebibytes } from '../../src/core/text/format.ts';
+import { builtIn, inModules, type Layout, layoutsFor, nextLayout } from '../parts/resize/vm-layout.ts';
+import { refusalFor } from './parts/guests.ts';
+import { resized, setsSize } from './parts/resized.ts';
+
+/**
+ * Proxmox takes cores and memory that do not suit the other settings of a VM, and tells so only when the VM is to start
+ * (qemu-server 9.2, source). Settings that wait for that start count too.
+ */
+export const vmLayout = defineCheck({
+  name: 'vm-layout',
+  kinds: ['configure'],
+  concerns: setsSize,
+  async look(changes, context) {
+    const machines = resized(changes, context).filter(({ guest }) => guest.type === 'qemu');
+    const looks = machines.map(async ({ guest, values }) => {
+      const { everything } = context;
+      const [detail, settings] = await Promise.all([everything.guestDetail(guest), everything.settings(guest)]);
+      const fault = faultOf(detail, settings, values);
+      if (fault) fail('conflict', { what: refusalFor(guest, context), ...fault });
+    });
+    await Promise.all(looks);
+    return {};
+  },
+});
+
+type Fault = { readonly why: string; readonly next: string } | undefined;
+
+function faultOf({ status }: Guest, settings: Settings, values: Readonly<Record<string, string>>): Fault {
+  const next = nextLayout(settings, values);
+  const layouts = layoutsFor(status !== 'stopped' && 'memory' in values, settings, next);
+  return (
+    ofCores(next) ??
+    ofBalloon(settings, next.memory) ??
+    layouts.map((layout) => ofModules(layout, next.memory)).find((fault) => fault !== undefined) ??
+    ofNuma(next)
+  );
+}
+
+function ofCores({ cores, sockets, vcpus, numa, numaNodes }: Layout): Fault {
+  const all = cores * sockets;
+  if (vcpus > all)
+    return {
+      why: `Its setting vcpus is ${vcpus}, and with ${count(all, 'core')} it would not start any more`,
+      next: `choose more cores, or set VCPUs to ${all} in Proxmox first`,
+    };
+  const beyond = numa ? numaNodes.find(({ lastCpu }) => lastCpu >= all) : undefined;
+  if (!beyond) return undefined;
+  return {
+    why: `Its setting ${beyond.key} names CPU ${beyond.lastCpu}, and with ${count(all, 'core')} it would not start any more`,
+    next: `choose more cores, or change ${beyond.key} with qm set first`,
+  };
+}
+
+/** While it is pending that ballooning ends, Proxmox still goes by the present value. */
+function ofBalloon(settings: Settings, mib: number): Fault {
+  const { now, next } = settings.get('balloon') ?? {};
+  const balloon = Number(next) || Number(now ?? 0);
+  if (balloon <= mib) return undefined;
+  return {
+    why: `Its minimum memory (balloon) is ${mebibytes(balloon)}, more than ${mebibytes(mib)}`,
+    next: 'lower the minimum memory in Proxmox first',
+  };
+}
+
+function ofModules(layout: Layout, mib: number): Fault {
+  if (!layout.hotplug) return undefined;
+  if (!layout.numa || layout.numaNodes.length > 0)
+    return {
+      why: 'It would not start: its memory hotplug needs NUMA switched on, without NUMA nodes set by hand',
+      next: 'in Proxmox, correct Hardware → Processors → NUMA, or untick Options → Hotplug → Memory',
+    };
+  const fitting = inModules(layout, mib);
+  if (fitting === mib) return undefined;
+  const needs = mib < builtIn(layout) ? `at least ${mebibytes(fitting)}` : 'a size of whole memory modules';
+  return {
+    why: `With ${mib} MiB memory it would not start: with memory hotplug it needs ${needs}`,
+    next: `choose memory:${fitting}`,
+  };
+}
+
+function ofNuma({ hotplug, memory, numa, numaNodes, page, sockets }: Layout): Fault {
+  if (!numa || hotplug) return undefined;
+  if (numaNodes.length > 0) {
+    const total = numaNodes.reduce((sum, node) => sum + node.memory, 0);
+    if (total === memory) return undefined;
+    const keys = numaNodes.map(({ key }) => key).join(', ');
+    return {
+      why: `With ${memory} MiB memory it would not start: its NUMA nodes (${keys}) have ${total} MiB together`,
+      next: `change memory and ${keys} together, with qm set on its node`,
+    };
+  }
+  const step = sockets * page;
+  if (memory % step === 0) return undefined;
+  const pages = page > 1 ? ` in huge pages of ${mebibytes(page)}` : '';
+  return {
+    why: `With ${memory} MiB memory it may not start: that cannot be shared evenly among ${count(sockets, 'NUMA node')}${pages}`,
+    next: `choose memory:${Math.ceil(memory / step) * step}`,
+  };
+}
