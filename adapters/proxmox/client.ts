@@ -79,7 +79,7 @@ export class Client {
       ...common,
       headersTimeout: this.#timings.read,
       keepAliveTimeout: 3_500,
-      connections: 16,
+      connections: 32,
     });
     this.#streaming = new Agent({
       ...common,

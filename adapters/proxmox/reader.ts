@@ -50,6 +50,20 @@ export class View extends StorageReader implements ClusterReader {
     this.#names = names;
   }
 
+  readAhead(): void {
+    // Whoever needs one of these asks again, and meets its failure there.
+    void Promise.allSettled([
+      this.resources(),
+      this.membership(),
+      this.permissions(),
+      this.replicationJobs(),
+      this.haServices(),
+      this.haHomes(),
+      this.backupJobs(),
+      this.workers(),
+    ]);
+  }
+
   async version(): Promise<PveVersion> {
     const { version: text } = await this.get(reads.version(), schema.Version);
     const [major, minor] = text.split(/[.-]/).map(Number);
@@ -231,18 +245,27 @@ export class View extends StorageReader implements ClusterReader {
   }
 
   async #haConfig() {
-    const { major } = await this.version();
-    const resources = await this.get(reads.haResources(), schema.HaResources);
+    const [{ major }, resources] = await Promise.all([
+      this.version(),
+      this.get(reads.haResources(), schema.HaResources),
+    ]);
     const rules = major >= 9 ? await this.get(reads.haRules(), schema.HaRules) : [];
     // An upgrade from 8 has both for a while.
     const grouped = major < 9 || resources.some(({ group }) => group !== undefined);
     return { major, resources, rules, groups: grouped ? await this.get(reads.haGroups(), schema.HaGroups) : [] };
   }
 
-  async ceph(): Promise<Ceph | undefined> {
+  ceph(): Promise<Ceph | undefined> {
+    return this.once('ceph', () => this.#ceph());
+  }
+
+  async #ceph(): Promise<Ceph | undefined> {
+    const flag = unlessMissing(this.get(reads.cephNoout(), schema.CephFlag));
+    // Without Ceph nobody waits for the flag, and its failure says nothing.
+    flag.catch(() => undefined);
     const status = await unlessMissing(this.get(reads.ceph(), schema.CephStatus));
     if (!status) return undefined;
-    const noout = await unlessMissing(this.get(reads.cephNoout(), schema.CephFlag));
+    const noout = await flag;
     // Only a node that has Ceph can say the rest; monitors are named after theirs.
     const node = (await this.nodes()).find(({ name, online }) => online && status.quorum_names.includes(name));
     if (!node) return { ...cephFrom(status, [], ''), noout };

@@ -52,20 +52,7 @@ const DEMO_PEOPLE = [
 /** The real bot, end to end, against a simulated cluster, with a web chat instead of Slack and Discord. */
 export async function startDemo(options: DemoOptions = {}) {
   const log = options.log ?? makeLog('warn');
-  const simulator = await startSimulator({
-    pve: options.pve ?? '9.2',
-    taskMs: options.taskMs ?? 1200,
-    unreachableMs: 300,
-    // HA in its own time: how long a node was silent tells a failover from a move.
-    speed: options.speed ?? 1,
-    ssh: { programSha256: nodeProgramSha256() },
-    github: true,
-    pbs: true,
-    past: true,
-    systems: true,
-  });
-  // What is due when it begins would count as late for its first minute.
-  simulator.replicationRound();
+  const simulator = await startDemoCluster(options);
   const store = await openStore({ file: ':memory:' });
   const web = createWeb({
     host: '127.0.0.1',
@@ -109,7 +96,25 @@ export async function startDemo(options: DemoOptions = {}) {
 
 type Simulator = Awaited<ReturnType<typeof startSimulator>>;
 
-function demoConfig(simulator: Simulator, hookSecret: string): Config {
+export async function startDemoCluster(options: DemoOptions): Promise<Simulator> {
+  const simulator = await startSimulator({
+    pve: options.pve ?? '9.2',
+    taskMs: options.taskMs ?? 1200,
+    unreachableMs: 300,
+    // HA in its own time: how long a node was silent tells a failover from a move.
+    speed: options.speed ?? 1,
+    ssh: { programSha256: nodeProgramSha256() },
+    github: true,
+    pbs: true,
+    past: true,
+    systems: true,
+  });
+  // What is due when it begins would count as late for its first minute.
+  simulator.replicationRound();
+  return simulator;
+}
+
+export function demoConfig(simulator: Simulator, hookSecret: string): Config {
   return configSchema.parse({
     hooks: { port: 0 },
     clusters: {

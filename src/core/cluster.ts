@@ -44,6 +44,8 @@ export type { ProbeAnswer, Trace } from './probe.ts';
 export interface ClusterReader {
   /** Our name of the cluster, as in the config. */
   readonly name: string;
+  /** Begins the questions about the whole cluster that most plans and checks come to ask, so that they take one round trip. */
+  readAhead?(): void;
   version(): Promise<PveVersion>;
   /** Votes and members as a node with quorum reports them; when none has it, as the node that answered does. */
   membership(): Promise<Membership>;

@@ -3,7 +3,8 @@ import { connectProxmox } from '../../adapters/proxmox/index.ts';
 import { openStore } from '../../adapters/store/index.ts';
 import launcher from '../../bin/bascule.cjs';
 import { assemble } from '../../src/app.ts';
-import { configSchema } from '../../src/config/schema.ts';
+import { connectSsh } from '../../src/cli/connect-ssh.ts';
+import { type Config, configSchema } from '../../src/config/schema.ts';
 import type { Chat, Receiver } from '../../src/core/chat.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { makeLog } from '../../src/core/log.ts';
@@ -14,13 +15,18 @@ import { median } from './stats.ts';
 import type { Row } from './table.ts';
 
 /** The whole core with a chat that is not there: what is measured ends where a platform begins. */
-export async function inProcess(file: string, cluster: Cluster) {
+export function inProcess(file: string, cluster: Cluster) {
   const config = configSchema.parse({
     clusters: { off: { urls: cluster.urls, token: cluster.token, fingerprints: [cluster.fingerprint] } },
     people: { alice: { slack: ALICE.slack, roles: ['admin'] } },
     limits: UNLIMITED,
     store: { file },
   });
+  return inProcessWith(config, file);
+}
+
+/** The same with any config in which Alice has her Slack account. `polls`: as of the bot. */
+export async function inProcessWith(config: Config, file: string, polls?: 'by hand') {
   const { promise: desk, resolve } = Promise.withResolvers<Receiver>();
   const chat: Chat = {
     platform: 'slack',
@@ -31,13 +37,17 @@ export async function inProcess(file: string, cluster: Cluster) {
     lastGroupsOf: () => [],
     stop: async () => undefined,
   };
+  const store = await openStore({ file });
   const bot = assemble({
     config,
     chats: [chat],
-    store: await openStore({ file }),
+    store,
     clusters: Object.entries(config.clusters).map(([name, { urls, token, fingerprints = [] }]) =>
       connectProxmox({ name, urls, token, tls: { fingerprints }, clock: systemClock }),
     ),
+    ssh: connectSsh(config, systemClock, makeLog('warn')),
+    polls,
+    ...(polls ? { automations: [] } : {}),
     clock: systemClock,
     log: makeLog('warn'),
     onBroken: (error) => {
@@ -52,9 +62,11 @@ export async function inProcess(file: string, cluster: Cluster) {
   } as const;
   return {
     stop: () => bot.stop(),
+    bot,
+    store,
     /** Milliseconds until the card is ready to be sent, which must have this title. */
     async asks(text: string, title: RegExp): Promise<number> {
-      let answer = { took: Number.NaN, title: 'nothing' };
+      let answer = { took: Number.NaN, title: 'nothing', lines: '' };
       const delivery = crypto.randomUUID();
       const begin = performance.now();
       await front.command({
@@ -62,11 +74,11 @@ export async function inProcess(file: string, cluster: Cluster) {
         delivery,
         input: { text },
         reply: async (card) => {
-          answer = { took: performance.now() - begin, title: card.title };
+          answer = { took: performance.now() - begin, title: card.title, lines: JSON.stringify(card.lines ?? []) };
           return undefined;
         },
       });
-      if (!title.test(answer.title)) throw new Error(`${text} was answered with ${answer.title}`);
+      if (!title.test(answer.title)) throw new Error(`${text} was answered with ${answer.title} ${answer.lines}`);
       return answer.took;
     },
     async completes(command: string, option: string, typed: string): Promise<number> {

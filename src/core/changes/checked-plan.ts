@@ -16,6 +16,7 @@ export async function checkedPlan(
   context: PlanContext,
   checks: readonly Check[],
 ): Promise<Plan> {
+  context.everything.readAhead?.();
   const { refusal, ...draft } = await ownPlan(command, values, context, checks);
   const plan = wholePlan(command, context.reader.name, draft);
   const all = changesOf(plan);
