@@ -76,6 +76,7 @@ describe('readonly on', () => {
   test('ends by itself, and what waited can be approved again; denying and withdrawing never stopped', async () => {
     const { oscar, alice, nina } = await open();
     await oscar.says('ct stop 120');
+    await oscar.reads('stop CT 120', 'Waiting for 1 approval');
     await oscar.says('ct reboot 103');
     await oscar.reads('reboot CT 103', 'Waiting for 1 approval');
     await alice.says('readonly on reason:"a look at the night" for:20min');
