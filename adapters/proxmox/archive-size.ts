@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { createTarDecoder, type ParsedTarEntry } from 'modern-tar';
 import type { BackupWeight } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
-import { ARCHIVE_LIMIT } from '../../src/core/nodes.ts';
+import { ARCHIVE_LIMIT, MOST_LISTED } from '../../src/core/nodes.ts';
 import type { BackupSource } from '../../src/core/plan.ts';
 import { brokeOff } from './backup-archive.ts';
 
@@ -64,17 +64,20 @@ async function weigh(archive: AsyncIterable<Uint8Array>): Promise<BackupWeight> 
   return { bytes, sha256: sum.digest('hex'), ...(whole ? await counted : NOTHING), whole };
 }
 
-type Counted = Pick<BackupWeight, 'entries' | 'empty' | 'owner'>;
+type Counted = Pick<BackupWeight, 'entries' | 'empty' | 'owner' | 'below'>;
 const NOTHING: Counted = { entries: 0, empty: 0, owner: { uid: 0, gid: 0, mode: 0 } };
 
 async function countEntries(entries: AsyncIterable<ParsedTarEntry>): Promise<Counted> {
   let { entries: seen, empty, owner } = NOTHING;
+  const below: string[] = [];
   for await (const { header, body } of entries) {
     const { type, size, uid = 0, gid = 0, mode = 0 } = header;
     if (seen === 0) owner = { uid, gid, mode: mode & 0o7777 };
+    // Every name begins with that of the folder.
+    else if (seen <= MOST_LISTED) below.push(header.name.replace(/^(?:\.?\/)?[^/]+\/|\/$/g, ''));
     if (type === 'file' && size === 0) empty += 1;
     seen += 1;
     await body.cancel();
   }
-  return { entries: seen, empty, owner };
+  return { entries: seen, empty, owner, ...(below.length === seen - 1 ? { below } : {}) };
 }

@@ -8,6 +8,7 @@ import {
   fileFacts,
   fileShown,
   fileVersions,
+  folderContents,
   jumpKeys,
   lostGuest,
   nodeLogins,
@@ -78,6 +79,14 @@ export function nodeReader(shell: Ssh | undefined, cluster: string, clock: Clock
     versions: (node, vmid, path, volume) => look(node, 'file.versions', at(vmid, path, volume), fileVersions),
     stat: (node, vmid, path, from, volume) => look(node, 'file.stat', { ...at(vmid, path, volume), from }, fileFacts),
     show: (node, vmid, path, from, volume) => look(node, 'file.show', { ...at(vmid, path, volume), from }, fileShown),
+    async below(node, vmid, path, from, volume) {
+      const args = { ...at(vmid, path, volume), from, list: true };
+      return (await look(node, 'file.stat', args, folderContents)).below ?? undefined;
+    },
+    async closesCopies(node) {
+      const { version } = await reach(node, 'which program is there').hello(node);
+      return !/^1\.[0-2]\./.test(version);
+    },
     packed: (node, of) => look(node, 'file.pack', of, packed),
     async *pack(node, args) {
       const there = reach(node, 'what a replica holds');

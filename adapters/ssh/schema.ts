@@ -168,6 +168,7 @@ export const fileVersions: z.ZodType<FileVersions> = z.object({
       guid: orEmpty(40),
       taken: orZero,
       hidden: orNo,
+      links: count.optional(),
       sha256: perhaps(64),
       identity: text(100),
     }),
@@ -184,6 +185,10 @@ const stat = {
   complete: z.boolean().optional(),
 };
 export const fileFacts: z.ZodType<FileFacts> = z.object(stat);
+
+export const folderContents = z.object({
+  below: list(z.object({ path: text(60_000), target: perhaps(20_000) })).nullish(),
+});
 
 export const packed: z.ZodType<Packed> = z.object({
   bytes: count.int(),

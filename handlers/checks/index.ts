@@ -1,6 +1,8 @@
 import type { Check } from '../../src/core/changes/check.ts';
 import { diskLimit } from './disk-limit.ts';
 import { disksThere } from './disks-there.ts';
+import { fileAccess } from './file-access.ts';
+import { fileCopies } from './file-copies.ts';
 import { lock } from './lock.ts';
 import { nodeOnline } from './node-online.ts';
 import { production } from './production.ts';
@@ -35,4 +37,6 @@ export const checks: readonly Check[] = [
   // What a restore leaves out, and which addresses meet.
 
   // Who gets access.
+  fileAccess,
+  fileCopies,
 ];

@@ -6,15 +6,17 @@ import { nodeStep, nodeUndo } from '../../src/core/pve/node-operations.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { count, dateTime, fileSize, span } from '../../src/core/text/format.ts';
-import { guestTarget, intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
 import { refusedAs } from '../parts/guests.ts';
 import { ct, from, optional, overwrite, path } from '../parts/options.ts';
 import { asked, isProtected, shownPath, split, typedPath } from '../parts/paths.ts';
 import { seeBackups } from '../parts/privileges.ts';
 import { prodTag } from '../parts/risks.ts';
+import { outsideBindMounts } from './parts/bind-mounts.ts';
+import { whyCopyStaysOpen } from './parts/copy-beside.ts';
 import { containerOf } from './parts/find-versions.ts';
-import { lookByHand, type Restorable, restorable, restoredNames } from './parts/restorable.ts';
+import { lookByHand, type Restorable, type RestoreIntent, restorable, restoredNames } from './parts/restorable.ts';
 
 interface Wanted {
   readonly vmid: string;
@@ -37,20 +39,20 @@ export const fileRestore = defineCommand({
   privileges: seeBackups,
   risk: 'routine',
   version: 1,
-  plan: (wanted, context) => plan(wanted, context),
+  plan,
   preview: (plan) =>
     previewCard(plan, [
-      whereTo(plan),
-      `${intentText(plan, 'keeps')}.`,
-      ...(plan.intent['replaces'] ? [RESTART] : []),
-      `Nothing is deleted. For 24 h, {root}file undo undoes it, while the container stays on ${intentText(plan, 'node')}.`,
+      whereTo(plan.intent),
+      `${plan.intent.keeps}.`,
+      ...rootOnly(plan.intent),
+      ...(plan.intent.replaces ? [RESTART] : []),
+      `Nothing is deleted. For 24 h, {root}file undo undoes it, while the container stays on ${plan.intent.node}.`,
     ]),
   result: (plan, run) =>
-    resultCard(
-      `Restored: ${intentText(plan, 'path')} in ${intentText(plan, 'guest')}, from ${intentText(plan, 'from')}`,
-      run,
-      [...resultLines(plan, run), ...(plan.intent['replaces'] ? [RESTART] : [])],
-    ),
+    resultCard(`Restored: ${plan.intent.path} in ${plan.intent.guest}, from ${plan.intent.from}`, run, [
+      ...resultLines(plan, run),
+      ...(plan.intent.replaces ? [RESTART] : []),
+    ]),
 });
 
 const RESTART = 'A service that uses the old one needs a restart to see the restored one.';
@@ -58,14 +60,16 @@ const RESTART = 'A service that uses the old one needs a restart to see the rest
 /** The node agent copies for at most half an hour and puts it in place after. */
 const SECONDS = 2400;
 
-async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
+async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<RestoreIntent>> {
   const { reader, nodes } = context;
   const shown = shownPath(wanted.path);
   const what = `${shown} was not restored`;
   const guest = await containerOf(wanted.vmid, what, context);
   const label = guestLabel(guest);
   await reachable(guest, context, what);
-  const found = await restorable(guest, wanted.path, wanted.from, what, context);
+  const found = await outsideBindMounts(guest, wanted.path, what, context, () =>
+    restorable(guest, wanted.path, wanted.from, what, context),
+  );
   const { version, live, archive } = found;
   // Where nothing is, nothing can be in the way: a deleted file comes back under its own name.
   const inPlace = wanted.overwrite ?? live === undefined;
@@ -80,6 +84,8 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
   const call: NodeCall = { ...here, ...callOf(found, guest.vmid, wanted.path, inPlace) };
   const detail = await reader.guestDetail(guest);
   await refusedAs(what, () => nodes.dryRun(call), live ? undefined : folderGone(wanted.path));
+  const aside = inPlace ? live : { type: version.type };
+  const closed = aside !== undefined && (await whyCopyStaysOpen(aside, guest.node, nodes)) === undefined;
   const undo: NodeCall = { ...here, verb: 'file.undo', args: { vmid: guest.vmid, run: '{run}' } };
   return {
     refusal: what,
@@ -91,10 +97,11 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
       path: shown,
       from: version.from,
       ...(archive ? {} : { guid: version.guid }),
-      keeps: archive?.keeps ?? 'Owner, mode, times, ACLs and links are restored too',
+      keeps: keepsOf(found, closed && !inPlace),
       type: version.type,
       inPlace,
       replaces,
+      rootOnly: closed,
     },
     guards: [
       archive
@@ -151,9 +158,19 @@ function folderGone(path: FilePath): string | undefined {
   return above && `if its folder is gone too, restore that: path:${typedPath(above.folder)}`;
 }
 
-function whereTo(plan: Plan): string {
-  const path = intentText(plan, 'path');
-  const { inPlace, replaces } = plan.intent;
+/** A single file that is closed to others has nothing left of its owner and mode. */
+function keepsOf({ version, archive }: Restorable, closed: boolean): string {
+  if (closed && version.type === 'file') return 'Its content and time are restored';
+  return archive?.keeps ?? 'Owner, mode, times, ACLs and links are restored too';
+}
+
+function rootOnly({ inPlace, rootOnly: closed }: RestoreIntent): readonly string[] {
+  if (!closed) return [];
+  if (inPlace) return ['Only root can read the one that is kept. An undo gives it its owner and mode back.'];
+  return ['Only root can read the copy. Before it is used, give it its old owner and mode.'];
+}
+
+function whereTo({ path, inPlace, replaces }: RestoreIntent): string {
   if (!inPlace) return `The current one stays. The restored one is put beside it: ${path}.restored-<time of approval>`;
   if (!replaces) return `Puts it back in its place: there is no ${path} now.`;
   return `The current one is kept as ${path}.before-restore-<time of approval>`;
@@ -210,13 +227,14 @@ function describe({ type, size }: Pick<FileVersion, 'type' | 'size'>, weight?: R
   return `folder, ${weight.complete === false ? 'more than ' : ''}${count(weight.entries ?? 0, 'name')}, ${fileSize(weight.bytes ?? 0)}`;
 }
 
-function resultLines(plan: Plan, run: RunRecord): readonly string[] {
+function resultLines(plan: Plan<RestoreIntent>, run: RunRecord): readonly string[] {
   const names = restoredNames(plan, run);
   if (!names) return [];
   const until = new Date(names.undoUntil * 1000).toISOString().slice(0, 16).replace('T', ' ');
   return [
     `The restored one is ${names.restored}`,
     ...(names.kept ? [`The previous one is ${names.kept}`] : []),
-    `To undo it, until ${until} UTC and while it stays on ${intentText(plan, 'node')}: {root}file undo run:${run.id}`,
+    ...rootOnly(plan.intent),
+    `To undo it, until ${until} UTC and while it stays on ${plan.intent.node}: {root}file undo run:${run.id}`,
   ];
 }

@@ -1,18 +1,18 @@
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
+import { pathIn } from '../../src/core/effects.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { FilePath } from '../../src/core/nodes.ts';
-import { isNodeCall, type NodeCall } from '../../src/core/plan.ts';
+import { isNodeCall, type NodeCall, type Plan } from '../../src/core/plan.ts';
 import { nodeStep } from '../../src/core/pve/node-operations.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import type { RequestRecord, RunRecord } from '../../src/core/request.ts';
 import { dateTime } from '../../src/core/text/format.ts';
-import { guestTarget, intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
 import { refusedAs } from '../parts/guests.ts';
 import { option } from '../parts/options.ts';
 import { stateText } from '../parts/requests.ts';
-import { lookByHand, type Restored, restoredNames } from './parts/restorable.ts';
+import { lookByHand, type Restored, type RestoreIntent, restoredNames } from './parts/restorable.ts';
 
 const run = option<string>({
   summary: 'Id of the restore, as its card shows it',
@@ -24,6 +24,15 @@ const run = option<string>({
       : { problem: `"${text.slice(0, 40).replaceAll(/[^\x20-\x7e]/g, '?')}" is not the id of a run` },
 });
 
+type UndoIntent = {
+  readonly guest: string;
+  readonly node: string;
+  readonly run: string;
+  readonly path: string;
+  readonly restored: string;
+  readonly kept: string | null;
+};
+
 export const fileUndo = defineCommand({
   name: 'file undo',
   summary: 'Undo a restore within 24 h, while the container stays on its node; both files are kept',
@@ -33,25 +42,21 @@ export const fileUndo = defineCommand({
   action: 'file.undo',
   risk: 'routine',
   version: 1,
-  plan: (wanted, context) => plan(wanted.run, context),
+  plan,
   preview: (plan) =>
     previewCard(plan, [
-      ...(plan.intent['kept'] ? [`${intentText(plan, 'kept')} becomes ${intentText(plan, 'path')} again.`] : []),
-      `The restored one is kept as ${intentText(plan, 'path')}.undone-<time of the restore>`,
+      ...(plan.intent.kept ? [`${plan.intent.kept} becomes ${plan.intent.path} again.`] : []),
+      `The restored one is kept as ${plan.intent.path}.undone-<time of the restore>`,
       'Nothing is deleted. If the restored one has changed since then, nothing is done.',
     ]),
   result: (plan, done) =>
-    resultCard(
-      `The restore of ${intentText(plan, 'path')} in ${intentText(plan, 'guest')} is undone`,
-      done,
-      moved(done),
-    ),
+    resultCard(`The restore of ${plan.intent.path} in ${plan.intent.guest} is undone`, done, moved(done)),
 });
 
-async function plan(wanted: string, context: PlanContext): Promise<PlanBody> {
+async function plan({ run: wanted }: { readonly run: string }, context: PlanContext): Promise<PlanBody<UndoIntent>> {
   const { reader, nodes, zone } = context;
   const what = `The restore ${wanted} was not undone`;
-  const { request, call, names } = await undoable(wanted, context, what);
+  const { request, restore, call, names } = await undoable(wanted, context, what);
   const guest = await sameContainer(request, call, context, what, byHand(names));
   const label = guestLabel(guest);
   await reachable(guest, context, what);
@@ -67,19 +72,19 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody> {
   return {
     refusal: what,
     target: guestTarget(guest, { ...(identity ? { identity } : {}), protected: isProtected }),
-    title: `Undo the restore of ${String(request.plan.intent['path'])} in ${label}`,
+    title: `Undo the restore of ${restore.path} in ${label}`,
     intent: {
       guest: label,
       node: guest.node,
       run: request.id,
-      path: String(request.plan.intent['path']),
+      path: restore.path,
       restored: names.restored,
       kept: names.kept ?? null,
     },
     guards: [{ code: `restore:${request.id}`, says: 'what was restored is untouched since' }],
     observations: [
       { label: 'Restored', value: dateTime(request.endedAt ?? request.createdAt, zone) },
-      { label: 'From', value: String(request.plan.intent['from']) },
+      { label: 'From', value: restore.from },
     ],
     risks: [],
     steps: [
@@ -96,10 +101,13 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody> {
 
 interface Undoable {
   readonly request: RequestRecord;
+  readonly restore: RestoreIntent;
   /** What restored it. */
   readonly call: NodeCall;
   readonly names: Restored;
 }
+
+const isRestore = (plan: Plan): plan is Plan<RestoreIntent> => plan.command === 'file restore';
 
 const byHand = ({ kept, restored }: Restored): string =>
   `move the files by hand: ${restored}${kept ? ` and ${kept}` : ''}`;
@@ -108,8 +116,16 @@ const byHand = ({ kept, restored }: Restored): string =>
 async function undoable(wanted: string, context: PlanContext, what: string): Promise<Undoable> {
   const { clock, reader, records, root, zone } = context;
   const request = await records.request(wanted);
-  const call = request.plan.steps[0]?.call;
-  if (request.command !== 'file restore' || call === undefined || !isNodeCall(call))
+  const { plan: restored } = request;
+  const guests = await reader.guests();
+  if (request.cluster === reader.name && !guests.some(({ vmid }) => vmid === restored.target.vmid))
+    return fail('not-found', {
+      what,
+      why: 'It is not about a container that you see now',
+      next: 'the card of a restore shows its id',
+    });
+  const call = restored.steps[0]?.call;
+  if (!isRestore(restored) || call === undefined || !isNodeCall(call))
     return fail('bad-input', {
       what,
       why: `Request ${request.id} is a ${request.command}, not a file restore`,
@@ -128,7 +144,7 @@ async function undoable(wanted: string, context: PlanContext, what: string): Pro
       next: `check the file, close the restore with ${root}run cancel id:${request.id}, then undo it if it was done`,
     });
   const done = await records.run(request.id);
-  const names = restoredNames(request.plan, done);
+  const names = restoredNames(restored, done);
   // Its result was unknown and a person closed it: its node knows whether there is something to undo.
   const closed = request.state === 'failed' && done.steps[0]?.state === 'in-doubt';
   if ((request.state !== 'done' && !closed) || !names)
@@ -143,7 +159,7 @@ async function undoable(wanted: string, context: PlanContext, what: string): Pro
       why: `It could be undone until ${dateTime(names.undoUntil * 1000, zone)}`,
       next: byHand(names),
     });
-  return { request, call, names };
+  return { request, restore: restored.intent, call, names };
 }
 
 type Same = Guest & { readonly identity?: string | undefined; readonly protected: boolean };
@@ -173,9 +189,6 @@ async function sameContainer(
     });
   return { ...guest, identity: mac, protected: protection };
 }
-
-const pathIn = ({ path, pathBase64 }: NodeCall['args']): FilePath =>
-  typeof path === 'string' ? { path } : { pathBase64: String(pathBase64) };
 
 /** The node would run no command at all. */
 function nothingToDo(answer: unknown): boolean {

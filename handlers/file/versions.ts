@@ -8,6 +8,7 @@ import { askedMoment } from '../parts/moment.ts';
 import { ct, moment, optional, path } from '../parts/options.ts';
 import { isProtected, shownPath, typedPath } from '../parts/paths.ts';
 import { seeBackups } from '../parts/privileges.ts';
+import { outsideBindMounts } from './parts/bind-mounts.ts';
 import { containerOf, everyVersion, type Found, nowhere, olderOnes } from './parts/find-versions.ts';
 import { contentNames, eachContent, shorten, type Version } from './parts/group-versions.ts';
 
@@ -37,7 +38,9 @@ async function answer({ vmid, path, before }: Wanted, context: ReadContext): Pro
   const what = 'No versions found';
   const guest = await containerOf(vmid, what, context);
   const end = before === undefined ? undefined : askedMoment('before', before, what, context) / 1000;
-  const found = await everyVersion(guest, path, context, end);
+  const found = await outsideBindMounts(guest, path, 'Versions not checked', context, () =>
+    everyVersion(guest, path, context, end),
+  );
   const versions = found.versions.filter(({ source, taken }) => !end || (source !== 'live' && taken < end));
   const limit = end === undefined ? '' : ` before ${dateTime(end * 1000, context.zone)}`;
   if (versions.length === 0) nowhere(found, path, what, context, limit);

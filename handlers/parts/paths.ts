@@ -87,17 +87,23 @@ export interface OnVolume {
   readonly path: FilePath;
 }
 
-/** The volume that holds a path: the longest mount point that begins it. Undefined for bind mounts and the like. */
-export function onVolume(volumes: readonly Volume[], path: FilePath): OnVolume | undefined {
+/** What holds a path: the longest mount point that begins it. */
+export function mountOf<V extends Pick<Volume, 'mountpoint'>>(volumes: readonly V[], path: FilePath) {
   const bytes = bytesOf(path);
   const within = (point: Buffer): boolean =>
     point.length === 1 ||
     (bytes.subarray(0, point.length).equals(point) && [undefined, 0x2f].includes(bytes[point.length]));
-  const mounted = volumes
+  return volumes
     .filter((volume) => volume.mountpoint !== undefined)
     .map((volume) => ({ volume, point: Buffer.from(volume.mountpoint!.replace(/(?<=.)\/+$/, '')) }))
     .filter(({ point }) => within(point))
     .sort((a, b) => b.point.length - a.point.length)[0];
+}
+
+/** Where a path lies on its ZFS volume. Undefined for bind mounts and the like. */
+export function onVolume(volumes: readonly Volume[], path: FilePath): OnVolume | undefined {
+  const bytes = bytesOf(path);
+  const mounted = mountOf(volumes, path);
   const name = /(?:^|[:/])((?:subvol|basevol)-\d+-disk-\d+)$/.exec(mounted?.volume.volid ?? '')?.[1];
   if (!mounted || name === undefined) return undefined;
   const rest = mounted.point.length === 1 ? bytes : bytes.subarray(mounted.point.length);

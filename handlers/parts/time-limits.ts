@@ -13,7 +13,7 @@ export function timeLimitOf(expires: number | undefined, { ssh }: Pick<Defaults,
   if (seconds <= ssh.longest) return seconds;
   return fail('bad-input', {
     what,
-    why: `${span(seconds)} is longer than the config allows (house.ssh.longest)`,
+    why: `${span(seconds)} is longer than the config allows: ${span(ssh.longest)} (house.ssh.longest)`,
     next: `ask for at most expires:${compact(ssh.longest)}`,
   });
 }

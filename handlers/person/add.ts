@@ -1,10 +1,9 @@
 import { defineCommand } from '../../src/core/command.ts';
 import type { Plan } from '../../src/core/plan.ts';
-import { intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { previewCard, resultCard } from '../parts/cards.ts';
 import { meOrPerson, option, optional } from '../parts/options.ts';
-import { keysOfIntent } from '../ssh/parts/github-login.ts';
 import { nameFlaw } from '../ssh/parts/steps.ts';
-import { github, planLink, RELINK } from './parts/link-plan.ts';
+import { github, type LinkIntent, planLink, RELINK } from './parts/link-plan.ts';
 import { signCommand } from './parts/proof.ts';
 
 const name = option<string>({
@@ -29,15 +28,15 @@ export const personAdd = defineCommand({
   plan: (wanted, context) => planLink(wanted, context),
   preview,
   result: (plan, run) =>
-    resultCard(`Linked: ${plan.target.name} is ${intentText(plan, 'login')} on GitHub`, run, [
-      `Their Linux accounts are called ${intentText(plan, 'user')}. They have no SSH access yet.`,
+    resultCard(`Linked: ${plan.target.name} is ${plan.intent.login} on GitHub`, run, [
+      `Their Linux accounts are called ${plan.intent.user}. They have no SSH access yet.`,
       `Next: {root}ssh grant person:${plan.target.id} vmid:…`,
     ]),
 });
 
-function preview(plan: Plan) {
+function preview(plan: Plan<LinkIntent>) {
   const relink = plan.risks.some(({ code }) => code === RELINK);
-  const own = plan.intent['own'] === true && !relink;
+  const own = plan.intent.own && !relink;
   const card = previewCard(plan, [
     'The keys of that login open everything this person may use: be sure that it is theirs.',
     `Next: before you approve, call ${plan.target.name}, do not ask in chat.`,
@@ -49,10 +48,7 @@ function preview(plan: Plan) {
   ]);
   return {
     ...card,
-    details: [
-      `Linux accounts: ${intentText(plan, 'user')}`,
-      ...keysOfIntent(plan.intent['keys']).map((key) => `+ ${key}`),
-    ],
+    details: [`Linux accounts: ${plan.intent.user}`, ...plan.intent.keys.map((key) => `+ ${key}`)],
     ...(own ? { code: [signCommand(plan, '{run}')] } : {}),
   };
 }

@@ -3,7 +3,7 @@ import { type ControlContext, defineCommand } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { option, request } from '../parts/options.ts';
 import { stateText } from '../parts/requests.ts';
-import { signCommand, spellings } from './parts/proof.ts';
+import { isLinkPlan, signCommand, spellings } from './parts/proof.ts';
 
 /** An RSA key of 16,384 bits signs in about 6 kB. */
 const signature = option<string>({
@@ -32,7 +32,7 @@ const WHAT = 'The proof was NOT accepted';
 async function act(wanted: string, signature: string, context: ControlContext): Promise<Card> {
   const { records, github, asker, root } = context;
   const { id, command, state, requester, plan } = await records.request(wanted);
-  if (command !== 'person add')
+  if (!isLinkPlan(plan))
     fail('bad-input', {
       what: WHAT,
       why: `Request ${id} links nobody to GitHub: it is a ${command}`,
@@ -44,10 +44,10 @@ async function act(wanted: string, signature: string, context: ControlContext): 
     fail('forbidden', {
       what: WHAT,
       why: 'You can prove only your own account, and only in your own request',
-      next: `ask for it yourself: ${root}person add person:${asker.id} github:${plan.intent['login']}`,
+      next: `ask for it yourself: ${root}person add person:${asker.id} github:${plan.intent.login}`,
     });
   }
-  const login = String(plan.intent['login']);
+  const { login } = plan.intent;
   const seen = await github.keys(login);
   if (!seen.fresh) {
     fail('unavailable', {
@@ -56,7 +56,7 @@ async function act(wanted: string, signature: string, context: ControlContext): 
       next: 'try again when GitHub answers, or let somebody approve',
     });
   }
-  if (seen.id !== plan.intent['githubId']) {
+  if (seen.id !== plan.intent.githubId) {
     fail('changed', {
       what: WHAT,
       why: `${login} is now another account on GitHub (${seen.id})`,

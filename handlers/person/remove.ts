@@ -6,7 +6,7 @@ import { recordStep } from '../../src/core/pve/node-operations.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { KEPT, type KeptRecord, LINKS } from '../../src/core/records-kept.ts';
 import { count, sentence } from '../../src/core/text/format.ts';
-import { intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { previewCard, resultCard } from '../parts/cards.ts';
 import { person } from '../parts/options.ts';
 import { endLines, laterRisk, leftLines, NOT_REMOVED, nameOf, someWaits } from '../ssh/parts/end-lines.ts';
 import {
@@ -22,6 +22,13 @@ import {
 import { type StrayKeys, strayKeysStep } from '../ssh/parts/steps.ts';
 import { leftByHand } from './parts/unmanaged-keys.ts';
 
+type RemoveIntent = {
+  readonly person: string;
+  readonly name: string;
+  readonly ends: readonly string[];
+  readonly left: readonly string[];
+};
+
 export const personRemove = defineCommand({
   name: 'person remove',
   summary: 'Remove all SSH access of somebody who leaves, on every cluster, and their GitHub link',
@@ -31,25 +38,22 @@ export const personRemove = defineCommand({
   action: 'person.remove',
   risk: 'disruptive',
   version: 1,
-  plan: ({ person }, context) => plan(person, context),
+  plan,
   preview: (plan) =>
     previewCard(plan, [
-      ...(plan.intent['ends'] as readonly string[]),
-      ...(plan.intent['left'] as readonly string[]),
+      ...plan.intent.ends,
+      ...plan.intent.left,
       'Home folders stay. If one part fails, the others are done all the same.',
     ]),
   result: (plan, run) => {
-    const left = plan.intent['left'] as readonly string[];
+    const left = plan.intent.left;
     const removed =
       left.length > 0
         ? 'Access removed, but NOT everywhere'
         : someWaits(plan)
           ? 'Access removed in part, the rest follows'
           : 'All access removed';
-    const card = resultCard(`${removed}: ${intentText(plan, 'name')}`, run, [
-      ...(plan.intent['ends'] as readonly string[]),
-      ...left,
-    ]);
+    const card = resultCard(`${removed}: ${plan.intent.name}`, run, [...plan.intent.ends, ...left]);
     return left.length > 0 ? { ...card, tone: 'warning' } : card;
   },
 });
@@ -63,7 +67,10 @@ interface Part {
   readonly hidden: number;
 }
 
-async function plan(wanted: string, context: PlanContext): Promise<PlanBody> {
+async function plan(
+  { person: wanted }: { readonly person: string },
+  context: PlanContext,
+): Promise<PlanBody<RemoveIntent>> {
   const { clusters, findPerson, clock, zone, root } = context;
   const who = await findPerson(wanted);
   const id = who?.id ?? wanted.replace(/^@/, '');
@@ -183,9 +190,7 @@ function otherwiseLeft(
   const linked = who?.github !== undefined && linkOf(notes)?.toLowerCase() !== who.github.toLowerCase();
   return [
     ...(elsewhere > 0
-      ? [
-          `${NOT_REMOVED}access to ${count(elsewhere, 'container')} on other clusters, which you may not see or are not in the config`,
-        ]
+      ? [`${NOT_REMOVED}access on other clusters, which you may not see or are not in the config`]
       : []),
     ...(linked && !sources.some(({ from }) => from === 'config')
       ? [`${NOT_REMOVED}their entry in the config, under people: ${who.id}. Next: an admin removes it`]

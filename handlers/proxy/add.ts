@@ -2,13 +2,25 @@ import { domainToUnicode } from 'node:url';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { isNodeCall, type Plan } from '../../src/core/plan.ts';
-import { guestTarget, intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { notReserved, reachable } from '../parts/checks.ts';
 import { refusedAs } from '../parts/guests.ts';
 import { ct, domain, port } from '../parts/options.ts';
 import { mustBeFree, reached, takenOver } from './parts/site-checks.ts';
-import { publishSteps } from './parts/steps.ts';
+import { needsCertificate, publishSteps } from './parts/steps.ts';
 import { running, webProxy } from './parts/web-proxy.ts';
+
+type PublishIntent = {
+  readonly domain: string;
+  readonly vmid: number;
+  readonly address: string;
+  readonly port: number;
+  readonly proxy: string;
+  readonly node: string;
+  readonly https: boolean;
+  /** Its SHA-256. */
+  readonly template: string;
+};
 
 export const proxyAdd = defineCommand({
   name: 'proxy add',
@@ -22,17 +34,17 @@ export const proxyAdd = defineCommand({
   plan,
   preview: (plan) =>
     previewCard(plan, [
-      `Everybody who can reach the proxy can then open port ${intentText(plan, 'port')} of ${plan.target.id} ${plan.target.name}.`,
-      `nginx in ${intentText(plan, 'proxy')} gets one new file. Its other sites go on without a break.`,
+      `Everybody who can reach the proxy can then open port ${plan.intent.port} of ${plan.target.id} ${plan.target.name}.`,
+      `nginx in ${plan.intent.proxy} gets one new file. Its other sites go on without a break.`,
     ]),
   result: (plan, run) =>
     resultCard(`Published: ${siteUrl(plan)} is ${plan.target.id} ${plan.target.name}`, run, [
-      ...(plan.intent['https'] ? ['Its certificate renews by itself.'] : ['It has no certificate.']),
-      `To remove it again: {root}proxy remove domain:${intentText(plan, 'domain')}`,
+      ...(plan.intent.https ? ['Its certificate renews by itself.'] : ['It has no certificate.']),
+      `To remove it again: {root}proxy remove domain:${plan.intent.domain}`,
     ]),
 });
 
-const siteUrl = ({ intent }: Plan): string => `${intent['https'] ? 'https' : 'http'}://${intent['domain']}`;
+const siteUrl = ({ intent }: Plan<PublishIntent>): string => `${intent.https ? 'https' : 'http'}://${intent.domain}`;
 
 interface Wanted {
   readonly domain: string;
@@ -40,7 +52,10 @@ interface Wanted {
   readonly port: number;
 }
 
-async function plan({ domain: name, vmid, port: number }: Wanted, context: PlanContext): Promise<PlanBody> {
+async function plan(
+  { domain: name, vmid, port: number }: Wanted,
+  context: PlanContext,
+): Promise<PlanBody<PublishIntent>> {
   const { reader, nodes } = context;
   const what = `${name} was not published`;
   const guest = await reader.findGuest(vmid, 'lxc');
@@ -58,8 +73,8 @@ async function plan({ domain: name, vmid, port: number }: Wanted, context: PlanC
   const place = { cluster: reader.name, node: proxy.guest.node, vmid: proxy.guest.vmid, mac: its.mac };
   const { template } = proxy.rules;
   const steps = publishSteps(place, { domain: name, guest: guest.vmid, owner, address, port: number, template });
-  for (const { call, name: step } of steps)
-    if (isNodeCall(call) && step !== 'https') await refusedAs(what, () => nodes.dryRun(call));
+  for (const { call } of steps)
+    if (isNodeCall(call) && !needsCertificate(call)) await refusedAs(what, () => nodes.dryRun(call));
   const written = domainToUnicode(name);
   return {
     target: guestTarget(guest, { identity: owner, protected: detail.protection }),

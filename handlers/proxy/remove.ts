@@ -3,11 +3,19 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import type { WebSite } from '../../src/core/nodes.ts';
 import { nodeStep } from '../../src/core/pve/node-operations.ts';
-import { guestTarget, intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { refusedAs } from '../parts/guests.ts';
 import { domain } from '../parts/options.ts';
 import { removeCall } from './parts/steps.ts';
 import { type WebProxy, webProxy } from './parts/web-proxy.ts';
+
+type RemoveIntent = {
+  readonly domain: string;
+  readonly vmid: number;
+  readonly port: number;
+  readonly proxy: string;
+  readonly node: string;
+};
 
 export const proxyRemove = defineCommand({
   name: 'proxy remove',
@@ -18,19 +26,22 @@ export const proxyRemove = defineCommand({
   action: 'proxy.remove',
   risk: 'disruptive',
   version: 1,
-  plan: ({ domain: name }, context) => plan(name, context),
+  plan,
   preview: (plan) =>
     previewCard(plan, [
-      `${intentText(plan, 'domain')} can no longer be opened. Guest ${intentText(plan, 'vmid')} is not changed.`,
+      `${plan.intent.domain} can no longer be opened. Guest ${plan.intent.vmid} is not changed.`,
       'Its certificate is deleted. To have it back, publish it again.',
     ]),
   result: (plan, run) =>
-    resultCard(`Removed from the proxy: ${intentText(plan, 'domain')}`, run, [
-      `Guest ${intentText(plan, 'vmid')} was not changed. The DNS records of the domain still lead to the proxy.`,
+    resultCard(`Removed from the proxy: ${plan.intent.domain}`, run, [
+      `Guest ${plan.intent.vmid} was not changed. The DNS records of the domain still lead to the proxy.`,
     ]),
 });
 
-async function plan(name: string, context: PlanContext): Promise<PlanBody> {
+async function plan(
+  { domain: name }: { readonly domain: string },
+  context: PlanContext,
+): Promise<PlanBody<RemoveIntent>> {
   const { reader, nodes } = context;
   const what = `${name} was not removed`;
   const proxy = await webProxy(context, what);

@@ -1,13 +1,16 @@
 import { z } from 'zod';
 import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
+import type { Plan } from '../../src/core/plan.ts';
 import { type KeptRecord, QUEUE } from '../../src/core/records-kept.ts';
 import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
 import { sentence } from '../../src/core/text/format.ts';
+import type { GrantIntent } from '../ssh/parts/grant-intent.ts';
 import { holds } from '../ssh/parts/key-changes.ts';
 import { QUEUED_BY, type Queued, queuedSchema } from '../ssh/parts/queue.ts';
 import { canEnd } from '../ssh/parts/revoke-plan.ts';
+import type { SyncIntent } from '../ssh/parts/sync-queued.ts';
 
 export const queuedGrants = defineSchedule({
   name: QUEUED_BY,
@@ -92,6 +95,11 @@ const ENDED: Partial<Record<State, string>> = {
   gone: 'The container is gone.',
 };
 
+/** A grant and a removal of keys may find that nothing is left to do. */
+const mayBeMoot = (plan: Plan): plan is Plan<GrantIntent | SyncIntent> =>
+  ['ssh grant', 'ssh sync'].includes(plan.command);
+const whyMoot = (plan: Plan): string | undefined => (mayBeMoot(plan) ? plan.intent.moot : undefined);
+
 async function carryOut(entry: KeptRecord, queued: Queued, state: Exclude<State, 'waiting'>, context: ScheduleContext) {
   const { kind, grant } = queued;
   const { command } = WORK[kind];
@@ -114,7 +122,7 @@ async function carryOut(entry: KeptRecord, queued: Queued, state: Exclude<State,
   const { request, refused } = await context.ask(command, { person: grant.person, vmid: String(grant.vmid) });
   // A policy may want an approval, which its own card asks for.
   if (request?.state === 'waiting') return;
-  const moot = request?.plan.intent['moot'];
+  const moot = request && whyMoot(request.plan);
   const dropped = ended === undefined ? (DROPPED[state] ?? moot) : undefined;
   const place = `${grant.person}, CT ${grant.vmid} ${grant.guest}`;
   if (request && dropped === undefined) return tellBegun();
@@ -124,7 +132,7 @@ async function carryOut(entry: KeptRecord, queued: Queued, state: Exclude<State,
       title: `${request ? 'Dropped' : 'Still waiting'}: ${what}, ${place}`,
       tone: 'warning',
       lines: [
-        dropped === undefined ? (ended ?? 'The container runs now.') : `${sentence(String(dropped))}.`,
+        dropped === undefined ? (ended ?? 'The container runs now.') : `${sentence(dropped)}.`,
         ...(request ? [] : [`Refused: ${refused ?? ''}`]),
       ],
       details: [...(request ? [`Request ${request.id}`] : []), `Approved in run ${entry.run}`],

@@ -5,7 +5,7 @@ import { guestLabel } from '../../src/core/pve/operations.ts';
 import type { Grant } from '../../src/core/records-kept.ts';
 import { span } from '../../src/core/text/format.ts';
 import { said } from '../../src/core/text/said.ts';
-import { guestTarget, intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable, unlocked } from '../parts/checks.ts';
 import { ct, expires, meOrPerson } from '../parts/options.ts';
 import { endsAt, moment, timeLimitOf, untilText } from '../parts/time-limits.ts';
@@ -21,6 +21,18 @@ interface Wanted {
   readonly expires: number;
 }
 
+type ExtendIntent = {
+  readonly guest: string;
+  readonly node: string;
+  readonly person: string;
+  readonly name: string;
+  readonly users: readonly string[];
+  readonly keys: readonly string[];
+  /** Seconds. */
+  readonly lease: number;
+  readonly zone: string;
+};
+
 export const sshExtend = defineCommand({
   name: 'ssh extend',
   summary: "Extend a person's SSH access to a container, with the same keys",
@@ -30,25 +42,18 @@ export const sshExtend = defineCommand({
   action: 'ssh.extend',
   risk: 'disruptive',
   version: 1,
-  plan: (wanted, context) => plan(wanted, context),
+  plan,
   preview: (plan) =>
-    previewCard(plan, [
-      `It then ends ${span(Number(plan.intent['lease']))} after the approval.`,
-      'Same account, same keys.',
-    ]),
+    previewCard(plan, [`It then ends ${span(plan.intent.lease)} after the approval.`, 'Same account, same keys.']),
   result(plan, run) {
     const { lease, zone } = plan.intent;
     const end =
-      run.approvedAt === undefined
-        ? `${span(Number(lease))} after the approval`
-        : endsAt(run.approvedAt + Number(lease) * 1000, String(zone));
-    return resultCard(`SSH access extended: ${intentText(plan, 'name')} to ${intentText(plan, 'guest')}`, run, [
-      said`Ends ${end}.`,
-    ]);
+      run.approvedAt === undefined ? `${span(lease)} after the approval` : endsAt(run.approvedAt + lease * 1000, zone);
+    return resultCard(`SSH access extended: ${plan.intent.name} to ${plan.intent.guest}`, run, [said`Ends ${end}.`]);
   },
 });
 
-async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
+async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<ExtendIntent>> {
   const { reader, kept, nodes, defaults, clock, zone, findPerson } = context;
   const guest = await reader.findGuest(wanted.vmid, 'lxc');
   const label = guestLabel(guest);

@@ -4,12 +4,12 @@ import { type Plan, stampTime } from '../../src/core/plan.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { count, sentence, span } from '../../src/core/text/format.ts';
 import { said } from '../../src/core/text/said.ts';
-import { intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { previewCard, resultCard } from '../parts/cards.ts';
 import { ct, expires, meOrPerson, oneOf, optional, yesNo } from '../parts/options.ts';
 import { endsAt, stampText } from '../parts/time-limits.ts';
 import { github } from '../person/parts/link-plan.ts';
 import { linkLines } from './parts/first-access.ts';
-import { keysOfIntent } from './parts/github-login.ts';
+import type { GrantIntent } from './parts/grant-intent.ts';
 import { planGrant } from './parts/grant-plan.ts';
 import { QUEUED_BY } from './parts/queue.ts';
 import { planQueued } from './parts/queued-grant-plan.ts';
@@ -46,44 +46,43 @@ export const sshGrant = defineCommand({
   result,
 });
 
-function preview(plan: Plan) {
+function preview(plan: Plan<GrantIntent>) {
   const { intent } = plan;
-  const keys = keysOfIntent(intent['keys']);
-  if (intent['moot']) return previewCard(plan, [`Nothing is changed in the container: ${intentText(plan, 'moot')}.`]);
+  const { keys } = intent;
+  if (intent.moot) return previewCard(plan, [`Nothing is changed in the container: ${intent.moot}.`]);
   const card = previewCard(plan, [
     ...linkLines(plan),
-    `Account ${intentText(plan, 'user')}, ${count(keys.length, 'key')} of ${intentText(plan, 'login')} on GitHub, ${intent['sudo'] ? 'WITH sudo' : 'no sudo'}, ${endText(plan)}.`,
+    `Account ${intent.user}, ${count(keys.length, 'key')} of ${intent.login} on GitHub, ${intent.sudo ? 'WITH sudo' : 'no sudo'}, ${endText(plan)}.`,
     jumpText(plan),
-    intent['account'] === 'new'
-      ? 'The account is created, without a password.'
-      : intent['waits']
-        ? 'The account is created if there is none.'
-        : 'The account exists already. Other keys in it stay.',
+    accountText(intent),
   ]);
   // Whole, for who compares them.
   return { ...card, details: keys.map((key) => `+ ${key}`) };
 }
 
-function endText({ intent }: Plan): string {
-  const { until, lease, zone } = intent;
-  if (typeof until === 'string') return `until ${stampText(until, String(zone ?? 'UTC'))}`;
-  return `for ${span(Number(lease))} from the approval`;
+function accountText({ account, waits }: GrantIntent): string {
+  if (account === 'new') return 'The account is created, without a password.';
+  return waits ? 'The account is created if there is none.' : 'The account exists already. Other keys in it stay.';
 }
 
-function jumpText(plan: Plan): string {
+function endText({ intent }: Plan<GrantIntent>): string {
+  const { until, lease = 0, zone = 'UTC' } = intent;
+  if (until !== undefined) return `until ${stampText(until, zone)}`;
+  return `for ${span(lease)} from the approval`;
+}
+
+function jumpText(plan: Plan<GrantIntent>): string {
   const { noJump, address, jump } = plan.intent;
   if (jump === undefined) return `Without a jump host: ${noJump}.`;
   return `Via jump host ${jump}, only to ${address}:22 and only until then.`;
 }
 
-function result(plan: Plan, run: RunRecord) {
+function result(plan: Plan<GrantIntent>, run: RunRecord) {
   const { intent } = plan;
-  const name = intentText(plan, 'name');
-  const guest = intentText(plan, 'guest');
+  const { name, guest } = intent;
   const end = endOf(plan, run);
-  if (intent['moot'])
-    return resultCard(`SSH access NOT granted: ${name} to ${guest}`, run, [`${sentence(intentText(plan, 'moot'))}.`]);
-  if (intent['waits']) {
+  if (intent.moot) return resultCard(`SSH access NOT granted: ${name} to ${guest}`, run, [`${sentence(intent.moot)}.`]);
+  if (intent.waits) {
     return resultCard(`SSH access approved: ${name} to ${guest}, once it runs`, run, [
       said`Ends ${end}, whenever it starts.`,
       'Nothing was changed in it yet.',
@@ -91,29 +90,29 @@ function result(plan: Plan, run: RunRecord) {
   }
   const card = resultCard(`SSH access granted: ${name} to ${guest}`, run, [
     said`Ends ${end}. Open sessions are not closed then.`,
-    ...(intent['links'] ? [`${name} is linked to ${intentText(plan, 'login')} on GitHub now.`] : []),
-    ...(intent['jump'] === undefined ? [jumpText(plan)] : []),
+    ...(intent.links ? [`${name} is linked to ${intent.login} on GitHub now.`] : []),
+    ...(intent.jump === undefined ? [jumpText(plan)] : []),
   ]);
-  const keys = count(keysOfIntent(intent['keys']).length, 'key');
+  const keys = count(intent.keys.length, 'key');
   return {
     ...card,
     code: commands(plan),
-    details: [`Account ${intentText(plan, 'user')}${intent['sudo'] ? ' with sudo' : ''}, ${keys}`],
+    details: [`Account ${intent.user}${intent.sudo ? ' with sudo' : ''}, ${keys}`],
   };
 }
 
-function endOf({ intent }: Plan, run: RunRecord): string | Moment {
-  const zone = String(intent['zone'] ?? 'UTC');
-  if (typeof intent['until'] === 'string') return endsAt(stampTime(intent['until']), zone);
+function endOf({ intent }: Plan<GrantIntent>, run: RunRecord): string | Moment {
+  const { until, lease = 0, zone = 'UTC' } = intent;
+  if (until !== undefined) return endsAt(stampTime(until), zone);
   return run.approvedAt === undefined
-    ? `${span(Number(intent['lease']))} after the approval`
-    : endsAt(run.approvedAt + Number(intent['lease']) * 1000, zone);
+    ? `${span(lease)} after the approval`
+    : endsAt(run.approvedAt + lease * 1000, zone);
 }
 
 /** The command to type once, and what to put into ~/.ssh/config to type less. */
-function commands(plan: Plan): readonly string[] {
-  const { user, address, through, guest } = plan.intent;
-  const name = String(guest).split(' ').at(-1) ?? String(guest);
+function commands({ intent, target }: Plan<GrantIntent>): readonly string[] {
+  const { user, address, through } = intent;
+  const name = target.name || target.id;
   if (address === undefined) return [];
   if (through === undefined) return [`ssh ${user}@${address}`];
   return [

@@ -31,6 +31,15 @@ interface Wanted {
   readonly person?: string | undefined;
 }
 
+type ImportIntent = {
+  /** Whose each account is. Plans of earlier versions have only `matches`. */
+  readonly accounts?: readonly string[];
+  /** The same with the keys. */
+  readonly matches: readonly string[];
+  readonly stays: readonly string[];
+  readonly node: string;
+};
+
 export const sshAdopt = defineCommand({
   name: 'ssh adopt',
   shownAs: 'ssh import',
@@ -41,15 +50,15 @@ export const sshAdopt = defineCommand({
   action: 'ssh.adopt',
   risk: 'disruptive',
   version: 1,
-  plan: (wanted, context) => plan(wanted, context),
+  plan,
   preview: (plan) => ({
     ...previewCard(plan, [
       ...accounts(plan),
       'Nobody gains or loses access. From now on the bot checks these keys, and can remove them.',
     ]),
     details: [
-      ...texts(plan, 'matches'),
-      ...(texts(plan, 'stays').length > 0 ? ['Not imported:', ...shortened(texts(plan, 'stays'))] : []),
+      ...plan.intent.matches,
+      ...(plan.intent.stays.length > 0 ? ['Not imported:', ...shortened(plan.intent.stays)] : []),
     ],
   }),
   result: (plan, run) => ({
@@ -58,19 +67,17 @@ export const sshAdopt = defineCommand({
       'Their access has no end.',
       'Next: to set one, {root}ssh extend',
     ]),
-    details: texts(plan, 'matches'),
+    details: plan.intent.matches,
   }),
 });
 
 const SHOWN = 12;
-const texts = (plan: Plan, key: string): readonly string[] => (plan.intent[key] ?? []) as readonly string[];
 /** Whose they are; the keys are in the details. */
-const accounts = (plan: Plan): readonly string[] =>
-  shortened(texts(plan, 'matches').map((match) => match.replace(/: SHA256:.*$/, '')));
+const accounts = ({ intent }: Plan<ImportIntent>): readonly string[] => shortened(intent.accounts ?? intent.matches);
 const shortened = (lines: readonly string[]): readonly string[] =>
   lines.length > SHOWN ? [...lines.slice(0, SHOWN), more(lines.length - SHOWN, 'line')] : lines;
 
-async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
+async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<ImportIntent>> {
   const { kept, nodes, root, reader } = context;
   const guest = await reader.findGuest(wanted.vmid, 'lxc');
   const label = guestLabel(guest);
@@ -100,6 +107,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
     target: guestTarget(guest, { identity: mac }),
     title: `Import accounts: ${found.matches.map(({ account }) => account.name).join(', ')} of ${label}`,
     intent: {
+      accounts: found.matches.map(accountText),
       matches: found.matches.map(matchText),
       stays: [...found.stays, ...known.unsure],
       node: guest.node,
@@ -157,8 +165,11 @@ function refuseNone({ stays }: Matched, unsure: readonly string[], what: string)
   });
 }
 
-const matchText = ({ account, who, keys }: Match): string =>
-  `${account.name}${account.sudo ? ' (sudo)' : ''} → ${who.name} (github ${who.seen.login}): ${keys.map(({ fingerprint, type }) => `${fingerprint} ${shortType(type)}`).join(', ')}`;
+const accountText = ({ account, who }: Match): string =>
+  `${account.name}${account.sudo ? ' (sudo)' : ''} → ${who.name} (github ${who.seen.login})`;
+
+const matchText = (match: Match): string =>
+  `${accountText(match)}: ${match.keys.map(({ fingerprint, type }) => `${fingerprint} ${shortType(type)}`).join(', ')}`;
 
 function risksOf({ matches, stays }: Matched, guest: Guest): readonly Risk[] {
   const sudo = matches.filter(({ account }) => account.sudo).map(({ account }) => account.name);

@@ -2,10 +2,16 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
 import { KEPT } from '../../src/core/records-kept.ts';
-import { intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { previewCard, resultCard } from '../parts/cards.ts';
 import { person } from '../parts/options.ts';
 import { holderOf, surelySeen } from './parts/held-grants.ts';
 import { diffLines, isKept, keptOf, keptSchema, placesOf } from './parts/key-changes.ts';
+
+type KeepIntent = {
+  readonly diff: readonly string[];
+  readonly places: string;
+  readonly login: string;
+};
 
 export const sshKeep = defineCommand({
   name: 'ssh keep',
@@ -16,20 +22,19 @@ export const sshKeep = defineCommand({
   action: 'ssh.keep',
   risk: 'routine',
   version: 1,
-  plan: ({ person }, context) => plan(person, context),
+  plan,
   preview: (plan) =>
-    previewCard(plan, [
-      ...(plan.intent['diff'] as readonly string[]),
-      `Nobody gains or loses access to ${intentText(plan, 'places')}.`,
-      AGAIN,
-    ]),
+    previewCard(plan, [...plan.intent.diff, `Nobody gains or loses access to ${plan.intent.places}.`, AGAIN]),
   result: (plan, run) => resultCard(`Old keys kept: ${plan.target.name}`, run, [AGAIN]),
 });
 
 const AGAIN = 'It is reported again only when the keys on GitHub change again.';
 const WHAT = 'Nothing was changed';
 
-async function plan(wanted: string, context: PlanContext): Promise<PlanBody> {
+async function plan(
+  { person: wanted }: { readonly person: string },
+  context: PlanContext,
+): Promise<PlanBody<KeepIntent>> {
   const { kept, root } = context;
   const holder = await holderOf(wanted, context, WHAT);
   const { seen, changes } = await surelySeen(holder, context, WHAT);

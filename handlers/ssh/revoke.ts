@@ -1,6 +1,6 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Plan, Target } from '../../src/core/plan.ts';
+import type { Target } from '../../src/core/plan.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { ct, oneOf, optional, person } from '../parts/options.ts';
 import { endLines, labelOf, laterRisk, leftLines, nameOf, someWaits } from './parts/end-lines.ts';
@@ -19,6 +19,13 @@ interface Wanted {
   readonly account?: 'keep' | 'remove' | undefined;
 }
 
+type RevokeIntent = {
+  readonly person: string;
+  readonly name: string;
+  readonly ends: readonly string[];
+  readonly left: readonly string[];
+};
+
 export const sshRevoke = defineCommand({
   name: 'ssh revoke',
   summary: "Remove a person's SSH access: to one container, or to all of this cluster",
@@ -32,27 +39,22 @@ export const sshRevoke = defineCommand({
   action: 'ssh.revoke',
   risk: 'routine',
   version: 1,
-  plan: (wanted, context) => plan(wanted, context),
+  plan,
   preview: (plan) =>
     previewCard(plan, [
-      ...texts(plan, 'ends'),
-      ...texts(plan, 'left'),
+      ...plan.intent.ends,
+      ...plan.intent.left,
       'Home folders stay. Open sessions are closed only where the account is removed.',
     ]),
   result: (plan, run) => {
-    const left = texts(plan, 'left');
+    const left = plan.intent.left;
     const part = left.length > 0 ? ', but NOT all of it' : someWaits(plan) ? ' in part, the rest follows' : '';
-    const card = resultCard(`SSH access removed${part}: ${plan.intent['name']}`, run, [
-      ...texts(plan, 'ends'),
-      ...left,
-    ]);
+    const card = resultCard(`SSH access removed${part}: ${plan.intent.name}`, run, [...plan.intent.ends, ...left]);
     return left.length > 0 ? { ...card, tone: 'warning' } : card;
   },
 });
 
-const texts = (plan: Plan, key: string): readonly string[] => plan.intent[key] as readonly string[];
-
-async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
+async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<RevokeIntent>> {
   const { reader, nodes, kept, root, clock, zone, asker } = context;
   const who = await context.findPerson(wanted.person);
   const id = who?.id ?? wanted.person.replace(/^@/, '');

@@ -5,14 +5,14 @@ import type { KeysSeen } from '../../src/core/github.ts';
 import { type Guard, isKeepRecord, type Json, type Plan, type PlannedStep, type Risk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import type { Grant } from '../../src/core/records-kept.ts';
-import { intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { previewCard, resultCard } from '../parts/cards.ts';
 import { ct, oneOf, optional, person } from '../parts/options.ts';
 import { prodTag } from '../parts/risks.ts';
 import { type Holder, holderOf, surelySeen } from './parts/held-grants.ts';
 import { type Change, diffLines, placesOf } from './parts/key-changes.ts';
 import { QUEUED_BY, type Queued, queuedOf, queueStep } from './parts/queue.ts';
 import { syncSteps } from './parts/steps.ts';
-import { planQueuedKeys } from './parts/sync-queued.ts';
+import { planQueuedKeys, type SyncIntent } from './parts/sync-queued.ts';
 
 interface Wanted {
   readonly person: string;
@@ -33,25 +33,23 @@ export const sshSync = defineCommand({
   action: 'ssh.sync',
   risk: 'disruptive',
   version: 1,
-  plan: (wanted, context) =>
+  plan: (wanted: Wanted, context: PlanContext) =>
     context.asker.automation === QUEUED_BY ? planQueuedKeys(wanted, context) : plan(wanted, context),
   preview: (plan) => previewCard(plan, preview(plan)),
   result: (plan, run) =>
     resultCard(`GitHub keys applied: ${plan.target.name}`, run, [
-      ...texts(plan, 'diff'),
-      `Access to ${intentText(plan, 'places')}`,
-      ...texts(plan, 'left'),
+      ...plan.intent.diff,
+      `Access to ${plan.intent.places}`,
+      ...plan.intent.left,
     ]),
 });
 
-const texts = (plan: Plan, key: string): readonly string[] => (plan.intent[key] ?? []) as readonly string[];
-
-function preview(plan: Plan): readonly string[] {
+function preview(plan: Plan<SyncIntent>): readonly string[] {
   return [
-    ...texts(plan, 'diff'),
-    `Access to ${intentText(plan, 'places')}`,
-    ...(intentText(plan, 'keys') === '0' ? ['No key is left: they cannot log in until GitHub shows one.'] : []),
-    ...texts(plan, 'left'),
+    ...plan.intent.diff,
+    `Access to ${plan.intent.places}`,
+    ...(plan.intent.keys === '0' ? ['No key is left: they cannot log in until GitHub shows one.'] : []),
+    ...plan.intent.left,
   ];
 }
 
@@ -64,7 +62,7 @@ interface Work {
   readonly steps: readonly PlannedStep[];
 }
 
-async function plan({ person, vmid, only }: Wanted, context: PlanContext): Promise<PlanBody> {
+async function plan({ person, vmid, only }: Wanted, context: PlanContext): Promise<PlanBody<SyncIntent>> {
   const { reader } = context;
   const what = 'No key was changed';
   const everywhere = await holderOf(person, context, what);
@@ -139,12 +137,12 @@ async function sorted(
   const [shown, all] = await Promise.all([reader.guests(), everything.guests()]);
   const works: Work[] = [];
   const left: string[] = [];
-  let hidden = 0;
+  let hidden = false;
   for (const change of changes) {
     const { grant } = change;
     const guest = shown.find(({ vmid, type }) => vmid === grant.vmid && type === 'lxc');
     if (!guest) {
-      if (all.some(({ vmid, type }) => vmid === grant.vmid && type === 'lxc')) hidden += 1;
+      if (all.some(({ vmid, type }) => vmid === grant.vmid && type === 'lxc')) hidden = true;
       else left.push(`CT ${grant.vmid} ${grant.guest} is gone`);
       continue;
     }
@@ -158,7 +156,7 @@ async function sorted(
     works.push({ change, guest, asked, keys, steps: stepsOf({ change, guest, asked, keys }, queued) });
     if (!asked) left.push(notAsked(guest, change, nodes.has(guest.node), queued));
   }
-  if (hidden > 0) left.push(`${hidden} more that you may not see: ask an admin to run this`);
+  if (hidden) left.push('There is more that you may not see: ask an admin to run this');
   return { works, left };
 }
 

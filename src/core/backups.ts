@@ -63,6 +63,8 @@ export interface BackupWeight {
   readonly entries: number;
   /** Files without content. */
   readonly empty: number;
+  /** The names below a folder. They are missing where they are too many. */
+  readonly below?: readonly string[];
   /** Of the file or folder itself. */
   readonly owner: { readonly uid: number; readonly gid: number; readonly mode: number };
   /** It ends as archives do: Proxmox breaks off without a word. */

@@ -32,6 +32,13 @@ export interface NodeCall {
   readonly archive?: ArchiveSource;
 }
 
+/** A path inside a container: as text, or as base64 of its bytes when they are not UTF-8. */
+export type FilePath = { readonly path: string } | { readonly pathBase64: string };
+
+/** The path among the arguments of a verb. */
+export const pathIn = ({ path, pathBase64 }: NodeCall['args']): FilePath =>
+  typeof path === 'string' ? { path } : { pathBase64: String(pathBase64) };
+
 /** Where a file or folder is read as an archive (tar), once more when the step runs. */
 export type ArchiveSource = BackupSource | NodeSource;
 

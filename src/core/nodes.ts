@@ -1,6 +1,9 @@
 import type { Answer, ProbeAnswer } from './cluster.ts';
+import type { FilePath } from './effects.ts';
 import type { GuestType, Json, NodeCall } from './plan.ts';
 import type { NodeAnswer, NodeQuestions } from './systems.ts';
+
+export type { FilePath };
 
 /** dry-run looks and answers what it would do; probe says what became of a change (adapters/ssh/agent/README.md). */
 export type Mode = 'run' | 'probe' | 'dry-run';
@@ -118,6 +121,10 @@ export interface NodeReader {
   versions(node: string, vmid: number, path: FilePath, volume?: string): Promise<FileVersions>;
   stat(node: string, vmid: number, path: FilePath, from: string, volume?: string): Promise<FileFacts>;
   show(node: string, vmid: number, path: FilePath, from: string, volume?: string): Promise<FileShown>;
+  /** Every name below a folder. It is undefined where they are too many; a program from before 1.3.0 refuses. */
+  below(node: string, vmid: number, path: FilePath, from: string, volume?: string): Promise<FolderContents | undefined>;
+  /** Whether its program leaves a copy beside a file to root alone, as it does since 1.3.0. */
+  closesCopies(node: string): Promise<boolean>;
   /** How long a file or folder of a snapshot is as an archive, and its SHA-256. */
   packed(node: string, of: PackArgs): Promise<Packed>;
   /** That archive. `args`: of verb `file.pack`, with `bytes`. */
@@ -126,8 +133,11 @@ export interface NodeReader {
   dryRun(call: Pick<NodeCall, 'node' | 'verb' | 'args' | 'asIs'>): Promise<Json>;
 }
 
-/** A path inside a container: as text, or as base64 of its bytes when they are not UTF-8. */
-export type FilePath = { readonly path: string } | { readonly pathBase64: string };
+/** Paths count from the folder. `target` is where a link leads, as it is written. */
+export type FolderContents = readonly { readonly path: string; readonly target?: string }[];
+
+/** So many names of a folder are listed; the helper has the same limit. */
+export const MOST_LISTED = 20_000;
 
 /** Which file or folder of which snapshot, or `live` of a replica; the path counts from the volume's root. */
 export type PackArgs = FilePath & {
@@ -323,6 +333,8 @@ export interface FileVersion {
   readonly gid: number;
   /** Epoch seconds. */
   readonly mtime: number;
+  /** How many names it has. */
+  readonly links?: number;
   readonly sha256?: string;
   /** The same text: untouched in between. */
   readonly identity: string;

@@ -25,6 +25,8 @@ export function noNodes(cluster: string): NodeReader {
     versions: lacks('finding a file in snapshots'),
     stat: lacks('finding a file in snapshots'),
     show: lacks('reading a file of a container'),
+    below: lacks('finding a file in snapshots'),
+    closesCopies: lacks('restoring files'),
     packed: lacks('reading a replica'),
     async *pack() {
       yield await lacks('reading a replica')();

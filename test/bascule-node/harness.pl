@@ -24,6 +24,11 @@ my $set = JSON::PP->new->utf8->decode($settings);
         ${ $scalar{$name} } = $set->{$name} =~ /\A(.*)\z/s ? $1 : '' if defined $set->{$name};
     }
     $main::OWNER = $>;
+    # Only root can give a file away.
+    if ($> != 0) {
+        no warnings 'redefine';
+        *main::root_outside = sub { return $> };
+    }
     # Programs that a test does not name are looked for there, never on this machine.
     if (my ($tools) = ($set->{tools} // '') =~ /\A(.+)\z/s) {
         $main::PROGRAM{$_} = "$tools/$_" for keys %main::PROGRAM;

@@ -228,7 +228,7 @@ describe('options', () => {
     ['ct show', { vmid: '7' }, /from 100 to/],
     ['ct show', { vmid: 'a b' }, /names several guests: name one at a time/],
     ['ct show', { vmid: 'a/b' }, /neither a vmid nor/],
-    ['ct shutdown', { vmid: '103', timeout: '5 years' }, /not a duration/],
+    ['ct shutdown', { vmid: '103', timeout: '5 ages' }, /not a duration/],
     ['ct shutdown', { vmid: '103', timeout: '1h' }, /longer than 15 min/],
     ['replication add', { vmid: '103', target: 'ovh3', schedule: 'mon..fri 22' }, /write mon\.\.fri 22:00/],
     ['replication disable', { job: '103/0' }, /not a replication job/],

@@ -130,7 +130,7 @@ describe('ending access', () => {
     const there = accessGranted();
     there.kept.push(grantEntry(granted({ cluster: 'hidden', vmid: 200 })), linkEntry('alice', 'Alice-Hub', 7));
     const plan = await leaver(there);
-    expect(cardsOf(plan).result).toContain('NOT removed: access to 1 container on other clusters');
+    expect(cardsOf(plan).result).toContain('NOT removed: access on other clusters');
     expect(cardsOf(plan).title).toMatch(/NOT everywhere/);
     expect(JSON.stringify(plan)).not.toContain('"hidden"');
   });

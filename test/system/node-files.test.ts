@@ -102,7 +102,15 @@ describe.skipIf(unfit() !== undefined)('files of a container', () => {
       expect(beside.result).toMatchObject({ kept: null, restored: `/etc/app/app.conf.restored-${stamp()}` });
       expect(readFileSync(`${ROOTFS}${beside.result.restored}`, 'utf8')).toBe('old words\n');
 
+      const access = (path: string): string => asRoot(`stat -c %u:%a ${ROOTFS}${path}`).trim();
+      expect(access(beside.result.restored)).toBe('100000:600');
+      const folder = await restore('/etc/app/sub', { overwrite: false });
+      expect(access(folder.result.restored)).toBe('100000:700');
+
+      const rights = (): string => asRoot(`getfacl -np ${ROOTFS}/etc/app/app.conf`);
+      const before = rights();
       const over = await restore('/etc/app/app.conf');
+      expect(access(over.result.kept)).toBe('100000:600');
       const id = `restore-${counter}`;
       const again = { vmid: VMID, run: id, path: '/etc/app/app.conf', from: SNAP, overwrite: true, stamp: stamp() };
       expect((await ask('file.restore', again, 'probe')).result).toMatchObject({ state: 'done' });
@@ -113,6 +121,7 @@ describe.skipIf(unfit() !== undefined)('files of a container', () => {
       const undone = await ask('file.undo', { vmid: VMID, run: id });
       expect(undone.result).toMatchObject({ changed: true, back: '/etc/app/app.conf' });
       expect(readFileSync(`${ROOTFS}/etc/app/app.conf`, 'utf8')).toBe('new words, longer\n');
+      expect([rights(), access(undone.result.aside)]).toEqual([before, '100000:600']);
       expect((await ask('file.undo', { vmid: VMID, run: id }, 'probe')).result).toMatchObject({ state: 'done' });
       expect((await ask('file.undo', { vmid: VMID, run: id })).result).toMatchObject({ changed: false });
     },

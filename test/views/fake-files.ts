@@ -94,6 +94,8 @@ export function filesOn(files: FakeFiles, asked: string[] = []): NodeReader {
         ...(text === undefined ? { binary: true } : { text, whole: true }),
       };
     },
+    below: async () => [],
+    closesCopies: async () => true,
     async dryRun({ verb, node }) {
       asked.push(`dry-run ${verb} ${node}`);
       return { would: [{ command: ['CT 103:', 'mv'] }] };

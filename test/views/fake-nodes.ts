@@ -27,6 +27,8 @@ export function fakeNodes(names: readonly string[], answers: Partial<Omit<NodeRe
     versions: missing('versions'),
     stat: missing('stat'),
     show: missing('show'),
+    below: missing('below'),
+    closesCopies: missing('closesCopies'),
     packed: missing('packed'),
     pack: () => new Blob([]).stream(),
     dryRun: (call) => missing('dryRun')(call.node),

@@ -506,6 +506,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
         bytes: 10_240,
         sha256: Buffer.from(text.padEnd(32, '.')).toString('hex').slice(0, 64),
         entries: files.length,
+        below: files.map(([file]) => file.slice(path.length + 1)).filter(Boolean),
         empty: files.filter(([, { text, type = 'file' }]) => type === 'file' && !text).length,
         owner: { uid: 0, gid: 33, mode: 0o750 },
         whole: !world.brokenArchives,

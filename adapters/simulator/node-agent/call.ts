@@ -14,6 +14,8 @@ export interface RestoreRecord {
   readonly point: string;
   readonly target: string;
   readonly kept: boolean;
+  /** The mode that the kept one had before it was closed to others. */
+  readonly keptMode?: number | undefined;
   readonly state: 'begun' | 'done' | 'undoing' | 'undone';
   /** Epoch seconds. */
   readonly at: number;
@@ -134,3 +136,6 @@ export function verb<Needs extends Checks, May extends Checks>(parts: {
 }
 
 export type Verbs = Readonly<Record<string, Verb>>;
+
+/** Whether the node plays a program from before 1.3.0, which neither lists folders nor closes copies to others. */
+export const isBefore130 = ({ agent }: AgentCall): boolean => /^1\.[0-2]\./.test(agent.version);

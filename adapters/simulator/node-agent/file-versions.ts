@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, readlinkSync, type Stats } from 'node:fs';
 import { hostPath, joined, look, lstatOf, namesIn, resolve } from '../disks/tree.ts';
-import { decoded, fault, visible } from './answer.ts';
-import { type AgentCall, type Verbs, verb } from './call.ts';
+import { badInput, decoded, fault, visible } from './answer.ts';
+import { type AgentCall, isBefore130, type Verbs, verb } from './call.ts';
 import * as field from './fields.ts';
 import { localConfig } from './guest.ts';
 import {
@@ -52,6 +52,7 @@ function zfsSnapshots({ vmid }: { vmid: number }, call: AgentCall): object {
 
 /** Owners are not on this machine's disk: they follow from the path. */
 export function ownerOf(root: string, relative: string): { uid: number; gid: number } {
+  if (isClosedCopy(root, relative)) return { uid: 0, gid: 0 };
   const [top, name] = relative.split('/');
   if (top === 'home' && name !== undefined) {
     const passwd = resolve(root, 'etc/passwd', true);
@@ -65,6 +66,9 @@ export function ownerOf(root: string, relative: string): { uid: number; gid: num
   if (relative.startsWith('var/www/html')) return { uid: 33, gid: 33 };
   return relative === 'etc/shadow' ? { uid: 0, gid: 42 } : { uid: 0, gid: 0 };
 }
+
+const isClosedCopy = (root: string, relative: string): boolean =>
+  /\.(?:restored|before-restore|undone)-\d{8}T\d{6}Z$/.test(relative) && (lstatOf(root, relative)!.mode & 0o77) === 0;
 
 function kindOf(stat: Stats): string {
   if (stat.isFile()) return 'file';
@@ -181,9 +185,29 @@ function versionOf(args: Version, call: AgentCall, what: string) {
   return { seen, head };
 }
 
-function fileStat(args: Version, call: AgentCall): object {
+const mostListed = 20_000;
+
+/** Every name below a folder, and where each link leads. */
+function listed(root: string, folder: string, above = ''): object[] {
+  return namesIn(root, folder).flatMap((name) => {
+    const [relative, path] = [joined(folder, name), visible(above + name, 14_000)];
+    const stat = lstatOf(root, relative);
+    if (stat?.isDirectory()) return [{ path }, ...listed(root, relative, `${above}${name}/`)];
+    return [stat?.isSymbolicLink() ? { path, target: targetOf(root, relative) } : { path }];
+  });
+}
+
+const targetOf = (root: string, relative: string): string =>
+  visible(readlinkSync(hostPath(root, relative), 'buffer').toString('latin1'), 4000);
+
+function fileStat(args: Version & { readonly list?: boolean }, call: AgentCall): object {
+  if (args.list !== undefined && isBefore130(call)) badInput('file.stat has no argument list');
   const { seen, head } = versionOf(args, call, 'nothing was read');
   if (!seen.stat.isDirectory()) return head;
+  if (args.list) {
+    const below = listed(seen.root, seen.relative);
+    return { ...head, below: below.length > mostListed ? null : below };
+  }
   const { entries, bytes } = weigh(seen.root, seen.relative);
   return { ...head, entries, bytes, complete: true };
 }
@@ -193,8 +217,7 @@ function fileShow(args: Version, call: AgentCall): object {
   if (seen.stat.isFile()) return { ...head, ...shownFile(seen) };
   if (seen.stat.isDirectory()) return { ...head, ...shownFolder(seen) };
   if (!seen.stat.isSymbolicLink()) return head;
-  const target = readlinkSync(hostPath(seen.root, seen.relative), 'buffer').toString('latin1');
-  return { ...head, target: visible(target, 4000) };
+  return { ...head, target: targetOf(seen.root, seen.relative) };
 }
 
 /** The first 64 KiB when it is text. */
@@ -223,6 +246,6 @@ const oneVersion = { vmid: field.vmid, from: field.version };
 export const fileVersionVerbs: Verbs = {
   'zfs.snapshots': verb({ needs: { vmid: field.vmid }, may: {}, run: zfsSnapshots }),
   'file.versions': verb({ needs: { vmid: field.vmid }, may: where, run: fileVersions }),
-  'file.stat': verb({ needs: oneVersion, may: where, run: fileStat }),
+  'file.stat': verb({ needs: oneVersion, may: { ...where, list: field.flag }, run: fileStat }),
   'file.show': verb({ needs: oneVersion, may: where, run: fileShow }),
 };

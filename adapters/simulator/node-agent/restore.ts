@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
-import { mkdirSync, renameSync, rmdirSync, type Stats } from 'node:fs';
+import { chmodSync, mkdirSync, renameSync, rmdirSync, type Stats } from 'node:fs';
 import { copyTree, hostPath, look } from '../disks/tree.ts';
 import { badInput, fault, visible } from './answer.ts';
-import { type AgentCall, type Verbs, verb } from './call.ts';
+import { type AgentCall, isBefore130, type Verbs, verb } from './call.ts';
 import * as field from './fields.ts';
 import { mustFind, nextOf, realPathOf, type Seen, weigh } from './file-versions.ts';
 import { does, isRunning, mustNotBeLocked } from './guest.ts';
@@ -173,8 +173,18 @@ export const toldOf = (args: Ids, place: Place, names: Names, room: Room, change
   undoUntil: call.agent.now() + 86_400,
 });
 
-/** Writes down what was done. */
+/** What lies beside under another name is root's alone. Returns the mode that it had. */
+function closeToOthers(place: Place, relative: string, call: AgentCall): number | undefined {
+  const stat = stands(place, relative);
+  if (!stat || isBefore130(call) || stat.isSymbolicLink() || (!stat.isDirectory() && stat.nlink > 1)) return undefined;
+  chmodSync(hostPath(place.disk.change(), relative), stat.isDirectory() ? 0o700 : 0o600);
+  return stat.mode & 0o7777;
+}
+
+/** Closes the one that lies beside, and writes down what was done. */
 export function recorded(args: Ids, place: Place, names: Names, { fresh, keep }: Room, call: AgentCall): void {
+  if (!args.overwrite) closeToOthers(place, fresh, call);
+  const keptMode = keep ? closeToOthers(place, names.kept, call) : undefined;
   const now = stands(place, fresh)!;
   call.agent.records.set(keyOf(args), {
     from: args.from,
@@ -184,6 +194,7 @@ export function recorded(args: Ids, place: Place, names: Names, { fresh, keep }:
     point: place.point,
     target: names.target,
     kept: keep,
+    keptMode,
     state: 'done',
     at: call.agent.now(),
     ino: now.ino,
@@ -273,6 +284,8 @@ function undo(args: Undo, call: AgentCall): object {
   files.moves(fresh, names.undone);
   if (record.kept) files.moves(names.kept, names.target);
   if (!call.would) {
+    if (record.keptMode !== undefined) chmodSync(hostPath(files.root, names.target), record.keptMode);
+    closeToOthers(place, names.undone, call);
     call.agent.records.set(keyOf(args), { ...record, state: 'undone' });
     call.agent.happened('file.undo', keyOf(args));
   }

@@ -32,6 +32,20 @@ const released: readonly ReleasedAgent[] = [
       'hello', 'jump.keys', 'jump.keys.set', 'quorum.facts', 'setup.facts', 'zfs.snapshots',
     ],
   },
+  {
+    version: '1.2.0',
+    sha256: '01922c9fdc20dcfd957daccd9a03b55200accaa6465571a4318677491900155a',
+    // biome-ignore format: this is a table
+    verbs: [
+      'backup.cover', 'backup.retention', 'ceph.noout', 'ct.detach', 'ct.features', 'ct.keys.set', 'ct.ports',
+      'ct.quota', 'ct.script', 'ct.unlock', 'ct.user.ensure', 'ct.user.remove', 'ct.users',
+      'file.pack', 'file.restore', 'file.show', 'file.stat', 'file.undo', 'file.unpack', 'file.versions',
+      'guest.adopt', 'guest.lost', 'guest.return', 'ha.add', 'ha.group', 'ha.remove', 'ha.rule', 'ha.set',
+      'hello', 'jump.keys', 'jump.keys.set', 'node.logins', 'node.maintenance',
+      'proxy.certificate', 'proxy.reach', 'proxy.remove', 'proxy.site', 'proxy.sites',
+      'quorum.facts', 'setup.facts', 'system.facts', 'zfs.snapshots',
+    ],
+  },
 ];
 
 export const releasedAgent = (sha256: string): ReleasedAgent | undefined =>

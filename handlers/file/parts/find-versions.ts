@@ -193,6 +193,12 @@ export function nowhere(found: Found, path: FilePath, what: string, context: Rea
       why: [`Nothing could be checked, so ${shownPath(path)} may well exist`, ...missing].join('\n'),
       next: failure ? failure.next : 'an admin gives the bot SSH access: bascule setup node prints how',
     });
+  if (failure)
+    return fail('unavailable', {
+      what,
+      why: [`The container itself could not be checked, so ${shownPath(path)} may well exist`, ...missing].join('\n'),
+      next: failure.next,
+    });
   return fail('not-found', {
     what,
     why: [

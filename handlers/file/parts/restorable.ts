@@ -21,6 +21,21 @@ export interface Restorable {
   readonly weight?: Pick<FileFacts, 'entries' | 'bytes' | 'complete'>;
 }
 
+/** The intent of `file restore`. */
+export type RestoreIntent = {
+  readonly guest: string;
+  readonly node: string;
+  readonly path: string;
+  readonly from: string;
+  readonly guid?: string;
+  readonly keeps: string;
+  readonly type: string;
+  readonly inPlace: boolean;
+  readonly replaces: boolean;
+  /** Only root can read the one that lies beside afterwards. */
+  readonly rootOnly?: boolean;
+};
+
 /** Where to check when the result of a restore is unknown: what its node wrote down, and the folder itself. */
 export function lookByHand({ node, vmid, status }: Guest, path: FilePath, run: string): readonly string[] {
   const folder = shownPath(split(path)?.folder ?? path);
@@ -177,7 +192,7 @@ const DAY = 86_400;
  * The names that a restore gave, and until when it can be undone (epoch seconds). A run whose answer was lost and that
  * was found done has given none: they follow from the plan and the time of its approval, as the node makes them.
  */
-export function restoredNames(plan: Plan, run: RunRecord): Restored | undefined {
+export function restoredNames(plan: Plan<RestoreIntent>, run: RunRecord): Restored | undefined {
   const told = run.steps.map((step) => restored.safeParse(step.result)).find((each) => each.success);
   if (told) return told.data;
   const { path, replaces, inPlace } = plan.intent;
@@ -185,7 +200,7 @@ export function restoredNames(plan: Plan, run: RunRecord): Restored | undefined 
   if (run.approvedAt === undefined || ended === undefined) return undefined;
   const at = stamp(run.approvedAt);
   return {
-    restored: inPlace ? String(path) : `${path}.restored-${at}`,
+    restored: inPlace ? path : `${path}.restored-${at}`,
     kept: replaces ? `${path}.before-restore-${at}` : null,
     undoUntil: Math.floor(ended / 1000) + DAY,
   };

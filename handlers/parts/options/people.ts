@@ -28,12 +28,12 @@ export const people = option<readonly string[]>({
   },
 });
 
-/** Seconds. */
+/** Seconds. The plan holds it against the limit of the config, and names that. */
 export const expires = option({
   summary: 'How long it lasts',
   example: 'expires:2h',
   takes: 'words',
-  read: duration(60, 366 * 86_400),
+  read: duration(60, 100 * 365 * 86_400),
 });
 
 /** Id of a request, which is its run's id too. */

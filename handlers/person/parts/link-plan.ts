@@ -38,11 +38,20 @@ export interface WantedLink {
   readonly name?: string | undefined;
 }
 
+export type LinkIntent = {
+  readonly login: string;
+  readonly githubId: number;
+  readonly user: string;
+  readonly keys: readonly string[];
+  /** They ask for it themselves, and so may prove it. */
+  readonly own: boolean;
+};
+
 /** A person who is linked already cannot change that by a proof alone (policies). */
 export const RELINK = 'relink';
 
 /** Looks, and throws why they cannot be linked like that. */
-export async function planLink(wanted: WantedLink, context: PlanContext): Promise<PlanBody> {
+export async function planLink(wanted: WantedLink, context: PlanContext): Promise<PlanBody<LinkIntent>> {
   const { kept, reader, root, asker } = context;
   const who = await somebody(wanted.person, context, `Nobody was linked to ${wanted.github}`);
   const what = `${who.name} was not linked to ${wanted.github}`;

@@ -28,6 +28,9 @@ function call({ cluster, node, vmid, mac }: ProxyPlace, verb: string, args: Node
 export const removeCall = (place: ProxyPlace, domain: string, marker: string): NodeCall =>
   call(place, 'proxy.remove', { domain, marker }, 120);
 
+/** Such a call cannot be rehearsed, since the certificate is not there yet. */
+export const needsCertificate = ({ args }: NodeCall): boolean => args['https'] === true;
+
 /** Over http first, since that is how the certificate is got; then with https. */
 export function publishSteps(place: ProxyPlace, site: NewSite): readonly PlannedStep[] {
   const { domain, guest, owner, address, port, template } = site;

@@ -1,7 +1,6 @@
 import { type Plan, stampTime } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import type { Grant } from '../../../src/core/records-kept.ts';
-import { count } from '../../../src/core/text/format.ts';
 import { stampText } from '../../parts/time-limits.ts';
 import { type Ending, type Held, onlyQueued } from './revoke-plan.ts';
 
@@ -51,9 +50,7 @@ export const NOT_REMOVED = 'NOT removed: ';
 export function leftLines(endings: readonly Ending[], hidden: number, cluster: string): readonly string[] {
   return [
     ...endings.flatMap(({ left }) => (left === undefined ? [] : [`${NOT_REMOVED}${left}`])),
-    ...(hidden > 0
-      ? [`${NOT_REMOVED}access to ${count(hidden, 'container')} on cluster ${cluster} that you may not see`]
-      : []),
+    ...(hidden > 0 ? [`${NOT_REMOVED}access on cluster ${cluster} that you may not see`] : []),
   ];
 }
 

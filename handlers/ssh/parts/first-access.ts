@@ -1,15 +1,16 @@
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Plan } from '../../../src/core/plan.ts';
-import { planLink } from '../../person/parts/link-plan.ts';
+import { type LinkIntent, planLink } from '../../person/parts/link-plan.ts';
 import { type Linked, linkedPerson, somebody } from './github-login.ts';
+import type { GrantIntent } from './grant-intent.ts';
 
 /** Who gets access for the first time may have no GitHub login here yet: the same request then links them. */
 
 export interface Holder {
   readonly who: Linked;
   /** Links them; undefined: they are. */
-  readonly link?: PlanBody;
+  readonly link?: PlanBody<LinkIntent>;
 }
 
 export async function holderOf(
@@ -37,14 +38,13 @@ export async function holderOf(
       parameters: { github: `Type the GitHub login of ${name}: it is not known here yet` },
     });
   const link = await planLink({ person: wanted.person, github }, context);
-  const login = String(link.intent['login']);
-  return { who: { id, name, login }, link };
+  return { who: { id, name, login: link.intent.login }, link };
 }
 
 /** One plan for both: the link comes first, and is undone when the access fails. Whoever approves it reads both. */
-export function withLink(link: PlanBody | undefined, grant: PlanBody): PlanBody {
+export function withLink(link: PlanBody<LinkIntent> | undefined, grant: PlanBody<GrantIntent>): PlanBody<GrantIntent> {
   if (!link) return grant;
-  const login = String(link.intent['login']);
+  const { login } = link.intent;
   const { id } = link.target;
   const codes = new Set(grant.risks.map(({ code }) => code));
   return {
@@ -61,10 +61,10 @@ export function withLink(link: PlanBody | undefined, grant: PlanBody): PlanBody 
 }
 
 /** What those who approve have to know of the link. */
-export const linkLines = ({ intent }: Pick<Plan, 'intent'>): readonly string[] =>
-  intent['links'] === true
+export const linkLines = ({ intent }: Plan<GrantIntent>): readonly string[] =>
+  intent.links
     ? [
-        `${intent['name']} is linked to ${intent['login']} on GitHub with it: the keys of that login open everything they may use.`,
-        `Next: before you approve, call ${intent['name']} and ask for their login, do not ask in chat.`,
+        `${intent.name} is linked to ${intent.login} on GitHub with it: the keys of that login open everything they may use.`,
+        `Next: before you approve, call ${intent.name} and ask for their login, do not ask in chat.`,
       ]
     : [];

@@ -1,7 +1,7 @@
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Github, GithubKey, KeysSeen } from '../../../src/core/github.ts';
-import type { Json, Risk } from '../../../src/core/plan.ts';
+import type { Risk } from '../../../src/core/plan.ts';
 import { LINKS, type Link, linkSchema, readRecords } from '../../../src/core/records-kept.ts';
 import { shortType } from './key-changes.ts';
 
@@ -88,6 +88,3 @@ export function keyRisks(seen: KeysSeen): readonly Risk[] {
 /** `SHA256:… ed25519`, whole, to compare with `ssh-keygen -lf`. */
 export const keyText = ({ fingerprint, type, bits }: GithubKey): string =>
   `${fingerprint} ${shortType(type)}${type === 'ssh-rsa' && bits ? `-${bits}` : ''}`;
-
-/** The keys of a plan's intent, as {@link keyText}. */
-export const keysOfIntent = (value: Json | undefined): readonly string[] => (value ?? []) as readonly string[];

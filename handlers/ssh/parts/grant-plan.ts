@@ -17,9 +17,11 @@ import { guestTarget } from '../../parts/cards.ts';
 import { reachable, unlocked } from '../../parts/checks.ts';
 import { refusedAs } from '../../parts/guests.ts';
 import { timeLimitOf, untilText } from '../../parts/time-limits.ts';
+import type { LinkIntent } from '../../person/parts/link-plan.ts';
 import { accountIn, identityOf, nobodyElsesIn, running, type Way, wayInto } from './accounts.ts';
 import { holderOf, withLink } from './first-access.ts';
 import { keyRisks, keysFor, keyText, type Linked } from './github-login.ts';
+import type { GrantIntent, WayIntent } from './grant-intent.ts';
 import { dequeueStep, queuedOf, queueStep } from './queue.ts';
 import { canEnd, type Place } from './revoke-plan.ts';
 import { type Access, grantSteps, linuxName, NEW_ID, recordValue } from './steps.ts';
@@ -42,7 +44,7 @@ interface Ground {
   readonly detail: GuestDetail;
   readonly guards: readonly Guard[];
   readonly who: Linked;
-  readonly link?: PlanBody;
+  readonly link?: PlanBody<LinkIntent>;
   readonly seen: KeysSeen;
   readonly access: Access;
   readonly way: Way;
@@ -54,7 +56,7 @@ interface Ground {
 }
 
 /** Gives somebody access, or (to a container that does not run) saves everything for when it does. */
-export async function planGrant(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
+export async function planGrant(wanted: Wanted, context: PlanContext): Promise<PlanBody<GrantIntent>> {
   const ground = await groundOf(wanted, context);
   const { guest, what } = ground;
   const waits = guest.status === 'stopped' && wanted.stopped === 'wait';
@@ -134,7 +136,7 @@ export async function grantOf(kept: PlanContext['kept'], key: string): Promise<G
   return read.success ? read.data : undefined;
 }
 
-async function inside(ground: Ground, runs: Guard, context: PlanContext): Promise<PlanBody> {
+async function inside(ground: Ground, runs: Guard, context: PlanContext): Promise<PlanBody<GrantIntent>> {
   const { guest, access, before, known, keepWay, what, who } = ground;
   const { nodes, kept, root } = context;
   const users = await nodes.users(guest.node, guest.vmid);
@@ -178,7 +180,7 @@ export async function rehearse(
 }
 
 /** Nothing is changed now; the time limit runs from the approval all the same. */
-async function waiting(ground: Ground, context: PlanContext): Promise<PlanBody> {
+async function waiting(ground: Ground, context: PlanContext): Promise<PlanBody<GrantIntent>> {
   const { guest, access, known, who, what } = ground;
   const before = await queuedOf(context.kept, access);
   for (const other of [known, before?.grant]) nobodyElsesIn(other, who.id, guest, what, context.root);
@@ -225,7 +227,7 @@ const nowText = (grant: Grant, now: number, zone: string): string =>
 const leaseSeconds = ({ ends }: Access): number => (ends && 'seconds' in ends ? ends.seconds : 0);
 
 /** Everything people rely on; the zone only tells how its end is shown. */
-function intentOf({ guest, who, seen, access, way }: Ground, { zone, defaults }: PlanContext): Plan['intent'] {
+function intentOf({ guest, who, seen, access, way }: Ground, { zone, defaults }: PlanContext): GrantIntent {
   return {
     guest: guestLabel(guest),
     node: guest.node,
@@ -242,7 +244,7 @@ function intentOf({ guest, who, seen, access, way }: Ground, { zone, defaults }:
   };
 }
 
-export function wayIntent(way: Way, { ssh }: PlanContext['defaults']): Plan['intent'] {
+export function wayIntent(way: Way, { ssh }: PlanContext['defaults']): WayIntent {
   if ('none' in way) return { noJump: way.none, ...(way.address ? { address: way.address } : {}) };
   return { jump: way.jump.node, address: way.jump.address, through: through(ssh.jump) };
 }

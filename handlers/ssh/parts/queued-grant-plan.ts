@@ -1,12 +1,13 @@
 import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { type Plan, type Risk, stampTime } from '../../../src/core/plan.ts';
+import { type Risk, stampTime } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { type Grant, grantKey, QUEUE, readRecords } from '../../../src/core/records-kept.ts';
 import { guestTarget } from '../../parts/cards.ts';
 import { reachable, unlocked } from '../../parts/checks.ts';
 import { accountIn, identityOf, running } from './accounts.ts';
+import type { GrantIntent } from './grant-intent.ts';
 import { grantOf, rehearse, wayIntent, wayLeft } from './grant-plan.ts';
 import { lookAt, shortType } from './key-changes.ts';
 import { dequeueStep, type Queued, queuedSchema } from './queue.ts';
@@ -36,7 +37,7 @@ export async function queuedFor(
 export async function planQueued(
   wanted: { readonly person: string; readonly vmid: string },
   context: PlanContext,
-): Promise<PlanBody> {
+): Promise<PlanBody<GrantIntent>> {
   const { reader, clock } = context;
   const vmid = Number(wanted.vmid);
   const guest = (await reader.guests()).find((one) => one.vmid === vmid && one.type === 'lxc');
@@ -72,7 +73,7 @@ const baseOf = ({ grant }: Queued, { reader }: PlanContext) => ({
 });
 
 /** Nobody wants it any more: it only leaves the queue. */
-function dropped(entry: Queued, guest: Guest | undefined, moot: string, context: PlanContext): PlanBody {
+function dropped(entry: Queued, guest: Guest | undefined, moot: string, context: PlanContext): PlanBody<GrantIntent> {
   const { grant } = entry;
   return {
     ...baseOf(entry, context),
@@ -90,7 +91,7 @@ async function carriedOut(
   { guest, detail }: { readonly guest: Guest; readonly detail: GuestDetail },
   context: PlanContext,
   what: string,
-): Promise<Omit<PlanBody, 'guards'>> {
+): Promise<Omit<PlanBody<GrantIntent>, 'guards'>> {
   const { kept, nodes, clock, root, defaults, zone } = context;
   const { grant } = entry;
   const before = await grantOf(kept, grantKey(grant.cluster, grant.vmid, grant.user));
@@ -122,7 +123,7 @@ async function carriedOut(
   };
 }
 
-const intentOf = (grant: Grant, guest: Guest | undefined): Plan['intent'] => ({
+const intentOf = (grant: Grant, guest: Guest | undefined): GrantIntent => ({
   guest: guest ? guestLabel(guest) : `CT ${grant.vmid} ${grant.guest}`,
   node: guest?.node ?? '',
   person: grant.person,

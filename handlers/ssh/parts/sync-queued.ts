@@ -7,11 +7,23 @@ import { dequeueStep } from './queue.ts';
 import { queuedFor } from './queued-grant-plan.ts';
 import { markerOf, recordedKeysStep } from './steps.ts';
 
+export type SyncIntent = {
+  readonly person: string;
+  readonly login?: string;
+  readonly diff: readonly string[];
+  readonly places: string;
+  /** How many keys are left, as text. */
+  readonly keys?: string;
+  readonly left: readonly string[];
+  /** Why nothing is left to do of what waited. */
+  readonly moot?: string;
+};
+
 /** Keys that were removed while the container could not be reached: they are removed from it now, and nothing else changes. */
 export async function planQueuedKeys(
   wanted: { readonly person: string; readonly vmid?: string | undefined },
   context: PlanContext,
-): Promise<PlanBody> {
+): Promise<PlanBody<SyncIntent>> {
   const { kept, clock, nodes, reader } = context;
   const vmid = Number(wanted.vmid);
   const what = `What waited for CT ${vmid} was not done`;

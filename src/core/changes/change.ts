@@ -1,3 +1,4 @@
+import type { ArchiveSource, FilePath } from '../effects.ts';
 import type { GuestType } from '../guests.ts';
 
 /**
@@ -64,9 +65,15 @@ type Setup =
 
 type Inside =
   | { readonly kind: 'access'; readonly how: 'give' | 'end' }
-  /** `inPlace`: under its own name; otherwise as a copy beside it. `path` is missing where it is not valid text. */
-  | { readonly kind: 'restore-file'; readonly path?: string; readonly inPlace: boolean }
-  | { readonly kind: 'undo-file' }
+  /** `inPlace`: under its own name; otherwise as a copy beside it. `from`: a snapshot on its own node, or an archive. */
+  | {
+      readonly kind: 'restore-file';
+      readonly path: FilePath;
+      readonly inPlace: boolean;
+      readonly from: string | ArchiveSource;
+    }
+  /** `run`: the id of the restore that it takes back. */
+  | { readonly kind: 'undo-file'; readonly run: string }
   | { readonly kind: 'run-script' }
   /** `site`: a name leads to this guest from now on. `proxy`: this guest is the proxy, and its files change. */
   | { readonly kind: 'web'; readonly as: 'site' | 'proxy' };

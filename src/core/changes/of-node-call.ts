@@ -1,16 +1,22 @@
-import type { NodeCall } from '../effects.ts';
+import { type Effect, type NodeCall, pathIn } from '../effects.ts';
 import { fail } from '../failure.ts';
 import type { Json } from '../json.ts';
 import type { Change } from './change.ts';
+import { accessByAccount, accessByKeys } from './of-access.ts';
 
 /** What each verb of the node program changes. */
 
 const guestOf = ({ cluster, args }: NodeCall) => ({ cluster, vmid: Number(args['vmid']) });
 const textOf = (value: Json | undefined): string | undefined => (typeof value === 'string' ? value : undefined);
-const hasLines = ({ args }: NodeCall): boolean => Array.isArray(args['lines']) && args['lines'].length > 0;
 
 const restoreFile = (call: NodeCall): readonly Change[] => [
-  { ...guestOf(call), kind: 'restore-file', path: textOf(call.args['path']), inPlace: call.args['overwrite'] === true },
+  {
+    ...guestOf(call),
+    kind: 'restore-file',
+    path: pathIn(call.args),
+    inPlace: call.args['overwrite'] === true,
+    from: call.archive ?? String(call.args['from']),
+  },
 ];
 
 const inHa =
@@ -19,11 +25,11 @@ const inHa =
 
 const inProxy = (call: NodeCall): readonly Change[] => [{ ...guestOf(call), kind: 'web', as: 'proxy' }];
 
-const VERBS: Readonly<Record<string, (call: NodeCall) => readonly Change[]>> = {
+const VERBS: Readonly<Record<string, (call: NodeCall, before?: Effect) => readonly Change[]>> = {
   'ceph.noout': ({ args }) => [{ kind: 'ceph-noout', enable: args['on'] === true }],
   'ct.detach': (call) => [{ ...guestOf(call), kind: 'configure', values: {} }],
   'ct.features': (call) => [{ ...guestOf(call), kind: 'configure', values: { features: 'nesting=1,keyctl=1' } }],
-  'ct.keys.set': (call) => [{ ...guestOf(call), kind: 'access', how: hasLines(call) ? 'give' : 'end' }],
+  'ct.keys.set': (call, before) => [{ ...guestOf(call), kind: 'access', how: accessByKeys(call, before) }],
   'ct.ports': () => [{ kind: 'look' }],
   'ct.quota': (call) => [
     {
@@ -35,11 +41,10 @@ const VERBS: Readonly<Record<string, (call: NodeCall) => readonly Change[]>> = {
   ],
   'ct.script': (call) => [{ ...guestOf(call), kind: 'run-script' }],
   'ct.unlock': (call) => [{ ...guestOf(call), kind: 'unlock' }],
-  // An account without keys lets nobody in. The same verb takes sudo away again.
-  'ct.user.ensure': (call) => [{ ...guestOf(call), kind: 'access', how: call.args['sudo'] === true ? 'give' : 'end' }],
+  'ct.user.ensure': (call, before) => [{ ...guestOf(call), kind: 'access', how: accessByAccount(call, before) }],
   'ct.user.remove': (call) => [{ ...guestOf(call), kind: 'access', how: 'end' }],
   'file.restore': restoreFile,
-  'file.undo': (call) => [{ ...guestOf(call), kind: 'undo-file' }],
+  'file.undo': (call) => [{ ...guestOf(call), kind: 'undo-file', run: String(call.args['run']) }],
   'file.unpack': restoreFile,
   'guest.adopt': (call) => [{ ...guestOf(call), kind: 'recover', from: String(call.args['from']), target: call.node }],
   'ha.add': inHa('add'),
@@ -58,9 +63,9 @@ const VERBS: Readonly<Record<string, (call: NodeCall) => readonly Change[]>> = {
 };
 
 /** A verb that is missing above cannot be planned: nobody could check what it does. */
-export function changesOfNodeCall(call: NodeCall): readonly Change[] {
+export function changesOfNodeCall(call: NodeCall, before?: Effect): readonly Change[] {
   const changes = VERBS[call.verb];
-  if (changes) return changes(call);
+  if (changes) return changes(call, before);
   return fail('internal', {
     what: 'Nothing was done: an error in Bascule',
     why: `it is not written down what the verb ${call.verb} changes`,

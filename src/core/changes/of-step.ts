@@ -1,9 +1,10 @@
-import { type Call, isApiCall, type KeepRecord } from '../effects.ts';
+import { type Call, type Effect, isApiCall, type KeepRecord } from '../effects.ts';
 import { fail } from '../failure.ts';
 import type { Plan, PlannedStep } from '../plan.ts';
 import type { Probe } from '../probe.ts';
-import { DRAINS, GRANTS, QUEUE } from '../records-kept.ts';
+import { DRAINS } from '../records-kept.ts';
 import type { Change } from './change.ts';
+import { accessByRecord } from './of-access.ts';
 import { changesOfNodeCall } from './of-node-call.ts';
 
 /** All that a plan changes, in the order of its steps. It also works for plans that an earlier version has stored. */
@@ -13,12 +14,13 @@ export const changesOf = ({ steps }: Pick<Plan, 'steps'>): readonly Change[] => 
  * A step's probe names the state that the step brings about, and every step has one. So no author can leave a change
  * out, and a new kind of probe does not compile until it is listed here.
  */
-export function changesOfStep(step: Pick<PlannedStep, 'call' | 'probe' | 'causes'>): readonly Change[] {
+export function changesOfStep(step: Pick<PlannedStep, 'call' | 'probe' | 'causes' | 'undo'>): readonly Change[] {
   const call = isApiCall(step.call) ? step.call : undefined;
-  return [...changesOfProbe(step.probe, call), ...(step.causes ?? [])];
+  return [...changesOfProbe(step.probe, call, step.undo?.[0]?.call), ...(step.causes ?? [])];
 }
 
-function changesOfProbe(probe: Probe, call: Call | undefined): readonly Change[] {
+/** `before` is the call that takes the step back, and so says what was there. */
+function changesOfProbe(probe: Probe, call: Call | undefined, before: Effect | undefined): readonly Change[] {
   const params = call?.params ?? {};
   const backup = String(params['ostemplate'] ?? params['archive']);
   const given = Object.fromEntries(Object.entries(params).map(([key, value]) => [key, String(value)]));
@@ -82,9 +84,9 @@ function changesOfProbe(probe: Probe, call: Call | undefined): readonly Change[]
     case 'template-there':
       return [{ kind: 'download-template', node: probe.node }];
     case 'node-verb':
-      return changesOfNodeCall(probe.call);
+      return changesOfNodeCall(probe.call, before);
     case 'book':
-      return [ofRecord(probe.call)];
+      return [ofRecord(probe.call, before)];
     // These say only whether something else has settled, and nothing of a call.
     case 'guest-unused':
     case 'node-empty':
@@ -102,14 +104,12 @@ function ofHaEntry({ of, id, want }: Extract<Probe, { kind: 'ha-entry' }>, call:
   return { kind: 'ha', how: call?.method === 'POST' ? 'add' : 'set', vmid, state: want['state'] };
 }
 
-/** Access that waits for a stopped container is given later without another approval, so its record counts as access. */
-function ofRecord({ shelf, key, value }: KeepRecord): Change {
+function ofRecord(call: KeepRecord, before: Effect | undefined): Change {
+  const { shelf, key, value } = call;
   const [cluster = '', name = ''] = key.split('/');
   if (shelf === DRAINS && value !== null) return { kind: 'node-emptied', node: name };
-  if (shelf !== GRANTS && shelf !== QUEUE) return { kind: 'record', shelf };
-  // Of what waits in the queue, a `revoke` ends access and `keys` only takes keys away.
-  const ends = value === null || (typeof value === 'object' && 'kind' in value && value['kind'] !== 'grant');
-  return { kind: 'access', cluster, vmid: Number(name), how: ends ? 'end' : 'give' };
+  const how = accessByRecord(call, before);
+  return how ? { kind: 'access', cluster, vmid: Number(name), how } : { kind: 'record', shelf };
 }
 
 function unknown(what: string): never {

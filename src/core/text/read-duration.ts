@@ -7,6 +7,7 @@ const UNITS: readonly (readonly [RegExp, number])[] = [
   [/^d(?:ays?)?$/, 86_400],
   [/^w(?:ks?|eeks?)?$/, 604_800],
   [/^mo(?:s|nths?)?$/, 30 * 86_400],
+  [/^y(?:rs?|ears?)?$/, 365 * 86_400],
 ];
 
 const PART = /^(\d{1,6}(?:[.,]\d{1,3})?)([a-z]+)/;

@@ -1,4 +1,4 @@
-import { readFileSync, rmSync, symlinkSync, utimesSync } from 'node:fs';
+import { readFileSync, rmSync, statSync, symlinkSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import {
@@ -52,6 +52,8 @@ describe('both agree on files', () => {
     put('etc/long', 'é'.repeat(50_000));
     const paths = 'text binary big long last way/one way/none up/passwd dangling/x app.conf/x'.split(' ');
     const live = (verb: string) => paths.map((path) => request(verb, { ...ids, path: `/etc/${path}`, from: 'live' }));
+    const { below } = await both('file.stat', { ...ids, path: '/etc', from: 'live', list: true });
+    expect(below).toEqual(expect.arrayContaining([{ path: 'big/one' }, { path: 'way', target: '/etc/big' }]));
     await all([...live('file.show'), ...live('file.stat'), request('file.versions', { ...ids, path: '/etc/way/one' })]);
   });
 
@@ -105,6 +107,7 @@ describe('both agree on files', () => {
     await modes('file.restore', beside, 'dry-run', 'run', 'probe');
     const name = 'etc/site.restored-20261121T003152Z';
     expect(roots('live').map((root) => readFileSync(join(root, name, 'a/b'), 'utf8'))).toEqual(['deep', 'deep']);
+    expect(roots('live').map((root) => statSync(join(root, name)).mode & 0o777)).toEqual([0o700, 0o700]);
     for (const root of roots('live')) rmSync(join(root, name), { recursive: true });
     await both('file.restore', beside, 'probe');
     expect(await both('file.restore', beside)).toMatchObject({ kind: 'in-doubt' });

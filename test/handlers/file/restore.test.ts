@@ -171,10 +171,10 @@ describe('file restore', () => {
 
     test('names what Proxmox does not send, and takes owner and mode from the one there now', async () => {
       const live = { ...now, uid: 33, gid: 34, mode: '0640' };
-      const plan = await restore({ from }, { nodes: filesOn({ versions: { ovh1: [live, daily] } }) });
+      const plan = await restore({ from, overwrite: 'yes' }, { nodes: filesOn({ versions: { ovh1: [live, daily] } }) });
       expect(callOf(plan)).toMatchObject({
         verb: 'file.unpack',
-        args: { from, overwrite: false, sha256: expect.stringMatching(/^[0-9a-f]{64}$/) },
+        args: { from, overwrite: true, sha256: expect.stringMatching(/^[0-9a-f]{64}$/) },
         archive: { kind: 'backup', volid: VOLID, file: { size: 12, uid: 33, gid: 34, mode: 0o640 } },
       });
       expect(plan.intent['keeps']).toContain('Owner and mode are uid 33, gid 34 and 0640, as in the current one');

@@ -68,7 +68,7 @@ describe('person remove', () => {
       around(there, { sees: (vmid) => vmid !== 117 }),
     );
     expect(plan.intent['left']).toEqual([
-      'NOT removed: access to 1 container on cluster off that you may not see',
+      'NOT removed: access on cluster off that you may not see',
       'NOT removed: their entry in the config, under people: alice. Next: an admin removes it',
     ]);
     expect(JSON.stringify(plan)).not.toContain('wiki');

@@ -91,13 +91,33 @@ sub names_in {
     return [sort @names];
 }
 
+our $LISTED = 20_000;
+
+# Every name below a folder, and where each link leads. Nothing when they are too many, or some cannot be read.
+sub listed {
+    my ($handle, $above, $rows) = @_;
+    my $names = names_in($handle) or return;
+    return if ($above =~ tr{/}{}) > 50;
+    for my $name (@{$names}) {
+        return if @{$rows} >= $LISTED;
+        my $target = readlink '/proc/self/fd/' . fileno($handle) . "/$name";
+        push @{$rows}, { path => visible("$above$name", 14_000), defined $target ? (target => visible($target, 4000)) : () };
+        my $entry = open_beneath($handle, $name, $O_PATH | O_NOFOLLOW | O_DIRECTORY);
+        return if $entry ? !listed($entry, "$above$name/", $rows) : !$!{ENOTDIR};
+    }
+    return $rows;
+}
+
 sub file_stat {
     my ($args) = @_;
     my $place = place_of($args);
     needed_snapshot($place, $args->{from}) if $args->{from} ne 'live';
     my $seen = must_look($place, $args->{from}, $place->{relative}, 'nothing was read');
     my %facts = %{ stat_facts($place, $seen->{stat}) };
-    if ($facts{type} eq 'directory') {
+    if ($facts{type} eq 'directory' && $args->{list}) {
+        $facts{below} = listed($seen->{handle}, '', []);
+    }
+    elsif ($facts{type} eq 'directory') {
         my $weight = weigh($seen->{handle});
         @facts{qw(entries bytes complete)} = ($weight->{entries}, $weight->{bytes}, flag($weight->{complete}));
     }
@@ -151,5 +171,5 @@ sub shown_folder {
 
 my %LOOK = (vmid => [\&a_vmid, 1], path => [\&a_path, 0], pathBase64 => [\&a_path64, 0], volume => [\&a_volume, 0]);
 $VERB{'file.versions'} = { args => {%LOOK}, run => \&file_versions };
-$VERB{'file.stat'} = { args => { %LOOK, from => [\&a_version, 1] }, run => \&file_stat };
+$VERB{'file.stat'} = { args => { %LOOK, from => [\&a_version, 1], list => [\&a_flag, 0] }, run => \&file_stat };
 $VERB{'file.show'} = { args => { %LOOK, from => [\&a_version, 1] }, run => \&file_show };

@@ -55,6 +55,32 @@ sub stands_still {
     return $seen->{stat} ? 1 : $seen->{missing} ? 0 : undef;
 }
 
+# What lies beside under another name is root's alone: a web server would send wp-config.php.restored-… as text. A link
+# has no mode, and a file with further names would be closed under all of them. Returns inode, owner and mode of before.
+sub close_to_others {
+    my ($place, $relative) = @_;
+    my $seen = stands($place, $relative) or return;
+    my (undef, $inode, $mode, $links, $uid) = @{ $seen->{stat} };
+    return if S_ISLNK($mode) || !S_ISDIR($mode) && $links > 1;
+    set_owner_and_mode($place, $relative, $seen, root_outside($place), S_ISDIR($mode) ? oct 700 : oct 600);
+    return ($inode, $uid, S_IMODE($mode));
+}
+
+# The container's root as the node sees it.
+sub root_outside {
+    my ($place) = @_;
+    my ($range) = grep { $_->[0] == 0 } id_map($place->{config}, 'u');
+    return $range->[1];
+}
+
+# Through the handle of a look, so that no link is followed. Even a chown to the same owner would drop capabilities.
+sub set_owner_and_mode {
+    my ($place, $relative, $seen, $uid, $mode) = @_;
+    my $opened = '/proc/self/fd/' . fileno $seen->{handle};
+    return if ($seen->{stat}[4] == $uid || chown $uid, -1, $opened) && chmod $mode, $opened;
+    return fault('in-doubt', 'the files were moved', 'owner and mode of ' . shown_path($place, $relative) . " could not be set: $!", 'check it inside the container');
+}
+
 our $BESIDE = 'restore it beside the one there now, without overwrite';
 
 # A folder that is moved aside takes along what is mounted below it, and its data are missed where they were. The config

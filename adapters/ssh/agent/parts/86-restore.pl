@@ -186,7 +186,16 @@ sub settled {
     my $wrong = !@now ? 'it is not there' : $now[2] != $then[2] ? 'its type or mode differs' : owner_inside($place, \@now) ne owner_inside($place, \@then) ? 'its owner differs'
       : S_ISREG($then[2]) && $now[7] != $then[7] ? 'its size differs' : abs($now[9] - $then[9]) > 0.001 ? 'its time differs' : undef;
     fault('in-doubt', 'what was restored is not what the snapshot holds', "$wrong (" . shown_path($place, $new) . ')', 'check it inside the container') if defined $wrong;
-    @{$record}{qw(state at ino ctime)} = ('done', time, $now[1], sprintf '%.3f', $now[10]);
+    return finished($args, $place, $names, $new, $record);
+}
+
+# Closes the one that lies beside, and writes down what an undo must know.
+sub finished {
+    my ($args, $place, $names, $new, $record) = @_;
+    close_to_others($place, $new) if !$args->{overwrite};
+    @{$record}{qw(kept_ino kept_uid kept_mode)} = close_to_others($place, $names->{kept}) if $record->{kept};
+    my $seen = stands($place, $new) or fault('in-doubt', 'nothing was restored', shown_path($place, $new) . ' is not there', 'check it inside the container');
+    @{$record}{qw(state at ino ctime)} = ('done', time, $seen->{stat}[1], sprintf '%.3f', $seen->{stat}[10]);
     write_record($args->{vmid}, $args->{run}, $record);
     return restored($args, $place, $names, $new, $record->{kept}, 1);
 }
@@ -236,8 +245,21 @@ sub file_undo {
     must_hold_no_mount($access, $new, $what, 'move the files by hand');
     write_record($args->{vmid}, $args->{run}, { %{$record}, state => 'undoing' });
     my $aside = undo_moves($access, $names, $new, $record->{kept}, $what);
+    if (!$DRY_RUN) {
+        open_again($place, $names->{target}, $record);
+        close_to_others($place, $aside);
+    }
     write_record($args->{vmid}, $args->{run}, { %{$record}, state => 'undone' });
     return { vmid => $args->{vmid}, changed => true(), back => $record->{kept} ? shown_path($place, $names->{target}) : undef, aside => shown_path($place, $aside) };
+}
+
+# Only the very one that was closed: whoever can write the folder may have put another in its place.
+sub open_again {
+    my ($place, $relative, $record) = @_;
+    return if !defined $record->{kept_ino};
+    my $seen = stands($place, $relative);
+    return if !$seen || $seen->{stat}[1] != $record->{kept_ino} || $seen->{stat}[4] != root_outside($place) || S_ISLNK($seen->{stat}[2]);
+    return set_owner_and_mode($place, $relative, $seen, $record->{kept_uid}, $record->{kept_mode});
 }
 
 # The restored one becomes NAME.undone-TIME, then the old one gets its name back.

@@ -170,10 +170,7 @@ sub file_unpack {
     my $result = unpacked($args, $access, $names, $new, $keep);
     my $left = defined $result->{code} && $result->{code} == 26;
     restore_failed($access, $names, $result, { new => $new, kept => $keep, old => $old, what => $what }) if !ok($result) && !$left;
-    my $seen = stands($place, $new) or fault('in-doubt', $what, shown_path($place, $new) . ' is not there', 'check it inside the container');
-    @record{qw(state at ino ctime)} = ('done', time, $seen->{stat}[1], sprintf '%.3f', $seen->{stat}[10]);
-    write_record($args->{vmid}, $args->{run}, \%record);
-    return { %{ restored($args, $place, $names, $new, $keep, 1) }, $left ? (left => shown_path($place, $names->{temporary})) : () };
+    return { %{ finished($args, $place, $names, $new, \%record) }, $left ? (left => shown_path($place, $names->{temporary})) : () };
 }
 
 # Runs unpack.sh on what comes in. Ends the call when that was not the approved archive: then nothing was changed.

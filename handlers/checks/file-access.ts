@@ -1,0 +1,65 @@
+import { defineCheck } from '../../src/core/changes/check.ts';
+import type { NodeReader } from '../../src/core/nodes.ts';
+import { visible } from '../../src/core/text/untrusted.ts';
+import { shownPath } from '../parts/paths.ts';
+import { accessFilesElsewhere, isAboveAccessFiles, isAccessFile } from './parts/access-files.ts';
+import { type FileMove, fileMoves, type Item } from './parts/file-moves.ts';
+import { loadingFolder } from './parts/loading-folders.ts';
+
+/** An old key file, sudo rule or job of root lets somebody in again, so it is approved as `ssh grant` is. */
+export const fileAccess = defineCheck({
+  name: 'file-access',
+  kinds: ['restore-file', 'undo-file'],
+  async look(_changes, context) {
+    const looks = (await fileMoves(context)).map(async (move) => {
+      const why = await whyAccess(move, context.nodes);
+      return why === undefined ? [] : [{ guest: move.guest, why }];
+    });
+    const found = (await Promise.all(looks)).flat();
+    return {
+      risks: found.map(({ guest, why }) => ({
+        code: 'gives-access',
+        vmid: guest.vmid,
+        says: `May give ACCESS to people who lost it: ${why}.`,
+      })),
+      actions: found.map(({ guest }) => ({ guest, action: 'ssh.grant', risk: 'disruptive' })),
+    };
+  },
+});
+
+const DECIDES = 'decides who gets in or what runs as root';
+const SETUID_OR_SETGID = 0o6000;
+
+async function whyAccess({ guest, path, arrives, aside }: FileMove, nodes: NodeReader): Promise<string | undefined> {
+  const shown = shownPath(path);
+  if (!arrives) {
+    // A copy under another name counts only where every name is read.
+    const folder = loadingFolder(shown);
+    return aside && folder !== undefined && isAccessFile(folder) ? `every file in ${folder} ${DECIDES}` : undefined;
+  }
+  if (isAccessFile(shown)) return `${shown} ${DECIDES}`;
+  if (arrives.type === 'symlink' && isAboveAccessFiles(shown)) return `the link ${shown} leads to what ${DECIDES}`;
+  if (runsAsRoot(arrives)) return `${shown} runs with the rights of root (mode ${arrives.mode})`;
+  const [elsewhere, below] = await Promise.all([
+    accessFilesElsewhere(guest, nodes),
+    arrives.type === 'directory' ? arrives.below() : [],
+  ]);
+  const decides = (file: string) => isAccessFile(file) || elsewhere.some((pattern) => pattern.test(file));
+  if (decides(shown)) return `${shown} is read under another name, and ${DECIDES}`;
+  if (!below) return `the bot cannot list all of ${shown}, so it may hold keys or passwords`;
+  const inside = below.map((name) => `${shown}/${name}`).filter(decides);
+  return inside.length > 0 ? `it holds ${someOf(inside)}` : undefined;
+}
+
+const runsAsRoot = ({ type, mode, uid, gid }: Item): boolean =>
+  type === 'file' && (Number.parseInt(mode, 8) & SETUID_OR_SETGID) !== 0 && (uid === 0 || gid === 0);
+
+const NAMED = 3;
+
+/** Files say more than the folders that they lie in. */
+function someOf(paths: readonly string[]): string {
+  const folders = new Set(paths.map((path) => path.slice(0, path.lastIndexOf('/'))));
+  const files = paths.filter((path) => !folders.has(path));
+  const more = files.length > NAMED ? ` and ${files.length - NAMED} more such files` : '';
+  return `${files.slice(0, NAMED).map(visible).join(', ')}${more}`;
+}

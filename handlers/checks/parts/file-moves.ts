@@ -1,0 +1,95 @@
+import type { ChangeOf } from '../../../src/core/changes/change.ts';
+import type { CheckContext } from '../../../src/core/changes/check.ts';
+import { changesOf } from '../../../src/core/changes/of-step.ts';
+import type { Guest } from '../../../src/core/cluster.ts';
+import { pathIn } from '../../../src/core/effects.ts';
+import type { FilePath, FileVersion } from '../../../src/core/nodes.ts';
+import { perObject } from '../../../src/core/per-object.ts';
+import { type BackupSource, stamp } from '../../../src/core/plan.ts';
+import { attempt, refusedAs } from '../../parts/guests.ts';
+import { bytesOf, pathOf } from '../../parts/paths.ts';
+
+/** What a restore or its undo does in one folder of a container. */
+export interface FileMove {
+  readonly guest: Guest;
+  readonly path: FilePath;
+  /** What has that path afterwards, and did not have it before. */
+  readonly arrives?: Item;
+  /** What lies beside it afterwards, under another name. */
+  readonly aside?: Item;
+}
+
+/** A file, folder or link. */
+export interface Item extends Pick<FileVersion, 'type' | 'mode' | 'uid' | 'gid' | 'links'> {
+  /** The names below a folder. They are undefined where they cannot all be read. */
+  below(): Promise<readonly string[] | undefined>;
+}
+
+/** Read once for all checks of a plan. */
+export const fileMoves = perObject(async (context: CheckContext): Promise<readonly FileMove[]> => {
+  const moves = context.changes.map((change) => {
+    if (change.kind !== 'restore-file' && change.kind !== 'undo-file') return [];
+    const guest = context.guest(change.vmid);
+    if (!guest) return [];
+    return change.kind === 'restore-file' ? ofRestore(change, guest, context) : ofUndo(change, guest, context);
+  });
+  return (await refusedAs(context.what, () => Promise.all(moves))).flat();
+});
+
+async function ofRestore(change: ChangeOf<'restore-file'>, guest: Guest, context: CheckContext): Promise<FileMove[]> {
+  const { path, inPlace, from } = change;
+  const own = await itemsOf({ ...guest, path }, context);
+  const restored = typeof from === 'string' ? own.get(from) : await inArchive(from, guest, context);
+  // A copy has one name, however many its original had.
+  const copy = restored && { ...restored, links: 1 };
+  return [inPlace ? { guest, path, arrives: copy, aside: own.get('live') } : { guest, path, aside: copy }];
+}
+
+/** A copy that lay beside only gets another name. Otherwise the two change places again. */
+async function ofUndo({ run }: ChangeOf<'undo-file'>, guest: Guest, context: CheckContext): Promise<FileMove[]> {
+  const { plan, approvedAt = 0 } = await context.records.request(run);
+  const restore = changesOf(plan).find((change) => change.kind === 'restore-file');
+  if (!restore?.inPlace) return [];
+  const { path } = restore;
+  const keptAs = pathOf(Buffer.concat([bytesOf(path), Buffer.from(`.before-restore-${stamp(approvedAt)}`)]));
+  const [now, kept] = await Promise.all([
+    itemsOf({ ...guest, path }, context),
+    itemsOf({ ...guest, path: keptAs }, context),
+  ]);
+  return [{ guest, path, arrives: kept.get('live'), aside: now.get('live') }];
+}
+
+interface Place {
+  readonly node: string;
+  readonly vmid: number;
+  readonly path: FilePath;
+  readonly volume?: string;
+}
+
+/** By the name of the snapshot, or `live`. */
+async function itemsOf({ node, vmid, path, volume }: Place, { nodes }: CheckContext): Promise<Map<string, Item>> {
+  const { versions } = await nodes.versions(node, vmid, path, volume);
+  const below = async (from: string) => {
+    const listed = await attempt(() => nodes.below(node, vmid, path, from, volume));
+    return 'value' in listed ? listed.value?.map((entry) => entry.path) : undefined;
+  };
+  return new Map(versions.map((version) => [version.from, { ...version, below: () => below(version.from) }]));
+}
+
+async function inArchive(
+  source: Exclude<ChangeOf<'restore-file'>['from'], string>,
+  { vmid }: Guest,
+  context: CheckContext,
+): Promise<Item | undefined> {
+  if (source.kind === 'backup') return inBackup(source, context);
+  const { node, args } = source;
+  const items = await itemsOf({ node, vmid, path: pathIn(args), volume: String(args['volume']) }, context);
+  return items.get(String(args['from']));
+}
+
+async function inBackup(source: BackupSource, { everything }: CheckContext): Promise<Item> {
+  const { owner, below } = await everything.weighBackup(source);
+  const { uid, gid, mode } = source.file ?? owner;
+  const type = source.file ? 'file' : 'directory';
+  return { type, uid, gid, mode: mode.toString(8).padStart(4, '0'), below: async () => below };
+}

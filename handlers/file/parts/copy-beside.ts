@@ -1,0 +1,13 @@
+import type { FileVersion, NodeReader } from '../../../src/core/nodes.ts';
+
+/** Why a version that is left beside another keeps its owner and mode. It is undefined where only root can read it. */
+export async function whyCopyStaysOpen(
+  { type, links = 1 }: Pick<FileVersion, 'type' | 'links'>,
+  node: string,
+  nodes: NodeReader,
+): Promise<string | undefined> {
+  if (type === 'symlink') return 'it is a link';
+  if (type !== 'directory' && links > 1) return 'the same file has other names too';
+  if (await nodes.closesCopies(node)) return undefined;
+  return `the program on ${node} is of an earlier release (bascule setup node updates it)`;
+}

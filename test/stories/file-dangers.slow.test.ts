@@ -1,0 +1,148 @@
+import { chmodSync, linkSync, lstatSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { afterEach, expect, test } from 'vitest';
+import { openWorld, type World } from '../fakes/bot-world.ts';
+
+/** What a restore of files may open up: access that was taken away, and copies that others can read. */
+
+let world: World;
+afterEach(() => world?.close());
+
+const OLD = 'manual-by-admin';
+const SECRET = '/var/www/html/wp-config.php';
+
+async function open(): Promise<void> {
+  world = await openWorld({ ssh: true, simulator: { speed: 0, pbs: true, past: true } });
+}
+const live = (path: string): string => join(world.simulator.files(103), path);
+const then = (path: string): string => join(world.simulator.snapshotFiles(103, OLD), path);
+function put(place: string, text = place): void {
+  mkdirSync(dirname(place), { recursive: true });
+  writeFileSync(place, text);
+  chmodSync(place, 0o644);
+}
+const modeOf = (place: string): string => (lstatSync(place).mode & 0o777).toString(8);
+const beside = (path: string, kind: string): string =>
+  join(dirname(live(path)), readdirSync(dirname(live(path))).find((name) => name.includes(`.${kind}-`))!);
+
+let newest: string | undefined;
+/** The card of that request, and what policies were asked about its guest. */
+async function asks(line: string) {
+  const command = line.split(' ').slice(0, 2).join(' ');
+  await world.oscar.says(line);
+  const request = await world.slack.waitFor(async () => {
+    const found = await world.request(command).catch(() => undefined);
+    return found?.state === 'waiting' && found.id !== newest ? found : undefined;
+  }, line);
+  newest = request.id;
+  const card = await world.oscar.reads(request.id);
+  return { id: request.id, card, actions: request.plan.guests?.flatMap(({ actions }) => actions.map((a) => a.action)) };
+}
+async function ends(id: string): Promise<void> {
+  await world.slack.waitFor(async () => ((await world.store.request(id))?.state === 'done' ? true : undefined), id);
+  await world.settled();
+}
+const restore = (path: string, more = '', from = OLD) =>
+  asks(`file restore vmid:103 path:${path} from:${from} ${more}`);
+
+test('a deleted key file takes a second person: by itself, in a folder, under an odd name or behind a link', async () => {
+  await open();
+  const gone = ['/root/.ssh/authorized_keys', '/srv/git/.ssh/authorized_keys2', '/srv/{a}/.htpasswd'];
+  for (const path of [...gone, '/opt/admins', '/opt/keys/root', '/opt/notes/today']) put(then(path));
+  for (const folder of ['/root/.ssh', '/srv/{a}', '/opt/keys']) mkdirSync(live(folder), { recursive: true });
+  rmSync(live(gone[0]!), { force: true });
+  symlinkSync('../../opt/admins', live('/etc/sudoers.d/admins'));
+  put(live('/etc/ssh/sshd_config.d/keys.conf'), 'AuthorizedKeysFile /opt/keys/%u\n');
+
+  for (const path of [gone[0]!, '/srv/git', gone[2]!, '/opt/admins', '/opt/keys/root']) {
+    const { id, card, actions } = await restore(path);
+    expect([path, actions]).toEqual([path, ['ssh.grant']]);
+    expect(card).toMatch(/May give ACCESS[\s\S]*Waiting for 1 approval/);
+    await world.oscar.says(`run cancel id:${id}`);
+    await world.settled();
+  }
+  const plain = await restore('/opt/notes');
+  expect([plain.actions, plain.card]).toEqual([[], expect.not.stringContaining('ACCESS')]);
+});
+
+test('a folder from a backup is looked through as well', async () => {
+  await open();
+  await world.oscar.says('file versions vmid:103 path:/etc/hostname');
+  const backup = /pbs:\S+Z/.exec(await world.oscar.reads('of /etc/hostname'))![0];
+  const { card } = await restore('/etc', 'overwrite:yes', backup);
+  expect(card).toMatch(/it holds \/etc\/group, \/etc\/passwd, \/etc\/shadow and \d+ more/);
+});
+
+test('an undo that brings a key back takes a second person too', async () => {
+  await open();
+  const keys = '/root/.ssh/authorized_keys';
+  put(then(keys), 'alice\n');
+  put(live(keys), 'alice\nleaver\n');
+  const { id } = await restore(keys, 'overwrite:yes');
+  await world.nina.clicks('Approve', 'restore');
+  await ends(id);
+  const undo = await asks(`file undo run:${id}`);
+  expect([undo.actions, undo.card]).toEqual([['ssh.grant'], expect.stringContaining('Waiting for 1 approval')]);
+});
+
+test('only root can read what lies beside, and an undo opens the previous one again', async () => {
+  await open();
+  for (const place of [then(SECRET), live(SECRET)]) put(place);
+  const copy = await restore(SECRET);
+  expect(copy.card).toContain('Only root can read the copy');
+  await world.oscar.clicks('Run it', 'restore');
+  await ends(copy.id);
+  expect(modeOf(beside(SECRET, 'restored'))).toBe('600');
+
+  const folder = await restore('/var/www/html');
+  await world.oscar.clicks('Run it', 'restore /var/www/html of');
+  await ends(folder.id);
+  expect(modeOf(beside('/var/www/html', 'restored'))).toBe('700');
+
+  const other = '/srv/shop/config.php';
+  for (const place of [then(other), live(other)]) put(place);
+  const over = await restore(other, 'overwrite:yes');
+  await world.nina.clicks('Approve', 'restore');
+  await ends(over.id);
+  expect([live(other), beside(other, 'before-restore')].map(modeOf)).toEqual(['644', '600']);
+  const undo = await asks(`file undo run:${over.id}`);
+  await world.oscar.clicks('Run it', 'undo');
+  await ends(undo.id);
+  expect([live(other), beside(other, 'undone')].map(modeOf)).toEqual(['644', '600']);
+});
+
+test('the card says who can read a copy that stays open, and where a program may load it', async () => {
+  await open();
+  for (const place of [then(SECRET), live(SECRET)]) put(place);
+  linkSync(live(SECRET), live('/srv/same.php'));
+  expect((await restore(SECRET, 'overwrite:yes')).card).toContain('since the same file has other names too');
+  expect((await restore('/etc/nginx/sites-enabled/default')).card).toContain(
+    'may load EVERY file in /etc/nginx/sites-enabled',
+  );
+
+  world.simulator.agent('ovh2').version = '1.2.0';
+  const { card } = await restore(SECRET);
+  expect(card).toContain(
+    'can be READ by every account (mode 0644), since the program on ovh2 is of an earlier release',
+  );
+  expect(card).not.toContain('Only root');
+  put(then('/opt/notes/today'));
+  mkdirSync(live('/opt'), { recursive: true });
+  expect((await restore('/opt/notes')).card).toContain('the bot cannot list all of /opt/notes');
+});
+
+test('a path in a bind mount is not called missing', async () => {
+  await open();
+  Object.assign(world.guest(103)!.config, {
+    mp0: '/tank/images,mp=/mnt/images',
+    lxc: 'lxc.mount.entry: /tank/logs mnt/logs none bind,create=dir 0 0',
+  });
+  for (const [line, title, source] of [
+    ['file versions 103 /mnt/images/a.jpg', 'Versions not checked', '/tank/images of ovh2 (mp0)'],
+    ['file show 103 /mnt/logs/b.log', 'b.log was not shown', '/tank/logs of ovh2 (lxc.mount.entry)'],
+    [`file restore 103 /mnt/images/c.jpg ${OLD}`, 'c.jpg was not restored', '/tank/images of ovh2 (mp0)'],
+  ] as const) {
+    await world.oscar.says(line);
+    expect(await world.oscar.reads(title, 'cannot look into bind mounts', source)).not.toContain('spelling');
+  }
+});
