@@ -136,7 +136,7 @@ export interface ChangeCommand<O extends Options = Options, I extends Intent = A
   /** Raise when the same options mean something else; approvals of older versions do not count. */
   readonly version: number;
   /** Looks, never touches. Throws Failed with the reason when it cannot be done. */
-  plan(options: Values<O>, context: PlanContext<I>): Promise<PlanBody<I>>;
+  plan(options: Values<O>, context: PlanContext<NoInfer<I>>): Promise<PlanBody<I>>;
   /** What people see before anyone approves; the pipeline adds what is missing and the buttons, and puts the request's id where `{run}` stands. */
   preview(plan: Plan<I>): Card;
   /** What people see when the run ended well; failures and undos are shown by the pipeline. */
