@@ -16,8 +16,8 @@ import { findNeeds, withEverything } from './needs.ts';
 import { Prepared, prepareSchema } from './prepared.ts';
 import { type Policy, readPolicies, shippedFiles, siteFiles } from './read.ts';
 import { expandRoles, type RoleConfig } from './roles.ts';
-import { allActions, type BuiltIn, type PolicyAction, schemaFor } from './schema.ts';
-import { mentioned } from './shape.ts';
+import { allActions, type BuiltIn, groupsOf, type PolicyAction, schemaFor } from './schema.ts';
+import { attributesRead, concerns, mentioned } from './shape.ts';
 import { readUnchanged } from './shipped.ts';
 import { noPermit } from './words.ts';
 import { actionUid, contextFor, entitiesFor, principalUid, resourceUid } from './world.ts';
@@ -101,6 +101,7 @@ class CedarJudge implements Judge {
   /** Permits that name the action `break-glass`. */
   readonly #override: ReadonlySet<string>;
   readonly #risks: ReadonlyMap<string, string>;
+  readonly #askProtection: ReadonlySet<string>;
   readonly #likeness: Likeness;
   readonly #memory: Memory;
   readonly #prepared: Prepared;
@@ -113,6 +114,11 @@ class CedarJudge implements Judge {
     const override = policies.filter(({ json }) => mentioned(json).entities('Action').includes('break-glass'));
     this.#override = new Set(override.map(({ id }) => id));
     this.#risks = new Map(actions.map(({ action, risk }) => [action, risk]));
+    const asking = policies.filter(({ json }) => attributesRead(json).includes('protected'));
+    const concerned = actions.filter(({ action, risk }) =>
+      asking.some(({ json }) => concerns(json.action, new Set([action, ...groupsOf(risk)]))),
+    );
+    this.#askProtection = new Set(concerned.map(({ action }) => action));
     this.#likeness = new Likeness(policies);
     this.#memory = new Memory(policies, actions);
     this.#prepared = new Prepared(policies, [...roles.keys()], actions);
@@ -170,6 +176,10 @@ class CedarJudge implements Judge {
 
   isBlind(action: string): boolean {
     return this.#memory.blind.has(action);
+  }
+
+  asksProtection(action: string): boolean {
+    return this.#askProtection.has(action);
   }
 
   /** The first of those that get the same answer in any case. */

@@ -218,7 +218,14 @@ class Imagined {
         requester,
         command,
         action: this.#text('action', 'ct.stop'),
-        risk: 'disruptive',
+        risk: this.#text('risk', 'disruptive'),
+        guests: [
+          {
+            vmid: this.#number('vmids', 100),
+            pool: this.#text('pools', ''),
+            tags: [...this.#some('tags'), ...this.#some('sharedTags')],
+          },
+        ],
         person: this.#of([asker, this.#text('person', '')])!,
       };
     }
@@ -243,6 +250,11 @@ class Imagined {
       channel: this.#text('channel', 'C0'),
       risk,
       riskCodes: this.#some('riskCodes'),
+      sizes: {
+        cores: this.#number('cores', 0),
+        memoryMiB: this.#number('memoryMiB', 0),
+        diskGiB: this.#number('diskGiB', 0),
+      },
       weekday: Math.min(7, Math.max(1, this.#number('weekday', all ? 3 : this.#of([1, 3, 6])!))),
       minuteOfDay: Math.min(1439, Math.max(0, this.#number('minuteOfDay', all ? 720 : this.#of([180, 720])!))),
       approvals,

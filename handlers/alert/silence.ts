@@ -4,11 +4,19 @@ import { SILENCES, silencesOf, silenceText } from '../../src/core/incident.ts';
 import type { Json } from '../../src/core/plan.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
 import { span } from '../../src/core/text/format.ts';
-import { intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { previewCard, resultCard } from '../parts/cards.ts';
 import { guest, kind, node, optional, reason, silenceFor, storage } from '../parts/options.ts';
 import { silenceId } from './parts/silence-id.ts';
 
 /** Before a maintenance. It changes no cluster: only what is posted, and only until it ends. */
+type SilenceIntent = {
+  readonly id: string;
+  readonly what: string;
+  /** Null where it has no end. */
+  readonly seconds: number | null;
+  readonly reason: string;
+};
+
 export const alertSilence = defineCommand({
   name: 'alert silence',
   summary: 'Post no alerts about a node, a guest, a storage or a kind of alert, for example during maintenance',
@@ -31,15 +39,13 @@ export const alertSilence = defineCommand({
   plan: (options, context) => plan(options, context),
   preview: (plan) =>
     previewCard(plan, [
-      plan.intent['seconds'] === null
+      plan.intent.seconds === null
         ? 'It stays in the daily report until somebody ends it.'
         : 'Problems that are still open when it ends are posted then.',
       'Nothing is posted meanwhile, but {root}alert list still shows all problems.',
     ]),
   result: (plan, run) =>
-    resultCard(`Silenced: ${intentText(plan, 'what')}`, run, [
-      `To end it earlier: {root}alert unsilence id:${intentText(plan, 'id')}`,
-    ]),
+    resultCard(`Silenced: ${plan.intent.what}`, run, [`To end it earlier: {root}alert unsilence id:${plan.intent.id}`]),
 });
 
 interface Wanted {
@@ -53,7 +59,7 @@ interface Wanted {
 
 const WHAT = 'Nothing was silenced';
 
-async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
+async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<SilenceIntent>> {
   const { asker, kept, clock, reader } = context;
   const { node: wantedNode, vmid, kind, for: seconds, reason = '' } = wanted;
   if ([wantedNode, vmid, kind, wanted.storage].every((one) => one === undefined))

@@ -2,8 +2,10 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import { SILENCES, silencesOf, silenceText } from '../../src/core/incident.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
-import { intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { previewCard, resultCard } from '../parts/cards.ts';
 import { silence } from '../parts/options.ts';
+
+type UnsilenceIntent = { readonly id: string; readonly what: string };
 
 export const alertUnsilence = defineCommand({
   name: 'alert unsilence',
@@ -16,10 +18,10 @@ export const alertUnsilence = defineCommand({
   version: 1,
   plan: ({ id }, context) => plan(id, context),
   preview: (plan) => previewCard(plan, ['Open problems there are posted at once.']),
-  result: (plan, run) => resultCard(`Silence ended: ${intentText(plan, 'what')}`, run),
+  result: (plan, run) => resultCard(`Silence ended: ${plan.intent.what}`, run),
 });
 
-async function plan(id: string, { kept, clock, root, reader }: PlanContext): Promise<PlanBody> {
+async function plan(id: string, { kept, clock, root, reader }: PlanContext): Promise<PlanBody<UnsilenceIntent>> {
   const all = await silencesOf(kept, reader.name, clock.now());
   const found = all.find((one) => one.id === id);
   const entry = await kept.entry(SILENCES, id);

@@ -11,6 +11,8 @@ import { byHand, cephLock, flagStep, NO_CEPH, NOOUT, nooutOf } from './parts/fla
 
 const AT_ITS_END = 'At its end Bascule unsets it. If disks are still down then, it asks first.';
 
+type NooutIntent = { readonly seconds: number; readonly reason: string; readonly through: string | null };
+
 export const cephNoout = defineCommand({
   name: 'ceph noout',
   summary: 'Keep Ceph from copying the data of stopped disks, for the time of a maintenance',
@@ -28,21 +30,21 @@ export const cephNoout = defineCommand({
   action: 'ceph.noout',
   risk: 'routine',
   version: 1,
-  plan: (wanted, context) => plan(wanted.for, wanted.reason ?? '', context),
+  plan: (wanted, context): Promise<PlanBody<NooutIntent>> => plan(wanted.for, wanted.reason ?? '', context),
   preview: (plan) =>
     previewCard(plan, [
       'While it is set, Ceph makes no new copies of the data on disks that stop or fail.',
       AT_ITS_END,
     ]),
   result: (plan, run) =>
-    resultCard(`Ceph noout is set for ${span(Number(plan.intent['seconds']))} on cluster ${plan.cluster}`, run, [
+    resultCard(`Ceph noout is set for ${span(plan.intent.seconds)} on cluster ${plan.cluster}`, run, [
       AT_ITS_END,
       'To end it sooner: {root}ceph unset',
       'For more time: {root}ceph noout for:2h',
     ]),
 });
 
-async function plan(seconds: number, reason: string, context: PlanContext): Promise<PlanBody> {
+async function plan(seconds: number, reason: string, context: PlanContext): Promise<PlanBody<NooutIntent>> {
   const { asker, kept, reader, zone } = context;
   const what = 'noout was not set';
   const cluster = reader.name;

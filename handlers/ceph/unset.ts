@@ -8,6 +8,13 @@ import { byHand, cephLock, dangerOf, flagStep, NO_CEPH, NOOUT, nooutOf } from '.
 
 const AS_USUAL = 'Ceph again makes new copies of the data on disks that stay down.';
 
+type UnsetIntent = {
+  /** Ceph has the flag; otherwise only the record of its end is left. */
+  readonly set: boolean;
+  readonly until: string | null;
+  readonly through: string | null;
+};
+
 export const cephUnset = defineCommand({
   name: 'ceph unset',
   aliases: ['ceph osd unset noout'],
@@ -19,14 +26,14 @@ export const cephUnset = defineCommand({
   version: 1,
   plan: (_, context) => plan(context),
   preview: (plan) =>
-    previewCard(plan, [plan.intent['set'] ? AS_USUAL : 'Only its end is removed from the records of Bascule.']),
+    previewCard(plan, [plan.intent.set ? AS_USUAL : 'Only its end is removed from the records of Bascule.']),
   result: ({ intent, cluster }, run) =>
-    intent['set']
+    intent.set
       ? resultCard(`Ceph noout is unset on cluster ${cluster}`, run, [AS_USUAL])
       : resultCard(`End of Ceph noout removed on cluster ${cluster}`, run, ['Nothing was changed in Ceph.']),
 });
 
-async function plan(context: PlanContext): Promise<PlanBody> {
+async function plan(context: PlanContext): Promise<PlanBody<UnsetIntent>> {
   const { clock, kept, reader, zone } = context;
   const what = 'Nothing was changed';
   const cluster = reader.name;

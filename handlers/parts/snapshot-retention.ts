@@ -1,6 +1,6 @@
 import { DateTime } from 'luxon';
 import type { Snapshot } from '../../src/core/cluster.ts';
-import type { SnapshotClass, SnapshotRule } from '../../src/core/defaults.ts';
+import { SCHEDULED, type SnapshotClass, type SnapshotRule } from '../../src/core/defaults.ts';
 import { MARK } from './snapshots.ts';
 
 /** Scheduled snapshots: which are due, which are past their time. Pure; times in epoch seconds. */
@@ -15,9 +15,6 @@ export function scheduledName(kind: SnapshotClass, at: number): string {
 
 /** First line of its description; the run's mark follows. */
 export const scheduledNote = (kind: SnapshotClass): string => `scheduled ${kind}`;
-
-/** As {@link scheduledName} makes them; people cannot give such names. */
-export const SCHEDULED = /^bascule-(hourly|daily|weekly|monthly)-(\d{8}T\d{4})$/;
 
 /** Its class, only when name, description and mark all say that the schedule made it. */
 export function scheduledAs({ name, description }: Pick<Snapshot, 'name' | 'description'>): SnapshotClass | undefined {

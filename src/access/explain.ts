@@ -1,7 +1,9 @@
 import type { Config } from '../config/schema.ts';
+import type { Sizes } from '../core/changes/change.ts';
 import type { Command } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
 import { type Judge, needLine, type Resource, type Verdict } from '../core/policy.ts';
+import { count } from '../core/text/format.ts';
 import { type GuestResource, question, requestResource, type Scene } from './questions.ts';
 
 export interface Explaining {
@@ -22,6 +24,12 @@ export interface Imagined {
   /** A person of the config, with the roles it gives them for good; every role in turn without. */
   readonly person?: string | undefined;
   readonly tag?: readonly string[] | undefined;
+  readonly pool?: string | undefined;
+  readonly protected?: boolean | undefined;
+  /** Whole numbers, as they were typed: cores, MiB and GiB. */
+  readonly cores?: string | undefined;
+  readonly memory?: string | undefined;
+  readonly disk?: string | undefined;
   readonly channel?: string | undefined;
   readonly cluster?: string | undefined;
 }
@@ -44,14 +52,31 @@ export function explain({ config, judge, roles, commands, command, now, imagined
       `the config has no cluster ${cluster ?? ''}`.trim(),
       `its clusters: ${clusters.join(', ') || 'none'}`,
     );
-  const tags = imagined.tag ?? [];
+  const guest = {
+    ...anyGuest(cluster),
+    tags: imagined.tag ?? [],
+    pool: imagined.pool,
+    protected: imagined.protected === true,
+  };
+  const sizes = sizesOf(imagined);
   const platform = config.slack ? 'slack' : config.discord ? 'discord' : 'web';
   const place = { platform, channel: imagined.channel ?? '' } as const;
   const scene = { place, now, zone: entry.zone, readonly: config.readonly || entry.readonly };
-  const rows = whoAsks(config, roles, imagined.person).map(
-    (who) => `  ${who.name}: ${inWords(answer(judge, found, who, cluster, tags, scene), who.name)}`,
-  );
-  return [`${found.name} (${found.risk}) in cluster ${cluster}${aboutWhat(found.risk, tags)}:`, ...rows];
+  const rows = whoAsks(config, roles, imagined.person).map((who) => {
+    const verdict = verdictFor(judge, found, { ...scene, person: { ...who, accounts: {} } }, guest, sizes);
+    return `  ${who.name}: ${inWords(verdict, who.name)}`;
+  });
+  return [`${found.name} (${found.risk}) in cluster ${cluster}${aboutWhat(found.risk, guest, sizes)}:`, ...rows];
+}
+
+function sizesOf({ cores, memory, disk }: Imagined): Sizes {
+  const whole = (option: string, text: string | undefined) => {
+    if (text === undefined) return undefined;
+    return /^\d{1,9}$/.test(text)
+      ? Number(text)
+      : refuse(`--${option} ${text} is not a whole number`, 'give it without a unit');
+  };
+  return { cores: whole('cores', cores), memoryMiB: whole('memory', memory), diskGiB: whole('disk', disk) };
 }
 
 function whoAsks(config: Config, roles: Explaining['roles'], person: string | undefined): readonly Somebody[] {
@@ -80,18 +105,6 @@ export function rolesInConfig(
 
 type Asked = Pick<Command, 'name' | 'action' | 'risk'>;
 
-function answer(
-  judge: Judge,
-  command: Asked,
-  { id, name, roles }: Somebody,
-  cluster: string,
-  tags: readonly string[],
-  place: Omit<Scene, 'person'>,
-): Verdict {
-  const scene = { ...place, person: { id, name, roles, accounts: {} } };
-  return verdictFor(judge, command, scene, { ...anyGuest(cluster), tags });
-}
-
 /** Some guest without anything a policy might look at. */
 export const anyGuest = (cluster: string): GuestResource => ({
   type: 'Guest',
@@ -104,7 +117,13 @@ export const anyGuest = (cluster: string): GuestResource => ({
 });
 
 /** As the bot asks: early about the cluster, then, for a change, about the guest in its plan. */
-export function verdictFor(judge: Judge, { name, action, risk }: Asked, scene: Scene, guest: GuestResource): Verdict {
+export function verdictFor(
+  judge: Judge,
+  { name, action, risk }: Asked,
+  scene: Scene,
+  guest: GuestResource,
+  sizes?: Sizes,
+): Verdict {
   const { cluster } = guest;
   const ask = (resource: Resource, early: boolean) => judge.decide(question(scene, action, risk, resource, { early }));
   if (risk === 'control' && /^(alert|readonly)\./.test(action)) return ask({ type: 'Cluster', cluster }, false);
@@ -112,13 +131,21 @@ export function verdictFor(judge: Judge, { name, action, risk }: Asked, scene: S
     return ask(requestResource({ cluster, id: '', requester: 'another', command: name, action, risk }), false);
   const first = ask({ type: 'Cluster', cluster }, true);
   if (risk === 'read' || first.answer === 'denied') return first;
-  return ask(guest, false);
+  return judge.decide(question(scene, action, risk, guest, { sizes }));
 }
 
-function aboutWhat(risk: string, tags: readonly string[]): string {
+function aboutWhat(risk: string, guest: GuestResource, { cores, memoryMiB, diskGiB }: Sizes): string {
   if (risk === 'read') return '';
   if (risk === 'control') return ', for a request of somebody else';
-  return tags.length > 0 ? `, for a guest tagged ${tags.join(' ')}` : ', for a guest without tags';
+  const words = [
+    guest.tags.length > 0 ? `for a guest tagged ${guest.tags.join(' ')}` : 'for a guest without tags',
+    guest.pool && `in the pool ${guest.pool}`,
+    guest.protected && 'protected',
+    cores && count(cores, 'core'),
+    memoryMiB && `${memoryMiB} MiB of memory`,
+    diskGiB && `${diskGiB} GiB of disk`,
+  ];
+  return `, ${words.filter(Boolean).join(', ')}`;
 }
 
 function inWords({ answer, needs, policies, why }: Verdict, called: string): string {

@@ -1,8 +1,10 @@
 import type { ChangedGuest, GuestAction } from '../core/changes/change.ts';
 import { highestRisk, isAbove, riskOf } from '../core/changes/risk.ts';
+import { largest } from '../core/changes/sizes.ts';
 import { type Plan, type Risk, riskKey } from '../core/plan.ts';
-import type { Aspect } from '../core/policy.ts';
-import { changedResource, targetOf } from './questions.ts';
+import type { Aspect, Resource } from '../core/policy.ts';
+import type { RequestRecord } from '../core/request.ts';
+import { changedResource, requestResource, targetOf } from './questions.ts';
 
 /** All that policies are asked about one plan. It may run once each of these is allowed. */
 
@@ -23,7 +25,7 @@ export interface OwnAction {
 export function aspectsOf(plan: Judged, own: OwnAction, isSchedule: boolean): readonly [PlanAspect, ...PlanAspect[]] {
   const risk = riskOf(own.risk, plan);
   const riskCodes = [...new Set(plan.risks.flatMap((one) => [one.code, riskKey(one)]))];
-  const sizes = plan.guests?.find((guest) => isTarget(plan, guest))?.sizes;
+  const sizes = largest((plan.guests ?? []).map((guest) => guest.sizes));
   // What raises the risk is approved as its own command is, without a confirmation on top.
   const asked = { risk: own.risk, ...(risk === own.risk ? {} : CONFIRMED) };
   const whole = { action: own.action, resource: targetOf(plan), context: { ...asked, riskCodes, sizes } };
@@ -43,13 +45,33 @@ export function aspectsOf(plan: Judged, own: OwnAction, isSchedule: boolean): re
       permitted: isCovered && !isAbove(risk, own.risk),
     });
     const effects = guest.actions.filter(({ action, risk }) => action !== own.action || isAbove(risk, own.risk));
-    return [itself, ...effects.map(effect), ...raised(itself, highestRisk(own.risk, guest.actions))];
+    const joined = guest.joins === undefined ? [] : [{ ...itself, resource: { ...about.resource, pool: guest.joins } }];
+    return [itself, ...joined, ...effects.map(effect), ...raised(itself, highestRisk(own.risk, guest.actions))];
   };
   return [
     whole,
     ...(plan.also ?? []).map(({ action, risk }) => ({ action, resource: cluster, context: { risk, riskCodes } })),
     ...(plan.guests ?? []).flatMap(ofGuest),
     ...raised(whole, risk),
+  ];
+}
+
+/** What approving it, or overriding the approvals, is asked about: who may not approve a thing may not as a part either. */
+export function decisionAspects(
+  action: string,
+  request: RequestRecord,
+  own: OwnAction,
+): readonly [Aspect, ...Aspect[]] {
+  const { plan } = request;
+  const whole = requestResource(request);
+  const about = (resource: Resource): Aspect => ({ action, resource, context: { risk: 'control' } });
+  const effects = aspectsOf(plan, own, false).filter((one) => one.guest && !one.permitted && one.action !== own.action);
+  return [
+    about(whole),
+    ...(plan.also ?? []).map((one) => about({ ...whole, ...one })),
+    ...[...new Set(effects.map((one) => one.action))].map((effect) => about({ ...whole, action: effect })),
+    // A rule about the risk that the command has by itself goes on holding.
+    ...(own.risk === whole.risk ? [] : [{ ...about({ ...whole, risk: own.risk }), permitted: true }]),
   ];
 }
 

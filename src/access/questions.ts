@@ -129,6 +129,7 @@ export function requestResource(
 ): Extract<Resource, { readonly type: 'Request' }> {
   const { cluster, id, requester, command, action, risk, plan } = request;
   const person = plan?.target.kind === 'person' ? plan.target.id : '';
-  const guests = plan ? guestsOfPlan(plan) : [];
+  const joined = (plan?.guests ?? []).flatMap((guest) => (guest.joins ? [{ ...guest, pool: guest.joins }] : []));
+  const guests = [...(plan ? guestsOfPlan(plan) : []), ...joined].map(({ vmid, pool, tags }) => ({ vmid, pool, tags }));
   return { type: 'Request', cluster, id, requester, command, action, risk, person, guests };
 }

@@ -132,6 +132,7 @@ export function saysWhoHolds(judge: Judge, readOnly: ReadOnly): Judge {
     pools: judge.pools,
     allows: (question) => judge.allows(question),
     isBlind: (action) => judge.isBlind(action),
+    asksProtection: (action) => judge.asksProtection(action),
     riskOf: (action) => judge.riskOf(action),
     decide: (question) => told(judge.decide(question), question.resource),
     decideAll(asked, aspects) {

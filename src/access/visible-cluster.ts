@@ -6,15 +6,18 @@ import { perObject } from '../core/per-object.ts';
 import { inSlices } from '../core/slices.ts';
 import { goneGuests, type Places } from './gone-guests.ts';
 
-/** A view that shows only what `sees` and `seesNode` allow, and of destroyed guests what `seesGone` does. */
+/** A view that shows only what `sees` and `seesNode` allow, and of destroyed guests what `seesGone` does. `withFacts` adds what `sees` needs and a list lacks. */
 export function scopedView(
   reader: ClusterReader,
   sees: (guest: Guest) => boolean,
   seesNode: (node: string) => boolean,
   seesGone: (guest: Guest, where: Pick<Places, 'nodes' | 'pools'>) => boolean = () => false,
+  withFacts = async (guests: readonly Guest[]) => guests,
 ): VisibleCluster {
   const gone = new Set<number>();
-  const guestsIn = perObject((all: readonly Guest[]) => inSlices(all, (some) => some.filter(sees)));
+  const guestsIn = perObject(async (all: readonly Guest[]) =>
+    inSlices(await withFacts(all), (some) => some.filter(sees)),
+  );
   const nodesIn = perObject((all: readonly Node[]) =>
     inSlices(all, (some) => some.filter(({ name }) => seesNode(name))),
   );
@@ -46,8 +49,8 @@ export function scopedView(
     workers: () => reader.workers(),
     movesConnections: async (node) => reader.movesConnections(await spelled(node)),
     guests,
-    guestsOf: async (node) => (await reader.guestsOf(await spelled(node))).filter(sees),
-    guestTemplates: async () => (await reader.guestTemplates()).filter(sees),
+    guestsOf: async (node) => guestsIn(await reader.guestsOf(await spelled(node))),
+    guestTemplates: async () => guestsIn(await reader.guestTemplates()),
     findGuest: async (wanted, type) => pickGuest(await guests(), wanted, type),
     async findGone(wanted, type, node) {
       if (await visible(Number(wanted))) return undefined;

@@ -9,6 +9,11 @@ export interface OptionValues extends InitValues {
   readonly health?: string;
   readonly person?: string;
   readonly tag?: readonly string[];
+  readonly pool?: string;
+  readonly protected?: boolean;
+  readonly cores?: string;
+  readonly memory?: string;
+  readonly disk?: string;
   readonly channel?: string;
   readonly cluster?: string;
   readonly script?: boolean;

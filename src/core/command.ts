@@ -11,7 +11,7 @@ import type { Severity } from './news.ts';
 import type { NodeReader } from './nodes.ts';
 import type { Person, RoleSource } from './person.ts';
 import type { AnyIntent, Intent, Plan, PlanBody } from './plan.ts';
-import type { Verdict } from './policy.ts';
+import type { HeldBack, Verdict } from './policy.ts';
 import type { KeptRecords } from './records-kept.ts';
 import type { AuditEntry, RequestRecord, RunRecord } from './request.ts';
 import type { Offer } from './schedule.ts';
@@ -257,6 +257,8 @@ export interface PlanContext<I extends Intent = AnyIntent> extends AskContext {
   underWay(): Promise<readonly Plan[]>;
   /** The approved plan, when planning again before the first step: keep its choices where they still hold. */
   readonly previous?: Plan<I>;
+  /** It is there where a schedule asks. */
+  readonly heldBack?: HeldBack;
   readonly nodes: NodeReader;
   readonly kept: KeptRecords;
   /** Of a node that is away; undefined: monitoring has never missed it. */

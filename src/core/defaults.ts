@@ -56,6 +56,9 @@ export interface SnapshotRule {
 
 export type SnapshotClass = 'hourly' | 'daily' | 'weekly' | 'monthly';
 
+/** The names of scheduled snapshots; people cannot give such names. */
+export const SCHEDULED = /^bascule-(hourly|daily|weekly|monthly)-(\d{8}T\d{4})$/;
+
 export interface CtRules {
   /** First and last CTID that may be given out; undefined: the next free one of the cluster. */
   readonly range?: readonly [number, number];

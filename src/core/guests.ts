@@ -53,6 +53,7 @@ export interface GuestSetup {
   readonly swap?: number;
   /** Sockets times cores; undefined where neither is set. */
   readonly processors?: number;
+  readonly sockets?: number;
   readonly features?: string;
   /** Of a VM, when it is not the default of Proxmox: `host`, `x86-64-v3`. */
   readonly cpuType?: string;

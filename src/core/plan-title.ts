@@ -1,9 +1,12 @@
+import { changesOf } from './changes/of-step.ts';
 import type { Plan } from './plan.ts';
 
-type Titled = Pick<Plan, 'title'>;
+/** What a plan does, to stand behind a colon: `FAILED, undone: create CT 100 hello on ovh1`. A word in capitals stays so. */
+export const planned = ({ title }: Pick<Plan, 'title'>): string =>
+  title.replace(/^\p{Lu}(?!\p{Lu})/u, (first) => first.toLowerCase());
 
-/** What a plan does, to stand behind a colon: `FAILED, undone: create CT 100 hello on ovh1`. */
-export const planned = ({ title }: Titled): string => title.charAt(0).toLowerCase() + title.slice(1);
-
-/** The same for those who are to decide: what cannot be undone stands out. */
-export const toDecide = (plan: Titled): string => planned(plan).replace(/^destroy /, 'DESTROY ');
+/** The same for those who are to decide: the verb of a plan that destroys its guest stands out. */
+export function toDecide(plan: Pick<Plan, 'title' | 'target' | 'steps'>): string {
+  const destroys = changesOf(plan).some((change) => change.kind === 'destroy' && change.vmid === plan.target.vmid);
+  return destroys ? plan.title.replace(/^\S+/, (verb) => verb.toUpperCase()) : planned(plan);
+}

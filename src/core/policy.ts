@@ -1,4 +1,5 @@
 import type { Sizes } from './changes/change.ts';
+import type { Guest } from './guests.ts';
 
 /** The question policy answers. Pure data: who, what, about which thing, under which circumstances. */
 export interface Question {
@@ -43,7 +44,6 @@ export type Resource =
 export interface Circumstances {
   readonly platform: string;
   readonly channel: string;
-  /** Where it is above that of the action, the action is in this group instead of its own. */
   readonly risk: string;
   readonly riskCodes: readonly string[];
   /** What the guest is to get. */
@@ -73,7 +73,7 @@ export interface Circumstances {
 export interface Aspect {
   readonly action: string;
   readonly resource: Resource;
-  /** What differs from the circumstances that all share. */
+  /** What differs from the circumstances that all share. At a `risk` above its own, the action is in that group. */
   readonly context: Pick<Circumstances, 'risk'> & Partial<Pick<Circumstances, 'riskCodes' | 'sizes' | 'confirmed'>>;
   /** The permit of another aspect covers it, so only forbids count. */
   readonly permitted?: boolean;
@@ -128,6 +128,9 @@ export interface Verdict {
   readonly unpermitted?: true;
 }
 
+/** Why a rule about this very guest keeps a schedule from doing that to it by itself, if one does. */
+export type HeldBack = (action: string, guest: Guest) => string | undefined;
+
 export interface Judge {
   /** Pools that a policy names. */
   readonly pools: readonly string[];
@@ -144,6 +147,8 @@ export interface Judge {
   allows(question: Question): boolean;
   /** No policy for this action looks at the resource: one answer holds for a whole list. */
   isBlind(action: string): boolean;
+  /** Some policy for this action asks whether a guest is protected, which a list does not tell. */
+  asksProtection(action: string): boolean;
 }
 
 /** The circumstances before anybody has approved, confirmed or proven anything. */

@@ -5,6 +5,7 @@ import type { Defaults } from './defaults.ts';
 import type { Github } from './github.ts';
 import type { NodeReader } from './nodes.ts';
 import type { Json } from './plan.ts';
+import type { HeldBack } from './policy.ts';
 import type { KeptRecords } from './records-kept.ts';
 import type { RequestRecord } from './request.ts';
 import type { SystemReport } from './systems.ts';
@@ -54,6 +55,7 @@ export interface ScheduleContext {
     command: string,
     options: Readonly<Record<string, string>>,
   ): Promise<{ readonly request?: RequestRecord; readonly refused?: string }>;
+  readonly heldBack?: HeldBack;
   /** What it kept with {@link remember}, this schedule on this cluster; undefined at first. An older Bascule may have written it: parse it. */
   recall(): Promise<Json | undefined>;
   /** What it has seen and posted, so that it posts only news. Never what grants anything: that is in the records. */

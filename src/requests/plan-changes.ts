@@ -1,8 +1,11 @@
 import type { Card } from '../core/card.ts';
+import type { ChangedGuest } from '../core/changes/change.ts';
 import type { ChangeCommand } from '../core/command.ts';
 import { canonical } from '../core/json.ts';
 import type { Plan } from '../core/plan.ts';
+import { guestLabel } from '../core/pve/operations.ts';
 import { wordsOf } from '../core/text/said.ts';
+import { guestChanges } from './guest-changes.ts';
 
 /** What a plan does otherwise than the one before it, for people who have read that one. */
 
@@ -11,15 +14,22 @@ const MOST = 4;
 /** Longer values are lists and hashes, which nobody compares by eye. */
 const LONGEST = 60;
 
-export function planChanges(command: Pick<ChangeCommand, 'preview'>, before: Plan, now: Plan): readonly string[] {
+export function planChanges(
+  command: Pick<ChangeCommand, 'preview'>,
+  before: Plan,
+  now: Plan,
+  label: (guest: ChangedGuest) => string = guestLabel,
+): readonly string[] {
   // Ages and free space differ each time and decide nothing.
   const shown = (plan: Plan) => clausesOf(command.preview({ ...plan, observations: now.observations }));
   const found = [
     () => compared(shown(before), shown(now)),
-    () => compared(intentOf(before), intentOf(now)),
+    // An earlier version has stored other values for the same plan.
+    () => (before.guests ? compared(intentOf(before), intentOf(now)) : []),
     () => compared(stepsOf(before), stepsOf(now)),
   ];
-  const changes = found.map((look) => look()).find(({ length }) => length > 0) ?? [];
+  const onCard = found.map((look) => look()).find(({ length }) => length > 0) ?? [];
+  const changes = [...guestChanges(before, now, label), ...onCard];
   const more = changes.length - MOST;
   return more > 1 ? [...changes.slice(0, MOST), `and ${more} more changes`] : changes;
 }

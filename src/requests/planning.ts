@@ -1,10 +1,12 @@
 import { everybody, finder, recordsOf } from '../access/github-links.ts';
 import { mayRestoreGone } from '../access/gone-guests.ts';
 import { type People, roleTable } from '../access/people.ts';
-import { aspectsOf, isTarget, type PlanAspect } from '../access/plan-questions.ts';
+import { aspectsOf, decisionAspects, isTarget, type OwnAction, type PlanAspect } from '../access/plan-questions.ts';
+import { withProtection } from '../access/protection.ts';
 import {
   changedResource,
   guestResource,
+  guestsOfPlan,
   overrideVote,
   question,
   reading,
@@ -16,6 +18,7 @@ import type { ReadOnly } from '../access/read-only.ts';
 import { scopedView } from '../access/visible-cluster.ts';
 import { recordsFor } from '../access/visible-records.ts';
 import type { Config } from '../config/schema.ts';
+import type { ChangedGuest } from '../core/changes/change.ts';
 import type { Check } from '../core/changes/check.ts';
 import { checkedPlan } from '../core/changes/checked-plan.ts';
 import type { Place } from '../core/chat.ts';
@@ -28,14 +31,13 @@ import type { Github } from '../core/github.ts';
 import type { NodeReader, SshConnection } from '../core/nodes.ts';
 import type { Person } from '../core/person.ts';
 import type { OffNode, Plan } from '../core/plan.ts';
-import type { Circumstances, Judge, Need, Resource, Verdict } from '../core/policy.ts';
+import type { Circumstances, HeldBack, Judge, Need, Resource, Verdict } from '../core/policy.ts';
 import { guestLabel } from '../core/pve/operations.ts';
 import { type RequestRecord, reasonOf, type Vote } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
 import { noNodes } from '../runs/no-nodes.ts';
 import { outageOf } from './outages.ts';
 import { mayRunAgain } from './still-off.ts';
-import { strictest } from './strictest.ts';
 
 export interface PlanningParts {
   readonly config: Config;
@@ -100,12 +102,19 @@ export class Planning {
     const sees = (guest: Guest) =>
       judge.allows(question(scene, 'guest.see', 'read', guestResource(reader.name, guest)));
     let seesAll: boolean | undefined;
-    return scopedView(
+    const view = scopedView(
       reader,
       judge.isBlind('guest.see') ? (guest) => (seesAll ??= sees(guest)) : sees,
       (node) => judge.allows(question(scene, 'node.see', 'read', { type: 'Node', cluster: reader.name, node })),
       (guest, where) => mayRestoreGone(judge, scene, guest, { ...where, clusters: [...clusters.keys()] }),
+      judge.asksProtection('guest.see') ? (guests) => withProtection(guests, reader) : undefined,
     );
+    if (!judge.asksProtection('file.contents')) return view;
+    // Whether its files may be read is asked about the guest as it was found.
+    return {
+      ...view,
+      findGuest: async (...wanted) => (await withProtection([await view.findGuest(...wanted)], reader))[0]!,
+    };
   }
 
   /** Names of the clusters this person may know of. */
@@ -178,6 +187,7 @@ export class Planning {
       reserved: await store.reserved(who.cluster, who.except),
       underWay: () => (underWay ??= plansUnderWay(store, who.cluster, who.except)),
       ...(who.previous ? { previous: who.previous } : {}),
+      ...(who.person.automation ? { heldBack: this.heldBack(who.person, who.place, who.cluster) } : {}),
       nodes: this.nodes(who.cluster),
       outage: (node) => outageOf(store, who.cluster, node),
       kept,
@@ -203,11 +213,9 @@ export class Planning {
     place: Place,
   ): Verdict {
     const { judge } = this.#parts;
-    const { plan, action, requester, options } = request;
+    const { plan, requester, options } = request;
     const scene = this.scene(person, place, plan.cluster);
-    // The request has the risk of its effects, which may be above that of its action.
-    const own = { action, risk: judge.riskOf(action) ?? request.risk };
-    const aspects = aspectsOf(plan, own, person.automation !== undefined);
+    const aspects = aspectsOf(plan, this.#ownAction(request), person.automation !== undefined);
     const decide = (counted: readonly Vote[]): Verdict => {
       const asked = reading(scene);
       const context = {
@@ -234,10 +242,33 @@ export class Planning {
     scene: Scene,
   ): string | undefined {
     if (!guest) return undefined;
-    const isSeen = this.#parts.judge.allows(question(scene, 'guest.see', 'read', changedResource(guest)));
-    const label = isSeen ? guestLabel(guest) : 'a guest that you may not see';
+    const label = this.label(guest, scene.person, scene.place);
     if (refused !== action) return `For ${label} it counts as ${refused.replace('.', ' ')} (${context.risk}).`;
     return isTarget(plan, guest) ? undefined : `It also changes ${label}.`;
+  }
+
+  /** A request has the risk of its effects, which may be above that of its action. */
+  #ownAction({ action, risk }: Pick<RequestRecord, 'action' | 'risk'>): OwnAction {
+    return { action, risk: this.#parts.judge.riskOf(action) ?? risk };
+  }
+
+  /** `CT 103 robotoff`, or words that name no guest. */
+  label(guest: ChangedGuest, person: Person, place: Place): string {
+    const about = question(this.scene(person, place, guest.cluster), 'guest.see', 'read', changedResource(guest));
+    return this.#parts.judge.allows(about) ? guestLabel(guest) : 'a guest that you may not see';
+  }
+
+  /** Where a rule binds the schedule in the whole cluster, no guest is held back: its request waits, or is refused. */
+  heldBack(person: Person, place: Place, cluster: string): HeldBack {
+    const { judge } = this.#parts;
+    return (action, guest) => {
+      if (judge.isBlind(action)) return undefined;
+      const scene = this.scene(person, place, cluster);
+      const ask = (resource: Resource) => judge.decide(question(scene, action, judge.riskOf(action) ?? '', resource));
+      const { answer, policies, why } = ask(guestResource(cluster, guest));
+      if (answer === 'allowed' || ask({ type: 'Cluster', cluster }).answer !== 'allowed') return undefined;
+      return answer === 'denied' ? why : `policy ${policies.join(', ')} wants a person’s yes for it`;
+    };
   }
 
   /** What policy says of a request as it stands; nothing once it does not wait any more. In doubt it only waits. */
@@ -259,14 +290,24 @@ export class Planning {
     now?: number,
   ): Verdict {
     const scene = { ...this.scene(person, place, request.cluster), ...(now === undefined ? {} : { now }) };
-    const whole = requestResource(request);
-    const decide = (resource: Resource) =>
-      this.#parts.judge.decide(question(scene, action, 'control', resource, { secondFactor }));
-    // Who may not approve a link may not do so as part of something else. A brake is one for the whole.
-    const also = action === 'approve' || action === 'break-glass' ? (request.plan.also ?? []) : [];
-    return strictest([decide(whole), ...also.map((one) => decide({ ...whole, ...one }))]);
+    const { judge } = this.#parts;
+    const asked = question(scene, action, 'control', requestResource(request), { secondFactor });
+    // A brake is one for the whole, and takes no sight of what it stops.
+    if (action !== 'approve' && action !== 'break-glass') return judge.decide(asked);
+    const { verdict } = judge.decideAll(asked, decisionAspects(action, request, this.#ownAction(request)));
+    return verdict.answer === 'denied' || this.#seesEveryGuest(request.plan, scene) ? verdict : UNSEEN;
+  }
+
+  /** A copy that the run makes is seen with its original. */
+  #seesEveryGuest(plan: Plan, scene: Scene): boolean {
+    const copies = (plan.guests ?? []).filter((guest) => guest.isNew && !isTarget(plan, guest));
+    return guestsOfPlan(plan)
+      .filter(({ vmid }) => !copies.some((copy) => copy.vmid === vmid))
+      .every((guest) => this.#parts.judge.allows(question(scene, 'guest.see', 'read', guest)));
   }
 }
+
+const UNSEEN: Verdict = { answer: 'denied', needs: [], policies: [], why: 'It changes a guest that you may not see.' };
 
 async function plansUnderWay(store: Store, cluster: string, except: string | undefined): Promise<readonly Plan[]> {
   const requests = await store.requests({ cluster, states: ['approved', 'running'], limit: 1000 });

@@ -7,7 +7,7 @@ import type { ChangeCommand, PlanContext } from '../core/command.ts';
 import { Failed, fail, failure } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
 import type { Person } from '../core/person.ts';
-import { fingerprint, riskKey } from '../core/plan.ts';
+import { fingerprint, type Plan, type Risk, riskKey } from '../core/plan.ts';
 import { planned } from '../core/plan-title.ts';
 import type { Need } from '../core/policy.ts';
 import type { RequestRecord, Vote } from '../core/request.ts';
@@ -123,10 +123,8 @@ export class LastCheck {
       place: request.place,
       replaces: request,
       note: [
-        news.length > 0
-          ? `new since the last plan: ${news.map((risk) => risk.says).join('; ')}`
-          : 'the plan changed, so it must be approved again',
-        ...planChanges(command, request.plan, plan),
+        whyAgain(request.plan, news),
+        ...planChanges(command, request.plan, plan, (guest) => planning.label(guest, person, request.place)),
       ].join('\n'),
     });
     if (refused)
@@ -215,4 +213,10 @@ export class LastCheck {
     }
     return { kept, dropped };
   }
+}
+
+function whyAgain(before: Plan, news: readonly Risk[]): string {
+  if (news.length > 0) return `new since the last plan: ${news.map((risk) => risk.says).join('; ')}`;
+  if (!before.guests) return 'the plan changed with an update of Bascule, so it must be approved again';
+  return 'the plan changed, so it must be approved again';
 }

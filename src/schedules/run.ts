@@ -92,6 +92,7 @@ class Work {
       requests: (states) => store.requests({ states, cluster, limit: 500 }),
       people: () => everybody(people, kept),
       ask: (command, options) => this.#ask(command, options),
+      heldBack: planning.heldBack(this.#person, this.#place, cluster),
       recall: () => this.#recall('kept'),
       remember: (value) => this.#remember('kept', value),
       tell: (notice) => this.#parts.notices.post(cluster, notice),

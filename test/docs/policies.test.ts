@@ -25,20 +25,25 @@ describe('docs/policies.md', () => {
   test.each([
     ['ovh', 'home'],
     ['home', 'ovh'],
-  ])('shows ten policies that load, change something, and pass the tests it shows, with %s first', (...names) => {
-    expect(examples).toHaveLength(10);
+  ])('shows twelve policies that load, change something, and pass the tests it shows, with %s first', (...names) => {
+    expect(examples).toHaveLength(12);
     const directory = site(Object.fromEntries(examples.map((text, i) => [`${i}.cedar`, text])));
     const config = configSchema.parse({
       slack: { botToken: 'x', appToken: 'x' },
       clusters: Object.fromEntries(names.map((name) => [name, { urls: ['https://192.0.2.1:8006'], token: 'x' }])),
       people: { alice: { roles: ['admin'] } },
-      roles: { sre: { includes: ['operator'] }, dba: {}, dev: { includes: ['viewer'] } },
+      roles: {
+        sre: { includes: ['operator'] },
+        shop: { includes: ['operator'] },
+        dba: {},
+        dev: { includes: ['viewer'] },
+      },
       policy: { directory },
     });
     const roles = expandRoles(roleTable(config));
     const tested = testPolicies(yaml, 'policies.md', { config, judge: judgeFor(config), roles, commands });
     expect(tested.filter(({ wrong }) => wrong !== undefined)).toEqual([]);
-    expect(tested).toHaveLength(11);
+    expect(tested).toHaveLength(15);
     expect(lintPolicies(policyOptions(config))).toEqual([]);
   });
 

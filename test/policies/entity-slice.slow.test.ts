@@ -109,8 +109,10 @@ function wholeWorld(guests: readonly Resource[], resource: Resource): EntityJson
       add(type, `${one.cluster}/${one.vmid}`, attrs, [{ type: 'Node', id: `${one.cluster}/${one.node}` }]);
     }
     if (one.type === 'Request') {
-      const { type, ...attrs } = one;
-      add(type, one.id, attrs, [{ type: 'Cluster', id: one.cluster }]);
+      const { type, guests: _, ...attrs } = one;
+      add(type, one.id, { ...attrs, vmids: [], pools: [], tags: [], sharedTags: [] }, [
+        { type: 'Cluster', id: one.cluster },
+      ]);
     }
   }
   return [...all.values()];

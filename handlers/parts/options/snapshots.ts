@@ -1,4 +1,4 @@
-import { SCHEDULED } from '../snapshot-retention.ts';
+import { SCHEDULED } from '../../../src/core/defaults.ts';
 import { AUTO } from '../snapshots.ts';
 import { option, type Reading, shown } from './define.ts';
 

@@ -1,11 +1,11 @@
 import type { Guest, Snapshot } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
-import type { SnapshotClass } from '../../../src/core/defaults.ts';
+import { SCHEDULED, type SnapshotClass } from '../../../src/core/defaults.ts';
 import { pacer } from '../../../src/core/give-way.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { disksAway } from '../../parts/disks.ts';
 import { attempt } from '../../parts/guests.ts';
-import { type Keep, keepOf, SCHEDULED, scheduledAs, scheduledName, upkeepOf } from '../../parts/snapshot-retention.ts';
+import { type Keep, keepOf, scheduledAs, scheduledName, upkeepOf } from '../../parts/snapshot-retention.ts';
 import { copiesOf } from '../../parts/snapshots.ts';
 
 /** What the schedule of snapshots has to do now, guest by guest, and what it leaves alone with the reason. */
@@ -34,7 +34,7 @@ export interface LeftAlone {
 
 export type Reader = Pick<
   PlanContext,
-  'reader' | 'everything' | 'defaults' | 'clock' | 'zone' | 'reserved' | 'previous'
+  'reader' | 'everything' | 'defaults' | 'clock' | 'zone' | 'reserved' | 'previous' | 'heldBack'
 > & {
   /** Classes of which nothing is deleted. */
   readonly spared?: readonly SnapshotClass[];
@@ -107,6 +107,10 @@ async function workOf(guest: Guest, keep: Keep, context: Reader): Promise<Look> 
   const remove = past.filter((each) => !context.spared?.includes(scheduledAs(each)!));
   const left: LeftAlone[] = [];
   if (make.length + remove.length === 0) return { left: [] };
+  const detail = await attempt(() => reader.guestDetail(guest));
+  // Policies judge a plan as a whole, so one such guest would cost all others in it their snapshots.
+  const rule = context.heldBack?.('snapshot.keep', 'value' in detail ? detail.value : guest);
+  if (rule) return { left: [{ says: `${guestLabel(guest)}: ${rule}`, lasting: true }] };
   const away = await attempt(async () => disksAway(await reader.guestDetail(guest), context));
   if ('value' in away && away.value !== undefined) return leave(away.value);
   if (await clocksApart(guest, context))

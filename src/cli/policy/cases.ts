@@ -2,11 +2,21 @@ import { DateTime } from 'luxon';
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
 import { rolesInConfig } from '../../access/explain.ts';
+import { aspectsOf } from '../../access/plan-questions.ts';
 import { circumstances, question } from '../../access/questions.ts';
 import type { Config } from '../../config/schema.ts';
 import type { Command } from '../../core/command.ts';
 import { fail } from '../../core/failure.ts';
 import { type Judge, needLine, type Resource, type Verdict } from '../../core/policy.ts';
+
+const oneGuest = z.strictObject({
+  vmid: z.int().default(100),
+  name: z.string().default(''),
+  node: z.string().default(''),
+  tags: z.array(z.string()).default([]),
+  pool: z.string().optional(),
+  protected: z.union([z.boolean(), z.literal('unknown')]).default(false),
+});
 
 /** One case of a team's own tests for its policies: a question in their words, and the answer they count on. */
 const oneCase = z.strictObject({
@@ -14,21 +24,22 @@ const oneCase = z.strictObject({
   who: z.string().describe('A person of the config, a role, or nobody.'),
   asks: z.string().describe('A command such as ct stop, or an action such as approve.'),
   cluster: z.string().optional(),
-  guest: z
+  guest: oneGuest.optional().describe('What it is about; the cluster as a whole without it.'),
+  sizes: z
+    .strictObject({ cores: z.int().optional(), memoryMiB: z.int().optional(), diskGiB: z.int().optional() })
+    .optional()
+    .describe('What the guest is to get.'),
+  also: z.array(z.string()).default([]).describe('Commands or actions whose effect it has on the guest, too.'),
+  request: z
     .strictObject({
-      vmid: z.int().default(100),
-      name: z.string().default(''),
-      node: z.string().default(''),
-      tags: z.array(z.string()).default([]),
-      pool: z.string().optional(),
-      protected: z.boolean().default(false),
+      by: z.string(),
+      asks: z.string(),
+      person: z.string().default(''),
+      guests: z.array(oneGuest).default([]),
+      risk: z.enum(['routine', 'disruptive', 'destructive']).optional(),
     })
     .optional()
-    .describe('What it is about; the cluster as a whole without it.'),
-  request: z
-    .strictObject({ by: z.string(), asks: z.string(), person: z.string().default('') })
-    .optional()
-    .describe('For approve, deny and withdraw: whose request, for which command, and about whom.'),
+    .describe('For approve, deny and withdraw: whose request, for which command, about whom, and for which guests.'),
   channel: z.string().default(''),
   at: z
     .string()
@@ -111,23 +122,56 @@ function answer(one: Case, file: string, parts: TestingParts): Verdict {
   const given = Object.fromEntries(
     one.given.filter((name) => name !== 'readonly').map((name) => [name, name === 'reason' ? 'because' : true]),
   );
-  return judge.decide(
-    question(scene, action, risk, about(one, cluster, commands), {
-      ...circumstances(scene, risk),
-      riskCodes: one.risks,
-      approvals,
-      approvers: voters.length,
-      ...given,
-      ...(one.given.includes('typed') ? { confirmed: true } : {}),
-    }),
-  );
+  const asked = question(scene, action, risk, about(one, cluster, commands), {
+    ...circumstances(scene, risk),
+    riskCodes: one.risks,
+    sizes: one.sizes,
+    approvals,
+    approvers: voters.length,
+    ...given,
+    ...(one.given.includes('typed') ? { confirmed: true } : {}),
+  });
+  const actions = effectsOf(one, action).map((name) => {
+    const effect = commands.find((command) => command.name === name)?.action ?? name.replace(' ', '.');
+    const its = judge.riskOf(effect);
+    if (its === 'routine' || its === 'disruptive' || its === 'destructive')
+      return { action: effect, risk: its } as const;
+    return refuse(file, `${one.says}: ${name} is no command that changes something`);
+  });
+  if (actions.length === 0) return judge.decide(asked);
+  const guest = { ...(one.guest ?? oneGuest.parse({})), cluster, type: 'lxc', actions, sizes: one.sizes } as const;
+  const target = { kind: 'guest', id: String(guest.vmid), name: guest.name, vmid: guest.vmid } as const;
+  const plan = { cluster, target, guests: [guest], risks: one.risks.map((code) => ({ code, says: '' })) };
+  return judge.decideAll(asked, aspectsOf(plan, { action, risk }, false)).verdict;
 }
+
+/** Released tests describe a restore in place by its danger alone. */
+function effectsOf({ also, risks }: Case, action: string): readonly string[] {
+  const replaces = risks.includes('replaces-guest') && action.endsWith('.restore');
+  return replaces ? [...also, action.replace('.restore', '.destroy')] : also;
+}
+
+/** Released tests may name these shipped policies, whose work others do now. */
+const SUCCESSORS: Readonly<Record<string, string>> = {
+  'common.replaces-typed': 'common.destroys-typed',
+  'strict.replaces': 'strict.destructive',
+};
 
 function about(one: Case, cluster: string, commands: TestingParts['commands']): Resource {
   if (one.request) {
-    const { by: requester, asks, person } = one.request;
+    const { by: requester, asks, person, guests } = one.request;
     const { action = asks, risk = 'disruptive' } = commands.find(({ name }) => name === asks) ?? {};
-    return { type: 'Request', cluster, id: 'r', requester, command: asks, action, risk, person };
+    return {
+      type: 'Request',
+      cluster,
+      id: 'r',
+      requester,
+      command: asks,
+      action,
+      risk: one.request.risk ?? risk,
+      person,
+      guests,
+    };
   }
   if (!one.guest) return { type: 'Cluster', cluster };
   const { pool, ...guest } = one.guest;
@@ -141,7 +185,8 @@ function against(one: Case, { answer, needs, policies, why }: Verdict): string |
   if (got !== one.expect) return `expected ${one.expect}, got ${told}`;
   if (one.needs && [...one.needs].sort().join('\n') !== [...missing].sort().join('\n'))
     return `expected to need ${one.needs.join('; ')}, got ${told}`;
-  if (one.by !== undefined && !policies.includes(one.by)) return `expected ${one.by} to decide, got ${told}`;
+  if (one.by !== undefined && !policies.includes(SUCCESSORS[one.by] ?? one.by))
+    return `expected ${one.by} to decide, got ${told}`;
   return undefined;
 }
 

@@ -109,6 +109,8 @@ export interface ChangedGuest {
   readonly node: string;
   readonly tags: readonly string[];
   readonly pool?: string;
+  /** The pool that the plan puts it into. */
+  readonly joins?: string;
   /** It is `unknown` where the configuration cannot be read, as on a node that is off. */
   readonly protected: boolean | 'unknown';
   /** The MAC address of net0: another guest under the same number has another one. */

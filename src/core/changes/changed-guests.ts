@@ -46,7 +46,7 @@ export function changedGuest(
   more: readonly GuestAction[],
 ): ChangedGuest {
   const { vmid, type, name, node, pool } = guest;
-  const actions = [...changes.flatMap((change) => actionsOf(change, type)), ...more];
+  const actions = [...changes.flatMap((change) => actionsOf(change, guest)), ...more];
   return {
     cluster,
     vmid,
@@ -55,8 +55,9 @@ export function changedGuest(
     node,
     tags: (detail ?? guest).tags.toSorted(),
     pool,
+    joins: changes.map((change) => (change.kind === 'join-backup-job' ? change.pool : undefined)).find(Boolean),
     protected: detail?.protection ?? 'unknown',
-    identity: detail?.mac,
+    identity: detail?.mac ?? detail?.networks.find(({ mac }) => mac)?.mac,
     actions: eachOnce(actions),
   };
 }
@@ -67,23 +68,27 @@ const eachOnce = (actions: readonly GuestAction[]): readonly GuestAction[] =>
     risk: highestRisk('routine', same),
   }));
 
-/** What a run does to a guest of its own making is part of making it. Only what a check has found is asked about besides. */
+/**
+ * What a run does to a guest of its own making is part of making it. Besides what a check has found, only the ways into
+ * it are asked about. A restored copy holds the data of its original, so it counts as one of that pool and those tags.
+ */
 export function newGuest(
   { cluster, target }: Plan,
-  { vmid, type, node }: ChangeOf<'create'>,
+  { vmid, type, node, given }: ChangeOf<'create'>,
+  changes: readonly GuestChange[],
   more: readonly GuestAction[],
 ): ChangedGuest {
-  const { name, tags = [], pool } = target;
+  const waysIn = changes.filter(({ kind }) => kind === 'access' || kind === 'web');
   return {
     cluster,
     vmid,
     type,
-    name,
+    name: given['hostname'] ?? given['name'] ?? target.name,
     node,
-    tags,
-    pool,
-    protected: target.protected ?? false,
+    tags: target.tags ?? [],
+    pool: given['pool'] ?? target.pool,
+    protected: target.protected === true,
     isNew: true,
-    actions: eachOnce(more),
+    actions: eachOnce([...waysIn.flatMap((change) => actionsOf(change, { type, status: 'stopped' })), ...more]),
   };
 }

@@ -8,6 +8,7 @@ import { type Change, type ChangedGuest, type GuestChange, isGuestChange } from 
 import { changedGuest, newGuest, type ReadGuest, readGuests } from './changed-guests.ts';
 import type { Check, CheckContext, Findings } from './check.ts';
 import { changesOf } from './of-step.ts';
+import { askedSizes } from './sizes.ts';
 
 /** The only way to a plan: the command's own, then every check that its changes call for. It throws the first refusal. */
 export async function checkedPlan(
@@ -106,14 +107,14 @@ async function guestsHere(
     findings.flatMap(({ actions = [] }) => actions),
     ({ guest }) => guest.vmid,
   );
+  const byGuest = Map.groupBy(changes.filter(isGuestChange), ({ vmid }) => vmid);
   const made = changes
     .filter((change) => change.kind === 'create')
-    .map((change) => newGuest(plan, change, found.get(change.vmid) ?? []));
+    .map((change) => newGuest(plan, change, byGuest.get(change.vmid) ?? [], found.get(change.vmid) ?? []));
   const vmids = new Set([...existing(changes), ...found.keys()]).difference(new Set(madeBy(changes)));
   // The target counts even where no step names it, like the original of a restored copy.
   if (plan.target.vmid !== undefined && !madeBy(changes).includes(plan.target.vmid)) vmids.add(plan.target.vmid);
   const read = await readGuests(vmids, everything);
-  const byGuest = Map.groupBy(changes.filter(isGuestChange), ({ vmid }) => vmid);
   const changed = [...vmids]
     .sort((a, b) => a - b)
     .flatMap((vmid) => {
@@ -122,7 +123,11 @@ async function guestsHere(
       const known = read.get(vmid) ?? (more[0] && { guest: more[0].guest, detail: undefined });
       return known ? [changedGuest(plan.cluster, known, byGuest.get(vmid) ?? [], more)] : [];
     });
-  return [...changed, ...made];
+  const sized = [...changed, ...made].map(async (guest) => ({
+    ...guest,
+    sizes: await askedSizes(byGuest.get(guest.vmid) ?? [], read.get(guest.vmid)?.detail, everything),
+  }));
+  return Promise.all(sized);
 }
 
 /** Ending somebody's access reaches into every cluster. */

@@ -182,6 +182,7 @@ export function fromConfig(config: Config): GuestSetup {
     memory: memoryOf(config),
     swap: numberOf(config['swap']),
     processors: processorsOf(config),
+    sockets: numberOf(config['sockets']),
     features: config['features'],
     ...cpuTypeOf(config),
     ...devicesOf(entries),

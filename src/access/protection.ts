@@ -1,0 +1,14 @@
+import { readGuests } from '../core/changes/changed-guests.ts';
+import type { ClusterReader, Guest } from '../core/cluster.ts';
+
+/**
+ * The same guests, each with whether it is protected where that can be read. It costs a question for each guest, so it
+ * is done only for a site whose policies look at it.
+ */
+export async function withProtection(guests: readonly Guest[], reader: ClusterReader): Promise<readonly Guest[]> {
+  const read = await readGuests(new Set(guests.map(({ vmid }) => vmid)), reader);
+  return guests.map((guest) => {
+    const detail = read.get(guest.vmid)?.detail;
+    return detail ? { ...guest, protection: detail.protection } : guest;
+  });
+}
