@@ -99,6 +99,9 @@ const sentences: readonly (readonly [RegExp, FailureKind, string])[] = [
 
 const slow = 'opening the backup takes more than 25 s: ask again in a minute';
 
+/** Of the conflicts, those that say that the wanted state may hold already. */
+const soAlready = /already (exists|defined|running|used|a pool member|at specified size)|(CT|VM) \d+ not running/;
+
 const rootOnly = /only root|root@pam/i;
 
 function kindOf(message: string): readonly [FailureKind, string] | undefined {
@@ -108,6 +111,12 @@ function kindOf(message: string): readonly [FailureKind, string] | undefined {
 
 /** Turns an answer that is not a success into one of our failures. */
 export function refused(attempt: Attempt, answer: Refusal): Failure {
+  const found = refusalOf(attempt, answer);
+  const isNeedless = isWrite(attempt) && (found.kind === 'not-found' || soAlready.test(found.why));
+  return isNeedless ? { ...found, needless: true } : found;
+}
+
+function refusalOf(attempt: Attempt, answer: Refusal): Failure {
   const message = scrub(messageOf(answer), attempt) || `HTTP ${answer.status}`;
   const given = parametersOf(answer.body);
   const parameters =

@@ -1,6 +1,7 @@
 import type { Clock } from '../../src/core/clock.ts';
 import type { ClusterConnection } from '../../src/core/cluster.ts';
 import { Client, type ProxmoxEvent, type Timings } from './client.ts';
+import { guestNow, wasDestroyed } from './guest-now.ts';
 import { RawReader } from './raw-reader.ts';
 import { View } from './reader.ts';
 import { type Patience, usualPatience } from './tasks.ts';
@@ -35,6 +36,10 @@ export function connectProxmox(options: ProxmoxOptions): ClusterConnection {
     look: (endpoint, wish) => looker.look(endpoint, wish),
     lookEverywhere: (endpoint) => looker.lookEverywhere(endpoint),
     writer: new ClusterWriter(client, options.clock, { ...usualPatience, ...options.patience }),
+    lookout: {
+      now: (expected) => guestNow(client, expected),
+      wasDestroyed: (spot, since) => wasDestroyed(client, spot, { intentAt: since, now: options.clock.now() }),
+    },
     close: () => client.close(),
   };
 }

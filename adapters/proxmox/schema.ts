@@ -268,6 +268,7 @@ export const GuestStatus = z.object({
   disk: number,
   maxdisk: number,
   uptime: number,
+  pid: number,
   ha: z.object({ managed: flag, state: text }).nullish().catch(undefined),
 });
 

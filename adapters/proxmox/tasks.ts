@@ -6,6 +6,7 @@ import type { Asker } from './client.ts';
 import { reads } from './endpoints.ts';
 import { MigrationLog } from './migration-log.ts';
 import { count, readAs, TaskLog, TaskStatus, Tasks } from './schema.ts';
+import { TaskFindings, withoutEnvironment } from './task-findings.ts';
 
 /** Milliseconds. */
 export interface Patience {
@@ -44,20 +45,15 @@ export async function followTask(
   upid: string,
   onLog?: (line: string) => void,
 ): Promise<TaskEnd> {
-  const { node, type } = needUpid(upid);
-  const moving = /^(vz|q)migrate$/.test(type) ? new MigrationLog() : undefined;
-  const log = new LogReader(client, node, upid, onLog, moving);
+  const { node } = needUpid(upid);
+  const log = new LogReader(client, upid, onLog);
   let pause = patience.first;
   let silentSince: number | undefined;
   for (;;) {
     try {
       const state = await taskState(client, upid, node);
       silentSince = undefined;
-      if (!state.running) {
-        const lines = await log.finish();
-        const result = moving?.result();
-        return { ...ended(state.exit, lines), ...(result === undefined ? {} : { result }) };
-      }
+      if (!state.running) return await log.finish(state.exit);
       if (onLog) await log.tell();
     } catch (error) {
       if (silentSince === undefined) onLog?.(`${node} does not answer; waiting for it`);
@@ -70,10 +66,9 @@ export async function followTask(
   }
 }
 
-function ended(exit: string, log: readonly string[]): TaskEnd {
-  const warnings = Number(/^WARNINGS: (\d+)$/.exec(exit)?.[1] ?? 0);
-  return { ok: succeeded(exit), warnings, exit, killed: wasKilled(exit), log };
-}
+/** How a task ended whose exit status is known already. */
+export const endOf = (client: Asker, upid: string, exit: string): Promise<TaskEnd> =>
+  new LogReader(client, upid).finish(exit);
 
 /** The node may come back, and a task just started may not be known yet (400 `no such task`). */
 const passing = (error: unknown) =>
@@ -107,16 +102,18 @@ class LogReader {
   readonly #upid: string;
   readonly #onLog: ((line: string) => void) | undefined;
   readonly #moving: MigrationLog | undefined;
+  readonly #findings = new TaskFindings();
   #next = 0;
   #total = 0;
   #tail: string[] = [];
 
-  constructor(client: Asker, node: string, upid: string, onLog?: (line: string) => void, moving?: MigrationLog) {
+  constructor(client: Asker, upid: string, onLog?: (line: string) => void) {
+    const { node, type } = needUpid(upid);
     this.#client = client;
     this.#node = node;
     this.#upid = upid;
     this.#onLog = onLog;
-    this.#moving = moving;
+    this.#moving = /^(vz|q)migrate$/.test(type) ? new MigrationLog() : undefined;
   }
 
   /** News for the listener; what cannot be read now is read at the end, which also says so. */
@@ -132,8 +129,24 @@ class LogReader {
     for (let page = 0; page < pagesPerLook; page++) if ((await this.#page()) < pageLines) return;
   }
 
-  /** The result is known already, so a log that cannot be read costs only the log. */
-  async finish(): Promise<readonly string[]> {
+  async finish(exit: string): Promise<TaskEnd> {
+    const unread = await this.#readToEnd();
+    const ok = succeeded(exit);
+    const result = this.#moving?.result();
+    return {
+      ok,
+      warnings: Number(/^WARNINGS: (\d+)$/.exec(exit)?.[1] ?? 0),
+      exit,
+      killed: wasKilled(exit),
+      log: [...this.#tail, ...unread],
+      warned: this.#findings.warnings,
+      cause: ok ? [] : [...this.#findings.cause(exit), ...unread],
+      ...(result === undefined ? {} : { result }),
+    };
+  }
+
+  /** The result is known already, so a log that cannot be read costs only the log: a line then says so. */
+  async #readToEnd(): Promise<readonly string[]> {
     try {
       await this.#catchUp();
       if (this.#total > this.#next) {
@@ -142,17 +155,20 @@ class LogReader {
       }
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      return [...this.#tail, `(the log could not be read: ${error.failure.why})`];
+      return [`(the log could not be read: ${error.failure.why})`];
     }
-    return this.#tail;
+    return [];
   }
 
   async #page(): Promise<number> {
     const lines = await this.#lines(this.#next, pageLines);
     this.#next += lines.length;
     this.#tail = [...this.#tail, ...lines].slice(-tailLines);
-    if (this.#onLog) for (const line of lines) this.#onLog(line);
-    for (const line of lines) this.#moving?.hear(line);
+    for (const line of lines) {
+      this.#onLog?.(line);
+      this.#moving?.hear(line);
+      this.#findings.hear(line);
+    }
     return lines.length;
   }
 
@@ -163,14 +179,8 @@ class LogReader {
     // Nothing logged is one line `no content`.
     this.#total = count(total);
     const empty = rows.length === 1 && rows[0]?.t === 'no content' && this.#total <= 1;
-    return empty ? [] : rows.map((row) => (row.t ?? '').slice(0, 1_000));
+    return empty ? [] : rows.map((row) => withoutEnvironment((row.t ?? '').slice(0, 1_000)));
   }
-}
-
-/** What a task said at its end, without the line that repeats how it ended. */
-export async function lastLines(client: Asker, upid: string, node: string, exit: string): Promise<readonly string[]> {
-  const lines = await new LogReader(client, node, upid).finish();
-  return lines.filter((line) => line !== `TASK ERROR: ${exit}`).slice(-3);
 }
 
 /** A task of ours: same token, right guest, begun no earlier than `sinceMs` (our clock, skew already taken off). */

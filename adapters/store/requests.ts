@@ -96,20 +96,33 @@ export async function end(tx: Tx, request: string, to: RequestState, patch: Move
     await tx.deleteFrom('slots').where('request', '=', request).where('name', 'like', 'lock:%').execute();
 }
 
-/** All or none. Throws {@link Taken}. */
-export async function lock(tx: Tx, request: string, locks: readonly string[]): Promise<void> {
+/** A lock that was taken from a request is remembered under this name, for as long as it would have held it. */
+const lostPrefix = (request: string): string => `lock:lost:${request}:`;
+
+export async function lostLocks(db: Kysely<Tables>, request: string): Promise<readonly string[]> {
+  const prefix = lostPrefix(request);
+  const rows = await db.selectFrom('slots').select('name').where('request', '=', request).execute();
+  return rows.flatMap(({ name }) => (name.startsWith(prefix) ? [name.slice(prefix.length)] : []));
+}
+
+/** All or none, but for those that it has lost. Throws {@link Taken}. */
+export async function lock(tx: Tx, request: string, locks: readonly string[], from: readonly string[]): Promise<void> {
   const state = await stateOf(tx, request);
   // Withdrawn or sent back in the meantime: nothing would release what is taken now, and no run begins anyway.
   if (!state || !MAY_LOCK.includes(state)) return;
-  for (const one of [...locks].sort()) {
+  const lost = await lostLocks(tx, request);
+  for (const one of locks.filter((each) => !lost.includes(each)).sort()) {
     const name = `lock:${one}`;
-    await tx
-      .insertInto('slots')
-      .values({ name, request })
-      .onConflict((c) => c.doNothing())
-      .execute();
     const holder = await holderOf(tx, name);
-    if (holder !== undefined && holder !== request) throw new Taken(name, holder);
+    if (holder === request) continue;
+    if (holder !== undefined && !from.includes(holder)) throw new Taken(name, holder);
+    if (holder !== undefined)
+      await tx
+        .updateTable('slots')
+        .set({ name: `${lostPrefix(holder)}${one}` })
+        .where('name', '=', name)
+        .execute();
+    await tx.insertInto('slots').values({ name, request }).execute();
   }
 }
 

@@ -190,14 +190,18 @@ export class SqlStore implements Store {
     return this.#asLeader((tx) => requests.move(tx, request, from, to, patch), audit);
   }
 
-  async lock(request: string, locks: readonly string[]): Promise<string | undefined> {
+  async lock(request: string, locks: readonly string[], from: readonly string[] = []): Promise<string | undefined> {
     return this.#asLeader(async (tx) => {
-      await requests.lock(tx, request, locks);
+      await requests.lock(tx, request, locks, from);
       return undefined;
     }).catch((error: unknown) => {
       if (error instanceof Taken) return error.by;
       throw error;
     });
+  }
+
+  lostLocks(request: string) {
+    return requests.lostLocks(this.#db, request);
   }
 
   steps(request: string) {

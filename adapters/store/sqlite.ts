@@ -2,7 +2,7 @@ import { chmodSync, existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { DatabaseSync, type SQLInputValue, type StatementSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
-import { Kysely, type SqliteDatabase, SqliteDialect } from 'kysely';
+import { Kysely, type SqliteDatabase, SqliteDialect, type SqliteStatement } from 'kysely';
 import { Failed, fail } from '../../src/core/failure.ts';
 import type { Tables } from './schema.ts';
 
@@ -14,6 +14,13 @@ const BUSY = 5;
 
 /** Statements kept ready at most; the bot has about a hundred. */
 const KEPT = 300;
+
+const NOTHING_TO_DO: SqliteStatement = {
+  reader: false,
+  all: () => [],
+  run: () => ({ changes: 0, lastInsertRowid: 0 }),
+  iterate: () => [].values(),
+};
 
 /** node:sqlite in the shape Kysely's SQLite dialect wants. */
 function shape(db: DatabaseSync): SqliteDatabase {
@@ -32,6 +39,8 @@ function shape(db: DatabaseSync): SqliteDatabase {
   return {
     close: () => db.close(),
     prepare(text) {
+      // On a full disk SQLite rolls back by itself. A second rollback would fail, and its error would hide that cause.
+      if (text === 'rollback' && !db.isTransaction) return NOTHING_TO_DO;
       const { statement, reader } = ready(text);
       const values = (parameters: readonly unknown[]) =>
         parameters.map((p) => (p === undefined ? null : p)) as SQLInputValue[];

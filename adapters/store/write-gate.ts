@@ -68,11 +68,20 @@ export class WriteGate {
   }
 
   /** For what any process may write. */
-  transaction<T>(work: (tx: Tx) => Promise<T>, db = this.#db): Promise<T> {
-    return db.transaction().execute(async (tx) => {
-      if (this.#fence || this.#joined) await limitHanging(tx);
-      return work(tx);
-    });
+  async transaction<T>(work: (tx: Tx) => Promise<T>, db = this.#db): Promise<T> {
+    let cause: unknown;
+    try {
+      return await db.transaction().execute(async (tx) => {
+        if (this.#fence || this.#joined) await limitHanging(tx);
+        return work(tx).catch((error: unknown) => {
+          cause = error;
+          throw error;
+        });
+      });
+    } catch (error) {
+      // When PostgreSQL is gone the rollback fails too, and its error says less.
+      throw cause ?? error;
+    }
   }
 
   /** Leader and owners queue behind the lock of one row, so that what a verb has read still holds when it writes. */

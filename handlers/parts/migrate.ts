@@ -62,7 +62,8 @@ function preview(plan: Plan): Card {
 }
 
 function result(type: GuestType, plan: Plan, run: RunRecord): Card {
-  const { running, replica } = plan.intent;
+  const { replica } = plan.intent;
+  const running = plan.intent['running'] && !migrationResult(run.steps[0]?.result).stopped;
   const [from, to] = [intentText(plan, 'from'), intentText(plan, 'to')];
   const what = `${plan.target.id} ${plan.target.name}`;
   return resultCard(`Moved: ${what} ${running ? 'runs' : 'is'} on ${to}${running ? '' : ', switched off'}`, run, [

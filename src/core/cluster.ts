@@ -9,6 +9,7 @@ import type {
 } from './backups.ts';
 import type { Ceph } from './ceph.ts';
 import type { BackupSource, Effect } from './effects.ts';
+import type { GuestLookout } from './guest-now.ts';
 import type { Settings, StoredVolume } from './guest-settings.ts';
 import type { Guest, GuestDetail, GuestType, Snapshots, Volume } from './guests.ts';
 import type { HaHome, HaManager, HaService, HaSetup } from './ha.ts';
@@ -174,6 +175,7 @@ export interface ClusterConnection {
   /** The same of every address there is, all at once: what each node says of itself. Nobody is preferred afterwards. */
   lookEverywhere(endpoint: string): Promise<readonly Observation[]>;
   readonly writer: Cluster;
+  readonly lookout: GuestLookout;
   close(): Promise<void>;
 }
 
@@ -213,6 +215,10 @@ export interface TaskEnd {
   readonly killed: boolean;
   /** The last lines of the log. */
   readonly log: readonly string[];
+  /** The words of its warnings, line by line. */
+  readonly warned?: readonly string[];
+  /** Of a task that failed: the lines of its log that say why. */
+  readonly cause?: readonly string[];
   /** As of {@link Answer}. */
   readonly result?: Json;
 }

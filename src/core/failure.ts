@@ -34,12 +34,14 @@ export interface Failure {
   readonly sent?: Sent;
   /** HTTP-like status of the other side, for the log and for tests. */
   readonly status?: number;
+  /** Proxmox refused since there is nothing to do: it runs already, or what is to be removed is not there. */
+  readonly needless?: true;
   /** Per-parameter messages of Proxmox. */
   readonly parameters?: Readonly<Record<string, string>>;
 }
 
 export type FailureText = Pick<Failure, 'what' | 'why' | 'next'> &
-  Partial<Pick<Failure, 'sent' | 'status' | 'parameters'>>;
+  Partial<Pick<Failure, 'sent' | 'status' | 'needless' | 'parameters'>>;
 
 export function failure(kind: FailureKind, text: FailureText): Failure {
   return { kind, ...text };

@@ -44,6 +44,8 @@ export interface GuestSetup {
   readonly description: string;
   /** MAC of net0, upper case; the guest's identity as long as it lives. */
   readonly mac?: string;
+  /** What a VM's firmware reports as its serial number. */
+  readonly uuid?: string;
   readonly networks: readonly NetworkCard[];
   readonly volumes: readonly Volume[];
   /** The volume that holds the memory of a VM that hibernates, or of a snapshot. */

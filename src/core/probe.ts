@@ -184,6 +184,8 @@ export interface ProbeAnswer {
   readonly silent?: boolean;
   /** Not so yet, but Proxmox is still at it: HA has the order, or the copy runs. */
   readonly underWay?: boolean;
+  /** It is so, but not quite as people expect: this goes on the result card. */
+  readonly warning?: string;
   /** Proxmox took the order and has given up; this is what its own attempt ended with. */
   readonly gaveUp?: string;
 }

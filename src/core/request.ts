@@ -128,6 +128,15 @@ export interface StepRecord {
   readonly sent: number;
 }
 
+/** The note of a step ends with its warnings, one in a line and marked as in the logs of Proxmox. */
+const WARNING = 'WARN: ';
+
+export const withWarnings = (note: string, warnings: readonly string[]): string =>
+  [note, ...warnings.flatMap((warning) => warning.split('\n')).map((line) => `${WARNING}${line}`)].join('\n');
+
+export const warningsOf = ({ note }: Pick<StepRecord, 'note'>): readonly string[] =>
+  note.split('\n').flatMap((line) => (line.startsWith(WARNING) ? [line.slice(WARNING.length)] : []));
+
 /** One link of the audit chain. `hash` covers every other field but the seal, and the hash before it. */
 export interface AuditEntry {
   readonly seq: number;

@@ -76,9 +76,10 @@ export interface Store extends IncidentRows, MonitoringRows {
 
   /**
    * (leader) Takes the plan's locks for a request that is approved or under way, and nothing for any other; names
-   * the request that holds one of them otherwise.
+   * the request that holds one of them otherwise. The requests in `from` lose theirs to it, and never get them back.
    */
-  lock(request: string, locks: readonly string[]): Promise<string | undefined>;
+  lock(request: string, locks: readonly string[], from?: readonly string[]): Promise<string | undefined>;
+  lostLocks(request: string): Promise<readonly string[]>;
   steps(request: string): Promise<readonly StoredStep[]>;
   /** (leader) Writes a step row whole. */
   writeStep(step: StoredStep, audit: readonly NewAudit[]): Promise<void>;

@@ -3,7 +3,7 @@ import type { Card } from '../core/card.ts';
 import type { Answered } from '../core/command.ts';
 import { wayBack } from '../core/plan.ts';
 import { planned } from '../core/plan-title.ts';
-import type { RequestRecord, RunRecord, StepRecord } from '../core/request.ts';
+import { type RequestRecord, type RunRecord, type StepRecord, warningsOf } from '../core/request.ts';
 import { duration } from '../core/text/format.ts';
 import { said } from '../core/text/said.ts';
 import { quoted } from './denial.ts';
@@ -38,7 +38,7 @@ function approvedCard(request: RequestRecord, scene: CardScene): Card {
     ...card,
     title: `Approved, ${request.note ? 'not started yet' : 'starts now'}: ${planned(request.plan)}`,
     tone: 'busy',
-    lines: [...(request.note ? [sentence(request.note)] : []), ...(card.lines ?? [])],
+    lines: [...(request.note ? request.note.split('\n').map(sentence) : []), ...(card.lines ?? [])],
     // Only while it waits for another run is there time to change one's mind.
     ...(request.note
       ? { actions: [{ ref: buttonRef(request.id, 'withdraw', request.fingerprint), label: 'Cancel request' }] }
@@ -122,7 +122,30 @@ function doneCard(request: RequestRecord, scene: CardScene): Answered {
     title: `Done: ${planned(request.plan)}`,
     tone: 'good' as const,
   };
-  return { ...card, footer: footer(request, scene) };
+  const warnings = warningLines(request, scene.steps);
+  if (warnings.length === 0) return { ...card, footer: footer(request, scene) };
+  return {
+    ...card,
+    title: `${card.title}, with WARNINGS`,
+    tone: card.tone === 'bad' ? 'bad' : 'warning',
+    lines: [...warnings, ...(card.lines ?? [])],
+    footer: footer(request, scene),
+  };
+}
+
+const MOST_WARNINGS = 12;
+
+/** Of the steps that were done and stay. Where a run has several, each warning says of which it is. */
+function warningLines({ plan }: RequestRecord, steps: readonly StepRecord[]): readonly string[] {
+  const lines = steps
+    .filter(({ state }) => state === 'done')
+    .flatMap((step) => {
+      const [first, ...others] = warningsOf(step);
+      const heading = plan.steps.length > 1 ? `Warning (${step.says})` : 'Warning';
+      return first === undefined ? [] : [`${heading}: ${first}`, ...others];
+    });
+  const more = lines.length - MOST_WARNINGS;
+  return more > 1 ? [...lines.slice(0, MOST_WARNINGS), `… and ${more} more lines, in the thread`] : lines;
 }
 
 /** What to type on a node, and everything else that is still there. */
@@ -136,7 +159,9 @@ function failedCard(request: RequestRecord, scene: CardScene): Card {
   const { code, onlyLooks, rest } = leftOf(request);
   const stay = new Set(scene.steps.flatMap(({ name, state }) => (['pending', 'undone'].includes(state) ? [] : [name])));
   const isEach = request.plan.steps.some(({ alone, name }) => alone && stay.has(name));
-  const isUndone = scene.steps.some(({ state }) => state === 'undone');
+  const isUndone = scene.steps.some(
+    ({ name, state }) => state === 'undone' || (state === 'done' && name.startsWith('undo:')),
+  );
   const isStopped = request.note.startsWith('stopped on request');
   const begun = new Set(scene.steps.filter(({ state }) => state !== 'pending').map(({ name }) => name));
   const open = isStopped && isEach ? request.plan.steps.filter(({ name }) => !begun.has(name)) : [];
@@ -166,6 +191,7 @@ function failedCard(request: RequestRecord, scene: CardScene): Card {
     lines: [
       ...request.note.split('\n').map(sentence),
       ...end,
+      ...warningLines(request, scene.steps),
       ...(open.length > 0 ? [`Not begun: ${open.map(({ says }) => says).join('; ')}`] : []),
       ...(code.length > 0 ? [onlyLooks ? 'To see what happened:' : 'To clear it:'] : []),
     ],
@@ -185,6 +211,7 @@ function unknownCard(request: RequestRecord, scene: CardScene): Card {
     lines: [
       ...request.note.split('\n').map(sentence),
       ...rest,
+      ...warningLines(request, scene.steps),
       `Next: check ${what} in Proxmox, then close this: ${scene.root}run cancel id:${request.id}`,
       ...(request.plan.locks.length > 0 ? [`Until then, other changes to ${what} wait.`] : []),
     ],

@@ -13,6 +13,7 @@ import { calledKey, mirrorKey, requestKey } from '../messages/keys.ts';
 import { ANSWER, storedOffer, withButtons } from '../messages/notices.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import { approvalPlaces, calledPlaces, isDirect, placeKey } from '../messages/places.ts';
+import { HOLDING, laneOf, rivalLine, rivalsOf } from '../runs/queue.ts';
 import { approversOf } from './approvers.ts';
 import { requestCard } from './cards.ts';
 import { denialCard, isFreshDenial } from './denial.ts';
@@ -208,8 +209,16 @@ export class RequestMessages {
       steps,
       over: await hasEnded(request, this.#parts),
       stopping,
+      rivals: await this.#rivals(request),
       ...(log ? { log } : {}),
     };
+  }
+
+  /** In an emergency nobody should wonder whether an earlier run is in the way. */
+  async #rivals(request: RequestRecord): Promise<readonly string[]> {
+    if (request.state !== 'waiting' || laneOf(request) !== 'emergency') return [];
+    const begun = await this.#parts.store.requests({ states: HOLDING, cluster: request.cluster, limit: 500 });
+    return rivalsOf(request, begun).map((rival) => rivalLine(request, rival));
   }
 
   async #card(request: RequestRecord, scene: Scene, place: Place): Promise<Card> {

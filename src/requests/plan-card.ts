@@ -23,6 +23,8 @@ export interface CardScene {
   /** What policy says of it as it stands. */
   readonly verdict: Pick<Verdict, 'needs' | 'why'>;
   readonly steps: readonly StepRecord[];
+  /** What the card of an emergency says of other runs on its guest. */
+  readonly rivals?: readonly string[];
   /** A later run has ended what the result says. */
   readonly over?: boolean;
   /** Somebody asked a run to stop, and its step goes on to its end. */
@@ -50,6 +52,7 @@ export function planCard(request: RequestRecord, scene: CardScene): Card {
     ...preview,
     lines: [
       ...[...(preview.lines ?? []), ...risks].map((line: Text) => withWords(line, named)),
+      ...(scene.rivals ?? []),
       ...(isTold ? [] : [`Reason: ${reason}`]),
     ],
     ...(preview.code ? { code: preview.code.map(named) } : {}),

@@ -11,6 +11,7 @@ import { planned } from '../core/plan-title.ts';
 import type { Verdict } from '../core/policy.ts';
 import { type RequestRecord, stateInWords, type Vote } from '../core/request.ts';
 import type { NewAudit, Store } from '../core/store.ts';
+import { waitedInVain } from '../runs/queue.ts';
 import { buttonsOf, draftOf, refusedEntry, type Submitter, submittedEntries } from './draft.ts';
 import type { RequestMessages } from './messages.ts';
 import type { Override } from './override.ts';
@@ -295,7 +296,7 @@ export class Requests {
    */
   async outdated(request: RequestRecord): Promise<void> {
     if (request.actor.platform !== 'bot' || request.votes.length > 0)
-      return this.sendBack(request, request.votes, TOO_LATE);
+      return this.sendBack(request, request.votes, request.note === '' ? TOO_LATE : waitedInVain(request.note));
     const endedAt = this.#parts.clock.now();
     const note = 'another run was in its way for too long; the schedule asks again when it is due';
     await this.#parts.store.move(request.id, ['approved'], 'expired', { endedAt, note }, [

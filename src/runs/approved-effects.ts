@@ -12,6 +12,7 @@ import {
   type Plan,
   type Probe,
 } from '../core/plan.ts';
+import { revertsStep } from './settings-left.ts';
 
 /**
  * The writer a run gets: it does the effects of its approved plan and no others, with the named holes filled.
@@ -21,13 +22,15 @@ import {
 export function approvedWriter(writer: Cluster, plan: Plan, filling: Filling, by = ''): Cluster {
   const allowed = new Set<string>();
   for (const step of plan.steps) for (const { call } of [step, ...(step.undo ?? [])]) allowed.add(canonical(call));
+  const isApproved = (call: Effect): boolean =>
+    allowed.has(canonical(call)) || (isApiCall(call) && plan.steps.some((step) => revertsStep(call, step)));
   return {
     name: writer.name,
     followTask: (upid, onLog) => writer.followTask(upid, onLog),
     probe: async (probe, trace) =>
       writer.probe(filled(probe, filling, `probe ${probe.kind}`) as unknown as Probe, { ...trace, ...filling }),
     async send(call, onLog) {
-      if (writer.name !== plan.cluster || !allowed.has(canonical(call))) {
+      if (writer.name !== plan.cluster || !isApproved(call)) {
         fail('internal', {
           what: `${effectName(call)} was not done`,
           why: 'the approved plan does not hold this call',

@@ -1,4 +1,6 @@
 import { Failed } from '../core/failure.ts';
+import type { GuestLookout } from '../core/guest-now.ts';
+import type { Settings } from '../core/guest-settings.ts';
 import { canTurnBack, isNodeCall, MARKER, type PlannedStep, type UndoCall } from '../core/plan.ts';
 import type { RequestRecord, RequestState } from '../core/request.ts';
 import type { NewAudit, StoredStep } from '../core/store.ts';
@@ -7,20 +9,33 @@ import { linesByHand, madeBefore, staying } from './by-hand.ts';
 import { runWriter } from './effects.ts';
 import type { NotOurs, RunnerParts } from './parts.ts';
 import { hasWaited, sinceLastSign } from './pauses.ts';
+import { guestChanges, SameGuest } from './same-guest.ts';
+import { changedSettings, leftPending, revertOf, type SettingsChange, settingsChangeOf } from './settings-left.ts';
 import { groupsOf, type Numbered, sideBySide } from './side-by-side.ts';
 import { signature } from './signature.ts';
-import { performStep, type StepTools } from './step.ts';
+import { performStep, type StepTools, type StepWork, stopHere } from './step.ts';
 
 /** Undo rows are kept behind the plan's own steps. */
 const UNDO_FROM = 1000;
+/** Each step has ten of them. The last is for dropping what it left pending. */
+const undoRow = (n: number, k: number): number => UNDO_FROM + n * 10 + k;
+const REVERT = 9;
 
 type End = () => Promise<void>;
+
+/** Whether a step has left something of ours. */
+interface There {
+  readonly state: 'yes' | 'no' | 'unclear';
+  readonly evidence: string;
+}
 
 /** One run from wherever its journal stands to its end. */
 export class Run {
   readonly #parts: RunnerParts;
   readonly #request: RequestRecord;
   readonly #writer: StepTools['writer'];
+  readonly #lookout: GuestLookout;
+  readonly #sameGuest: SameGuest;
   readonly #signal: AbortSignal;
   readonly #cutOff: string | undefined;
   readonly #failed: string[] = [];
@@ -51,6 +66,8 @@ export class Run {
       yes.map(({ person }) => parts.side.nameOf(person)),
     );
     this.#writer = approvedWriter(runWriter(connection, id, parts), plan, { run: id, approvedAt }, by);
+    this.#lookout = connection.lookout;
+    this.#sameGuest = new SameGuest(request, connection.lookout, parts.clock, signal);
   }
 
   async finish(): Promise<void> {
@@ -92,8 +109,17 @@ export class Run {
     }
     const danger = await this.#mayRunTwice(n, planned);
     if (danger && !this.#begun(n)) return () => this.#startUndo(`${planned.name} was not done: ${danger}`);
-    const work = danger ? ({ ...planned, repeat: 'never' } as const) : planned;
-    const row = await this.#perform(n, planned.name, planned.says, work);
+    if (!this.#begun(n)) {
+      const objection = (await this.#overtaken(planned)) ?? (await this.#sameGuest.againstStep(n));
+      stopHere(this.#signal);
+      // The look may have waited for a node.
+      if (await this.#parts.store.stopAsked(this.#request.id)) return () => this.#startUndo('stopped on request');
+      if (objection !== undefined) await this.#refuse(n, planned, objection);
+    }
+    const repeat = danger ? 'never' : planned.repeat;
+    const againstRepeat = () => this.#againstRepeat(n, planned);
+    const row = await this.#perform(n, planned.name, planned.says, { ...planned, repeat, againstRepeat });
+    if (row.state === 'failed' && row.sent > 0) await this.#dropPending(n, planned);
     if (row.state === 'in-doubt' && !planned.alone) return () => this.#inDoubt(planned, row);
     if (row.state === 'done') return undefined;
     // Whoever answers in riddles, such as root of one container, must not keep a leaver in all the others.
@@ -101,6 +127,51 @@ export class Run {
     else if (!planned.alone) return () => this.#startUndo(`${planned.name} failed: ${row.note}`);
     else this.#failed.push(`${planned.says}: ${row.note}`);
     return undefined;
+  }
+
+  /** The step fails without its call. */
+  async #refuse(n: number, { name, says }: PlannedStep, note: string): Promise<void> {
+    const endedAt = this.#parts.clock.now();
+    await this.#write({ ...this.#freshRow(n, name, says), state: 'failed', note, endedAt }, 'result');
+  }
+
+  async #againstRepeat(n: number, planned: PlannedStep): Promise<string | undefined> {
+    const objection = await this.#againstMore(n, planned);
+    return (await this.#parts.store.stopAsked(this.#request.id)) ? 'the run was cancelled' : objection;
+  }
+
+  async #againstMore(n: number, planned: PlannedStep): Promise<string | undefined> {
+    return (await this.#overtaken(planned)) ?? this.#sameGuest.againstMore(n);
+  }
+
+  /** A recovery has taken the guest. Even an undo could harm now: a replication that is enabled again deletes newer data. */
+  async #overtaken(planned: PlannedStep): Promise<string | undefined> {
+    const { cluster, id } = this.#request;
+    const lost = await this.#parts.store.lostLocks(id);
+    if (lost.length === 0) return undefined;
+    const change = guestChanges(planned).find((one) => lost.includes(`guest/${one.cluster ?? cluster}/${one.vmid}`));
+    return change && `the node of guest ${change.vmid} failed, and its recovery has taken over`;
+  }
+
+  /** Pending settings take effect at the next start, when nobody thinks of this run any more. */
+  async #dropPending(n: number, planned: PlannedStep): Promise<void> {
+    const change = settingsChangeOf(planned);
+    const settings = change && (await this.#settingsNow(change));
+    if (!change || !settings || (await this.#againstMore(n, planned))) return;
+    const keys = leftPending(change, settings);
+    const at = undoRow(n, REVERT);
+    if (keys.length === 0 && !this.#begun(at)) return;
+    const { says, call, probe } = revertOf(change, keys);
+    await this.#perform(at, `undo:${planned.name}:revert`, says, { call, probe, repeat: 'refused', undoes: true });
+  }
+
+  async #settingsNow({ wanted }: SettingsChange): Promise<Settings | undefined> {
+    try {
+      return (await this.#lookout.now(wanted))?.settings;
+    } catch (error) {
+      if (error instanceof Failed) return undefined;
+      throw error;
+    }
   }
 
   /** What has begun is followed to its end, also when nothing more may begin. */
@@ -168,18 +239,13 @@ export class Run {
     );
   }
 
-  async #perform(n: number, name: string, says: string, work: Parameters<typeof performStep>[0]): Promise<StoredStep> {
+  #freshRow(n: number, name: string, says: string): StoredStep {
+    return { request: this.#request.id, n, name, says, state: 'pending', note: '', sent: 0, ours: false };
+  }
+
+  async #perform(n: number, name: string, says: string, work: StepWork): Promise<StoredStep> {
     const known = this.#rows.find((row) => row.n === n);
-    const fresh: StoredStep = {
-      request: this.#request.id,
-      n,
-      name,
-      says,
-      state: 'pending',
-      note: '',
-      sent: 0,
-      ours: false,
-    };
+    const fresh = this.#freshRow(n, name, says);
     const log: string[] = [];
     const row = await performStep(this.#cutOff ? { ...work, repeat: 'never' } : work, known ?? fresh, {
       writer: this.#writer,
@@ -187,6 +253,7 @@ export class Run {
       run: this.#request.id,
       signal: this.#signal,
       write: (step, kind) => this.#write(step, kind),
+      interruptions: (startedAt) => this.#sameGuest.interruptions(n, startedAt),
       onLog: (line) => {
         log.push(line);
         this.#parts.side.changed(this.#request.id, line).catch(this.#parts.onBroken);
@@ -263,16 +330,15 @@ export class Run {
   }
 
   /** Did this step leave something of ours? A finished step that was "so already" is not ours to take back. */
-  async #isThere(
-    planned: PlannedStep,
-    row: StoredStep,
-  ): Promise<{ readonly state: 'yes' | 'no' | 'unclear'; readonly evidence: string }> {
-    if (row.state === 'undone') return { state: 'no', evidence: '' };
+  async #isThere(planned: PlannedStep, row: StoredStep): Promise<There> {
+    if (row.state === 'undone' || (row.state === 'failed' && row.sent === 0)) return { state: 'no', evidence: '' };
     if (row.state === 'done' && row.ours && planned.probe.kind === 'book') return this.#stillNoted(planned, row);
     // A lost answer, and then it was so: by our first try, or by somebody else.
     if (row.state === 'done' && !row.ours && row.sent > 1 && isNodeCall(planned.call))
       return { state: 'unclear', evidence: `${row.note}; it may have been this run, and was not undone` };
     if (row.state === 'done') return { state: row.ours ? 'yes' : 'no', evidence: row.note };
+    const change = settingsChangeOf(planned);
+    if (change) return this.#settingsLeft(change, row);
     const seen = await this.#probe(planned.probe, row);
     // Accepted, but it did not come in time (HA takes its own): nothing takes that wish back.
     if (seen.state === 'absent' && row.ours && (planned.undo ?? []).length === 0)
@@ -289,9 +355,19 @@ export class Run {
     return { state: 'unclear', evidence: seen.evidence };
   }
 
+  /** A refused call may have set some of its values, and an accepted one others than those that were asked for. */
+  async #settingsLeft(change: SettingsChange, row: StoredStep): Promise<There> {
+    const settings = await this.#settingsNow(change);
+    if (!settings) return { state: 'unclear', evidence: 'its settings could not be read, and some may have changed' };
+    const changed = changedSettings(change, settings);
+    const evidence = changed.map(({ key, value }) => `${key} is now ${value || 'the default'}`).join(', ');
+    if (changed.length === 0) return { state: this.#begun(undoRow(row.n, 0)) ? 'yes' : 'no', evidence };
+    return { state: row.ours || changed.every(({ isWanted }) => isWanted) ? 'yes' : 'unclear', evidence };
+  }
+
   /** What was there before must not be put over what another run has written since. */
   async #stillNoted(planned: PlannedStep, row: StoredStep) {
-    if (this.#rows.some((other) => other.n === UNDO_FROM + row.n * 10 && other.state !== 'pending'))
+    if (this.#rows.some((other) => other.n === undoRow(row.n, 0) && other.state !== 'pending'))
       return { state: 'yes', evidence: 'its undo was begun' } as const;
     const seen = await this.#probe(planned.probe, row);
     return { state: seen.state === 'done' ? 'yes' : 'unclear', evidence: seen.evidence } as const;
@@ -301,7 +377,7 @@ export class Run {
   async #takeBack(n: number, planned: PlannedStep, undo: readonly UndoCall[]): Promise<string[]> {
     const byHand = linesByHand(planned, this.#request.id);
     for (const [k, call] of undo.entries()) {
-      const at = UNDO_FROM + n * 10 + k;
+      const at = undoRow(n, k);
       const name = `undo:${planned.name}:${k}`;
       const begun = this.#rows.find((row) => row.n === at && row.state !== 'pending');
       // Begun before a restart, its guest may be somebody else's by now; a destroy looks at the marker by itself.
@@ -315,10 +391,13 @@ export class Run {
         if (refusal) return [`${call.says}: ${begun ? 'not repeated' : 'not done'}, ${refusal.why}`, ...typed];
       }
       if (this.#cutOff && !begun) return [`${call.says}: not done, since ${this.#cutOff}`, ...byHand];
+      const againstRepeat = () => this.#againstMore(n, planned);
+      const objection = begun ? undefined : await againstRepeat();
+      if (objection !== undefined) return [`${call.says}: not done, ${objection}`];
       const { probe, settle } = call;
       const own = call.needsMarker ? ({ own: true } as const) : {};
       const work = { call: call.call, probe, repeat: 'refused', ...(settle ? { settle } : {}), ...own } as const;
-      const row = await this.#perform(at, name, call.says, work);
+      const row = await this.#perform(at, name, call.says, { ...work, undoes: true, againstRepeat });
       if (row.state !== 'done') return [`${call.says} did not work: ${row.note}`, ...byHand];
     }
     return [];

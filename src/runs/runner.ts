@@ -4,17 +4,16 @@ import { LostLead, type NewAudit } from '../core/store.ts';
 import { duration } from '../core/text/format.ts';
 import type { Absence } from './downtime.ts';
 import type { RunnerParts } from './parts.ts';
+import { type Admitted, HOLDING, laneOf, overtakes, rivalsOf, waitsForPlace, waitsForRun } from './queue.ts';
 import { Run } from './run.ts';
 import { Interrupted } from './step.ts';
 
-/** Runs at the same time; each holds connections and polls. */
-const MOST_RUNS = 8;
 const CHANGED = 'the stored plan is not the one that was approved: somebody changed the store. Check the audit';
 
 /** Runs approved requests, one at a time per guest, and resumes what an earlier process left. Never plans. */
 export class Runner {
   readonly #parts: RunnerParts;
-  readonly #running = new Map<string, Promise<void>>();
+  readonly #running = new Map<string, Admitted & { readonly ended: Promise<void> }>();
   readonly #stop = new AbortController();
   /** Runs begun before it were cut off for long. Known before the first `wake`. */
   absence: Absence | undefined;
@@ -33,7 +32,7 @@ export class Runner {
   /** Resolves when no run is under way. */
   async settled(): Promise<void> {
     await this.#waking;
-    while (this.#running.size > 0) await Promise.allSettled([...this.#running.values()]);
+    while (this.#running.size > 0) await Promise.allSettled([...this.#running.values()].map(({ ended }) => ended));
   }
 
   /** Stops between looks; what is under way is in the journal. */
@@ -44,20 +43,48 @@ export class Runner {
 
   async #startReady(): Promise<void> {
     if (this.#stop.signal.aborted) return;
-    const { store, cluster, leaves } = this.#parts;
+    const { store, clock, cluster, leaves } = this.#parts;
     const ready = await store.requests({ states: ['running', 'undoing', 'approved'], cluster, limit: 200 });
     for (const request of [...ready].reverse()) {
-      if (leaves?.(request.cluster) || this.#running.has(request.id) || this.#running.size >= MOST_RUNS) continue;
-      const holder = await this.#parts.store.lock(request.id, request.plan.locks);
-      if (holder !== undefined) {
-        await this.#note(request, `waits for run ${holder} on the same guest`);
+      if (leaves?.(request.cluster) || this.#running.has(request.id)) continue;
+      const lane = laneOf(request);
+      // What an earlier process has begun goes on in any case.
+      const isNew = request.state === 'approved';
+      const full = isNew ? waitsForPlace(lane, [...this.#running.values()], clock.now()) : undefined;
+      const waits = full ?? (await this.#waitsForLock(request, lane === 'emergency' && isNew));
+      if (waits !== undefined) {
+        await this.#note(request, waits);
         continue;
       }
       // The list may be older than the end of this run, or than a last check that sent it back.
-      const now = await this.#parts.store.request(request.id);
+      const now = await store.request(request.id);
       if (now?.state !== request.state) continue;
-      this.#running.set(request.id, this.#go(now));
+      this.#running.set(request.id, { lane, since: clock.now(), ended: this.#go(now) });
     }
+  }
+
+  /** Takes its locks, or says for whom it waits. An emergency takes those of others only after its last check. */
+  async #waitsForLock(request: RequestRecord, isEmergency: boolean): Promise<string | undefined> {
+    const { store } = this.#parts;
+    const id = await store.lock(request.id, request.plan.locks);
+    if (id === undefined) return undefined;
+    const rivals = await this.#rivals(request);
+    const holder = rivals.find((rival) => rival.id === id);
+    if (!holder) return `waits for run ${id}`;
+    if (!isEmergency || !overtakes(request, holder)) return waitsForRun(request, holder);
+    const other = rivals.find((rival) => HOLDING.includes(rival.state) && !overtakes(request, rival));
+    return other && waitsForRun(request, other);
+  }
+
+  async #rivals(request: RequestRecord): Promise<readonly RequestRecord[]> {
+    return rivalsOf(request, await this.#parts.store.requests({ states: ['approved', ...HOLDING], limit: 500 }));
+  }
+
+  /** Resolves whether it has them all. */
+  async #takeLocks(request: RequestRecord): Promise<boolean> {
+    const rivals = laneOf(request) === 'emergency' ? await this.#rivals(request) : [];
+    const overtaken = rivals.filter((rival) => overtakes(request, rival)).map(({ id }) => id);
+    return (await this.#parts.store.lock(request.id, request.plan.locks, overtaken)) === undefined;
   }
 
   async #note(request: RequestRecord, note: string): Promise<void> {
@@ -134,7 +161,7 @@ export class Runner {
     const entry = (kind: string, body: NewAudit['body']): NewAudit => ({ at, id: request.id, kind, who: 'bot', body });
     if (check.go) {
       // Sent back and approved again meanwhile, it has lost its guest, perhaps to another run.
-      if ((await store.lock(request.id, request.plan.locks)) !== undefined) return false;
+      if (!(await this.#takeLocks(request))) return false;
       const moved = await store.move(request.id, ['approved'], 'running', { startedAt: at, note: '' }, [
         entry('run', { fingerprint: request.fingerprint }),
       ]);

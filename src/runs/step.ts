@@ -1,13 +1,15 @@
 import type { Clock } from '../core/clock.ts';
-import type { Answer, Cluster, ProbeAnswer, Trace } from '../core/cluster.ts';
+import type { Answer, Cluster, ProbeAnswer, TaskEnd, Trace } from '../core/cluster.ts';
 import { Failed, type Failure } from '../core/failure.ts';
 import { type Effect, isNodeCall, type Probe } from '../core/plan.ts';
+import { withWarnings } from '../core/request.ts';
 import type { StoredStep } from '../core/store.ts';
 
 /**
  * One journaled call. Order on disk: intent, effect, result. A call whose answer is lost is in doubt exactly as
  * after a crash: probe; done → go on; absent → repeat only where Proxmox itself refuses a second one; anything
- * unclear waits for a person. What a step may do is only what its plan holds.
+ * unclear waits for a person. A call that became a task is not repeated: somebody may have stopped that task on purpose.
+ * What a step may do is only what its plan holds.
  */
 export interface StepWork {
   readonly call: Effect;
@@ -17,6 +19,10 @@ export interface StepWork {
   readonly otherwise?: string;
   /** It is for a guest that this run has made. */
   readonly own?: true;
+  /** It takes an earlier step back. */
+  readonly undoes?: true;
+  /** Why the call may not be sent once more, such as a cancel. */
+  readonly againstRepeat?: () => Promise<string | undefined>;
 }
 
 export interface StepTools {
@@ -27,6 +33,8 @@ export interface StepTools {
   /** Commits the row and its audit entry in one transaction. */
   write(row: StoredStep, kind: string): Promise<void>;
   onLog(line: string): void;
+  /** What a step that began then, and failed, has done to running guests. */
+  interruptions?(startedAt: number): Promise<readonly string[]>;
 }
 
 /** Thrown when the bot stops while a step is under way; the journal holds what the next process needs. */
@@ -35,6 +43,10 @@ export class Interrupted extends Error {
 }
 
 const GOES_ON = 'the bot stops; the next start goes on from here';
+
+export function stopHere(signal: AbortSignal): void {
+  if (signal.aborted) throw new Interrupted(GOES_ON);
+}
 
 /** Waits between looks after a lost answer, milliseconds: two minutes in all. */
 const LOOKS = [100, 400, 1000, 2000, 3000, 5000, 8000, 10_000, 15_000, 15_000, 20_000, 20_000, 20_000] as const;
@@ -73,6 +85,10 @@ const STATE_PROBES: readonly Probe['kind'][] = [
   'book',
 ];
 
+/** The other probes say "done" of a task, which may be that of an earlier run. */
+const isAboutState = ({ kind }: Probe): boolean =>
+  STATE_PROBES.includes(kind) || kind === 'guest-gone' || kind === 'snapshot-gone';
+
 /** Brings the step to done, failed or in-doubt and resolves its final row. Resumes from whatever state the row is in. */
 export async function performStep(work: StepWork, row: StoredStep, tools: StepTools): Promise<StoredStep> {
   return new Step(work, row, tools).perform();
@@ -82,6 +98,10 @@ class Step {
   readonly #work: StepWork;
   readonly #tools: StepTools;
   #row: StoredStep;
+  /** They go into the note of a step that ends well. */
+  #warnings: readonly string[] = [];
+  /** How its task ended, once that was seen. */
+  #taskEnd: TaskEnd | undefined;
 
   constructor(work: StepWork, row: StoredStep, tools: StepTools) {
     this.#work = work;
@@ -108,13 +128,22 @@ class Step {
     return this.#row;
   }
 
-  #end(state: 'done' | 'failed' | 'in-doubt', note: string, ours: boolean): Promise<StoredStep> {
+  async #end(state: 'done' | 'failed' | 'in-doubt', why: string, ours: boolean): Promise<StoredStep> {
+    const interruptions = state === 'failed' ? await this.#interruptions() : [];
+    const note = withWarnings([why, ...interruptions].join('\n'), state === 'done' ? this.#warnings : []);
     return this.#save({ state, note, ours, endedAt: this.#tools.clock.now() }, 'result');
+  }
+
+  /** Only a task interrupts a guest. */
+  async #interruptions(): Promise<readonly string[]> {
+    const hadTask = this.#row.upid !== undefined || this.#taskEnd !== undefined;
+    return (hadTask && (await this.#tools.interruptions?.(this.#trace.intentAt))) || [];
   }
 
   async #send(): Promise<StoredStep> {
     this.#stopHere();
     const startedAt = this.#row.startedAt ?? this.#tools.clock.now();
+    this.#taskEnd = undefined;
     await this.#save({ state: 'intent', sent: this.#row.sent + 1, startedAt, upid: undefined }, 'intent');
     let answer: Answer;
     try {
@@ -149,20 +178,40 @@ class Step {
     return this.#settle(`was so already: ${says}`, seen?.state === 'done');
   }
 
-  /** The other side said no. After a repeat that can mean that the first try got through; before, that it is so already. */
+  /** The other side said no. */
   async #refused(failure: Failure): Promise<StoredStep> {
     if (await this.#backupEnded(failure.why)) return this.#send();
-    const byNode = isNodeCall(this.#work.call);
-    // A helper answers yes to what is so already, so its no is one.
-    if (byNode && this.#row.sent === 1) return this.#end('failed', this.#refusal(failure), false);
+    if (this.#row.sent > 1) return this.#repeatRefused(failure);
+    if (!this.#mayBeSoAlready(failure)) return this.#end('failed', this.#refusal(failure), false);
+    const seen = await this.#look(this.#work.probe);
+    if (seen.state === 'done' && isAboutState(this.#work.probe))
+      return this.#settle(`was so already: ${seen.evidence}`, false);
+    if (this.#isSo(seen)) return this.#end('done', `was so already: ${seen.evidence}`, false);
+    return this.#end('failed', words(failure), false);
+  }
+
+  /** That can mean that the first try got through. */
+  async #repeatRefused(failure: Failure): Promise<StoredStep> {
     const seen = await this.#look(this.#work.probe);
     if (seen.state === 'done' || (seen.state === 'running' && seen.upid)) return this.#believe(seen, words(failure));
-    if (seen.state === 'already' && !byNode && STATE_PROBES.includes(this.#work.probe.kind))
+    if (this.#isSo(seen) && this.#mayBeSoAlready(failure))
       return this.#end('done', `was so already: ${seen.evidence}`, false);
     // Not so now, but the lost first call may still come: after a lost answer Proxmox may begin the work at any later time.
-    if ((seen.state === 'unknown' || seen.state === 'absent') && this.#row.sent > 1)
-      return this.#recover(words(failure));
+    if (seen.state === 'unknown' || seen.state === 'absent') return this.#recover(words(failure));
     return this.#end('failed', words(failure), false);
+  }
+
+  /** A refusal is a failure whatever a probe sees, unless it says itself that there is nothing to do. */
+  #mayBeSoAlready({ needless }: Failure): boolean {
+    const { call, probe, undoes } = this.#work;
+    // A helper answers yes to what is so already, and Proxmox shows a setting that it has refused as pending.
+    if (isNodeCall(call) || probe.kind === 'guest-settings') return false;
+    // An undo has also nothing to do where what it would take back is not there.
+    return needless === true || undoes === true;
+  }
+
+  #isSo({ state }: ProbeAnswer): boolean {
+    return state === 'already' && STATE_PROBES.includes(this.#work.probe.kind);
   }
 
   /** A node's own refusal knows what helps; one of the API mostly repeats what was asked. */
@@ -171,53 +220,81 @@ class Step {
   }
 
   async #follow(upid: string): Promise<StoredStep> {
+    let end: TaskEnd;
     try {
-      const end = await this.#unlessStopped(this.#tools.writer.followTask(upid, (line) => this.#tellLog(line)));
-      this.#stopHere();
-      if (end.killed) return this.#recover(`the task was killed: ${end.exit}`);
-      // The log of a task ends with what it ended with.
-      const log = end.log.filter((line) => line !== `TASK ERROR: ${end.exit}`);
-      if (!end.ok) return this.#taskFailed([end.exit, ...log.slice(-3)].join('\n'));
-      if (end.result !== undefined) this.#row = { ...this.#row, result: end.result };
-      return this.#settle(end.exit);
+      end = await this.#awaitTask(upid);
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      this.#stopHere();
       return this.#recover(words(error.failure));
+    }
+    if (end.killed) return this.#recover(whyFailed(end));
+    return end.ok ? this.#settle(end.exit) : this.#taskFailed(whyFailed(end));
+  }
+
+  /** Keeps how it ended, and what its log tells. */
+  async #awaitTask(upid: string): Promise<TaskEnd> {
+    const following = this.#tools.writer.followTask(upid, (line) => this.#tellLog(line));
+    const end = await this.#unlessStopped(following).finally(() => this.#stopHere());
+    this.#taskEnd = end;
+    this.#warnings = taskWarnings(end);
+    if (end.ok && end.result !== undefined) this.#row = { ...this.#row, result: end.result };
+    return end;
+  }
+
+  /** A probe may find a task that nobody has followed. Undefined: there is none, or its node does not tell. */
+  async #endOfTask({ upid }: ProbeAnswer): Promise<TaskEnd | undefined> {
+    if (this.#taskEnd || upid === undefined) return this.#taskEnd;
+    try {
+      return await this.#awaitTask(upid);
+    } catch (error) {
+      if (error instanceof Failed) return undefined;
+      throw error;
     }
   }
 
   /** Some calls are refused only in their task: after a repeat that can mean that the first try got through. */
   async #taskFailed(note: string): Promise<StoredStep> {
-    const { probe, repeat } = this.#work;
-    if (await this.#backupEnded(note)) return this.#send();
-    if (repeat === 'refused' && REPLICATING.test(note) && this.#row.sent < MOST_SENDS) {
-      this.#tools.onLog('waiting for its replication to end');
-      await this.#tools.clock.wait(REPLICATING_WAIT, this.#tools.signal);
-      return this.#send();
-    }
+    const { probe } = this.#work;
+    if ((await this.#backupEnded(note)) || (await this.#replicationEnded(note))) return this.#send();
     // A move can end with "migration problems" although the guest runs on the other node.
     const tells = ['guest-running', 'guest-moved', 'guest-replaced'].includes(probe.kind);
     const seen = this.#row.sent > 1 || tells ? await this.#look(probe) : undefined;
     if (probe.kind === 'guest-replaced' && seen) return this.#end('failed', `${seen.evidence}\n${note}`, false);
-    if (seen?.state === 'done') return this.#settle(seen.evidence);
+    if (seen?.state === 'unknown' && this.#row.sent > 1) return this.#recover(note);
     // Somebody was faster: of VMs only the task says that they run already.
-    if (seen?.state === 'already' && this.#row.sent === 1) return this.#end('done', `is so: ${seen.evidence}`, false);
-    if (this.#row.sent === 1) return this.#end('failed', note, false);
-    if (seen?.state === 'unknown') return this.#recover(note);
-    return this.#end('failed', note, false);
+    const isSo = seen?.state === 'already' && this.#row.sent === 1;
+    if (seen?.state !== 'done' && !isSo) return this.#end('failed', note, false);
+    this.#warnings = [`its task ended with an error: ${note}`];
+    return isSo ? this.#end('done', `is so: ${seen.evidence}`, false) : this.#settle(seen.evidence);
   }
 
   /** Refused before anything was done, so this try does not count. */
   async #backupEnded(note: string): Promise<boolean> {
-    const { clock, onLog, signal } = this.#tools;
-    const waited = clock.now() - (this.#row.startedAt ?? 0);
-    if (!this.#work.own || !BACKED_UP.test(note) || waited > LONGEST_BACKUP) return false;
-    onLog('waiting for a backup of it to end');
-    await clock.wait(BACKED_UP_WAIT, signal);
-    this.#stopHere();
+    const waited = this.#tools.clock.now() - (this.#row.startedAt ?? 0);
+    if (!this.#work.own || !BACKED_UP.test(exitIn(note)) || waited > LONGEST_BACKUP) return false;
+    if (!(await this.#waitsToRepeat('waiting for a backup of it to end', BACKED_UP_WAIT))) return false;
     this.#row = { ...this.#row, sent: this.#row.sent - 1 };
     return true;
+  }
+
+  /** The task has ended, but by itself and before it touched the guest: nobody has stopped it. */
+  async #replicationEnded(note: string): Promise<boolean> {
+    if (!this.#isRepeatable() || !REPLICATING.test(exitIn(note))) return false;
+    return this.#waitsToRepeat('waiting for its replication to end', REPLICATING_WAIT);
+  }
+
+  /** Resolves whether the call may still be sent after the wait. */
+  async #waitsToRepeat(says: string, ms: number): Promise<boolean> {
+    const { clock, onLog, signal } = this.#tools;
+    if (await this.#work.againstRepeat?.()) return false;
+    onLog(says);
+    await clock.wait(ms, signal);
+    this.#stopHere();
+    return (await this.#work.againstRepeat?.()) === undefined;
+  }
+
+  #isRepeatable(): boolean {
+    return this.#work.repeat === 'refused' && this.#row.sent < MOST_SENDS;
   }
 
   #tellLog(line: string): void {
@@ -250,6 +327,7 @@ class Step {
     const until = clock.now() + settle.seconds * 1000;
     for (;;) {
       const seen = await this.#look(settle.probe);
+      if (seen.warning !== undefined) this.#warnings = [...this.#warnings, seen.warning];
       if (seen.state === 'done' || seen.state === 'already') return this.#end('done', note, ours);
       if (seen.gaveUp !== undefined) return this.#taskFailed(seen.gaveUp);
       if (clock.now() >= until) return this.#tooSlow(seen, settle.seconds, ours);
@@ -271,6 +349,7 @@ class Step {
   async #recover(reason: string): Promise<StoredStep> {
     let absent = 0;
     let last = '';
+    let objection: string | undefined;
     for (const wait of this.#waits()) {
       await this.#tools.clock.wait(wait, this.#tools.signal);
       this.#stopHere();
@@ -282,9 +361,27 @@ class Step {
       if (seen.state === 'unknown') continue;
       if (!open) return this.#believe(seen, reason);
       if (absent < ABSENT_LOOKS) continue;
-      if (this.#work.repeat === 'refused' && this.#row.sent < MOST_SENDS) return this.#send();
+      if (this.#row.upid !== undefined || seen.upid !== undefined) {
+        const ended = await this.#notSoAfterTask(seen);
+        if (ended) return ended;
+      } else if (this.#isRepeatable() && objection === undefined) {
+        objection = await this.#work.againstRepeat?.();
+        if (objection === undefined) return this.#send();
+      }
     }
-    return this.#end('in-doubt', `${reason}. Checked since then: ${last}. It may still take effect`, false);
+    const unsent = objection === undefined ? '' : `. It was not sent again: ${objection}`;
+    return this.#end('in-doubt', `${reason}. Checked since then: ${last}${unsent}. It may still take effect`, false);
+  }
+
+  /** Proxmox got the call, and it has not come true. Undefined: that does not settle it, and the looks go on. */
+  async #notSoAfterTask(seen: ProbeAnswer): Promise<StoredStep | undefined> {
+    const isKnown = this.#taskEnd !== undefined;
+    const end = await this.#endOfTask(seen);
+    // After a killed task that must not run twice, such as a backup or a rollback, a person looks.
+    if (!end || (end.killed && this.#work.repeat === 'never') || (end.ok && !this.#work.settle)) return undefined;
+    if (this.#row.upid === undefined) await this.#save({ upid: seen.upid }, 'task');
+    if (end.ok) return this.#settle(end.exit);
+    return isKnown || end.killed ? this.#end('failed', whyFailed(end), false) : this.#taskFailed(whyFailed(end));
   }
 
   *#waits(): Generator<number> {
@@ -296,16 +393,19 @@ class Step {
   }
 
   async #believe(seen: ProbeAnswer, reason: string): Promise<StoredStep> {
+    // The task of a lost answer has its warnings and its cause too.
+    const isOurs = seen.state === 'done' || seen.state === 'partial';
+    const end = isOurs ? await this.#endOfTask(seen) : undefined;
     if (seen.state === 'done') return this.#settle(seen.evidence);
     if (seen.state === 'running' && seen.upid) {
       await this.#save({ upid: seen.upid }, 'task');
       return this.#follow(seen.upid);
     }
-    if (seen.state === 'already' && STATE_PROBES.includes(this.#work.probe.kind))
-      return this.#end('done', `is so: ${seen.evidence}`, false);
+    if (this.#isSo(seen)) return this.#end('done', `is so: ${seen.evidence}`, false);
     if (seen.state === 'running')
       return this.#end('in-doubt', `${reason}. Checked since then: ${seen.evidence}`, false);
-    return this.#end('failed', `${reason}. Checked since then: ${seen.evidence}`, false);
+    const why = end && !end.ok ? whyFailed(end) : reason;
+    return this.#end('failed', `${why}. Checked since then: ${seen.evidence}`, false);
   }
 
   async #look(probe: Probe): Promise<ProbeAnswer> {
@@ -320,10 +420,24 @@ class Step {
   }
 
   #stopHere(): void {
-    if (this.#tools.signal.aborted) throw new Interrupted(GOES_ON);
+    stopHere(this.#tools.signal);
   }
 }
 
 function words(failure: Failure): string {
   return failure.why;
+}
+
+/** The exit status comes first, and then what the log says of the cause. */
+function whyFailed({ cause = [], exit, killed }: TaskEnd): string {
+  return killed ? `the task was killed: ${exit}` : [exit, ...cause].join('\n');
+}
+
+const exitIn = (note: string): string => note.split('\n', 1)[0] ?? '';
+
+/** They count where the step ends well all the same. */
+function taskWarnings(end: TaskEnd): readonly string[] {
+  if (!end.ok) return [whyFailed(end)];
+  if (end.warnings === 0) return [];
+  return end.warned?.length ? end.warned : [`its task ended with ${end.exit}: read its log in Proxmox`];
 }

@@ -6,7 +6,8 @@ import type { Config } from '../../../src/core/pve/guest-config.ts';
 import { readUpid } from '../../../src/core/pve/upid.ts';
 import type { Asker } from '../client.ts';
 import { type Read, reads } from '../endpoints.ts';
-import { GuestConfig, GuestStatus, NextVmid, NodeTime, Resources, readAs } from '../schema.ts';
+import { GuestConfig, GuestStatus, NextVmid, NodeTime, Pending, Resources, readAs } from '../schema.ts';
+import { settingsFrom } from '../settings.ts';
 import { ourTasks, taskState } from '../tasks.ts';
 
 /** How far back a task may lie before our intent: rounding to seconds, or all we do not know of the node's clock. */
@@ -17,6 +18,8 @@ const unknownClockMs = 120_000;
 export interface Timed extends Trace {
   readonly now: number;
 }
+
+export type Since = Pick<Timed, 'intentAt' | 'now'>;
 
 /** The guest a probe asks about. */
 export interface Spot {
@@ -54,6 +57,11 @@ export const configOf = (client: Asker, { node, type, vmid }: Spot): Promise<Con
 export const statusAt = (client: Asker, { node, type, vmid }: Spot) =>
   unlessMissing(get(client, reads.guestStatus(node, type, vmid), GuestStatus));
 
+export async function settingsAt(client: Asker, { node, type, vmid }: Spot) {
+  const rows = await unlessMissing(get(client, reads.guestSettings(node, type, vmid), Pending));
+  return rows && settingsFrom(rows);
+}
+
 /** Where a guest is now, as far as our token may see. */
 export async function whereIs(client: Asker, vmid: number): Promise<Spot | undefined> {
   const rows = await get(client, reads.resources(), Resources);
@@ -73,7 +81,7 @@ export async function vmidTaken(client: Asker, vmid: number): Promise<boolean> {
 }
 
 /** The intent in the node's time: a task's start time is by the node's clock. */
-export async function sinceOn(client: Asker, node: string, trace: Timed): Promise<number> {
+export async function sinceOn(client: Asker, node: string, trace: Since): Promise<number> {
   try {
     const { time } = await get(client, reads.nodeTime(node), NodeTime);
     return trace.intentAt + (time * 1_000 - trace.now) - knownClockMs;

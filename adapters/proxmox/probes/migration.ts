@@ -1,10 +1,11 @@
 import type { ProbeAnswer } from '../../../src/core/cluster.ts';
 import type { Probe } from '../../../src/core/plan.ts';
-import { readUpid, succeeded } from '../../../src/core/pve/upid.ts';
+import { migrationResult } from '../../../src/core/pve/migration.ts';
+import { readUpid, succeeded, wasKilled } from '../../../src/core/pve/upid.ts';
 import type { Asker } from '../client.ts';
 import { guestWord } from '../endpoints.ts';
 import { statusOf } from '../guests.ts';
-import { lastLines, taskState, tasksOf } from '../tasks.ts';
+import { endOf, taskState, tasksOf } from '../tasks.ts';
 import { answer, type OurTask, ourTask, type Spot, statusAt, type Timed, unlessSilent, wherever } from './lookups.ts';
 
 type Asked = Extract<Probe, { readonly kind: 'guest-moved' }>;
@@ -25,9 +26,29 @@ export async function guestMoved(client: Asker, wanted: Asked, trace: Timed): Pr
   if (found?.spot.type !== wanted.type)
     return answer('unknown', `${guestWord(wanted.type, wanted.vmid)} is not to be found on any node`, task?.upid);
   const seen = judge(wanted, found, task);
+  if (task && succeeded(task.exit) && hasArrivedStopped(wanted, found))
+    return arrivedStopped(client, seen, found, task);
   if (seen.state !== 'absent' || seen.underWay || !found.seen.ha?.managed) return seen;
   const gaveUp = await unlessSilent(haGaveUp(client, wanted, own, trace));
   return gaveUp === undefined ? seen : { ...seen, gaveUp };
+}
+
+/** Neither Proxmox nor HA is going to start it, so there is nothing to wait for. */
+function hasArrivedStopped({ running, target }: Asked, { seen, spot }: Found): boolean {
+  const staysOff = !seen.ha?.managed || seen.ha.state === 'stopped' || seen.ha.state === 'disabled';
+  return running && spot.node === target && seen.status === 'stopped' && seen.lock !== 'migrate' && staysOff;
+}
+
+/** Proxmox moves a guest as it finds it. Only the log tells whether it still ran then. */
+async function arrivedStopped(client: Asker, seen: ProbeAnswer, { spot }: Found, task: OurTask): Promise<ProbeAnswer> {
+  const guest = guestWord(spot.type, spot.vmid);
+  const { away } = migrationResult((await endOf(client, task.upid, task.exit)).result);
+  if (away !== undefined) return { ...seen, gaveUp: `${guest} has moved to ${spot.node}, and stopped there` };
+  return {
+    ...answer('done', seen.evidence, task.upid),
+    result: { stopped: true },
+    warning: `${guest} was stopped meanwhile. It has moved to ${spot.node}, and stays off.`,
+  };
 }
 
 /**
@@ -52,7 +73,9 @@ export async function failedMove(
     if (upid === undefined) return undefined;
     const { exit, running } = await taskState(client, upid, node);
     if (running) continue;
-    return succeeded(exit) ? undefined : [exit, ...(await lastLines(client, upid, node, exit))].join('\n');
+    if (succeeded(exit)) return undefined;
+    const { cause = [] } = await endOf(client, upid, exit);
+    return [exit, ...cause].join('\n');
   }
   return undefined;
 }
@@ -70,6 +93,9 @@ function judge({ target, running }: Asked, { spot, seen }: Found, task: OurTask 
   // HA is at it until it says otherwise, and starts what it has moved.
   if (ha !== undefined && ha !== 'error' && (there || down || /^(migrate|relocate)$/.test(ha)))
     return { ...answer('absent', evidence, task?.upid), underWay: true };
+  // Proxmox kills a task that takes more than 5 s to stop, and then nobody removes what it has copied (PVE 9.2).
+  if (task && wasKilled(task.exit) && !there)
+    return answer('partial', `${evidence}. Half a copy of its disks may be left on ${target}`, task.upid);
   // A restart that failed on either side, or a node that died with its work half done.
   return answer(there || down || lock ? 'partial' : 'absent', evidence, task?.upid);
 }

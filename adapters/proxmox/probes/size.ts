@@ -4,17 +4,10 @@ import type { Probe } from '../../../src/core/plan.ts';
 import { size } from '../../../src/core/text/format.ts';
 import type { Asker } from '../client.ts';
 import { guestWord, reads } from '../endpoints.ts';
-import { Content, Pending, readAs } from '../schema.ts';
-import { settingsFrom } from '../settings.ts';
-import { answer, configOf, ourTask, type Spot, type Timed, unlessMissing, wherever } from './lookups.ts';
+import { Content, readAs } from '../schema.ts';
+import { answer, configOf, ourTask, settingsAt, type Timed, wherever } from './lookups.ts';
 
 type Asked<K extends Probe['kind']> = Extract<Probe, { readonly kind: K }>;
-
-async function settingsAt(client: Asker, { node, type, vmid }: Spot) {
-  const read = reads.guestSettings(node, type, vmid);
-  const answered = await unlessMissing(client.get(read));
-  return answered && settingsFrom(readAs(Pending, answered.data, client.attempt(read)));
-}
 
 /** Who set them is not recorded. `result`: those that wait for the next start, which is no failure. */
 export async function guestSettings(client: Asker, wanted: Asked<'guest-settings'>): Promise<ProbeAnswer> {
@@ -26,7 +19,8 @@ export async function guestSettings(client: Asker, wanted: Asked<'guest-settings
   const evidence = `${guest} has ${keys.map((key) => `${key} ${settingOf(seen, key) ?? '(default)'}`).join(', ')}`;
   if (keys.some((key) => (settingOf(seen, key) ?? '') !== wanted.values[key])) return answer('absent', evidence);
   const waiting = keys.filter((key) => seen.get(key)?.next !== undefined);
-  return { ...answer('already', evidence), result: { waiting } };
+  // A value that Proxmox has refused is pending too, and only its answer tells the two apart.
+  return { ...answer('already', evidence), result: { waiting }, ...(waiting.length > 0 ? { again: true } : {}) };
 }
 
 /** As the storage has it: the size in the configuration is only a note, which anybody can change. */

@@ -93,7 +93,7 @@ export class Tasks {
       log: (line) => task.log.push(line),
       warn: (line) => {
         warnings++;
-        task.log.push(line);
+        task.log.push(...`WARN: ${line.replace(/^WARN: /, '')}`.split('\n'));
       },
       pass: (share, stage) => this.#pass(task, controls, share, stage, fault),
     };

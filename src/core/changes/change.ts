@@ -113,7 +113,7 @@ export interface ChangedGuest {
   readonly joins?: string;
   /** It is `unknown` where the configuration cannot be read, as on a node that is off. */
   readonly protected: boolean | 'unknown';
-  /** The MAC address of net0: another guest under the same number has another one. */
+  /** Mostly the MAC address of net0 (`identityOf`): another guest under the same number has another one. */
   readonly identity?: string;
   /** The run itself makes it. */
   readonly isNew?: true;

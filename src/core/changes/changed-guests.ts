@@ -2,6 +2,7 @@ import type { ClusterReader } from '../cluster.ts';
 import { Failed } from '../failure.ts';
 import type { Guest, GuestDetail } from '../guests.ts';
 import type { Plan } from '../plan.ts';
+import { identityOf } from '../pve/guest-config.ts';
 import { fewAtOnce } from '../slices.ts';
 import { actionsOf } from './actions.ts';
 import type { ChangedGuest, ChangeOf, GuestAction, GuestChange } from './change.ts';
@@ -57,7 +58,7 @@ export function changedGuest(
     pool,
     joins: changes.map((change) => (change.kind === 'join-backup-job' ? change.pool : undefined)).find(Boolean),
     protected: detail?.protection ?? 'unknown',
-    identity: detail?.mac ?? detail?.networks.find(({ mac }) => mac)?.mac,
+    identity: detail && identityOf(detail),
     actions: eachOnce(actions),
   };
 }

@@ -176,6 +176,7 @@ export function fromConfig(config: Config): GuestSetup {
     unprivileged: on(config['unprivileged']),
     description: (config['description'] ?? '').trimEnd(),
     mac: macOf(config),
+    ...uuidOf(config),
     networks: entries.filter(([key]) => /^net\d+$/.test(key)).map(([key]) => network(key, config)),
     volumes: entries.filter(([key]) => volumeKey.test(key)).map(([key, value]) => volume(key, value)),
     vmstate: config['vmstate'],
@@ -191,6 +192,15 @@ export function fromConfig(config: Config): GuestSetup {
     digest: config['digest'] ?? '',
   };
 }
+
+function uuidOf(config: Config): Pick<GuestSetup, 'uuid'> {
+  const uuid = parts(config['smbios1'] ?? '')['uuid'];
+  return uuid ? { uuid } : {};
+}
+
+/** What tells a guest from a later one with the same number and name. A container without a network card has nothing. */
+export const identityOf = ({ mac, networks, uuid }: GuestSetup): string | undefined =>
+  mac ?? networks.find((card) => card.mac !== undefined)?.mac ?? uuid;
 
 /** Read with `;` since PVE 7.3, written with `;`, `,` or blanks. */
 export const tagsOf = (text: string | undefined): readonly string[] =>

@@ -37,14 +37,14 @@ export function migrateStep(guest: GuestRef, wanted: Migration): PlannedStep<Cal
     ...(managed
       ? { otherwise: `see why in Proxmox: Datacenter → HA, and journalctl -u pve-ha-crm on its master` }
       : {}),
-    // No disk is named to be cleared away: after half a move it may be the only one.
-    ...(running ? { byHand: [`Next: {root}${type === 'lxc' ? 'ct' : 'vm'} start vmid:${vmid}`] } : {}),
   };
 }
 
 /** What the log of a migration tells, kept with its step: seconds that the guest was away, and what was copied. */
 export interface MigrationResult {
   readonly away?: number;
+  /** It was to run on the target, but somebody had stopped it before it moved. */
+  readonly stopped?: true;
   readonly copied?: { readonly bytes: number; readonly seconds: number };
 }
 

@@ -7,6 +7,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { openStore, SqlStore } from '../../../adapters/store/index.ts';
 import { migrate } from '../../../adapters/store/migrations.ts';
 import type { Tables } from '../../../adapters/store/schema.ts';
+import { openSqlite } from '../../../adapters/store/sqlite.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import { LostLead } from '../../../src/core/store.ts';
 import { closedPort } from '../../fakes/closed-port.ts';
@@ -276,4 +277,13 @@ describe.skipIf(!postgres)('several bots on one PostgreSQL', () => {
     expect(failed).toBeInstanceOf(Failed);
     expect(JSON.stringify([String(failed), (failed as Error).stack])).not.toContain(postgres!.password);
   });
+});
+
+test('on a full disk a transaction fails with that cause, and not with its rollback', async () => {
+  const db = openSqlite(':memory:');
+  await sql`create table big (text)`.execute(db);
+  await sql`pragma max_page_count = 8`.execute(db);
+  const fills = db.transaction().execute((tx) => sql`insert into big values (zeroblob(1000000))`.execute(tx));
+  await expect(fills).rejects.toThrow('database or disk is full');
+  await db.destroy();
 });
