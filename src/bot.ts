@@ -22,6 +22,7 @@ import type { Notices } from './messages/notices.ts';
 import { Outbox } from './messages/outbox.ts';
 import { Poller } from './monitoring/poller.ts';
 import { serveWebhooks, type Webhooks } from './monitoring/webhooks.ts';
+import { Lapses } from './requests/lapses.ts';
 import type { RequestMessages } from './requests/messages.ts';
 import type { Override } from './requests/override.ts';
 import { type Planning, rootOf } from './requests/planning.ts';
@@ -64,6 +65,7 @@ export class Bot {
   readonly #readOnly: ReadOnly;
   readonly #override: Override;
   readonly #reminders: Reminders;
+  readonly #lapses: Lapses;
   readonly #anchors: AuditAnchors;
   readonly #secondFactor: SecondFactor;
   readonly #names: SeenNames;
@@ -106,6 +108,7 @@ export class Bot {
     this.#override = side.override;
     this.#alive = new Alive(store, clock);
     this.#reminders = new Reminders({ config, store, people, planning, messages, clock });
+    this.#lapses = new Lapses({ ...side, config, store, outbox, clock, log, onBroken });
     this.recheck = new LastCheck({ ...side, store, clock, log });
     const runs = this.#runnerSide(people, planning);
     const leader = this.#leaderSide(runs, notices);
@@ -291,6 +294,7 @@ export class Bot {
         await this.requests.expire();
         await this.requests.recount();
         await this.#reminders.tick();
+        this.#lapses.tick();
         await this.#override.tick();
         await this.runner.wake();
         this.automations.tick();
@@ -324,6 +328,7 @@ export class Bot {
     await this.automations.stop();
     await this.runner.stop();
     await this.#ticking;
+    await this.#lapses.settled();
     await this.incidents.settled();
     await this.#anchors.stop();
     this.outbox.stop();

@@ -34,6 +34,7 @@ export const reads = {
   resources: () => read('the guests and nodes', ['cluster', 'resources']),
   nextVmid: () => read('the next free vmid', ['cluster', 'nextid']),
   vmidFree: (vmid: number) => read(`whether vmid ${vmid} is free`, ['cluster', 'nextid'], { vmid }),
+  haManagerStatus: () => read('the state of the HA manager', ['cluster', 'ha', 'status', 'manager_status']),
   haStatus: () => read('the HA status', ['cluster', 'ha', 'status', 'current']),
   haResources: () => read('the guests under HA', ['cluster', 'ha', 'resources']),
   haRules: (): Read => ({ ...read('the HA rules', ['cluster', 'ha', 'rules']), only: 9 }),
@@ -65,6 +66,7 @@ export const reads = {
     ...read(`where ${guestWord('lxc', vmid)} can move`, ['nodes', node, 'lxc', vmid, 'migrate']),
     only: 9,
   }),
+  interfaces: (node: string) => read(`the interfaces of ${node}`, ['nodes', node, 'network']),
   storages: (node: string) => read(`the storages of ${node}`, ['nodes', node, 'storage']),
   storageConfig: () => read('how the storages are configured', ['storage']),
   content: (node: string, storage: string, content: 'vztmpl') =>

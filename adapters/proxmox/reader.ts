@@ -21,6 +21,7 @@ import type {
 } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
 import type { Settings } from '../../src/core/guest-settings.ts';
+import type { GuestSetup } from '../../src/core/guests.ts';
 import { perObject } from '../../src/core/per-object.ts';
 import { fromConfig, tagsOf } from '../../src/core/pve/guest-config.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
@@ -39,6 +40,9 @@ import { snapshotsFrom } from './snapshots.ts';
 import { stillAnswers } from './still-answers.ts';
 import { StorageReader } from './storage-reader.ts';
 import { nextVmid } from './vmids.ts';
+
+/** Proxmox reads one address of each family, and keeps other lines as they are: `post-up ip addr add 10.1.0.1/24 dev vmbr1`. */
+const FURTHER_ADDRESS = /(?:^address|\bip (?:-[46] )?a(?:ddr(?:ess)?)? add) +([\da-f.:]+)/i;
 
 /** All that is asked of a cluster. */
 export class View extends StorageReader implements ClusterReader {
@@ -183,6 +187,15 @@ export class View extends StorageReader implements ClusterReader {
     return objectionsFrom(await this.get(read(node, vmid), schema.MovePrecondition));
   }
 
+  async nodeAddresses(node: string): Promise<readonly string[]> {
+    const { name } = await this.named(node);
+    const rows = await this.get(reads.interfaces(name), schema.Interfaces);
+    return rows.flatMap(({ address, address6, options = [], options6 = [] }) => [
+      ...[address, address6].filter((one) => one !== undefined),
+      ...[...options, ...options6].flatMap((line) => FURTHER_ADDRESS.exec(line)?.[1] ?? []),
+    ]);
+  }
+
   async nextVmid(skip: ReadonlySet<number>, range?: readonly [number, number]): Promise<number> {
     const taken = new Set((await this.resources()).flatMap((row) => (row.vmid === undefined ? [] : [row.vmid])));
     const first = range?.[0] ?? (await this.get(reads.nextVmid(), schema.NextVmid));
@@ -240,6 +253,12 @@ export class View extends StorageReader implements ClusterReader {
     return setupFrom(resources, rules, groups, major);
   }
 
+  async haTakenFrom(): Promise<ReadonlyMap<string, string>> {
+    const { manager_status: status } = await this.get(reads.haManagerStatus(), schema.HaManagerStatus);
+    const services = Object.entries(status?.service_status ?? {});
+    return new Map(services.flatMap(([sid, { maintenance_node: node }]) => (node ? [[sid, node] as const] : [])));
+  }
+
   async haManager(): Promise<HaManager> {
     return managerFrom(await this.get(reads.haStatus(), schema.HaRows));
   }
@@ -291,6 +310,10 @@ export class View extends StorageReader implements ClusterReader {
 
   async canSnapshot({ node, type, vmid }: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<boolean> {
     return (await this.get(reads.canSnapshot(node, type, vmid), schema.Feature)).hasFeature;
+  }
+
+  async snapshotSetup({ node, type, vmid }: Pick<Guest, 'vmid' | 'node' | 'type'>, name: string): Promise<GuestSetup> {
+    return fromConfig(await this.get(reads.snapshotConfig(node, type, vmid, name), schema.GuestConfig));
   }
 
   async snapshotVolumes(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<readonly Volume[]> {

@@ -174,6 +174,9 @@ export const BackupFiles = z.array(z.object({ filepath: needText, type: text, si
 /** The text of a configuration file. */
 export const BackupConfig = needText;
 
+const lines = z.array(z.string()).optional().catch(undefined);
+export const Interfaces = z.array(z.object({ address: text, address6: text, options: lines, options6: lines }));
+
 export const Bridges = z.array(z.object({ iface: needText, type: text }));
 
 export const Vnets = z.array(z.object({ vnet: needText, zone: needText }));
@@ -243,6 +246,12 @@ export const HaRows = z.array(
     'armed-state': text,
   }),
 );
+
+export const HaManagerStatus = z.object({
+  manager_status: z
+    .object({ service_status: z.record(z.string(), z.object({ maintenance_node: text })).optional() })
+    .optional(),
+});
 
 export const HaResources = z.array(z.object({ sid: needText, group: text, failback: number }));
 

@@ -1,24 +1,37 @@
 import type { Check } from '../../src/core/changes/check.ts';
 import { diskLimit } from './disk-limit.ts';
 import { disksThere } from './disks-there.ts';
+import { emptiedNode } from './emptied-node.ts';
 import { fileAccess } from './file-access.ts';
 import { fileCopies } from './file-copies.ts';
+import { gateway } from './gateway.ts';
+import { haState } from './ha-state.ts';
+import { leavesGateway } from './leaves-gateway.ts';
 import { lock } from './lock.ts';
+import { nodeBusy } from './node-busy.ts';
+import { nodeMissed } from './node-missed.ts';
 import { nodeOnline } from './node-online.ts';
+import { nodeSpare } from './node-spare.ts';
 import { production } from './production.ts';
 import { quorum } from './quorum.ts';
 import { quorumMargin } from './quorum-margin.ts';
+import { sameAddress } from './same-address.ts';
 import { sizesFit } from './sizes-fit.ts';
 import { sizesForHa } from './sizes-for-ha.ts';
 import { vmLayout } from './vm-layout.ts';
+import { wayIn } from './way-in.ts';
 
 /** What every plan passes, after its command has made it and again before its run. The first refusal is the one shown. */
 export const checks: readonly Check[] = [
   // Whether anything can be changed now.
   quorum,
+  nodeSpare,
+  nodeBusy,
+  nodeMissed,
   nodeOnline,
   lock,
   disksThere,
+  haState,
   production,
   quorumMargin,
 
@@ -29,12 +42,17 @@ export const checks: readonly Check[] = [
   diskLimit,
 
   // Whether a guest can run where it is put.
+  emptiedNode,
 
   // Who else depends on a guest or a node.
+  gateway,
+  leavesGateway,
+  wayIn,
 
   // Which data is lost, now or later.
 
   // What a restore leaves out, and which addresses meet.
+  sameAddress,
 
   // Who gets access.
   fileAccess,

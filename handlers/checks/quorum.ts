@@ -27,6 +27,7 @@ const KINDS = [
   'undo-file',
   'node-off',
   'node-emptied',
+  'node-returned',
   'maintenance',
 ] as const satisfies readonly Change['kind'][];
 

@@ -1,22 +1,20 @@
-import type { Card, Fact } from '../../src/core/card.ts';
+import type { Change } from '../../src/core/changes/change.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Plan, PlannedStep, Risk } from '../../src/core/plan.ts';
+import type { PlannedStep, Risk } from '../../src/core/plan.ts';
 import { migrateStep } from '../../src/core/pve/migration.ts';
-import { needsOf } from '../../src/core/pve/node-leaves.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
 import { shutdownStep } from '../../src/core/pve/operations.ts';
-import { DRAINS, drainSchema, readRecords } from '../../src/core/records-kept.ts';
-import { count } from '../../src/core/text/format.ts';
-import { intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { DRAINS } from '../../src/core/records-kept.ts';
 import { knownNode, online } from '../parts/checks.ts';
 import { keepsConnections } from '../parts/migration/plan.ts';
-import { besideOthers, meanwhile, paceOf, secondsToMove } from '../parts/migration/time.ts';
+import { besideOthers, meanwhile, secondsToMove } from '../parts/migration/time.ts';
 import { node, optional, silenceFor, untilTime } from '../parts/options.ts';
 import { onGuests } from '../parts/privileges.ts';
-import { offer, returnOffer } from './parts/drained.ts';
-import { copiesStop, down, type GuestsOn, guestsOn, nodesLock, noneBusy, noneUnclear } from './parts/guests-on.ts';
+import { type DrainIntent, drainPreview, drainResult } from './parts/drain-cards.ts';
+import { copiesStop, down, type GuestsOn, guestsOn, nodesLock, noneUnclear } from './parts/guests-on.ts';
+import { mustStayOn } from './parts/lapse.ts';
 import { maintenanceStep } from './parts/maintenance.ts';
 import { placed } from './parts/placed.ts';
 import type { Move, Stuck } from './parts/placement.ts';
@@ -37,28 +35,11 @@ export const nodeDrain = defineCommand({
   privileges: [onGuests('VM.Migrate', 'VM.PowerMgmt')],
   risk: 'disruptive',
   version: 1,
-  plan: (wanted, context) => plan(wanted, context),
-  preview,
+  plan: (wanted, context: PlanContext<DrainIntent>) => plan(wanted, context),
+  preview: drainPreview,
+  result: drainResult,
   until: 'node return',
-  result: (made, run) => {
-    const { name } = made.target;
-    if (run.over)
-      return {
-        ...resultCard(`In use again: ${name}, which was emptied before`, run, [
-          `Guests may run there: before it goes off, {root}node drain ${name}`,
-        ]),
-        tone: 'plain',
-      };
-    return {
-      ...resultCard(`Empty, may go off: ${name}`, run, [
-        'No guest runs there, and the other nodes can do without it.',
-        `Next: {root}node reboot ${name}, or {root}node shutdown ${name}`,
-        `Afterwards {root}node return ${name} brings its guests home.`,
-      ]),
-      facts: whereTo(made),
-      offers: [offer('Reboot', 'node reboot', name), offer('Shut down', 'node shutdown', name), returnOffer(name)],
-    };
-  },
+  watch: { shelf: DRAINS, look: ({ intent }, context) => mustStayOn(intent.node, context) },
 });
 
 interface Wanted {
@@ -68,7 +49,7 @@ interface Wanted {
   readonly down: boolean | undefined;
 }
 
-async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
+async function plan(wanted: Wanted, context: PlanContext<DrainIntent>): Promise<PlanBody<DrainIntent>> {
   const { reader, everything } = context;
   const nodes = await reader.nodes();
   const found = knownNode(nodes, wanted.node, `${wanted.node} was not emptied`);
@@ -77,19 +58,19 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
   const guards = [online(found, nodes, what)];
   const quiet = quietTime(wanted, context, what);
   await noneUnclear(context, what);
-  await spared(name, context, what);
   const here = await guestsOn(name, context);
-  noneBusy(here, what);
   const { moves, stuck, off, stay } = await placed(name, here, context);
   if (stuck.length > 0) mayShutDown(stuck, here, wanted.down ?? false, what);
   const steps = await leavingSteps(moves, stuck, off, context);
+  const byHa = moves.filter(({ pinned }) => pinned);
   const isHaUsed = (await everything.haServices()).some(({ requested }) => requested !== 'ignored');
-  if (isHaUsed && found.hastate !== 'maintenance') {
-    const left = { probe: { kind: 'node-empty', node: name, spare: false }, seconds: 120 + secondsFor(moves) } as const;
-    const step = await maintenanceStep(name, true, left, context, what);
-    steps.push({ ...step, alone: true, needs: needed(steps, off) });
+  const beginsMaintenance = isHaUsed && found.hastate !== 'maintenance';
+  if (beginsMaintenance) {
+    const step = await maintenanceStep(name, true, emptyOf(name, byHa, false), context, what);
+    steps.push({ ...step, alone: true, needs: needed(steps, off), causes: byHa.map(causedMove) });
   }
-  steps.push(await lastStep(name, needed(steps, off), context));
+  // Where the maintenance has begun before, HA is at its moves already.
+  steps.push(await lastStep(name, needed(steps, off), emptyOf(name, beginsMaintenance ? [] : byHa, true), context));
   if (quiet) steps.push(quietStep(name, quiet, context));
   const { running, stopped } = here;
   return {
@@ -98,11 +79,16 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
     title: `Empty node ${name}`,
     intent: {
       node: name,
-      moves: [...moves, ...off].map(({ guest, place, pinned }) => ({ vmid: guest.vmid, to: place.node, pinned })),
+      moves: [...moves, ...off].map(({ guest, place, pinned }) => ({
+        vmid: guest.vmid,
+        to: place.node,
+        pinned,
+        guest: here.named([guest]),
+      })),
       down: stuck.map(({ guest }) => guest.vmid),
       quiet: quiet?.says ?? null,
     },
-    guards: [...guards, { code: `spare:${name}`, says: `the other nodes can do without ${name}` }],
+    guards,
     observations: [
       ...[...moves, ...off].map((move) => ({ label: here.named([move.guest]), value: moveText(move) })),
       ...stay.map(({ guest, why }) => ({ label: here.named([guest]), value: `is off, and stays there: ${why}` })),
@@ -117,24 +103,6 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
       ...[...running, ...stopped].map(({ vmid }) => `guest/${reader.name}/${vmid}`),
     ],
   };
-}
-
-/** Not while another one is away: the rest must bear the loss of one more. */
-async function spared(name: string, { reader, everything, kept }: PlanContext, what: string): Promise<void> {
-  const [nodes, membership, ceph] = await Promise.all([everything.nodes(), reader.membership(), everything.ceph()]);
-  const [need] = needsOf(name, { nodes, membership, ceph });
-  if (need) {
-    const next = need.code === 'quorum' ? 'add a node or a QDevice first' : 'mend that first: one node at a time';
-    fail('conflict', { what, why: need.why, next });
-  }
-  const drains = await readRecords(kept, DRAINS, drainSchema);
-  const other = drains.find(({ cluster, node: drained }) => cluster === reader.name && drained !== name);
-  if (other)
-    fail('conflict', {
-      what,
-      why: `${other.node} was emptied before, and has not returned`,
-      next: `{root}node return node:${other.node}`,
-    });
 }
 
 function mayShutDown(stuck: readonly Stuck[], { named }: GuestsOn, isAllowed: boolean, what: string): void {
@@ -170,8 +138,21 @@ async function leavingSteps(
   ];
 }
 
-const secondsFor = (moves: readonly Move[]): number =>
-  moves.reduce((total, { place }) => total + secondsToMove(place, true), 0);
+const causedMove = ({ guest, place, unsure }: Move): Change => ({
+  kind: 'move',
+  vmid: guest.vmid,
+  running: true,
+  ...(unsure ? {} : { target: place.node }),
+});
+
+type Settle = NonNullable<PlannedStep['settle']>;
+
+/** It waits for as long as HA may need for the guests that it moves by itself. */
+function emptyOf(node: string, byHa: readonly Move[], spare: boolean): Settle {
+  const arrive = byHa.length > 0 ? { arrive: byHa.map(({ guest }) => guest.vmid) } : {};
+  const moving = byHa.reduce((total, { place }) => total + secondsToMove(place, true), 0);
+  return { probe: { kind: 'node-empty', node, spare, ...arrive }, seconds: (spare ? 60 : 120) + moving };
+}
 
 async function moveStep({ guest, managed, place }: Move, most: number, context: PlanContext): Promise<PlannedStep> {
   const running = guest.status !== 'stopped';
@@ -188,21 +169,26 @@ const shutStep = ({ guest }: Stuck): PlannedStep => ({
 });
 
 /** Only now is it known whether the node may go off. */
-async function lastStep(name: string, needs: readonly string[], context: PlanContext): Promise<PlannedStep> {
+async function lastStep(
+  name: string,
+  needs: readonly string[],
+  settle: Settle,
+  context: PlanContext,
+): Promise<PlannedStep> {
   const { kept, reader } = context;
   const key = `${reader.name}/${name}`;
   const value = { cluster: reader.name, node: name };
   const old = (await kept.entry(DRAINS, key))?.value ?? null;
   const { undo: _, ...step } = recordStep({ shelf: DRAINS, key, value }, old, {
     name: 'check',
-    says: `Checking whether ${name} is empty and may go off`,
+    says: `Checking whether ${name} is empty`,
   });
   return {
     ...step,
-    settle: { probe: { kind: 'node-empty', node: name, spare: true }, seconds: 60 },
-    otherwise: `leave ${name} on until that is mended`,
-    // A guest that is off may have failed to move.
-    stays: `No guest runs on ${name}, so it may go off. When it is back: {root}node return node:${name}`,
+    settle,
+    otherwise: `leave ${name} on, fix that, and ask again: {root}node drain node:${name}`,
+    // A guest that is off may have failed to move. Nobody keeps the card of such a run true, so it promises nothing.
+    stays: `No guest ran on ${name} when this ended. {root}node reboot and node shutdown check again whether it may go off. When it is back: {root}node return node:${name}`,
     alone: true,
     needs,
   };
@@ -229,25 +215,4 @@ function dangers(moves: readonly Move[], stuck: readonly Stuck[], { named }: Gue
     })),
     ...own,
   ];
-}
-
-/** The plan names its moves first, in this order. Where HA takes a guest when the maintenance begins, HA decides. */
-function whereTo({ intent, observations }: Plan): readonly Fact[] {
-  const moves = (Array.isArray(intent['moves']) ? intent['moves'] : []) as readonly { to: string; pinned: boolean }[];
-  return moves.map(({ pinned, to }, at) => ({
-    label: observations[at]?.label ?? '',
-    value: pinned ? 'moved by HA' : `now on ${to}`,
-  }));
-}
-
-function preview(made: Plan): Card {
-  const moves = Array.isArray(made.intent['moves']) ? made.intent['moves'].length : 0;
-  const quiet = made.intent['quiet'];
-  const [how, ...why] = paceOf(made, `Moves ${count(moves, 'guest')}`);
-  return previewCard(made, [
-    ...(moves > 0 ? [`${how} You can stop it at any time.`, ...why] : ['No guest has to move.']),
-    typeof quiet === 'string'
-      ? `While ${intentText(made, 'node')} is off, that raises no alarm ${quiet}. If it is still off then, it alarms.`
-      : 'When it goes off, that is posted as usual.',
-  ]);
 }

@@ -3,14 +3,16 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { SILENCES, silencesOf } from '../../src/core/incident.ts';
-import type { PlannedStep } from '../../src/core/plan.ts';
+import type { Plan, PlannedStep } from '../../src/core/plan.ts';
 import { migrateStep } from '../../src/core/pve/migration.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
 import { startStep } from '../../src/core/pve/operations.ts';
 import { DRAINS } from '../../src/core/records-kept.ts';
+import { fewAtOnce } from '../../src/core/slices.ts';
 import { count } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
 import { knownNode, online } from '../parts/checks.ts';
+import { guestNames } from '../parts/guest-names.ts';
 import { keepsConnections } from '../parts/migration/plan.ts';
 import { surroundingsOf } from '../parts/migration/read.ts';
 import { migrationTargets } from '../parts/migration/targets.ts';
@@ -19,6 +21,7 @@ import { node } from '../parts/options.ts';
 import { onGuests } from '../parts/privileges.ts';
 import { serviceOf } from '../parts/risks.ts';
 import { type Drained, drained, EMPTIED } from './parts/drained.ts';
+import { drawnHome } from './parts/drawn-home.ts';
 import { nodesLock, noneUnclear } from './parts/guests-on.ts';
 import { haSparesData } from './parts/kept-data.ts';
 import { maintenanceStep } from './parts/maintenance.ts';
@@ -34,28 +37,36 @@ export const nodeReturn = defineCommand({
   risk: 'disruptive',
   version: 1,
   plan: ({ node: wanted }, context) => plan(wanted, context),
-  preview: (made) => {
+  preview: (made: Plan<ReturnIntent>) => {
     const moves = made.steps.filter(({ beside }) => beside).length;
-    if (moves === 0) return previewCard(made, ['No guest has to move.']);
+    const byHa = made.intent.byHa ?? [];
+    if (moves + byHa.length === 0) return previewCard(made, ['No guest has to move.']);
     return previewCard(made, [
-      ...paceOf(made, `Moves ${count(moves, 'guest')} home`),
-      'Containers are down meanwhile, VMs go on running. You can stop it at any time.',
+      ...(moves > 0 ? paceOf(made, `Moves ${count(moves, 'guest')} home`) : []),
+      ...(byHa.length > 0 ? [`HA moves ${count(byHa.length, 'guest')} home by itself.`] : []),
+      `Containers are down meanwhile, VMs go on running.${moves > 0 ? ' You can stop it at any time.' : ''}`,
     ]);
   },
-  result: (made, run) => {
-    const home = run.steps.filter(({ name, state }) => name.startsWith('move-') && state === 'done').length;
-    const byHa = made.observations.filter(({ value }) => value === BY_HA).map(({ label }) => label);
-    return resultCard(`Returned: ${made.target.name} takes guests again`, run, [
-      ...(home > 0 ? [`${count(home, 'guest')} moved home.`] : []),
+  result: ({ intent: { node: name, byHa = [] }, steps }, run) => {
+    const done = new Set(run.steps.filter(({ state }) => state === 'done').map((step) => step.name));
+    const home = steps.filter((step) => step.probe.kind === 'guest-moved' && done.has(step.name)).length;
+    return resultCard(`Returned: ${name} takes guests again`, run, [
+      home > 0 ? `${count(home, 'guest')} moved home.` : 'Bascule moved no guest.',
       ...(byHa.length > 0 ? [`HA moves home by itself, within minutes: ${byHa.join(', ')}.`] : []),
-      ...(home + byHa.length > 0 ? [] : ['No guest was moved.']),
     ]);
   },
 });
 
-const BY_HA = 'HA takes it home by itself';
+type ReturnIntent = {
+  readonly node: string;
+  /** The run that emptied it. */
+  readonly drain: string | null;
+  readonly steps: readonly string[];
+  /** Names of the guests that HA moves home by itself. */
+  readonly byHa?: readonly string[];
+};
 
-async function plan(wanted: string, context: PlanContext): Promise<PlanBody> {
+async function plan(wanted: string, context: PlanContext): Promise<PlanBody<ReturnIntent>> {
   const { reader, everything } = context;
   const nodes = await reader.nodes();
   const found = knownNode(nodes, wanted, `${wanted} did not return`);
@@ -64,14 +75,25 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody> {
   const guards = [online(found, nodes, what)];
   await noneUnclear(context, what);
   const away = await drained(name, context);
-  const guests = await everything.guests();
-  const up = new Set(nodes.filter((one) => one.online).map((one) => one.name));
-  const homes = await Promise.all(away.moved.map((each) => homeward(each, name, { guests, up }, context)));
-  const ready = { kind: 'node-power', node: name, want: 'ready', starts: [] } as const;
-  const steps: PlannedStep[] = [];
   const inMaintenance = hastate === 'maintenance' || away.maintenance;
-  if (inMaintenance) await haSparesData(name, guests, context, what);
-  if (inMaintenance) steps.push(await maintenanceStep(name, false, { probe: ready, seconds: 120 }, context, what));
+  const [guests, named, drawn] = await Promise.all([
+    everything.guests(),
+    guestNames(reader),
+    inMaintenance ? drawnHome(name, context) : [],
+  ]);
+  const up = new Set(nodes.filter((one) => one.online).map((one) => one.name));
+  const own = away.moved.filter(({ vmid }) => !drawn.some((guest) => guest.vmid === vmid));
+  const [homes] = await Promise.all([
+    fewAtOnce(own, (each) => homeward(each, name, { guests, up }, context)),
+    haSparesData(name, drawn, context, what),
+  ]);
+  const steps: PlannedStep[] = [];
+  if (inMaintenance) {
+    const ready = { kind: 'node-power', node: name, want: 'ready', starts: [] } as const;
+    const step = await maintenanceStep(name, false, { probe: ready, seconds: 120 }, context, what);
+    steps.push({ ...step, causes: drawn.map(({ vmid }) => ({ kind: 'move', vmid, target: name, running: true })) });
+  }
+  const byHa = drawn.map((guest) => named([guest]));
   const first = steps.map((step) => step.name);
   for (const { step } of homes) if (step) steps.push({ ...step, alone: true, needs: first });
   for (const vmid of away.down) {
@@ -85,23 +107,26 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody> {
     refusal: what,
     target: { kind: 'node', id: name, name, node: name },
     title: `Return node ${name}`,
-    intent: { node: name, drain: away.run ?? null, steps: steps.map((step) => step.name) },
+    intent: { node: name, drain: away.run ?? null, steps: steps.map((step) => step.name), byHa },
     guards,
-    observations: homes.map(({ fact }) => fact),
+    observations: [
+      ...homes.map(({ fact }) => fact),
+      ...byHa.map((label) => ({ label, value: 'HA takes it home by itself' })),
+    ],
     risks: [],
     steps,
     reserves: [],
     locks: [
       nodesLock(reader.name),
       `node/${reader.name}/${name}`,
-      ...[...away.moved.map(({ vmid }) => vmid), ...away.down].map((vmid) => `guest/${reader.name}/${vmid}`),
+      ...[...[...own, ...drawn].map(({ vmid }) => vmid), ...away.down].map((vmid) => `guest/${reader.name}/${vmid}`),
     ],
   };
 }
 
 /** What somebody has moved since stays where they wanted it. */
 async function homeward(
-  { vmid, to, pinned }: Drained['moved'][number],
+  { vmid, to }: Drained['moved'][number],
   home: string,
   { guests, up }: { readonly guests: readonly Guest[]; readonly up: ReadonlySet<string> },
   context: PlanContext,
@@ -112,7 +137,6 @@ async function homeward(
   const says = (value: string) => ({ fact: { label, value } });
   if (!guest) return says('is gone');
   if (guest.node === home) return says('is home already');
-  if (pinned) return says(BY_HA);
   if (guest.node !== to) return says(`stays on ${guest.node}: somebody moved it since`);
   if (!up.has(to)) return says(`stays on ${to}, which is unreachable`);
   if (guest.lock) return says(`stays on ${to}: Proxmox is working on it (${guest.lock})`);

@@ -3,12 +3,12 @@ import type { Guest, HaService } from '../../src/core/cluster.ts';
 import type { ChangeCommand, Option, PlanBody, PlanContext } from '../../src/core/command.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { GuestType, Plan, PlannedStep, Risk } from '../../src/core/plan.ts';
+import { haIsMoving, haIsStarting } from '../../src/core/ha.ts';
+import type { GuestType, Plan, PlannedStep } from '../../src/core/plan.ts';
 import { guestLabel, rebootStep, shutdownStep, startStep, stopStep } from '../../src/core/pve/operations.ts';
 import { span } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from './cards.ts';
 import { reachable } from './checks.ts';
-import { hasItsDisks } from './disks.ts';
 import { attempt } from './guests.ts';
 import { ct, optional, timeout, vm } from './options.ts';
 import { power } from './privileges.ts';
@@ -29,7 +29,6 @@ interface VerbRow {
   readonly needs: 'running' | 'stopped';
   /** What will happen, for the preview. */
   readonly effect: (seconds: number, type: GuestType, managed: boolean) => string;
-  readonly ha: string;
   readonly result: string;
   readonly step: (guest: Guest, seconds: number) => PlannedStep;
 }
@@ -45,7 +44,6 @@ const VERBS: Readonly<Record<Verb, VerbRow>> = {
     summary: 'and wait until it runs',
     needs: 'stopped',
     effect: () => 'Starts it and waits until it runs.',
-    ha: 'HA starts it: its wanted state becomes "started".',
     result: 'runs',
     step: (guest) => startStep(guest),
   },
@@ -61,7 +59,6 @@ const VERBS: Readonly<Record<Verb, VerbRow>> = {
     // HA passes its own wish on: a VM with forceStop, a container without (pve-ha-manager 5, source).
     effect: (seconds, type, managed) =>
       `Asks it to shut down and waits ${span(seconds)}. ${managed ? { qemu: FORCED, lxc: GIVEN_UP }[type] : 'It is not forced off.'}`,
-    ha: 'HA keeps it off until somebody starts it: its wanted state becomes "stopped".',
     result: 'is shut down',
     step: shutdownStep,
   },
@@ -72,7 +69,6 @@ const VERBS: Readonly<Record<Verb, VerbRow>> = {
     summary: 'by force: unsaved data is lost',
     needs: 'running',
     effect: () => 'Forces it off: unsaved data is lost.',
-    ha: 'HA keeps it off until somebody starts it: its wanted state becomes "stopped".',
     result: 'is stopped',
     step: stopStep,
   },
@@ -90,7 +86,6 @@ const VERBS: Readonly<Record<Verb, VerbRow>> = {
       type === 'lxc'
         ? `Asks it to shut down, waits up to ${span(seconds)}, then starts it again. ${FORCED}`
         : `Asks it to shut down, waits up to ${span(seconds)}, then starts it again. It is not forced off.`,
-    ha: 'HA manages it, and may be the one that starts it again.',
     result: 'was rebooted and runs',
     step: rebootStep,
   },
@@ -99,18 +94,25 @@ const VERBS: Readonly<Record<Verb, VerbRow>> = {
 const DEFAULT_SECONDS = { lxc: 60, qemu: 180 } as const;
 const NOUN = { lxc: 'ct', qemu: 'vm' } as const;
 
+type PowerIntent = {
+  readonly node: string;
+  /** How long it may take to shut down. */
+  readonly seconds: number | null;
+  readonly managed?: true;
+};
+
 type PowerOptions = { readonly vmid: Option<string>; readonly timeout: Option<number | undefined> };
 type PlainOptions = { readonly vmid: Option<string> };
 
 /** `shutdown` and `reboot` take `timeout:`, the others act at once. */
-export function powerCommand(type: GuestType, verb: Verb): ChangeCommand<PlainOptions> {
+export function powerCommand(type: GuestType, verb: Verb): ChangeCommand<PlainOptions, PowerIntent> {
   const row = VERBS[verb];
   const noun = NOUN[type];
   const patient = verb === 'shutdown' || verb === 'reboot';
   const vmid = type === 'lxc' ? ct : vm;
   const options: PlainOptions | PowerOptions = patient ? { vmid, timeout: optional(timeout) } : { vmid };
   const example = type === 'lxc' ? '103' : '200';
-  return defineCommand<PlainOptions>({
+  return defineCommand<PlainOptions, PowerIntent>({
     name: `${noun} ${verb}`,
     summary: `${row.order} a ${type === 'lxc' ? 'container' : 'VM'} ${typeof row.summary === 'string' ? row.summary : row.summary[type]}`,
     examples: [`${noun} ${verb} ${example}`, ...(patient ? [`${noun} ${verb} ${example} timeout:2m`] : [])],
@@ -125,7 +127,7 @@ export function powerCommand(type: GuestType, verb: Verb): ChangeCommand<PlainOp
       const given = (values as { readonly timeout?: number }).timeout;
       return planPower(type, verb, values.vmid, given ?? DEFAULT_SECONDS[type], context);
     },
-    preview: (plan) => preview(plan, row),
+    preview: (plan) => preview(plan, type, verb),
     result: (plan, run) => resultCard(`${label(type, plan)} ${row.result} on ${plan.target.node}`, run),
   });
 }
@@ -136,28 +138,33 @@ async function planPower(
   wanted: string,
   seconds: number,
   context: PlanContext,
-): Promise<PlanBody> {
+): Promise<PlanBody<PowerIntent>> {
   const { reader } = context;
   const row = VERBS[verb];
-  const guest = await asItIs(await reader.findGuest(wanted, type), context);
-  const what = `${guestLabel(guest)} was not ${row.done}`;
-  await reachable(guest, context, what);
-  const service = await haServiceOf(context, guest);
-  // Missing disks may be why HA gave up on it, and then they are what to mend.
-  if (verb === 'start' && service?.crmState === 'error')
-    await hasItsDisks(await reader.guestDetail(guest), context, what);
-  refuseWrongState(guest, verb, service, what);
+  const found = await reader.findGuest(wanted, type);
+  const what = `${guestLabel(found)} was not ${row.done}`;
+  const [guest, service] = await Promise.all([
+    asItIs(found, context),
+    haServiceOf(context, found),
+    reachable(found, context, what),
+  ]);
+  // A container that HA moves is stopped only in passing, and the check of HA's state says so.
+  if (!haIsMoving(service)) refuseWrongState(guest, verb, service, what);
   return {
     refusal: what,
     target: guestTarget(guest),
     title: `${row.order} ${guestLabel(guest)} on ${guest.node}`,
-    intent: { node: guest.node, seconds: verb === 'shutdown' || verb === 'reboot' ? seconds : null },
+    intent: {
+      node: guest.node,
+      seconds: verb === 'shutdown' || verb === 'reboot' ? seconds : null,
+      ...(service ? { managed: true } : {}),
+    },
     guards: [{ code: `guest:${row.needs}`, says: `it is ${row.needs}` }],
     observations: [
       { label: 'State', value: `${guest.status}${guest.uptime ? ` for ${span(guest.uptime)}` : ''}` },
       { label: 'HA', value: service ? `${service.state ?? service.crmState ?? 'queued'}` : 'no' },
     ],
-    risks: risksOf(verb, service),
+    risks: [],
     steps: [row.step(guest, seconds)],
     reserves: [],
     locks: [`guest/${reader.name}/${guest.vmid}`],
@@ -193,46 +200,26 @@ function refuseWrongState(guest: Guest, verb: Verb, service: HaService | undefin
       next: `resume it in Proxmox first, or force it off: {root}${NOUN[guest.type]} stop vmid:${guest.vmid}`,
     });
   }
-  if (VERBS[verb].needs === 'running' && !running) {
+  if (VERBS[verb].needs === 'stopped' || running) return;
+  if (haIsStarting(service))
     fail('conflict', {
       what,
-      why: 'It is already stopped',
-      next: verb === 'reboot' ? 'start it instead' : 'nothing to do',
+      why: 'It is stopped just now, but HA is about to start it',
+      next: `to keep it off: {root}ha set vmid:${guest.vmid} state:stopped`,
     });
-  }
-  if (service && (service.crmState === 'error' || service.state === 'error')) inError(guest, verb, service, what);
-}
-
-/**
- * HA ignores every command for a service in error until it was disabled once, and shuts it down then. The state tells
- * nothing of the guest: after a stop that failed it still runs (pve-ha-manager 5, source).
- */
-function inError({ node, status, type, vmid }: Guest, verb: Verb, { sid }: HaService, what: string): never {
-  const tool = type === 'lxc' ? 'pct' : 'qm';
-  const next = {
-    start: `find the cause, then on ${node}: ha-manager set ${sid} --state disabled, and then --state started`,
-    shutdown: `on ${node}: ha-manager set ${sid} --state disabled, and HA shuts it down`,
-    stop: `on ${node}: ha-manager set ${sid} --state ignored, then ${tool} stop ${vmid}`,
-    reboot: `on ${node}: ha-manager set ${sid} --state disabled, and when it is off --state started`,
-  }[verb];
-  return fail('conflict', {
+  fail('conflict', {
     what,
-    why: `It is ${status}, but HA gave up on it (state "error") and ignores every command`,
-    next,
+    why: 'It is already stopped',
+    next: verb === 'reboot' ? 'start it instead' : 'nothing to do',
   });
 }
 
-function risksOf(verb: Verb, service: HaService | undefined): readonly Risk[] {
-  return service && verb !== 'start' ? [{ code: 'ha-managed', says: VERBS[verb].ha }] : [];
-}
-
-function preview(plan: Plan, row: VerbRow): Card {
-  const seconds = typeof plan.intent['seconds'] === 'number' ? plan.intent['seconds'] : 0;
-  const managed = plan.observations.some((fact) => fact.label === 'HA' && fact.value !== 'no');
-  const type = plan.command.startsWith('vm ') ? 'qemu' : 'lxc';
+function preview(plan: Plan<PowerIntent>, type: GuestType, verb: Verb): Card {
+  // Plans of earlier versions say it only by their danger.
+  const managed = plan.intent.managed ?? plan.risks.some(({ code }) => code === 'ha-managed');
   return previewCard(plan, [
-    row.effect(seconds, type, managed),
-    ...(row.risk === 'routine' && managed ? [row.ha] : []),
+    VERBS[verb].effect(plan.intent.seconds ?? 0, type, managed),
+    ...(verb === 'start' && managed ? ['HA starts it: its wanted state becomes "started".'] : []),
   ]);
 }
 

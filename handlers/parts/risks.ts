@@ -1,6 +1,6 @@
 import type { Guest, HaService } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
-import { perObject } from '../../src/core/per-object.ts';
+import { haServiceFor } from '../../src/core/ha.ts';
 import type { GuestType, Risk } from '../../src/core/plan.ts';
 
 /** Dangers that several commands look for. */
@@ -14,13 +14,7 @@ export async function haServiceOf(
 }
 
 /** The same where the services have been read. */
-export function serviceOf(guest: Pick<Guest, 'type' | 'vmid'>, services: readonly HaService[]): HaService | undefined {
-  return bySid(services)
-    .get(haSid(guest))
-    ?.find(({ requested }) => requested !== 'ignored');
-}
-
-const bySid = perObject((services: readonly HaService[]) => Map.groupBy(services, ({ sid }) => sid));
+export const serviceOf = haServiceFor;
 
 export function haSid(guest: { readonly type: GuestType; readonly vmid: number }): string {
   return `${guest.type === 'lxc' ? 'ct' : 'vm'}:${guest.vmid}`;

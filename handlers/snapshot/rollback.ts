@@ -111,7 +111,12 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
     ],
     steps: [
       ...newer.scheduled.map(({ name, at }) => ({ ...deleteSnapshotStep(found, name, at), name: `delete-${name}` })),
-      rollbackStep(found, wanted.snapshot),
+      {
+        ...rollbackStep(found, wanted.snapshot),
+        ...(afterwards === 'memory'
+          ? { causes: [{ kind: 'start', vmid: found.vmid, node: found.node }] as const }
+          : {}),
+      },
       ...(afterwards === 'started' ? [startStep(found)] : []),
     ],
     reserves: [],

@@ -83,6 +83,7 @@ export function scopedView(
     vnetZones: () => reader.vnetZones(),
     moveObjections: async (guest) =>
       (await visible(guest.vmid)) ? reader.moveObjections(guest) : hidden(`guest ${guest.vmid}`),
+    nodeAddresses: async (node) => reader.nodeAddresses(await spelled(node)),
     nextVmid: (skip, range) => reader.nextVmid(skip, range),
     vmidFree: (vmid) => reader.vmidFree(vmid),
     replicationJobs: async () => {
@@ -111,6 +112,10 @@ export function scopedView(
       return { kind, rules: seen };
     },
     haManager: () => reader.haManager(),
+    haTakenFrom: async () => {
+      const mine = await sids();
+      return new Map([...(await reader.haTakenFrom())].filter(([sid]) => mine.has(sid)));
+    },
     ceph: () => reader.ceph(),
     backups: async (guest) =>
       (await backupsVisible(guest.vmid)) ? reader.backups(guest) : hidden(`guest ${guest.vmid}`),
@@ -140,6 +145,8 @@ export function scopedView(
     snapshots: async (guest) => ((await visible(guest.vmid)) ? reader.snapshots(guest) : hidden(`guest ${guest.vmid}`)),
     canSnapshot: async (guest) =>
       (await visible(guest.vmid)) ? reader.canSnapshot(guest) : hidden(`guest ${guest.vmid}`),
+    snapshotSetup: async (guest, name) =>
+      (await visible(guest.vmid)) ? reader.snapshotSetup(guest, name) : hidden(`guest ${guest.vmid}`),
     snapshotVolumes: async (guest) =>
       (await visible(guest.vmid)) ? reader.snapshotVolumes(guest) : hidden(`guest ${guest.vmid}`),
     disksOf: async (guest) => ((await visible(guest.vmid)) ? reader.disksOf(guest) : hidden(`guest ${guest.vmid}`)),

@@ -15,11 +15,12 @@ export const readScript = (path: string): TextFile => readTextFile(path, 'script
  */
 export function readDefaults(config: Pick<Config, 'clusters'>): ReadonlyMap<string, Defaults> {
   return new Map(
-    Object.entries(config.clusters).map(([name, { house }]) => {
+    Object.entries(config.clusters).map(([name, { house, shell }]) => {
       const { proxy, ...rules } = house;
       const scripts = Object.entries(house.scripts).map(([script, path]) => [script, readScript(path)] as const);
       const web = proxy && { proxy: { ...proxy, template: readSiteTemplate(proxy.template) } };
-      return [name, { ...rules, ...web, scripts: Object.fromEntries(scripts) }];
+      const jump = shell?.jump && { botJumpHost: shell.jump.host };
+      return [name, { ...rules, ...web, ...jump, scripts: Object.fromEntries(scripts) }];
     }),
   );
 }

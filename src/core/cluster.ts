@@ -11,7 +11,7 @@ import type { Ceph } from './ceph.ts';
 import type { BackupSource, Effect } from './effects.ts';
 import type { GuestLookout } from './guest-now.ts';
 import type { Settings, StoredVolume } from './guest-settings.ts';
-import type { Guest, GuestDetail, GuestType, Snapshots, Volume } from './guests.ts';
+import type { Guest, GuestDetail, GuestSetup, GuestType, Snapshots, Volume } from './guests.ts';
 import type { HaHome, HaManager, HaService, HaSetup } from './ha.ts';
 import type { Json } from './json.ts';
 import type { Membership, Node, NodeDetail } from './membership.ts';
@@ -88,6 +88,8 @@ export interface ClusterReader {
   vnetZones(): Promise<ReadonlyMap<string, string>>;
   /** What Proxmox itself has against moving this guest. It throws where the guest is locked. */
   moveObjections(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<MoveObjections>;
+  /** The IPv4 and IPv6 addresses of all its interfaces, as they are written. */
+  nodeAddresses(node: string): Promise<readonly string[]>;
   /** Smallest free vmid outside `skip`, within `range` if given; asks Proxmox, since guests may be hidden from our token. */
   nextVmid(skip: ReadonlySet<number>, range?: readonly [number, number]): Promise<number>;
   vmidFree(vmid: number): Promise<boolean>;
@@ -100,6 +102,8 @@ export interface ClusterReader {
   /** Rules and groups with all who are in them. */
   haSetup(): Promise<HaSetup>;
   haManager(): Promise<HaManager>;
+  /** By `ct:103`: the node whose maintenance made HA move the guest, and to which HA wants to bring it back. */
+  haTakenFrom(): Promise<ReadonlyMap<string, string>>;
   /** Undefined where there is no Ceph. */
   ceph(): Promise<Ceph | undefined>;
   /** Finished backups of a guest over the storages we may read; empty may also mean: no right to see them. */
@@ -120,6 +124,8 @@ export interface ClusterReader {
   snapshots(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<Snapshots>;
   /** Whether every volume of the guest can be snapshotted; one that cannot spoils it for the whole guest. */
   canSnapshot(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<boolean>;
+  /** The settings that a rollback to this snapshot brings back. */
+  snapshotSetup(guest: Pick<Guest, 'vmid' | 'node' | 'type'>, snapshot: string): Promise<GuestSetup>;
   /** Disks and mounts as its snapshots have them; the key says of which: `mp0 in snapshot v1`. */
   snapshotVolumes(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<readonly Volume[]>;
   /**

@@ -143,6 +143,26 @@ export interface ChangeCommand<O extends Options = Options, I extends Intent = A
   result(plan: Plan<I>, run: RunRecord): Answered;
   /** The command that ends what `result` says, on the same target: then `result` is asked again, with `run.over`. */
   readonly until?: string;
+  /** For a result that may stop being true before that: `look` is asked for as long as the run's record is on `shelf`. */
+  readonly watch?: {
+    readonly shelf: string;
+    look(plan: Plan<I>, context: LapseContext): Promise<Lapse | undefined>;
+  };
+}
+
+/** What a result says is not true now. */
+export interface Lapse {
+  /** One code for each. A new one is posted as a new message. */
+  readonly reasons: readonly string[];
+  /** It is shown in place of the result. */
+  readonly card: Answered;
+  /** The title of that message once the lapse is over. */
+  readonly resolved: string;
+}
+
+export interface LapseContext extends Pick<PlanContext, 'reader' | 'everything'> {
+  /** What the last look found. */
+  readonly before: Lapse | undefined;
 }
 
 /** Changes one of our own requests. */
@@ -251,6 +271,7 @@ export interface PlanContext<I extends Intent = AnyIntent> extends AskContext {
   /** Everything our token sees: for uniqueness checks only, never to be shown. */
   readonly everything: ClusterReader;
   readonly defaults: Defaults;
+  readonly bot: BotHome;
   /** Names other requests have reserved ({@link Plan.reserves}); this request's own are not in it. */
   readonly reserved: ReadonlySet<string>;
   /** Plans of the other requests in this cluster that are approved or run, whoever asked: never to be shown. */

@@ -10,6 +10,8 @@ export interface Defaults {
   readonly snapshots: readonly SnapshotRule[];
   /** Undefined: web sites cannot be published. */
   readonly proxy?: ProxyRules;
+  /** Name or address of the machine through which the bot itself reaches the nodes over SSH. */
+  readonly botJumpHost?: string;
 }
 
 /** The container whose nginx serves the web sites of the others. */

@@ -1,3 +1,6 @@
+import type { Guest } from './guests.ts';
+import { perObject } from './per-object.ts';
+
 /** Where HA lets one guest run, and beside whom: its node rule (Proxmox VE 9) or its group (8). */
 export interface HaHome {
   /** `ct:103`, `vm:200`. */
@@ -58,3 +61,28 @@ export interface HaService {
   readonly state?: string;
   readonly requested?: string;
 }
+
+/** What HA is told to ignore behaves as if HA did not manage it (pve-ha-manager 5.2, source). */
+export function haServiceFor(
+  guest: Pick<Guest, 'type' | 'vmid'>,
+  services: readonly HaService[],
+): HaService | undefined {
+  return bySid(services)
+    .get(`${guest.type === 'lxc' ? 'ct' : 'vm'}:${guest.vmid}`)
+    ?.find(({ requested }) => requested !== 'ignored');
+}
+
+const bySid = perObject((services: readonly HaService[]) => Map.groupBy(services, ({ sid }) => sid));
+
+const isIn = (service: HaService | undefined, states: readonly string[]): boolean =>
+  states.some((state) => service?.crmState === state || service?.state === state);
+
+export const haGaveUp = (service: HaService | undefined): boolean => isIn(service, ['error']);
+
+/** From before a container is shut down for it until its configuration is on the target. */
+export const haIsMoving = (service: HaService | undefined): boolean =>
+  isIn(service, ['migrate', 'relocate', 'request_start_balance']);
+
+/** Of a guest that is stopped: it will not stay so. */
+export const haIsStarting = (service: HaService | undefined): boolean =>
+  service?.requested === 'started' && !haGaveUp(service);

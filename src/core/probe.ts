@@ -90,8 +90,11 @@ export type Probe =
       /** The cluster has no other node, so that nobody can be asked once it is off. */
       readonly sole?: true;
     }
-  /** No guest runs there. `spare`: and the others can do without it; else: and HA keeps it in maintenance. */
-  | { readonly kind: 'node-empty'; readonly node: string; readonly spare: boolean }
+  /**
+   * `spare`: no guest runs or is worked on there, and quorum and Ceph hold without it. Else: HA keeps it in maintenance,
+   * and has taken its own guests away. `arrive`: guests that HA moves, and that must run again elsewhere.
+   */
+  | { readonly kind: 'node-empty'; readonly node: string; readonly spare: boolean; readonly arrive?: readonly number[] }
   /** A whole file: one that is still being downloaded has another name. */
   | { readonly kind: 'template-there'; readonly node: string; readonly volid: string }
   | { readonly kind: 'replication-exists'; readonly id: string; readonly target: string }

@@ -9,6 +9,8 @@ export interface Site {
 /** Where the bot itself runs, and what it needs to run elsewhere. */
 export interface BotHome {
   readonly host: string;
+  /** Of its network cards, in upper case. */
+  readonly macs?: readonly string[];
   /** Folder of its keys. */
   readonly keys: string;
   /** Its store: a file, or a database as `db.example.org/bascule`. */

@@ -108,6 +108,7 @@ function stepLine({ endedAt, note, says, startedAt, state }: StepRecord, said: s
 }
 
 function doneCard(request: RequestRecord, scene: CardScene): Answered {
+  if (scene.lapse && !scene.over) return { ...scene.lapse.card, footer: footer(request, scene) };
   const run: RunRecord = {
     id: request.id,
     state: request.state,

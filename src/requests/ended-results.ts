@@ -1,6 +1,6 @@
 import type { Registry } from '../commands/registry.ts';
 import type { Card } from '../core/card.ts';
-import type { ChangeCommand } from '../core/command.ts';
+import type { ChangeCommand, Lapse } from '../core/command.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { Store, StoredOffer } from '../core/store.ts';
 import { requestKey } from '../messages/keys.ts';
@@ -12,7 +12,7 @@ import { ANSWER } from '../messages/notices.ts';
  */
 
 interface Parts {
-  readonly store: Pick<Store, 'message' | 'request' | 'requests' | 'steps'>;
+  readonly store: Pick<Store, 'message' | 'request' | 'requests' | 'steps'> & Settings;
   readonly registry: Registry;
 }
 
@@ -49,6 +49,46 @@ export async function endedBy(request: RequestRecord, parts: Parts): Promise<rea
   return done
     .filter((one) => untilOf(one.command, parts) === request.command && isSame(one, request))
     .map(({ id }) => id);
+}
+
+/** The results of the same command about the same target that no later run has ended. */
+export async function standingLike(request: RequestRecord, parts: Parts): Promise<readonly RequestRecord[]> {
+  const done = await parts.store.requests({ cluster: request.cluster, states: ['done'], limit: MOST });
+  const earlier = done.filter(
+    (one) => one.id !== request.id && one.command === request.command && isSame(one, request),
+  );
+  const alike = request.state === 'done' ? [request, ...earlier] : earlier;
+  const ended = await Promise.all(alike.map((one) => hasEnded(one, parts)));
+  return alike.filter((_, at) => !ended[at]);
+}
+
+/** What was last found against the results about one target. */
+export interface KeptLapse {
+  readonly lapse: Lapse;
+  /** The newest run about that target then, and when it was found. */
+  readonly run: string;
+  readonly at: number;
+  /** The key of the message that says so. */
+  readonly message: string;
+}
+
+type Settings = Pick<Store, 'setting' | 'saveSetting'>;
+
+const settingOf = ({ cluster, command, plan }: RequestRecord): string =>
+  `lapse/${cluster}/${command}/${plan.target.id}`;
+
+export async function keptLapse(request: RequestRecord, store: Settings): Promise<KeptLapse | undefined> {
+  return JSON.parse((await store.setting(settingOf(request))) ?? 'null') ?? undefined;
+}
+
+export const keepLapse = (request: RequestRecord, lapse: KeptLapse | undefined, store: Settings): Promise<void> =>
+  store.saveSetting(settingOf(request), JSON.stringify(lapse ?? null));
+
+/** What the card of this request shows in place of its result. A run that ended later has looked for itself. */
+export async function lapseOf(request: RequestRecord, parts: Parts): Promise<Lapse | undefined> {
+  if (request.state !== 'done' || untilOf(request.command, parts) === undefined) return undefined;
+  const kept = await keptLapse(request, parts.store);
+  return kept && kept.at >= (request.endedAt ?? 0) ? kept.lapse : undefined;
 }
 
 /** Whether the card of a request still shows this button. */

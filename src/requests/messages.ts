@@ -17,7 +17,7 @@ import { HOLDING, laneOf, rivalLine, rivalsOf } from '../runs/queue.ts';
 import { approversOf } from './approvers.ts';
 import { requestCard } from './cards.ts';
 import { denialCard, isFreshDenial } from './denial.ts';
-import { endedBy, hasEnded, stillOffers } from './ended-results.ts';
+import { endedBy, hasEnded, lapseOf, stillOffers } from './ended-results.ts';
 import { brokenCard } from './failures.ts';
 import type { Override } from './override.ts';
 import type { CardScene } from './plan-card.ts';
@@ -208,6 +208,7 @@ export class RequestMessages {
       unseen: asks && alone,
       steps,
       over: await hasEnded(request, this.#parts),
+      lapse: await lapseOf(request, this.#parts),
       stopping,
       rivals: await this.#rivals(request),
       ...(log ? { log } : {}),

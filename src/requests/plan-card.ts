@@ -1,5 +1,5 @@
 import type { Card, Text } from '../core/card.ts';
-import type { ChangeCommand } from '../core/command.ts';
+import type { ChangeCommand, Lapse } from '../core/command.ts';
 import type { Verdict } from '../core/policy.ts';
 import { type RequestRecord, reasonOf, type StepRecord } from '../core/request.ts';
 import type { ButtonVerb } from '../core/store.ts';
@@ -27,6 +27,8 @@ export interface CardScene {
   readonly rivals?: readonly string[];
   /** A later run has ended what the result says. */
   readonly over?: boolean;
+  /** What the result says is not true now. */
+  readonly lapse?: Lapse | undefined;
   /** Somebody asked a run to stop, and its step goes on to its end. */
   readonly stopping?: boolean;
   /** The newest log line of the step under way. */

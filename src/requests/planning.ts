@@ -17,6 +17,7 @@ import {
 import type { ReadOnly } from '../access/read-only.ts';
 import { scopedView } from '../access/visible-cluster.ts';
 import { recordsFor } from '../access/visible-records.ts';
+import { botHome } from '../config/bot-home.ts';
 import type { Config } from '../config/schema.ts';
 import type { ChangedGuest } from '../core/changes/change.ts';
 import type { Check } from '../core/changes/check.ts';
@@ -184,6 +185,7 @@ export class Planning {
       reader: this.viewFor(who.person, who.place, everything),
       everything,
       defaults: this.defaults(who.cluster),
+      bot: botHome(config),
       reserved: await store.reserved(who.cluster, who.except),
       underWay: () => (underWay ??= plansUnderWay(store, who.cluster, who.except)),
       ...(who.previous ? { previous: who.previous } : {}),

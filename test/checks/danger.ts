@@ -31,3 +31,9 @@ export function switchOff(world: FakeWorld, node: string): void {
 }
 
 export const isRecovery = ({ command }: Plan): boolean => command.endsWith(' recover');
+
+/** A VM goes on running while it moves, and nobody depends on a guest that the run makes. */
+export function isInterrupted({ change, guest }: Scene): boolean {
+  if (!('vmid' in change)) return true;
+  return guest !== undefined && !(change.kind === 'move' && guest.type === 'qemu');
+}

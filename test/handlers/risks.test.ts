@@ -17,6 +17,7 @@ describe('risks', () => {
     expect(plan.risks).toEqual([
       {
         code: 'ha-managed',
+        vmid: 103,
         says: 'HA keeps it off until somebody starts it: its wanted state becomes "stopped".',
       },
     ]);

@@ -114,6 +114,7 @@ const clock = clockAt();
 
 export interface Around {
   readonly defaults?: Defaults;
+  readonly bot?: BotHome;
   readonly reserved?: readonly string[];
   /** Epoch milliseconds. */
   readonly now?: number;
@@ -177,6 +178,7 @@ export function planContext(world: FakeWorld, around: Around = {}): PlanContext 
     reader: fakeView(world, around.sees),
     everything: fakeView(world),
     defaults: around.defaults ?? defaults,
+    bot: around.bot ?? BOT,
     reserved: new Set(around.reserved ?? []),
     ...(around.previous ? { previous: around.previous } : {}),
     nodes: around.nodes ?? fakeNodes([]),

@@ -46,6 +46,8 @@ export interface FakeWorld {
   /** Templates that any node could download. */
   offered?: OfferedTemplate[];
   bridges: Record<string, string[]>;
+  /** By node: the addresses of its interfaces. */
+  addresses?: Record<string, string[]>;
   jobs: ReplicationJob[];
   states: ReplicationState[];
   services: HaService[];
@@ -55,6 +57,8 @@ export interface FakeWorld {
   setup?: HaSetup;
   /** HA itself; else it is well. */
   manager?: HaManager;
+  /** By `ct:103`: the node whose maintenance made HA move it. */
+  takenFrom?: Record<string, string>;
   ceph?: Ceph;
   /** Models of processors, by node. */
   processors?: Record<string, string>;
@@ -83,6 +87,8 @@ export interface FakeWorld {
   contents?: Record<string, StoredVolume[]>;
   /** By vmid: disks that only a snapshot still has. */
   snapshotVolumes?: Record<number, Volume[]>;
+  /** By vmid: how the settings in its snapshots differ from those of now. */
+  snapshotSetups?: Record<number, Partial<GuestDetail>>;
   /** Disks by the number in their name that no configuration names. */
   strays?: Record<number, string[]>;
   /** By node: guests that run there although their configuration is elsewhere. */
@@ -395,6 +401,10 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       nodeUp(name);
       return world.templates[name] ?? [];
     },
+    async nodeAddresses(name) {
+      nodeUp(name);
+      return world.addresses?.[name] ?? [];
+    },
     async bridges(name) {
       nodeUp(name);
       return world.bridges[name] ?? [];
@@ -416,6 +426,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       world.services.map(({ sid }) => world.homes?.find((home) => home.sid === sid) ?? anywhere(sid)),
     haSetup: async () => world.setup ?? setupOf(world),
     haManager: async () => world.manager ?? managerOf(world),
+    haTakenFrom: async () => new Map(Object.entries(world.takenFrom ?? {})),
     ceph: async () => world.ceph,
     backups: async ({ vmid, node }) =>
       world.backups
@@ -519,6 +530,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
     },
     clockAhead: async () => world.ahead ?? fail('no-privilege', { what: 'w', why: 'Sys.Audit is missing', next: 'n' }),
     canSnapshot: async ({ vmid }) => !world.unable.includes(vmid),
+    snapshotSetup: async ({ vmid }) => ({ ...detailed(known(vmid)!), ...world.snapshotSetups?.[vmid] }),
     snapshotVolumes: async ({ vmid }) => world.snapshotVolumes?.[vmid] ?? [],
     async disksOf({ vmid, node }) {
       nodeUp(node);

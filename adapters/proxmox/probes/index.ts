@@ -9,7 +9,8 @@ import { ctCreated, guestConfig, guestGone, guestRestored, guestRunning, guestTa
 import { haEntry } from './ha.ts';
 import type { Timed } from './lookups.ts';
 import { guestMoved } from './migration.ts';
-import { nodeEmpty, nodePower } from './node.ts';
+import { nodePower } from './node.ts';
+import { nodeEmpty } from './node-empty.ts';
 import { guestReplaced, guestUnused } from './replaced.ts';
 import {
   replicationDisabled,

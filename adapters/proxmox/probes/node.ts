@@ -1,14 +1,13 @@
 import type { Clock } from '../../../src/core/clock.ts';
-import type { ClusterReader, Guest, Node, ProbeAnswer } from '../../../src/core/cluster.ts';
+import type { ClusterReader, Node, ProbeAnswer } from '../../../src/core/cluster.ts';
 import type { Probe } from '../../../src/core/plan.ts';
-import { needsOf } from '../../../src/core/pve/node-leaves.ts';
 import { readUpid } from '../../../src/core/pve/upid.ts';
 import type { Asker } from '../client.ts';
 import { reads } from '../endpoints.ts';
 import { View } from '../reader.ts';
 import { readAs, Tasks } from '../schema.ts';
 import { answer, sinceOn, type Timed, unlessSilent } from './lookups.ts';
-import { failedMove } from './migration.ts';
+import { list } from './node-empty.ts';
 
 /** Seconds after a boot until a guest that was to start by itself is somebody else's work. */
 const STARTING = 180;
@@ -74,52 +73,3 @@ async function alsoDown(client: Asker, node: string, goes: readonly number[], tr
   }
   return vmids.size;
 }
-
-/** Also counts guests on their way: they are where they were until they have left. */
-export async function nodeEmpty(
-  client: Asker,
-  clock: Clock,
-  { node, spare }: Extract<Probe, { readonly kind: 'node-empty' }>,
-  trace: Timed,
-): Promise<ProbeAnswer> {
-  const reader = look(client, clock);
-  const guests = await reader.guests();
-  const all = (await unlessSilent(reader.guestsOf(node))) ?? guests;
-  const here = all.filter((guest) => guest.node === node && guest.status !== 'stopped');
-  if (here.length > 0)
-    return answer(
-      'absent',
-      [`${list(here)} still on ${node}`, ...(await whyHere(client, node, here, trace))].join('\n'),
-    );
-  // Nobody tells where to, and a node that goes off then takes the guest down with it.
-  const moving = guests.filter((guest) => guest.node !== node && guest.lock === 'migrate');
-  if (spare && moving.length > 0)
-    return answer('absent', `${node} must NOT go off yet: ${list(moving)} is being moved, perhaps to it`);
-  const nodes = await reader.nodes();
-  if (!spare) {
-    // The order alone proves nothing: a manager that is disarmed ignores it (PVE 9.2).
-    const { hastate = 'online' } = nodes.find(({ name }) => name === node) ?? {};
-    if (hastate === 'maintenance') return answer('done', `no guest runs on ${node}`);
-    return answer('absent', `HA has not begun the maintenance of ${node} (state "${hastate}")`);
-  }
-  const [membership, ceph] = await Promise.all([reader.membership(), reader.ceph()]);
-  const needs = needsOf(node, { nodes, membership, ceph });
-  if (needs.length === 0) return answer('done', `no guest runs on ${node}, and the others can do without it`);
-  return answer('absent', `${node} is empty, but must NOT go off: ${needs.map(({ why }) => why).join('; ')}`);
-}
-
-/** Of so many guests it is said why they are still there. */
-const TOLD = 3;
-
-/** HA tries again and again, and only the tasks of its moves tell what keeps a guest (PVE 9.2, source). */
-async function whyHere(client: Asker, node: string, here: readonly Guest[], trace: Timed): Promise<readonly string[]> {
-  const since = await sinceOn(client, node, trace);
-  const whys = here.slice(0, TOLD).map(async (guest) => {
-    const type = guest.type === 'lxc' ? 'vzmigrate' : 'qmigrate';
-    const why = await unlessSilent(failedMove(client, guest, type, since, { orBefore: true }));
-    return why === undefined ? [] : [`${list([guest])} could not be moved: ${why}`];
-  });
-  return (await Promise.all(whys)).flat();
-}
-
-const list = (guests: readonly Guest[]): string => guests.map(({ vmid, name }) => `${vmid} ${name}`.trim()).join(', ');

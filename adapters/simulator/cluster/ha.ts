@@ -7,7 +7,7 @@ import { takeOrders } from './maintenance.ts';
 import { migrateGuest } from './migration.ts';
 import { startAll } from './shutdown.ts';
 import type { Guest, HaResource, HaService, NodeState } from './state.ts';
-import type { Tasks } from './tasks.ts';
+import type { Tasks, TaskWork } from './tasks.ts';
 import { haltGuest, sidOf, type World } from './world.ts';
 
 /**
@@ -199,12 +199,11 @@ export class HaManager {
     const { node, wanted } = service;
     if (this.#busy.has(resource.sid) || !this.#world.node(node).powered) return;
     if (!this.#wants(resource)) this.#reconcile(resource, service, guest);
-    const leaves = guest.running && this.#wants(resource);
-    const target = leaves ? (wanted ?? this.#placeFor(resource, node)) : undefined;
-    if (target === undefined) return;
+    const target = wanted ?? (this.#wants(resource) ? this.#placeFor(resource, node) : undefined);
+    if (target === undefined || this.#busy.has(resource.sid)) return;
     delete service.wanted;
-    service.maintenance_node = node;
-    this.#migrate(guest, service, target);
+    if (this.#wants(resource)) service.maintenance_node = node;
+    this.#move(guest, service, target, wanted === undefined ? 'by-itself' : 'asked');
   }
 
   #wants(resource: HaResource): boolean {
@@ -219,14 +218,14 @@ export class HaManager {
     const { wanted } = service;
     delete service.wanted;
     if (wanted !== undefined && wanted !== guest.node) {
-      this.#migrate(guest, service, wanted);
+      this.#move(guest, service, wanted, 'asked');
       return;
     }
     if (this.#wants(resource)) {
       const home = resource.failback === 0 ? undefined : this.#home(resource, service);
       if (home !== undefined && guest.running) {
         delete service.maintenance_node;
-        this.#migrate(guest, service, home);
+        this.#move(guest, service, home, 'by-itself');
         return;
       }
       service.state = 'started';
@@ -255,25 +254,37 @@ export class HaManager {
     return better.sort(([, a], [, b]) => b - a)[0]?.[0];
   }
 
-  /** A container is shut down for it although the state says `migrate`. One that fails stays where it is. */
-  #migrate(guest: Guest, service: HaService, target: string): void {
+  /**
+   * A container is shut down by a task of its own, copied while it is off, and started in a later round. Until the copy
+   * begins it has no lock, and only HA's state shows that it is on its way (pve-ha-manager 5.2, source).
+   */
+  #move(guest: Guest, service: HaService, target: string, why: 'asked' | 'by-itself'): void {
     const sid = sidOf(guest);
+    const isContainer = guest.kind === 'lxc';
     this.#busy.add(sid);
-    Object.assign(service, { state: 'migrate', target, uid: uid() });
+    Object.assign(service, { state: isContainer && why === 'by-itself' ? 'relocate' : 'migrate', target, uid: uid() });
     delete service.running;
-    const type = guest.kind === 'lxc' ? 'vzmigrate' : 'qmigrate';
     const context = { world: this.#world, tasks: this.#tasks, effects: this.#effects, by: 'root@pam' };
-    this.#tasks.start({ node: guest.node, type, id: String(guest.vmid) }, async (run) => {
-      run.log('task started by HA resource agent');
-      const how = guest.kind === 'lxc' ? { restart: true } : { online: guest.running, withLocalDisks: true };
-      try {
-        await migrateGuest(context, guest, { target, ...how }, run);
-      } finally {
-        this.#busy.delete(sid);
-        Object.assign(service, { node: guest.node, state: guest.running ? 'started' : 'stopped' });
-        delete service.target;
-      }
-    });
+    const task = (type: string, work: TaskWork, ended: () => void) => {
+      const logged: TaskWork = (run) => {
+        run.log('task started by HA resource agent');
+        return work(run);
+      };
+      this.#tasks.start({ node: guest.node, type, id: String(guest.vmid) }, logged, ended);
+    };
+    const end = () => {
+      const resource = this.#world.state.ha.resources.get(sid);
+      this.#busy.delete(sid);
+      Object.assign(service, { node: guest.node, state: resource && this.#wants(resource) ? 'started' : 'stopped' });
+      delete service.target;
+    };
+    const how = { target, online: !isContainer && guest.running, withLocalDisks: true };
+    const copy = () =>
+      task(isContainer ? 'vzmigrate' : 'qmigrate', (run) => migrateGuest(context, guest, how, run), end);
+    const copyIfOff = () => (guest.running ? end() : copy());
+    if (isContainer && guest.running)
+      task('vzshutdown', (run) => stopGuest(context, guest, run, 'shutdown'), copyIfOff);
+    else copy();
   }
 
   /** The real start or stop, as root@pam. */

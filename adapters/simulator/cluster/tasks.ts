@@ -58,7 +58,7 @@ export class Tasks {
   }
 
   /** Starts the work and returns its UPID at once. Without a caller it is root@pam's, as HA's and the scheduler's are. */
-  start(spec: { node: string; type: string; id: string; caller?: Caller }, work: TaskWork): string {
+  start(spec: { node: string; type: string; id: string; caller?: Caller }, work: TaskWork, ended?: () => void): string {
     const caller = spec.caller ?? rootCaller;
     const node = this.#world.node(spec.node);
     const pid = this.nextPid();
@@ -79,7 +79,7 @@ export class Tasks {
       status: 'running',
     };
     this.#byNode.set(spec.node, [task, ...this.of(spec.node)]);
-    void this.#drive(task, work);
+    void this.#drive(task, work).then(ended);
     return upid;
   }
 

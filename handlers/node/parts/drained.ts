@@ -1,5 +1,6 @@
+import { changesOfStep } from '../../../src/core/changes/of-step.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
-import type { RequestRecord } from '../../../src/core/request.ts';
+import type { RequestRecord, StepRecord } from '../../../src/core/request.ts';
 import type { Offer } from '../../../src/core/schedule.ts';
 
 /** Reason of the silence while a node is away; by it the return finds that silence again. */
@@ -16,7 +17,8 @@ export const returnOffer = (node: string): Offer => offer('Return', 'node return
 /** What emptied a node last, as its runs say. */
 export interface Drained {
   readonly run?: string;
-  readonly moved: readonly { readonly vmid: number; readonly to: string; readonly pinned: boolean }[];
+  /** Guests that it moved itself. Those that HA moved, HA brings back. */
+  readonly moved: readonly { readonly vmid: number; readonly to: string }[];
   /** Guests that it shut down. */
   readonly down: readonly number[];
   /** It has asked HA for the maintenance mode, which may begin later. */
@@ -49,19 +51,14 @@ const belongs = ({ state, startedAt = 0 }: RequestRecord, next: RequestRecord | 
   next === undefined || (state !== 'done' && (next.startedAt ?? 0) - startedAt < SAME_WORK_MS);
 
 /** A move that failed may have brought the guest there all the same: where it is now decides. */
-function whatItDid(
-  { plan }: RequestRecord,
-  steps: readonly { readonly name: string; readonly state: string }[],
-): Omit<Drained, 'run'> {
-  const begun = new Set(steps.filter(({ state }) => state !== 'pending').map(({ name }) => name));
-  const moves = Array.isArray(plan.intent['moves']) ? plan.intent['moves'] : [];
+function whatItDid({ plan }: RequestRecord, rows: readonly StepRecord[]): Omit<Drained, 'run'> {
+  const begun = new Set(rows.filter(({ state }) => state !== 'pending').map(({ name }) => name));
+  const changes = plan.steps
+    .filter(({ name }) => begun.has(name))
+    .flatMap(({ call, probe }) => changesOfStep({ call, probe }));
   return {
-    moved: (moves as unknown as Drained['moved']).filter(({ vmid, pinned }) =>
-      begun.has(pinned ? 'maintenance' : `move-${vmid}`),
-    ),
-    down: plan.steps.flatMap(({ name, probe }) =>
-      name.startsWith('shutdown-') && begun.has(name) && 'vmid' in probe ? [probe.vmid] : [],
-    ),
-    maintenance: begun.has('maintenance'),
+    moved: changes.flatMap((one) => (one.kind === 'move' && one.target ? [{ vmid: one.vmid, to: one.target }] : [])),
+    down: changes.flatMap((one) => (one.kind === 'stop' ? [one.vmid] : [])),
+    maintenance: changes.some(({ kind }) => kind === 'maintenance'),
   };
 }

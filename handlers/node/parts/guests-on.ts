@@ -2,7 +2,7 @@ import type { Fact } from '../../../src/core/card.ts';
 import type { Guest, HaService } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { count } from '../../../src/core/text/format.ts';
+import { guestNames, type Named } from '../../parts/guest-names.ts';
 import { yesNo } from '../../parts/options.ts';
 import { serviceOf } from '../../parts/risks.ts';
 
@@ -29,30 +29,25 @@ export interface GuestsOn {
   /** Also those that the asker may not see: they are counted, and never named. */
   readonly running: readonly Guest[];
   readonly stopped: readonly Guest[];
-  /** Guests of other nodes that are being moved now; nobody says where to. */
-  readonly moving: readonly Guest[];
   /** Guests of other nodes whose copy is kept up to date here. */
   readonly copied: readonly Guest[];
   /** HA's entries of the running ones; those that it is told to ignore are as if there were none. */
   readonly services: ReadonlyMap<number, HaService>;
-  /** `104 mongodb and 2 others that you may not see`. */
-  named(guests: readonly Guest[]): string;
+  readonly named: Named;
 }
 
 export async function guestsOn(node: string, { everything, reader }: PlanContext): Promise<GuestsOn> {
-  const [all, here, visible, services, jobs] = await Promise.all([
+  const [all, here, named, services, jobs] = await Promise.all([
     everything.guests(),
     everything.guestsOf(node),
-    reader.guests(),
+    guestNames(reader),
     everything.haServices(),
     everything.replicationJobs(),
   ]);
   const copied = new Set(jobs.filter(({ target, disabled }) => target === node && !disabled).map(({ guest }) => guest));
-  const seen = new Set(visible.map(({ vmid }) => vmid));
   return {
     running: here.filter(({ status }) => status !== 'stopped'),
     stopped: here.filter(({ status }) => status === 'stopped'),
-    moving: all.filter((guest) => guest.node !== node && guest.lock === 'migrate'),
     copied: all.filter((guest) => guest.node !== node && copied.has(guest.vmid)),
     services: new Map(
       here.flatMap((guest) => {
@@ -60,39 +55,8 @@ export async function guestsOn(node: string, { everything, reader }: PlanContext
         return service ? [[guest.vmid, service] as const] : [];
       }),
     ),
-    named(guests) {
-      const names = guests.filter(({ vmid }) => seen.has(vmid)).map(({ vmid, name }) => `${vmid} ${name}`.trim());
-      const hidden = guests.length - names.length;
-      const others =
-        hidden > 0 ? [`${count(hidden, names.length > 0 ? 'other guest' : 'guest')} that you may not see`] : [];
-      return new Intl.ListFormat('en-GB').format([...names, ...others]);
-    },
+    named,
   };
-}
-
-/** Work that would be cut off half way, and leave a lock and half a copy. */
-export function noneBusy({ running, stopped, moving, named }: GuestsOn, what: string): void {
-  const ends = ({ node, type }: Guest) =>
-    `try again when that has ended; if no task does it any more, on ${node}: ${type === 'lxc' ? 'pct' : 'qm'} unlock`;
-  const [mover] = moving;
-  if (mover)
-    fail('conflict', {
-      what,
-      why: `Proxmox is moving ${named(moving)}, perhaps to this node`,
-      next: ends(mover),
-    });
-  const silent = running.filter(({ status }) => status === 'unknown');
-  if (silent.length > 0)
-    fail('unavailable', { what, why: `Nobody knows whether ${named(silent)} runs`, next: 'try again in a minute' });
-  const busy = [...running, ...stopped].filter(({ lock }) => lock !== undefined && lock !== 'suspended');
-  const [first] = busy;
-  if (!first) return;
-  const locks = [...new Set(busy.map(({ lock }) => lock))].join(', ');
-  fail('conflict', {
-    what,
-    why: `Proxmox is working on ${named(busy)} there (${locks})`,
-    next: ends(first),
-  });
 }
 
 /** Their last copy grows old while the node is away. */

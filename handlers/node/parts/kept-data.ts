@@ -1,8 +1,7 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { priorityOn, readHoldings } from '../../parts/failover.ts';
-import { haSid, serviceOf } from '../../parts/risks.ts';
+import { readHoldings } from '../../parts/failover.ts';
 
 /**
  * When the maintenance of a node ends, HA takes home whoever prefers it, and replicates there first, even by a disabled job
@@ -10,21 +9,11 @@ import { haSid, serviceOf } from '../../parts/risks.ts';
  */
 export async function haSparesData(
   node: string,
-  guests: readonly Guest[],
+  drawn: readonly Guest[],
   { everything, reader }: PlanContext,
   what: string,
 ): Promise<void> {
-  const [jobs, services, homes] = await Promise.all([
-    everything.replicationJobs(),
-    everything.haServices(),
-    everything.haHomes(),
-  ]);
-  const kept = jobs.filter(({ disabled, target }) => disabled && target === node);
-  const drawn = guests.filter((guest) => {
-    const home = homes.find(({ sid }) => sid === haSid(guest));
-    const isHa = serviceOf(guest, services) !== undefined && home?.failback;
-    return isHa && guest.node !== node && priorityOn(home, node) > priorityOn(home, guest.node);
-  });
+  const kept = (await everything.replicationJobs()).filter(({ disabled, target }) => disabled && target === node);
   const pairs = kept.flatMap((job) => {
     const guest = drawn.find(({ vmid }) => vmid === job.guest);
     return guest ? [{ guest, job }] : [];

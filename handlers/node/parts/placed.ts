@@ -1,6 +1,8 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
+import { fewAtOnce } from '../../../src/core/slices.ts';
 import { surroundingsOf } from '../../parts/migration/read.ts';
+import type { DrainIntent } from './drain-cards.ts';
 import type { GuestsOn } from './guests-on.ts';
 import { type Leaving, type Move, placeAll, placeStopped, type Stuck } from './placement.ts';
 
@@ -17,24 +19,20 @@ interface Places {
 export async function placed(
   name: string,
   { running, stopped, services }: GuestsOn,
-  context: PlanContext,
+  context: PlanContext<DrainIntent>,
 ): Promise<Places> {
   const { everything, previous } = context;
-  const approved = Array.isArray(previous?.intent['moves']) ? previous.intent['moves'] : [];
+  const approved = new Map(previous?.intent.moves.map(({ vmid, to }) => [vmid, to]));
   const read = async (each: Guest): Promise<Leaving> => {
     const guest = await everything.guestDetail(each);
-    const before = approved.find((move) => (move as { vmid?: number }).vmid === guest.vmid) as
-      | { to?: string }
-      | undefined;
-    return {
-      ...{ guest, around: await surroundingsOf(guest, context), managed: services.has(guest.vmid) },
-      ...(before?.to === undefined ? {} : { before: before.to }),
-    };
+    const around = await surroundingsOf(guest, context);
+    return { guest, around, managed: services.has(guest.vmid), before: approved.get(guest.vmid) };
   };
+  const [leaving, resting] = await Promise.all([fewAtOnce(running, read), fewAtOnce(stopped, read)]);
   const uses = new Map<string, number>();
   for (const { node: on, status, memoryTotal = 0 } of await everything.guests())
     if (status !== 'stopped') uses.set(on, (uses.get(on) ?? 0) + memoryTotal);
-  const { moves, stuck } = placeAll(name, await Promise.all(running.map(read)), uses);
-  const off = placeStopped(name, await Promise.all(stopped.map(read)), moves);
+  const { moves, stuck } = placeAll(name, leaving, uses);
+  const off = placeStopped(name, resting, moves);
   return { moves, stuck, off: off.moves, stay: off.stuck };
 }

@@ -23,6 +23,8 @@ export interface Move extends Leaving {
   readonly why: string;
   /** HA prefers the node that is emptied: it would carry the guest back at once, so it leaves with maintenance mode. */
   readonly pinned: boolean;
+  /** Of a pinned guest: HA likes several nodes alike, and may choose another one. */
+  readonly unsure?: boolean;
   /** There, guests may come to use more memory than there is. */
   readonly tight: boolean;
 }
@@ -77,7 +79,8 @@ function place(node: string, leaving: readonly Leaving[], room: Room, spread: bo
       stuck.push({ ...one, why: wrong ? `HA could move it to ${wrong.node}: ${wrong.against[0]!.why}` : why });
       continue;
     }
-    moves.push({ ...one, place: found, pinned, why: whyThere(found, pinned), tight: !fits(found) });
+    const unsure = pinned && places.filter((each) => isBest(one, each.node, places)).length > 1;
+    moves.push({ ...one, place: found, pinned, unsure, why: whyThere(found, pinned), tight: !fits(found) });
     room.take(found, guest);
   }
   return { moves, stuck };

@@ -1,9 +1,10 @@
+import { carriesBot } from '../../parts/carries-bot.ts';
 import { type Block, code, strong, type Text } from './document.ts';
 import type { State } from './state.ts';
 
 /** How the bot itself comes back: this page must do without it. */
 export function botPart({ bot, members }: State): readonly Block[] {
-  const guest = members.find(({ detail }) => detail.name.toLowerCase() === bot.host.split('.')[0]!.toLowerCase());
+  const guest = members.find(({ detail }) => carriesBot(bot, detail.name, detail.networks));
   const store = bot.file ?? bot.database ?? '';
   const where: Text = guest
     ? [`It runs on ${bot.host}, which seems to be guest ${guest.detail.vmid} of this cluster: start that one first.`]

@@ -84,6 +84,8 @@ export type OtherChange =
   | { readonly kind: 'node-off'; readonly node: string; readonly reboot: boolean }
   /** It is called empty, so that people may switch it off. */
   | { readonly kind: 'node-emptied'; readonly node: string }
+  /** It counts as emptied no longer. */
+  | { readonly kind: 'node-returned'; readonly node: string }
   | { readonly kind: 'maintenance'; readonly node: string; readonly enable: boolean }
   | { readonly kind: 'ha-rule'; readonly name: string }
   | { readonly kind: 'ceph-noout'; readonly enable: boolean }

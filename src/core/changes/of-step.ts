@@ -107,7 +107,7 @@ function ofHaEntry({ of, id, want }: Extract<Probe, { kind: 'ha-entry' }>, call:
 function ofRecord(call: KeepRecord, before: Effect | undefined): Change {
   const { shelf, key, value } = call;
   const [cluster = '', name = ''] = key.split('/');
-  if (shelf === DRAINS && value !== null) return { kind: 'node-emptied', node: name };
+  if (shelf === DRAINS) return { kind: value === null ? 'node-returned' : 'node-emptied', node: name };
   const how = accessByRecord(call, before);
   return how ? { kind: 'access', cluster, vmid: Number(name), how } : { kind: 'record', shelf };
 }

@@ -37,13 +37,13 @@ describe('emptying a node without HA', () => {
     world.simulator.world.state.ha.resources.clear();
   });
 
-  test('a guest that is off and does not move keeps nobody, and the card says that the node may go off', async () => {
+  test('a guest that is off and does not move keeps nobody, and the card says that none runs there', async () => {
     world.guest(104)!.running = false;
     world.simulator.onTask({ type: 'vzmigrate', id: '104' }, { fail: 'no space left' });
     await world.oscar.says('node drain ovh2');
     expect(await world.oscar.reads('Approval needed: empty node ovh2')).toContain('104 mongodb: to ovh1, stays off');
     await world.nina.clicks('Approve', 'empty node ovh2');
-    const card = await world.oscar.reads('partly done: empty node ovh2', 'No guest runs on ovh2, so it may go off');
+    const card = await world.oscar.reads('partly done: empty node ovh2', 'No guest ran on ovh2 when this ended');
     expect(card).toContain('no space left');
     await world.oscar.says('node return ovh2');
     await world.nina.clicks('Approve', 'return node ovh2');

@@ -1,0 +1,56 @@
+import type { Change, ChangeOf } from '../../src/core/changes/change.ts';
+import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import { fail } from '../../src/core/failure.ts';
+import type { Risk } from '../../src/core/plan.ts';
+import { type EmptiedNode, emptiedNodes } from '../parts/emptied-nodes.ts';
+import { haStarts } from './parts/starts.ts';
+
+const KINDS = ['create', 'replace', 'move', 'start', 'recover', 'ha'] as const;
+type Landing = ChangeOf<(typeof KINDS)[number]>;
+
+/** People were told that an emptied node may go off, so no guest lands or is started there until it has returned. */
+export const emptiedNode = defineCheck({
+  name: 'emptied-node',
+  kinds: KINDS,
+  concerns(change) {
+    // HA itself chooses no node that is in maintenance.
+    if (change.kind === 'move') return change.target !== undefined;
+    return change.kind !== 'ha' || haStarts(change);
+  },
+  async look(changes, context) {
+    const emptied = await emptiedNodes(context);
+    const own = new Set(context.changes.flatMap(bringsBack));
+    const recovered = new Set(changes.filter(({ kind }) => kind === 'recover').map(({ vmid }) => vmid));
+    const risks = changes.flatMap((change): readonly Risk[] => {
+      const node = nodeOf(change, context);
+      const found = node === undefined || own.has(node) ? undefined : emptied.get(node);
+      if (!found) return [];
+      // The only replica may lie there, and the guest is down until it is recovered.
+      if (recovered.has(change.vmid))
+        return [{ code: 'emptied-node', says: `${found.why}. Make sure that it stays on.`, vmid: change.vmid }];
+      return fail('conflict', { what: context.what, why: found.why, next: nextFor(change, found) });
+    });
+    return { risks };
+  },
+});
+
+/** The nodes that this very plan returns or reboots. */
+function bringsBack(change: Change): readonly string[] {
+  if (change.kind === 'node-returned') return [change.node];
+  if (change.kind === 'maintenance' && !change.enable) return [change.node];
+  return change.kind === 'node-off' && change.reboot ? [change.node] : [];
+}
+
+/** There is none where the guest runs there already, and is only started again. */
+function nodeOf(change: Landing, context: CheckContext): string | undefined {
+  if (change.kind === 'move' || change.kind === 'recover') return change.target;
+  if (change.kind === 'create' || change.kind === 'replace') return change.node;
+  const guest = context.guest(change.vmid);
+  const node = change.kind === 'start' ? change.node : guest?.node;
+  return guest?.status === 'running' && guest.node === node ? undefined : node;
+}
+
+function nextFor({ kind }: Landing, { next }: EmptiedNode): string {
+  const instead = kind === 'create' || kind === 'move' ? 'choose another node' : 'move it to another node first';
+  return `${instead}; or, ${next}`;
+}

@@ -1,0 +1,49 @@
+import type { ChangeOf } from '../../src/core/changes/change.ts';
+import { defineCheck } from '../../src/core/changes/check.ts';
+import type { Guest, HaService } from '../../src/core/cluster.ts';
+import { fail } from '../../src/core/failure.ts';
+import { haGaveUp, haIsMoving, haServiceFor } from '../../src/core/ha.ts';
+import type { Risk } from '../../src/core/plan.ts';
+import { refusalFor } from './parts/guests.ts';
+
+/** HA has its own will about its guests: it may be moving one, may have given up on it, and keeps a stopped one off. */
+export const haState = defineCheck({
+  name: 'ha-state',
+  kinds: ['start', 'stop', 'move', 'rollback', 'replace', 'destroy'],
+  concerns: (change) => change.kind !== 'stop' || change.how !== 'with-node',
+  async look(changes, context) {
+    const services = await context.everything.haServices();
+    const risks = changes.flatMap((change): readonly Risk[] => {
+      const guest = context.guest(change.vmid);
+      const service = guest && haServiceFor(guest, services);
+      if (!guest || !service) return [];
+      const what = refusalFor(guest, context);
+      if (haIsMoving(service))
+        fail('conflict', { what, why: 'HA is moving it to another node', next: 'try again when it has arrived' });
+      if ((change.kind === 'start' || change.kind === 'stop') && haGaveUp(service))
+        fail('conflict', {
+          what,
+          why: `It is ${guest.status}, but HA gave up on it (state "error") and ignores every command`,
+          next: outOfError(change, guest, service),
+        });
+      if (change.kind !== 'stop') return [];
+      return [{ code: 'ha-managed', says: change.how === 'reboot' ? RESTARTS : KEEPS_OFF, vmid: guest.vmid }];
+    });
+    return { risks };
+  },
+});
+
+const KEEPS_OFF = 'HA keeps it off until somebody starts it: its wanted state becomes "stopped".';
+const RESTARTS = 'HA manages it, and may be the one that starts it again.';
+
+/**
+ * HA ignores every command for a service in error until it was disabled once, and shuts it down then. The state tells
+ * nothing of the guest: after a stop that failed it still runs (pve-ha-manager 5, source).
+ */
+function outOfError(change: ChangeOf<'start' | 'stop'>, { node, type, vmid }: Guest, { sid }: HaService): string {
+  const set = `on ${node}: ha-manager set ${sid} --state`;
+  if (change.kind === 'start') return `find the cause, then ${set} disabled, and then --state started`;
+  if (change.how === 'force') return `${set} ignored, then ${type === 'lxc' ? 'pct' : 'qm'} stop ${vmid}`;
+  if (change.how === 'reboot') return `${set} disabled, and when it is off --state started`;
+  return `${set} disabled, and HA shuts it down`;
+}

@@ -1,0 +1,54 @@
+import type { Change } from '../../src/core/changes/change.ts';
+import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import { changesOf } from '../../src/core/changes/of-step.ts';
+import type { Guest } from '../../src/core/cluster.ts';
+import { fail } from '../../src/core/failure.ts';
+import { isOnItsWay, stillThere, whyStillThere } from '../../src/core/pve/still-there.ts';
+import { guestNames } from '../parts/guest-names.ts';
+
+/** Work that is cut off half way leaves a lock and half a copy. So a node is left alone while any is under way there. */
+export const nodeBusy = defineCheck({
+  name: 'node-busy',
+  kinds: ['node-off', 'node-emptied'],
+  async look(changes, context) {
+    await Promise.all(changes.map(({ node }) => assertIdle(node, context)));
+    return {};
+  },
+});
+
+async function assertIdle(node: string, context: CheckContext): Promise<void> {
+  const { everything, what } = context;
+  const [all, here, services, named, plans] = await Promise.all([
+    everything.guests(),
+    everything.guestsOf(node),
+    everything.haServices(),
+    guestNames(context.reader),
+    context.underWay(),
+  ]);
+  const moving = all.filter((guest) => guest.node !== node && isOnItsWay(guest, services));
+  if (moving[0])
+    fail('conflict', { what, why: `Proxmox is moving ${named(moving)}, perhaps to this node`, next: ends(moving[0]) });
+  const silent = here.filter(({ status }) => status === 'unknown');
+  if (silent.length > 0)
+    fail('unavailable', { what, why: `Nobody knows whether ${named(silent)} runs`, next: 'try again in a minute' });
+  const busy = stillThere(here, services).filter(({ because }) => because !== 'runs');
+  if (busy[0]) fail('conflict', { what, why: whyStillThere(node, busy, named).join('\n'), next: ends(busy[0].guest) });
+  // A reboot starts its own guests again, and whoever comes next waits for its lock.
+  const others = plans.map(changesOf).filter((changes) => !changes.some(({ kind }) => kind === 'node-off'));
+  if (others.flat().some((change) => bringsGuest(change, node)))
+    fail('conflict', {
+      what,
+      why: `Another run is about to put a guest on ${node}, or to start one there`,
+      next: 'try again when that has ended: {root}approval list',
+    });
+}
+
+function bringsGuest(change: Change, node: string): boolean {
+  if (change.kind === 'move' || change.kind === 'recover') return change.target === node;
+  return (change.kind === 'create' || change.kind === 'replace' || change.kind === 'start') && change.node === node;
+}
+
+function ends({ lock, node, type }: Guest): string {
+  if (lock === undefined) return 'try again when HA is done: {root}ha list';
+  return `try again when that has ended; if no task does it any more, on ${node}: ${type === 'lxc' ? 'pct' : 'qm'} unlock`;
+}

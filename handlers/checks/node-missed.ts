@@ -1,0 +1,35 @@
+import type { ChangeOf } from '../../src/core/changes/change.ts';
+import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import { fail } from '../../src/core/failure.ts';
+import type { Risk } from '../../src/core/plan.ts';
+import { cephWithout, quorumWithout } from '../../src/core/pve/node-leaves.ts';
+
+/** What happens to Ceph and to the quorum while a node is off. Without quorum, nodes with HA reset themselves. */
+export const nodeMissed = defineCheck({
+  name: 'node-missed',
+  kinds: ['node-off'],
+  async look(changes, context) {
+    return { risks: (await Promise.all(changes.map((change) => withoutIt(change, context)))).flat() };
+  },
+});
+
+async function withoutIt({ node, reboot }: ChangeOf<'node-off'>, context: CheckContext): Promise<readonly Risk[]> {
+  const { everything, what } = context;
+  const [ceph, membership, services] = await Promise.all([
+    everything.ceph(),
+    everything.membership(),
+    everything.haServices(),
+  ]);
+  const [lack] = ceph ? cephWithout(node, ceph) : [];
+  if (lack) fail('conflict', { what, why: `${lack.why}. Guests on it could stop`, next: 'mend Ceph first' });
+  const [need] = membership.members.length > 1 ? quorumWithout(node, membership) : [];
+  if (!need) return [];
+  if (services.some(({ requested }) => requested === 'started'))
+    fail('conflict', {
+      what,
+      why: `${need.why}. The nodes on which HA runs guests would reset within 60 s`,
+      next: 'bring another node back first, or add a QDevice',
+    });
+  const until = reboot ? 'until it is back' : 'until somebody switches it on again';
+  return [{ code: need.code, says: `${need.why}. Nothing can be changed or started ${until}.` }];
+}

@@ -1,0 +1,30 @@
+import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import { fail } from '../../src/core/failure.ts';
+import type { Guard } from '../../src/core/plan.ts';
+import { needsOf } from '../../src/core/pve/node-leaves.ts';
+import { emptiedNodes } from '../parts/emptied-nodes.ts';
+
+/** An emptied node may go off at any time. So one is emptied at a time, and only while the rest can bear its loss. */
+export const nodeSpare = defineCheck({
+  name: 'node-spare',
+  kinds: ['node-emptied'],
+  look: async (changes, context) => ({ guards: await Promise.all(changes.map(({ node }) => spared(node, context))) }),
+});
+
+async function spared(node: string, context: CheckContext): Promise<Guard> {
+  const { everything, what } = context;
+  const [nodes, membership, ceph, emptied] = await Promise.all([
+    everything.nodes(),
+    everything.membership(),
+    everything.ceph(),
+    emptiedNodes(context),
+  ]);
+  const [need] = needsOf(node, { nodes, membership, ceph });
+  if (need) {
+    const next = need.code === 'quorum' ? 'add a node or a QDevice first' : 'mend that first: one node at a time';
+    fail('conflict', { what, why: need.why, next });
+  }
+  const other = [...emptied.values()].find((one) => one.node !== node);
+  if (other) fail('conflict', { what, why: other.why, next: `one node at a time; ${other.next}` });
+  return { code: `spare:${node}`, says: `no other node is away, and quorum and Ceph hold without ${node}` };
+}

@@ -1,0 +1,32 @@
+import type { Guest, NetworkCard } from '../../../src/core/guests.ts';
+import { originalOf } from '../../parts/restore/copy-mark.ts';
+import { addressesOn, connected, onOneNetwork } from './cards.ts';
+import type { ComingUp } from './coming-up.ts';
+
+/** What two guests have in common on one network, in words: `the address 10.1.0.102`. */
+export function clashOf(one: ComingUp, other: ComingUp): string | undefined {
+  const pairs = connected(one).flatMap((card) =>
+    connected(other)
+      .filter((theirs) => onOneNetwork(card, theirs))
+      .map((theirs) => [card, theirs] as const),
+  );
+  for (const [card, theirs] of pairs) {
+    const address = addressesOn(card).find((own) => addressesOn(theirs).includes(own));
+    if (address) return `the address ${address}`;
+    if (card.mac !== undefined && card.mac === theirs.mac) return `the MAC address ${card.mac}`;
+  }
+  const isInside = pairs.some(([card, theirs]) => keepsAddressInside(one.guest, card, theirs));
+  return isInside && areCopies(one, other) ? 'the address that was restored with its disks' : undefined;
+}
+
+/** Proxmox knows the address of a VM only where cloud-init sets it. Two such that differ were set apart on purpose. */
+function keepsAddressInside({ type }: Guest, card: NetworkCard, theirs: NetworkCard): boolean {
+  if (type === 'lxc') return card.ip === 'manual' && theirs.ip === 'manual';
+  return addressesOn(card).length === 0 || addressesOn(theirs).length === 0;
+}
+
+/** One is a restored copy of the other, or both are copies of one guest. */
+function areCopies(one: ComingUp, other: ComingUp): boolean {
+  const family = ({ description, guest }: ComingUp) => [guest.vmid, originalOf(description)?.vmid ?? guest.vmid];
+  return one.guest.type === other.guest.type && family(one).some((vmid) => family(other).includes(vmid));
+}

@@ -1,0 +1,42 @@
+import { type Change, isGuestChange } from '../../../src/core/changes/change.ts';
+import type { CheckContext } from '../../../src/core/changes/check.ts';
+import type { Guest } from '../../../src/core/cluster.ts';
+import { guestsOf } from './guests.ts';
+import { haStops } from './starts.ts';
+
+/** The changes after which a guest or a node is away, for a while or for ever. */
+export const INTERRUPTIONS = [
+  'stop',
+  'move',
+  'destroy',
+  'replace',
+  'rollback',
+  'ha',
+  'node-emptied',
+  'node-off',
+] as const satisfies readonly Change['kind'][];
+
+export function mayInterrupt(change: Change): boolean {
+  if (change.kind === 'move') return change.running;
+  return change.kind !== 'ha' || haStops(change);
+}
+
+export interface Interrupted {
+  readonly guests: readonly Guest[];
+  readonly nodes: readonly string[];
+}
+
+export function interruptedBy(changes: readonly Change[], context: CheckContext): Interrupted {
+  const isInterrupted = (change: Change & { readonly vmid: number }) => {
+    const guest = context.guest(change.vmid);
+    // A VM goes on running while it moves.
+    if (change.kind === 'move') return guest?.type === 'lxc';
+    return change.kind !== 'ha' || guest?.status !== 'stopped';
+  };
+  return {
+    guests: guestsOf(changes.filter(isGuestChange).filter(isInterrupted), context),
+    nodes: changes.flatMap((change) =>
+      change.kind === 'node-emptied' || change.kind === 'node-off' ? [change.node] : [],
+    ),
+  };
+}

@@ -1,0 +1,28 @@
+import type { Guest, HaHome } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { haIsStarting } from '../../../src/core/ha.ts';
+import { priorityOn, takesGuests } from '../../parts/failover.ts';
+import { haSid, serviceOf } from '../../parts/risks.ts';
+
+/**
+ * The guests that HA moves to a node by itself once its maintenance ends: those that prefer it, and those that the
+ * maintenance took from it. Without failback a guest stays where it is (pve-ha-manager 5.2, source).
+ */
+export async function drawnHome(node: string, { everything }: PlanContext): Promise<readonly Guest[]> {
+  const [guests, nodes, services, homes, takenFrom] = await Promise.all([
+    everything.guests(),
+    everything.nodes(),
+    everything.haServices(),
+    everything.haHomes(),
+    everything.haTakenFrom(),
+  ]);
+  const homeOf = new Map(homes.map((home) => [home.sid, home]));
+  const others = nodes.filter(takesGuests).map(({ name }) => name);
+  const isBest = (home: HaHome) => others.every((other) => priorityOn(home, other) <= priorityOn(home, node));
+  return guests.filter((guest) => {
+    const home = homeOf.get(haSid(guest));
+    if (!home?.failback || !haIsStarting(serviceOf(guest, services))) return false;
+    if (guest.node === node || !others.includes(guest.node) || !isBest(home)) return false;
+    return takenFrom.get(home.sid) === node || priorityOn(home, node) > priorityOn(home, guest.node);
+  });
+}
