@@ -35,7 +35,7 @@ export const nodeDrain = defineCommand({
   privileges: [onGuests('VM.Migrate', 'VM.PowerMgmt')],
   risk: 'disruptive',
   version: 1,
-  plan: (wanted, context: PlanContext<DrainIntent>) => plan(wanted, context),
+  plan: (wanted, context) => plan(wanted, context),
   preview: drainPreview,
   result: drainResult,
   until: 'node return',

@@ -6,7 +6,9 @@ import { SILENCES, silencesOf } from '../../src/core/incident.ts';
 import type { Plan, PlannedStep } from '../../src/core/plan.ts';
 import { migrateStep } from '../../src/core/pve/migration.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
+import { stayedAway } from '../../src/core/pve/node-power.ts';
 import { startStep } from '../../src/core/pve/operations.ts';
+import { isOnItsWay } from '../../src/core/pve/still-there.ts';
 import { DRAINS } from '../../src/core/records-kept.ts';
 import { fewAtOnce } from '../../src/core/slices.ts';
 import { count } from '../../src/core/text/format.ts';
@@ -50,9 +52,15 @@ export const nodeReturn = defineCommand({
   result: ({ intent: { node: name, byHa = [] }, steps }, run) => {
     const done = new Set(run.steps.filter(({ state }) => state === 'done').map((step) => step.name));
     const home = steps.filter((step) => step.probe.kind === 'guest-moved' && done.has(step.name)).length;
+    const stayed = run.steps.flatMap(({ result }) => stayedAway(result));
+    const names = (came: boolean) =>
+      [...new Set(byHa.filter(({ vmid }) => stayed.includes(vmid) !== came).map(({ guest }) => guest))].join(', ');
+    const [brought, left] = [names(true), names(false)];
     return resultCard(`Returned: ${name} takes guests again`, run, [
-      home > 0 ? `${count(home, 'guest')} moved home.` : 'Bascule moved no guest.',
-      ...(byHa.length > 0 ? [`HA moves home by itself, within minutes: ${byHa.join(', ')}.`] : []),
+      ...(home > 0 ? [`${count(home, 'guest')} moved home.`] : []),
+      ...(brought ? [`HA moved home: ${brought}.`] : []),
+      ...(left ? [`HA did NOT move home: ${left}. Its rules may be against it: {root}ha list`] : []),
+      ...(home + byHa.length > 0 ? [] : ['Bascule moved no guest.']),
     ]);
   },
 });
@@ -62,8 +70,8 @@ type ReturnIntent = {
   /** The run that emptied it. */
   readonly drain: string | null;
   readonly steps: readonly string[];
-  /** Names of the guests that HA moves home by itself. */
-  readonly byHa?: readonly string[];
+  /** The guests that HA moves home by itself, with their names. */
+  readonly byHa?: readonly { readonly vmid: number; readonly guest: string }[];
 };
 
 async function plan(wanted: string, context: PlanContext): Promise<PlanBody<ReturnIntent>> {
@@ -87,20 +95,22 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Retu
     fewAtOnce(own, (each) => homeward(each, name, { guests, up }, context)),
     haSparesData(name, drawn, context, what),
   ]);
+  const forgetting = await forget(name, context);
   const steps: PlannedStep[] = [];
   if (inMaintenance) {
-    const ready = { kind: 'node-power', node: name, want: 'ready', starts: [] } as const;
-    const step = await maintenanceStep(name, false, { probe: ready, seconds: 120 }, context, what);
+    // The last step waits for HA's guests, so that ours move meanwhile.
+    const settle = readyWith(name, forgetting.length > 0 ? [] : drawn);
+    const step = await maintenanceStep(name, false, settle, context, what);
     steps.push({ ...step, causes: drawn.map(({ vmid }) => ({ kind: 'move', vmid, target: name, running: true })) });
   }
-  const byHa = drawn.map((guest) => named([guest]));
+  const byHa = drawn.map((guest) => ({ vmid: guest.vmid, guest: named([guest]) }));
   const first = steps.map((step) => step.name);
   for (const { step } of homes) if (step) steps.push({ ...step, alone: true, needs: first });
   for (const vmid of away.down) {
     const guest = guests.find((one) => one.vmid === vmid && one.node === name && one.status === 'stopped');
     if (guest) steps.push({ ...startStep(guest), name: `start-${vmid}`, alone: true, needs: first });
   }
-  steps.push(...(await forget(name, context)));
+  steps.push(...forgetting.slice(0, -1), ...forgetting.slice(-1).map((step) => awaiting(step, name, drawn)));
   if (steps.length === 0)
     fail('conflict', { what, why: `${name} is not in maintenance, and nothing was moved away`, next: 'nothing to do' });
   return {
@@ -111,7 +121,7 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Retu
     guards,
     observations: [
       ...homes.map(({ fact }) => fact),
-      ...byHa.map((label) => ({ label, value: 'HA takes it home by itself' })),
+      ...byHa.map(({ guest }) => ({ label: guest, value: 'HA takes it home by itself' })),
     ],
     risks: [],
     steps,
@@ -121,6 +131,23 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Retu
       `node/${reader.name}/${name}`,
       ...[...[...own, ...drawn].map(({ vmid }) => vmid), ...away.down].map((vmid) => `guest/${reader.name}/${vmid}`),
     ],
+  };
+}
+
+/** How long HA may need is not known, since it may have to copy whole disks. */
+function readyWith(node: string, drawn: readonly Guest[]): NonNullable<PlannedStep['settle']> {
+  const probe = { kind: 'node-power', node, want: 'ready', starts: [] } as const;
+  if (drawn.length === 0) return { probe, seconds: 120 };
+  return { probe: { ...probe, arrive: drawn.map(({ vmid }) => vmid) }, seconds: 3600 + 300 * drawn.length };
+}
+
+function awaiting(step: PlannedStep, node: string, drawn: readonly Guest[]): PlannedStep {
+  if (drawn.length === 0) return step;
+  return {
+    ...step,
+    says: `${step.says}, and waiting for the guests that HA brings home`,
+    settle: readyWith(node, drawn),
+    otherwise: 'see what HA does: {root}ha list',
   };
 }
 
@@ -136,6 +163,8 @@ async function homeward(
   const label = seen ? `${vmid} ${guest?.name ?? ''}`.trim() : 'A guest that you may not see';
   const says = (value: string) => ({ fact: { label, value } });
   if (!guest) return says('is gone');
+  if (isOnItsWay(guest, await context.everything.haServices()))
+    return says('is being moved just now, and is left alone');
   if (guest.node === home) return says('is home already');
   if (guest.node !== to) return says(`stays on ${guest.node}: somebody moved it since`);
   if (!up.has(to)) return says(`stays on ${to}, which is unreachable`);

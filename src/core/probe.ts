@@ -87,6 +87,8 @@ export type Probe =
       readonly starts: readonly number[];
       /** Guests that are known to go down with it; others that do are counted in the result. */
       readonly goes?: readonly number[];
+      /** Of `ready`: guests that HA brings home. Those that it leaves where they are come as `stayed` in the result. */
+      readonly arrive?: readonly number[];
       /** The cluster has no other node, so that nobody can be asked once it is off. */
       readonly sole?: true;
     }

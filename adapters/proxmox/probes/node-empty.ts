@@ -36,7 +36,7 @@ function haLooksAfter(guest: Guest, services: readonly HaService[]): boolean {
 }
 
 /** HA starts a container only in a round after it has moved it, and that start may fail (pve-ha-manager 5.2, source). */
-async function notArrived(
+export async function notArrived(
   guests: readonly Guest[],
   services: readonly HaService[],
   reader: ClusterReader,
@@ -50,7 +50,12 @@ async function notArrived(
   const found = await Promise.all(guests.map(isDown));
   const down = guests.filter((_, at) => found[at]);
   if (down.length === 0) return undefined;
-  const says = down.map((guest) => `${list([guest])} does not run on ${guest.node}`).join('; ');
+  const says = down
+    .map(
+      (guest) =>
+        `${list([guest])} ${isOnItsWay(guest, services) ? 'is still being moved' : `does not run on ${guest.node}`}`,
+    )
+    .join('; ');
   const isLost = down.some((guest) => haGaveUp(haServiceFor(guest, services)));
   return { ...answer('absent', says), ...(isLost ? { gaveUp: `${says}: HA gave up (state "error")` } : {}) };
 }

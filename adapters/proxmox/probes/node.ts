@@ -7,7 +7,7 @@ import { reads } from '../endpoints.ts';
 import { View } from '../reader.ts';
 import { readAs, Tasks } from '../schema.ts';
 import { answer, sinceOn, type Timed, unlessSilent } from './lookups.ts';
-import { list } from './node-empty.ts';
+import { list, notArrived } from './node-empty.ts';
 
 /** Seconds after a boot until a guest that was to start by itself is somebody else's work. */
 const STARTING = 180;
@@ -35,16 +35,37 @@ export async function nodePower(
 async function powerOf(
   { hastate = 'online', name, uptime }: Node,
   reader: ClusterReader,
-  { starts, want }: Extract<Probe, { readonly kind: 'node-power' }>,
+  { arrive = [], starts, want }: Extract<Probe, { readonly kind: 'node-power' }>,
   { intentAt, now }: Timed,
 ): Promise<ProbeAnswer> {
   if (want === 'off') return answer('absent', `${name} is still up`);
-  if (want === 'ready') return answer(hastate === 'online' ? 'done' : 'absent', `${name}: state of HA "${hastate}"`);
+  if (want === 'ready' && hastate !== 'online') return answer('absent', `${name}: state of HA "${hastate}"`);
+  if (want === 'ready') return cameHome(name, arrive, now - intentAt, reader);
   if (uptime === undefined || now - uptime * 1000 < intentAt - ROUNDED_MS)
     return answer('absent', `${name} has not rebooted`);
   const missing = (await reader.guests()).filter(({ vmid, status }) => starts.includes(vmid) && status !== 'running');
   if (missing.length > 0 && uptime < STARTING) return answer('absent', `${name} is back, and starts ${list(missing)}`);
   return answer('done', `${name} is back`);
+}
+
+/** HA begins a move within two of its rounds of 10 s. A guest that it has not touched by then stays where it is. */
+const HA_BEGINS_MS = 60_000;
+
+async function cameHome(
+  node: string,
+  arrive: readonly number[],
+  waitedMs: number,
+  reader: ClusterReader,
+): Promise<ProbeAnswer> {
+  const ready = answer('done', `${node} takes guests`);
+  if (arrive.length === 0) return ready;
+  const [guests, services] = await Promise.all([reader.guests(), reader.haServices()]);
+  const expected = guests.filter(({ vmid }) => arrive.includes(vmid));
+  const missing = await notArrived(expected, services, reader);
+  if (missing) return missing;
+  const away = expected.filter((guest) => guest.node !== node);
+  if (away.length > 0 && waitedMs < HA_BEGINS_MS) return answer('absent', `HA has not begun to move ${list(away)}`);
+  return { ...ready, result: { stayed: away.map(({ vmid }) => vmid) } };
 }
 
 /** Its API is silent for a moment also when only that restarts; a node that was told to go off stays silent. */

@@ -1,6 +1,6 @@
 import type { Guest, HaHome } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
-import { haIsStarting } from '../../../src/core/ha.ts';
+import { haIsMoving, haIsStarting } from '../../../src/core/ha.ts';
 import { priorityOn, takesGuests } from '../../parts/failover.ts';
 import { haSid, serviceOf } from '../../parts/risks.ts';
 
@@ -21,8 +21,11 @@ export async function drawnHome(node: string, { everything }: PlanContext): Prom
   const isBest = (home: HaHome) => others.every((other) => priorityOn(home, other) <= priorityOn(home, node));
   return guests.filter((guest) => {
     const home = homeOf.get(haSid(guest));
-    if (!home?.failback || !haIsStarting(serviceOf(guest, services))) return false;
-    if (guest.node === node || !others.includes(guest.node) || !isBest(home)) return false;
+    const service = serviceOf(guest, services);
+    if (!home?.failback || !haIsStarting(service) || !isBest(home)) return false;
+    // HA ends a move that it has begun, and then brings the guest back.
+    if (guest.node === node) return haIsMoving(service);
+    if (!others.includes(guest.node)) return false;
     return takenFrom.get(home.sid) === node || priorityOn(home, node) > priorityOn(home, guest.node);
   });
 }

@@ -26,7 +26,7 @@ export async function noneUnclear({ reader, records }: PlanContext, what: string
 }
 
 export interface GuestsOn {
-  /** Also those that the asker may not see: they are counted, and never named. */
+  /** Also those that the asker may not see: they are never named. */
   readonly running: readonly Guest[];
   readonly stopped: readonly Guest[];
   /** Guests of other nodes whose copy is kept up to date here. */

@@ -27,9 +27,15 @@ export async function haSparesData(
   if (!found) return;
   const { guest, job } = found;
   const isSeen = (await reader.guests()).some(({ vmid }) => vmid === guest.vmid);
+  if (!isSeen)
+    fail('conflict', {
+      what,
+      why: `HA would then move a guest that you may not see to it, and delete what only ${node} has`,
+      next: 'ask somebody who sees all guests',
+    });
   fail('conflict', {
     what,
-    why: `HA would then move ${isSeen ? `${guest.vmid} ${guest.name}` : 'a guest that you may not see'} to it, and delete what only ${node} has: ${job.id} has not run from ${guest.node} yet`,
+    why: `HA would then move ${guest.vmid} ${guest.name} to it, and delete what only ${node} has: ${job.id} has not run from ${guest.node} yet`,
     next: `copy what you need from ${node}, then {root}replication enable job:${job.id}; or keep the guest where it is: {root}ha set vmid:${guest.vmid} failback:no`,
   });
 }

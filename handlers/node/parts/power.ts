@@ -152,7 +152,7 @@ function mayGoDown(
   if (running.length > 0 && !isAllowed)
     fail('conflict', {
       what,
-      why: `${count(running.length, 'guest')} would go down: ${named(running)}`,
+      why: `Guests would go down: ${named(running)}`,
       next: `${first}; or add down:yes, and they go down with it`,
     });
 }

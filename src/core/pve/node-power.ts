@@ -37,3 +37,9 @@ export function unnamedDown(result: unknown): number {
   const also = result !== null && typeof result === 'object' && 'also' in result ? result.also : 0;
   return typeof also === 'number' ? also : 0;
 }
+
+/** The guests that HA was expected to bring home, and left where they were. */
+export function stayedAway(result: unknown): readonly unknown[] {
+  const stayed = result !== null && typeof result === 'object' && 'stayed' in result ? result.stayed : [];
+  return Array.isArray(stayed) ? stayed : [];
+}

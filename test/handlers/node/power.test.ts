@@ -18,12 +18,12 @@ describe('rebooting and switching off a node', () => {
   test('its guests go down with it only where the plan names them, and run again afterwards', async () => {
     await world.oscar.says('node reboot ovh4');
     const refusal = await world.oscar.reads('ovh4 was not rebooted');
-    expect(refusal).toContain('2 guests would go down: 120 staging and 200 docker-staging');
+    expect(refusal).toContain('Guests would go down: 120 staging and 200 docker-staging');
     expect(refusal).toContain('node drain node:ovh4; or add down:yes');
     // One that has just moved there is listed as stopped until its node reports it.
     for (const vmid of [120, 200]) world.guest(vmid)!.unreported = true;
     await world.oscar.says('node shutdown ovh4');
-    expect(await world.oscar.reads('ovh4 was not shut down')).toContain('2 guests would go down');
+    expect(await world.oscar.reads('ovh4 was not shut down')).toContain('120 staging and 200 docker-staging');
     for (const vmid of [120, 200]) delete world.guest(vmid)!.unreported;
     const before = world.simulator.world.node('ovh4').bootedAt;
     await world.oscar.says('node reboot ovh4 down:yes');
