@@ -9,8 +9,7 @@ const RULE = /^-{8,}$/;
 const TROUBLE =
   /(?<![\w/.-])(?:error|failed|cannot|can't|could not|unable to|no space|out of space|denied|not permitted|refused|does not exist|no such|exceeded|timed out)(?![\w/-])/i;
 /** Lines that have such a word and tell of no failure, or only repeat that there was one. */
-const NO_CAUSE =
-  /^(?:TASK |# |Failed at |starting new backup job|error before or during data restore)|\bwarning:|\(pending change\?\)$/i;
+const NO_CAUSE = /^(?:TASK |# |Failed at |starting new backup job)|\bwarning:|\(pending change\?\)$/i;
 const SUMMARY = /- check log$|^migration finished with problems/;
 /** The last error of a migration repeats the first, but is the only one where it never began. */
 const ABORTED = /^migration aborted \(duration [\d:]+\): /;
@@ -71,7 +70,3 @@ export class TaskFindings {
     return [...new Set(found.length > 0 ? found : this.#last)].filter((line) => !exit.includes(line));
   }
 }
-
-/** A restore prints the settings that it skips, and people keep passwords in a container's environment. */
-export const withoutEnvironment = (line: string): string =>
-  line.replace(/^((?:WARN: )?\s*(?:lxc\.environment[\w.]*|env)\s*[:=]\s*[^=\s]+=).*/s, '$1***');

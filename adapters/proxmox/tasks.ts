@@ -1,12 +1,13 @@
 import type { Clock } from '../../src/core/clock.ts';
 import type { TaskEnd } from '../../src/core/cluster.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
+import { withoutRawSecret } from '../../src/core/pve/raw-lines.ts';
 import { readUpid, succeeded, type Upid, wasKilled } from '../../src/core/pve/upid.ts';
 import type { Asker } from './client.ts';
 import { reads } from './endpoints.ts';
 import { MigrationLog } from './migration-log.ts';
 import { count, readAs, TaskLog, TaskStatus, Tasks } from './schema.ts';
-import { TaskFindings, withoutEnvironment } from './task-findings.ts';
+import { TaskFindings } from './task-findings.ts';
 
 /** Milliseconds. */
 export interface Patience {
@@ -95,6 +96,9 @@ function needUpid(upid: string): Upid {
   });
 }
 
+/** The restore of a VM then speaks of half restored disks, also where it has touched none (qemu-server 9.2, source). */
+const AFTER_EVERY_ERROR = 'error before or during data restore';
+
 /** Reads a log from the front, as far as somebody listens, and its end in any case. */
 class LogReader {
   readonly #client: Asker;
@@ -161,15 +165,16 @@ class LogReader {
   }
 
   async #page(): Promise<number> {
-    const lines = await this.#lines(this.#next, pageLines);
-    this.#next += lines.length;
+    const page = await this.#lines(this.#next, pageLines);
+    this.#next += page.length;
+    const lines = page.filter((line) => !line.startsWith(AFTER_EVERY_ERROR));
     this.#tail = [...this.#tail, ...lines].slice(-tailLines);
     for (const line of lines) {
       this.#onLog?.(line);
       this.#moving?.hear(line);
       this.#findings.hear(line);
     }
-    return lines.length;
+    return page.length;
   }
 
   async #lines(start: number, limit: number): Promise<string[]> {
@@ -179,7 +184,7 @@ class LogReader {
     // Nothing logged is one line `no content`.
     this.#total = count(total);
     const empty = rows.length === 1 && rows[0]?.t === 'no content' && this.#total <= 1;
-    return empty ? [] : rows.map((row) => withoutEnvironment((row.t ?? '').slice(0, 1_000)));
+    return empty ? [] : rows.map((row) => withoutRawSecret(row.t ?? '').slice(0, 1_000));
   }
 }
 

@@ -7,7 +7,7 @@ import { nodeStep } from '../../src/core/pve/node-operations.ts';
 import { destroyStep, type GuestRef, guestLabel, startStep, stopStep } from '../../src/core/pve/operations.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { dayNear, span } from '../../src/core/text/format.ts';
-import { guestTarget, intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { backup as from, guest, optional } from '../parts/options.ts';
 import { restoreCopy } from '../parts/privileges.ts';
 import {
@@ -19,8 +19,22 @@ import {
   intentOf,
   observations,
 } from '../parts/restore/beside.ts';
+import { lacks, linesBlock, restoredType } from '../parts/restore/cards.ts';
+import type { CopyIntent } from '../parts/restore/intent.ts';
+import { keysOf } from '../parts/restore/left-out.ts';
 import { type Doable, refusalOf } from '../parts/restore/on-node.ts';
 import { comparePorts } from './parts/ports.ts';
+
+type TestIntent = CopyIntent & {
+  /** When the backup was made, in words. */
+  readonly made: string;
+  /** Whether the services in the copy are checked. */
+  readonly services: boolean;
+  /** Whether the bot can reach the node of the copy at all. */
+  readonly hasSsh?: boolean;
+  /** Those of the original, on which the copy must listen too. */
+  readonly ports?: readonly number[];
+};
 
 export const backupTest = defineCommand({
   name: 'backup test',
@@ -32,12 +46,17 @@ export const backupTest = defineCommand({
   privileges: restoreCopy,
   risk: 'routine',
   version: 1,
-  plan: async ({ vmid, from }, context) => plan(await context.reader.findGuest(vmid), from, context),
+  plan: async ({ vmid, from }, context: PlanContext<TestIntent>) =>
+    plan(await context.reader.findGuest(vmid), from, context),
   preview: (plan) => preview(plan),
   result: (plan, run) => result(plan, run),
 });
 
-async function plan(guest: Guest, from: string | undefined, context: PlanContext): Promise<PlanBody> {
+async function plan(
+  guest: Guest,
+  from: string | undefined,
+  context: PlanContext<TestIntent>,
+): Promise<PlanBody<TestIntent>> {
   const label = guestLabel(guest);
   const wanted = { vmid: String(guest.vmid), from, start: true, brief: true };
   const what = `The backup of ${label} was not tested`;
@@ -58,6 +77,7 @@ async function plan(guest: Guest, from: string | undefined, context: PlanContext
       ...intentOf(label, chosen),
       made: dayNear(backup.at * 1000, context.clock.now(), context.zone),
       services: 'step' in services,
+      hasSsh: context.nodes.has(copy.node),
       ports: [...compared.ports],
     },
     observations: [
@@ -123,9 +143,11 @@ fi
 [ -z "$bad" ]
 `;
 
+const IN_A_VM = 'the bot cannot look into a VM';
+
 /** Looks into a container, where its node lets us; `why` it does not. */
 async function checkStep({ node, type, vmid }: GuestRef, context: PlanContext): Promise<Doable> {
-  if (type === 'qemu') return { why: 'the bot cannot look into a VM' };
+  if (type === 'qemu') return { why: IN_A_VM };
   const args = { vmid, run: '{run}', script: CHECK, minutes: 10 };
   const call: NodeCall = {
     cluster: context.reader.name,
@@ -141,27 +163,40 @@ async function checkStep({ node, type, vmid }: GuestRef, context: PlanContext): 
   return { step: { ...step, goesWith: 'restore' } };
 }
 
-function preview(plan: Plan): Card {
-  return previewCard(plan, [
-    `Restores it as ${intentText(plan, 'vmid')}, starts that copy without network, ${plan.intent['services'] ? 'checks its services, ' : ''}and removes it again.`,
-    `${intentText(plan, 'guest')} itself is not touched.`,
-  ]);
+function preview(plan: Plan<TestIntent>): Card {
+  const { guest, rawLines, services, vmid } = plan.intent;
+  return {
+    ...previewCard(plan, [
+      `Restores it as ${vmid}, starts that copy without network, ${services ? 'checks its services, ' : ''}and removes it again.`,
+      `${guest} itself is not touched.`,
+      ...lacks(plan),
+    ]),
+    ...linesBlock(rawLines),
+  };
 }
 
-function result(plan: Plan, run: RunRecord): Card {
-  const { services } = plan.intent;
-  const ports = Array.isArray(plan.intent['ports']) ? plan.intent['ports'] : [];
-  const why = plan.observations.find(({ label }) => label === 'Services NOT checked')?.value;
+function result(plan: Plan<TestIntent>, run: RunRecord): Card {
+  const { backup, guest, made, ports = [], rawLines = [], services } = plan.intent;
   return {
-    ...resultCard(`Backup test PASSED: ${intentText(plan, 'guest')}, backup of ${intentText(plan, 'made')}`, run, [
+    ...resultCard(`Backup test PASSED: ${guest}, backup of ${made}`, run, [
       services
         ? 'The copy started, and no service or database in it failed.'
-        : `The copy started. Its services were NOT checked: ${why}.`,
+        : `The copy started. Its services were NOT checked: ${whyUnchecked(plan)}.`,
       ...(ports.length > 0
         ? [`Its programs listen on the same ports as those of the original: ${ports.join(', ')}.`]
         : []),
+      ...lacks(plan),
+      ...(rawLines.length > 0
+        ? [`It was tested WITHOUT ${keysOf(rawLines)}: only a restore by root brings these back.`]
+        : []),
       'The copy was removed again.',
     ]),
-    details: [`Backup ${intentText(plan, 'backup')}`],
+    details: [`Backup ${backup}`],
   };
+}
+
+function whyUnchecked(plan: Plan<TestIntent>): string {
+  const { hasSsh, node } = plan.intent;
+  if (restoredType(plan) === 'qemu') return IN_A_VM;
+  return hasSsh === false ? `the bot has no SSH access to ${node}` : `the program on ${node} could not look into it`;
 }

@@ -15,6 +15,9 @@ import { nodeSpare } from './node-spare.ts';
 import { production } from './production.ts';
 import { quorum } from './quorum.ts';
 import { quorumMargin } from './quorum-margin.ts';
+import { rawLines } from './raw-lines.ts';
+import { restoredDisks } from './restored-disks.ts';
+import { rootOnly } from './root-only.ts';
 import { sameAddress } from './same-address.ts';
 import { sizesFit } from './sizes-fit.ts';
 import { sizesForHa } from './sizes-for-ha.ts';
@@ -52,6 +55,9 @@ export const checks: readonly Check[] = [
   // Which data is lost, now or later.
 
   // What a restore leaves out, and which addresses meet.
+  rootOnly,
+  rawLines,
+  restoredDisks,
   sameAddress,
 
   // Who gets access.

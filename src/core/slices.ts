@@ -24,16 +24,13 @@ export async function inSlices<T, R>(
 
 /** As `Promise.all(all.map(work))`: none waits for the answer of another. */
 export async function allInSlices<T, R>(all: readonly T[], work: (one: T) => Promise<R>): Promise<R[]> {
-  const begun: Promise<R[]>[] = [];
+  const slices: Promise<R[]>[] = [];
   for (let from = 0; from < all.length; from += SLICE) {
     // Always: most of the work comes after its first `await`, where no pacer sees it.
     if (from > 0) await giveWay();
-    const slice = Promise.all(all.slice(from, from + SLICE).map((one) => work(one)));
-    // Thrown below; until then Node would take it for unhandled.
-    slice.catch(() => undefined);
-    begun.push(slice);
+    slices.push(begun(Promise.all(all.slice(from, from + SLICE).map((one) => work(one)))));
   }
-  return (await Promise.all(begun)).flat();
+  return (await Promise.all(slices)).flat();
 }
 
 /** Thousands of questions at once would leave no room for anybody else's. */
@@ -60,4 +57,10 @@ export async function* eachInSlices<T>(all: readonly T[]): AsyncGenerator<T> {
     if (n >= SHORT_SLICE) await (n === SHORT_SLICE ? giveWay() : pace());
     yield one;
   }
+}
+
+/** Work that is begun now and awaited later, or never. Until then Node would take its failure for unhandled. */
+export function begun<T>(work: Promise<T>): Promise<T> {
+  work.catch(() => undefined);
+  return work;
 }

@@ -1,5 +1,6 @@
 import { DateTime } from 'luxon';
 import { calendarPicture, lastNights } from '../core/backup-calendar.ts';
+import { changesOf } from '../core/changes/of-step.ts';
 import { silencesOf } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import type { BackupCalendar } from '../core/picture.ts';
@@ -84,7 +85,7 @@ export class DailyReport {
       .map(({ createdAt, endedAt = createdAt, plan, state }) => ({
         guest: `${plan.target.id} ${plan.target.name}`,
         passed: state === 'done',
-        checked: plan.intent['services'] === true,
+        checked: changesOf(plan).some(({ kind }) => kind === 'run-script'),
         at: endedAt,
       }));
   }

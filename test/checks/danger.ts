@@ -26,6 +26,15 @@ export function changeGuest(world: FakeWorld, vmid: number, change: Partial<Fake
   world.guests = world.guests.map((guest) => (guest.vmid === vmid ? { ...guest, ...change } : guest));
 }
 
+/** Changes what the backup holds that the change restores. */
+export function changeBackup(
+  { change, world }: Scene,
+  holds: NonNullable<FakeWorld['archived']>[string],
+): false | undefined {
+  if (!('backup' in change) || change.backup === undefined) return false;
+  world.archived = { ...world.archived, [change.backup]: { ...world.archived?.[change.backup], ...holds } };
+}
+
 export function switchOff(world: FakeWorld, node: string): void {
   world.nodes = world.nodes.map((each) => (each.name === node ? { ...each, online: false } : each));
 }

@@ -29,7 +29,7 @@ export async function guestReplaced(
   if (!config) return answer('absent', `${name} is GONE: ${deleted}`, task.upid);
   if (!fromConfig(config).volumes.some(({ storage }) => storage !== undefined))
     return answer('absent', `${name} has NO disks now: ${deleted}`, task.upid);
-  return answer('absent', `${name} is as it was before`, task.upid);
+  return answer('absent', `${name} was NOT touched: the restore failed before Proxmox deleted anything`, task.upid);
 }
 
 const USES = { lxc: ['vzstart', 'vzrollback'], qemu: ['qmstart', 'qmrollback'] } as const;

@@ -13,7 +13,7 @@ import {
 } from './lxc-create.ts';
 import { createRules } from './lxc-rules.ts';
 import { startContainer } from './power.ts';
-import { checkArchive, openArchive, sizeIn } from './restore-archive.ts';
+import { checkArchive, needBridges, openArchive, sizeIn } from './restore-archive.ts';
 
 /** POST /nodes/N/lxc with `restore=1`: a container out of a backup, as a new one or with `force=1` over the old one. */
 
@@ -75,7 +75,9 @@ async function unpack(call: Call, guest: Guest, archive: string, run: TaskRun): 
   run.log(`recovering backed-up configuration from '${archive}'`);
   await run.pass(0.1, 'locked');
   const { backup, config: then } = openArchive(call, guest, archive);
-  if (then['unprivileged'] !== '1' && !may(call, '/', 'Sys.Modify'))
+  needBridges(call, then);
+  const isPrivileged = guest.config.rootfs !== undefined && !Number(guest.config.unprivileged);
+  if (then['unprivileged'] !== '1' && !isPrivileged && !may(call, '/', 'Sys.Modify'))
     throw new Error('Permission check failed (/, Sys.Modify)');
   const made: Volume[] = [];
   const volumes = disksOf(call, then).map((disk) => {
@@ -99,9 +101,21 @@ async function unpack(call: Call, guest: Guest, archive: string, run: TaskRun): 
   if (root) root.used = Math.min(root.size, backup.used * 2.5);
   run.log(`Total bytes read: ${root?.used ?? 0} (${Math.round((root?.used ?? 0) / 1024 ** 2)}MiB, 237MiB/s)`);
   run.log('merging backed-up and given configuration..');
-  guest.config = { ...merged(call, then), ...Object.fromEntries(volumes) };
+  guest.config = { ...merged(call, withoutRawLines(then, run)), ...Object.fromEntries(volumes) };
   guest.lock = undefined;
   await run.pass(0.2, 'complete');
+}
+
+/** Only root@pam gets them back, and a token never is that. The runtime's environment counts as a setting like others. */
+function withoutRawLines({ lxc = '', ...settings }: Record<string, string>, run: TaskRun): Record<string, string> {
+  const lines = lxc.split('\n').filter(Boolean);
+  const kept = lines.filter((line) => line.startsWith('lxc.environment.runtime'));
+  const skipped = lines.filter((line) => !kept.includes(line)).map((line) => line.replace(/(:|\s*=)\s*/, ': '));
+  if (skipped.length > 0) {
+    const rule = '-'.repeat(32);
+    run.warn(['skipping custom lxc options, restore manually as root:', rule, ...skipped, rule].join('\n'));
+  }
+  return kept.length > 0 ? { ...settings, lxc: kept.join('\n') } : settings;
 }
 
 /** Those that were asked for; else as the backup has them, where folders of the node are for root alone. */

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { devicesOf } from '../cluster/needs.ts';
 import type { Guest, Volume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import {
@@ -16,7 +17,7 @@ import {
 } from './call.ts';
 import { configValue, macAddress } from './lxc-create.ts';
 import { startContainer } from './power.ts';
-import { checkArchive, findArchive, openArchive, sizeIn } from './restore-archive.ts';
+import { checkArchive, findArchive, needBridges, openArchive, sizeIn } from './restore-archive.ts';
 import { flag, format, integer, node, optional, type Rules, text, vmid } from './verify.ts';
 
 /** POST /nodes/N/qemu with `archive`: a VM out of a backup, as a new one (qemu-server 9.1, source). */
@@ -76,11 +77,8 @@ async function work(call: Call, guest: Guest, archive: string, run: TaskRun): Pr
     if (guest.config.protection === 1) throw new Error(`unable to restore VM ${guest.vmid} - protection mode enabled`);
     if (guest.running) throw new Error(`unable to restore VM ${guest.vmid} - vm is running`);
     const { backup, config: then } = openArchive(call, guest, archive);
-    const tied = Object.keys(then).find((key) => /^(hostpci|usb)\d+$/.test(key) && !then[key]?.includes('mapping='));
-    if (tied)
-      throw new Error(
-        `only root can set '${tied}' config for ${tied.startsWith('usb') ? 'real' : 'non-mapped'} devices`,
-      );
+    needBridges(call, then);
+    needDevices(call, { ...guest, config: then });
     const held = Object.entries(then).filter(([key, value]) => DISK.test(key) && !/media=cdrom|backup=0/.test(value));
     // Only disks that the backup holds are deleted; others stay, and become unused.
     const old = Object.entries(guest.config).flatMap(([key, value]) =>
@@ -108,6 +106,18 @@ async function work(call: Call, guest: Guest, archive: string, run: TaskRun): Pr
   if (params.pool !== undefined) call.state.pools.get(params.pool)?.vms.push(guest.vmid);
   effects.add({ kind: 'restore', id: `${guest.vmid}`, node: guest.node, by: caller.full, at: world.clock.now() });
   if (on(call, 'start')) await startContainer(call, guest, run);
+}
+
+const MAPPINGS: Readonly<Record<string, string>> = { hostpci: 'pci', usb: 'usb', virtiofs: 'dir' };
+
+function needDevices(call: Call, archived: Guest): void {
+  for (const { key, mapping } of devicesOf(archived)) {
+    const kind = MAPPINGS[key.replace(/\d+$/, '')];
+    if (kind === undefined) continue;
+    if (mapping === undefined)
+      throw new Error(`only root can set '${key}' config for ${kind === 'usb' ? 'real' : 'non-mapped'} devices`);
+    need(call, `/mapping/${kind}/${mapping}`, 'Mapping.Use');
+  }
 }
 
 function diskOf(call: Call, guest: Guest, value: string, index: number, made: Volume[]): string {

@@ -2,6 +2,7 @@ import type { Guest, Volume } from '../cluster/state.ts';
 import { broken, type Call, may, need } from './call.ts';
 import { configIn } from './file-restore.ts';
 import { bytesOf } from './guest-rows.ts';
+import { needBridge } from './networks.ts';
 
 /** The backup that a guest is restored from: the same for containers and VMs. */
 
@@ -15,8 +16,18 @@ export function checkArchive(call: Call, volid: string): void {
   if (owner !== undefined) need(call, `/vms/${owner}`, 'VM.Backup');
 }
 
-const readConfig = (config: string): Record<string, string> =>
-  Object.fromEntries([...config.matchAll(/^([a-z][\w-]*): (.*)$/gm)].map(([, key = '', value = '']) => [key, value]));
+/** The raw lines of a container are one text, under `lxc`. */
+function readConfig(file: string): Record<string, string> {
+  const settings = [...file.matchAll(/^([a-z][\w-]*): (.*)$/gm)].map(([, key = '', value = '']) => [key, value]);
+  const raw = file.match(/^lxc\..*$/gm);
+  return { ...Object.fromEntries(settings), ...(raw ? { lxc: raw.join('\n') } : {}) };
+}
+
+/** The cards that the guest will have: those that were given, and the others of the backup. */
+export function needBridges(call: Call, then: Record<string, string>): void {
+  for (const [key, card] of Object.entries({ ...then, ...call.params }))
+    if (/^net\d+$/.test(key)) needBridge(call, card);
+}
 
 /** Of a VM it is looked for before there is a task, of a container within it. */
 export function findArchive({ world }: Call, archive: string, on: string): Volume {

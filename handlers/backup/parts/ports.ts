@@ -23,14 +23,12 @@ export async function comparePorts(
   guest: Guest,
   copy: GuestRef,
   newest: boolean,
-  context: PlanContext,
+  context: PlanContext<{ readonly ports?: readonly number[] }>,
 ): Promise<Ports> {
-  const approved = context.previous?.intent['ports'];
+  const approved = context.previous?.intent.ports;
   if (!newest) return { ...NONE, why: 'it is not the newest backup' };
   if (!approved && guest.status !== 'running') return { ...NONE, why: 'the original does not run' };
-  const found = Array.isArray(approved)
-    ? { value: approved.map(Number) }
-    : await attempt(() => context.nodes.ports(guest.node, guest.vmid));
+  const found = approved ? { value: approved } : await attempt(() => context.nodes.ports(guest.node, guest.vmid));
   if ('failed' in found) return { ...NONE, why: reasonOf(found.failed) };
   const ports = found.value;
   if (ports.length === 0) return NONE;

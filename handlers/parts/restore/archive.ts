@@ -2,7 +2,6 @@ import type { ArchivedGuest } from '../../../src/core/backups.ts';
 import type { Backup, Guest, GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
-import { holds } from '../token-rights.ts';
 
 /** What a backup holds, and whether it may be restored for somebody who may see the guest. */
 
@@ -58,30 +57,4 @@ export function mustBeIts(
     why: `The backup of ${day} is of another guest, ${archived.name ?? 'without a name'}, which had the number ${guest.vmid} then`,
     next: `choose a newer backup: {root}backup list vmid:${guest.vmid}; if you may see that guest's data, restore it in Proxmox`,
   });
-}
-
-/** Devices that Proxmox lets only root give to a VM, also by a restore. */
-const ROOT_ONLY = /^(hostpci|usb|virtiofs)\d/;
-
-export async function mayRestore(
-  { type, vmid }: Guest,
-  { setup: { devices = [], unprivileged } }: ArchivedGuest,
-  node: string,
-  what: string,
-  context: PlanContext,
-): Promise<void> {
-  const next = `restore it in Proxmox as root: ${node} → storage → Backups → Restore, with Unique`;
-  const device = devices.find(({ key }) => ROOT_ONLY.test(key))?.key;
-  if (type === 'qemu' && device !== undefined)
-    fail('no-privilege', {
-      what,
-      why: `It has a device of its node (${device}), and only root may restore that`,
-      next,
-    });
-  if (type === 'lxc' && !unprivileged && !(await holds(context, 'Sys.Modify', '/')))
-    fail('no-privilege', {
-      what,
-      why: `${vmid} is a privileged container, and only an admin of Proxmox may restore one`,
-      next,
-    });
 }

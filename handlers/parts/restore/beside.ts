@@ -5,6 +5,7 @@ import { fail } from '../../../src/core/failure.ts';
 import type { Plan, PlannedStep, Risk } from '../../../src/core/plan.ts';
 import { guestLabel, startStep } from '../../../src/core/pve/operations.ts';
 import { restoreStep } from '../../../src/core/pve/restore-operations.ts';
+import { begun } from '../../../src/core/slices.ts';
 import { date, dateTimeWithZone, dayNear, size, span } from '../../../src/core/text/format.ts';
 import { chooseNumber, freeHostname, takenAddresses } from '../../ct/parts/create-names.ts';
 import { isGood } from '../backups.ts';
@@ -12,11 +13,13 @@ import { guestTarget } from '../cards.ts';
 import { knownNode, online } from '../checks.ts';
 import { attempt } from '../guests.ts';
 import { holds } from '../token-rights.ts';
-import { mayRestore, mustBeIts, readArchive } from './archive.ts';
+import { mustBeIts, readArchive } from './archive.ts';
 import { briefNumber } from './brief-number.ts';
-import { copyParameters, missingIn, newAddress } from './copy.ts';
+import { copyParameters, newAddress, tiedToNode } from './copy.ts';
 import { copyDescription } from './copy-mark.ts';
+import type { CopyIntent, Restored } from './intent.ts';
 import { jobsFor, numbersWithBackups } from './jobs.ts';
+import { droppedLines, emptyDisks, lackingPaths, shownLines } from './left-out.ts';
 import { detachStep } from './on-node.ts';
 import { nodeWithBackup, pickBackup } from './pick-backup.ts';
 import { roomFor } from './room.ts';
@@ -38,29 +41,27 @@ export interface Wanted {
 }
 
 /** All that was asked for or follows from it, each found free and possible. */
-export async function chooseCopy(guest: Guest, wanted: Wanted, context: PlanContext, what: string) {
+export async function chooseCopy(guest: Guest, wanted: Wanted, context: PlanContext<Restored>, what: string) {
   const { reader, everything } = context;
   const nodes = await reader.nodes();
+  const original = begun(attempt(() => reader.guestDetail(guest)));
+  const number = begun(numberFor(guest, wanted, context, what));
   const node = knownNode(nodes, wanted.node ?? (await nodeWithBackup(guest, nodes, context)), what);
   const up = online(node, nodes, what);
   const backup = await pickBackup(guest, node.name, wanted.from, what, context);
   const archived = await readArchive(guest, backup, node.name, what, context);
-  const original = await attempt(() => reader.guestDetail(guest));
-  const detail = 'value' in original ? original.value : undefined;
+  const read = await original;
+  const detail = 'value' in read ? read.value : undefined;
   mustBeIts(guest, detail, archived, backup, what);
-  await mayRestore(guest, archived, node.name, what, context);
   const usual = usualStorages(detail, archived, context);
   const place = { type: guest.type, node: node.name, storage: wanted.storage, usual };
   const room = roomFor(place, await everything.storages(node.name), backup, archived, detail, what);
-  const used = await numbersWithBackups(node.name, context);
-  const numbered = wanted.brief
-    ? await briefNumber(used, context, what)
-    : await chooseNumber(undefined, await takenAddresses(context), context, what, used);
+  const numbered = await number;
   const name = await nameFor(guest, backup, wanted.hostname, what, context);
   const copy = { node: node.name, type: guest.type, vmid: numbered.vmid, name };
-  const missing = missingIn(archived);
-  const detach = missing.tied.length > 0 ? await detachStep(copy, missing.tied, context) : undefined;
-  if (wanted.start && detach && 'why' in detach) mayStart(missing.tied, detach.why, guest, wanted.gone, what);
+  const tied = tiedToNode(archived);
+  const detach = tied.length > 0 ? await detachStep(copy, tied, context) : undefined;
+  if (wanted.start && detach && 'why' in detach) mayStart(tied, detach.why, guest, wanted.gone, what);
   if (wanted.start && wanted.network && guest.type === 'qemu' && !wanted.gone)
     fail('conflict', {
       what,
@@ -71,9 +72,17 @@ export async function chooseCopy(guest: Guest, wanted: Wanted, context: PlanCont
   const pool = alone ? undefined : guest.pool;
   const jobs = await jobsFor({ ...copy, pool }, context);
   return {
-    ...{ archived, backup, copy, detach, detail, jobs, missing, pool, room, address: numbered.address },
-    ...{ start: wanted.start ?? false, network: wanted.network ?? false, guards: [up, ...room.guards] },
+    ...{ archived, backup, copy, detach, detail, jobs, tied, pool, room, address: numbered.address },
+    start: wanted.start ?? false,
+    network: (wanted.network ?? false) && archived.cards.length > 0,
+    guards: [up, ...room.guards],
   };
+}
+
+async function numberFor(guest: Guest, { brief, node }: Wanted, context: PlanContext<Restored>, what: string) {
+  const used = begun(numbersWithBackups(node ?? guest.node, context));
+  if (brief) return briefNumber(await used, context, what);
+  return chooseNumber(undefined, await takenAddresses(context), context, what, await used);
 }
 
 export type Chosen = Awaited<ReturnType<typeof chooseCopy>>;
@@ -106,16 +115,24 @@ export function heldFor({ address, backup, copy: { name, vmid }, guards }: Chose
   };
 }
 
-export async function planBeside(guest: Guest, wanted: Wanted, context: PlanContext): Promise<PlanBody> {
+export async function planBeside(
+  guest: Guest,
+  wanted: Wanted,
+  context: PlanContext<Restored>,
+): Promise<PlanBody<CopyIntent>> {
   const label = guestLabel(guest);
   const what = `${label} was not restored`;
   const chosen = await chooseCopy(guest, wanted, context, what);
-  const { archived, backup, copy, detail, room, start } = chosen;
+  const { archived, backup, copy, detail, jobs, room, start } = chosen;
   return {
     refusal: what,
     target: guestTarget(guest, { identity: detail?.mac ?? archived.mac ?? '' }),
     title: `Restore ${wanted.gone ? '' : 'a copy of '}${label} on ${copy.node}, as ${copy.vmid} ${copy.name}`,
-    intent: { ...intentOf(label, chosen), ...(wanted.gone ? { gone: true } : {}) },
+    intent: {
+      ...intentOf(label, chosen),
+      ...(jobs.length > 0 ? { jobs: jobs.map(({ id }) => id) } : {}),
+      ...(wanted.gone ? { gone: true } : {}),
+    },
     observations: observations(chosen, context),
     risks: [...room.risks, ...damaged(backup), ...connected(chosen)],
     steps: [...copySteps(guest, chosen, context), ...(start ? [startStep(copy, { undo: true })] : [])],
@@ -125,16 +142,21 @@ export async function planBeside(guest: Guest, wanted: Wanted, context: PlanCont
 
 export function intentOf(
   guest: string,
-  { address, archived, backup, copy, detach, missing, network, room, start }: Chosen,
-): Plan['intent'] {
-  const removed = detach && 'step' in detach ? missing.tied : [];
+  { address, archived, backup, copy, detach, network, room, start, tied }: Chosen,
+): CopyIntent {
+  const isDetached = detach !== undefined && 'step' in detach;
   const { node, type, vmid, name } = copy;
   const [card] = archived.cards;
   const ip = card && type === 'lxc' ? /^ip=([^,]+)/.exec(newAddress(card, { address }, true))?.[1] : undefined;
+  const rawLines = shownLines(droppedLines(archived.setup));
   return {
     ...{ guest, node, vmid, name, backup: backup.volid, at: backup.at, storage: room.storage.id, start, network },
-    ...{ empty: missing.empty, folders: missing.folders, tied: removed.length > 0 ? [] : missing.tied },
-    ...{ address: ip ?? null, ...(removed.length > 0 ? { removed } : {}) },
+    empty: emptyDisks(archived),
+    folders: lackingPaths(type, archived),
+    tied: isDetached ? [] : tied,
+    address: ip ?? null,
+    ...(isDetached ? { removed: tied } : {}),
+    ...(rawLines.length > 0 ? { rawLines } : {}),
   };
 }
 
@@ -162,7 +184,7 @@ async function nameFor(
   { at }: Backup,
   wanted: string | undefined,
   what: string,
-  context: PlanContext,
+  context: PlanContext<Restored>,
 ): Promise<string> {
   if (wanted !== undefined) {
     await freeHostname(wanted, context, what);
@@ -175,8 +197,8 @@ async function nameFor(
   const base = `${guest.name.toLowerCase().replaceAll('.', '-').slice(0, 45)}-backup-${day}${month}`;
   const names = new Set((await everything.guests()).map(({ name }) => name.toLowerCase()));
   const isFree = (name: string) => !names.has(name) && !reserved.has(`hostname/${reader.name}/${name}`);
-  const before = previous?.intent['name'];
-  if (typeof before === 'string' && isFree(before)) return before;
+  const before = previous?.intent.name;
+  if (before !== undefined && isFree(before)) return before;
   for (let n = 1; ; n += 1) {
     const name = n === 1 ? base : `${base}-${n}`;
     if (isFree(name)) return name;

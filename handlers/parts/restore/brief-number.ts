@@ -2,6 +2,7 @@ import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import { chooseNumber, reservedNumbers } from '../../ct/parts/create-names.ts';
 import type { Address } from '../address.ts';
+import type { Restored } from './intent.ts';
 
 /**
  * For a copy that is never connected and is removed again. So no guest is asked for its address, and where the numbers
@@ -9,7 +10,7 @@ import type { Address } from '../address.ts';
  */
 export async function briefNumber(
   avoid: ReadonlySet<number>,
-  context: PlanContext,
+  context: PlanContext<Restored>,
   what: string,
 ): Promise<{ readonly vmid: number; readonly address?: Address }> {
   const { defaults, everything, previous } = context;
@@ -19,8 +20,7 @@ export async function briefNumber(
     if (!(error instanceof Failed) || error.failure.kind !== 'conflict' || defaults.ct.range) throw error;
   }
   const reserved = reservedNumbers(context);
-  const before = previous?.intent['vmid'];
-  if (typeof before === 'number' && !reserved.has(before) && (await everything.vmidFree(before)))
-    return { vmid: before };
+  const before = previous?.intent.vmid;
+  if (before !== undefined && !reserved.has(before) && (await everything.vmidFree(before))) return { vmid: before };
   return { vmid: await everything.nextVmid(reserved.union(avoid)) };
 }

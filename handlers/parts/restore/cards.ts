@@ -1,90 +1,118 @@
 import type { Card } from '../../../src/core/card.ts';
-import type { Plan } from '../../../src/core/plan.ts';
+import type { GuestType, Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
-import { intentText, previewCard, resultCard } from '../cards.ts';
+import { previewCard, resultCard } from '../cards.ts';
+import { putBackLine } from './as-root.ts';
+import type { CopyIntent } from './intent.ts';
+import { emptyDisksLines, ID_MAP, keysOf, lackingPathsLines } from './left-out.ts';
 
-/** What people see of a restore, before and after. */
+/** What people see of a restored copy, before and after. */
 
-const isVm = ({ command }: Plan): boolean => command.startsWith('vm ');
-const listed = ({ intent }: Plan, key: string): string => (Array.isArray(intent[key]) ? intent[key].join(', ') : '');
+type CopyPlan = Plan<CopyIntent>;
 
-export function besidePreview(plan: Plan): Card {
-  const guest = intentText(plan, 'guest');
-  const { network, start } = plan.intent;
+export function restoredType({ steps }: Pick<Plan, 'steps'>): GuestType {
+  const probes = steps.map(({ probe }) => probe);
+  return probes.find((probe) => probe.kind === 'guest-restored' || probe.kind === 'guest-replaced')?.type ?? 'lxc';
+}
+
+const isVm = (plan: CopyPlan): boolean => restoredType(plan) === 'qemu';
+
+/** The raw lines themselves, below the danger that names their keys. */
+export const linesBlock = (lines: readonly string[] = []): Pick<Card, 'code'> =>
+  lines.length > 0 ? { code: [lines.join('\n')] } : {};
+
+export function besidePreview(plan: CopyPlan): Card {
+  const { backup, gone, guest, network, rawLines, start, storage } = plan.intent;
   return {
     ...previewCard(plan, [
-      plan.intent['gone']
+      gone
         ? `This cluster has no ${guest} now. Its backup becomes a new ${isVm(plan) ? 'VM' : 'container'}.`
         : `The copy is made from its backup. ${guest} itself is not touched.`,
       start
-        ? `The copy is started${network ? '' : ', without network'}.`
-        : `The copy is not started${network ? '' : ' and has no network'}.`,
+        ? `The copy is started, ${network ? 'connected to the' : 'without'} network.`
+        : `The copy is not started${network ? ', but connected to the' : ' and has no'} network.`,
       ...lacks(plan),
       ...tiedLines(plan),
     ]),
+    ...linesBlock(rawLines),
     details: [
-      `Backup ${intentText(plan, 'backup')}`,
-      `Disks on ${intentText(plan, 'storage')}; it does not start with its node, and HA and replication leave it out`,
-      ...addressLines(plan),
+      `Backup ${backup}`,
+      `Disks on ${storage}; it does not start with its node, and HA and replication leave it out`,
+      addressLine(plan),
     ],
   };
 }
 
-/** What the backup does not hold. */
-function lacks(plan: Plan): readonly string[] {
-  const [empty, folders, removed] = [listed(plan, 'empty'), listed(plan, 'folders'), listed(plan, 'removed')];
+/** What the backup does not hold, and what the run takes away. */
+export function lacks(plan: CopyPlan): readonly string[] {
+  const { empty, folders, removed = [] } = plan.intent;
+  const type = restoredType(plan);
+  const names = removed.map((key) => (key === 'hookscript' ? 'its hook script' : key));
   return [
-    ...(empty ? [`NOT in the backup, so ${isVm(plan) ? 'missing' : 'empty'} in the copy: ${empty}`] : []),
-    ...(folders ? [`Left out, since it is a folder of the node: ${folders}`] : []),
-    ...(removed ? [`Left out, since it belongs to the node: ${removed.replace('hookscript', 'its hook script')}`] : []),
+    ...emptyDisksLines(type, empty),
+    ...lackingPathsLines(type, folders),
+    ...(names.length > 0 ? [`Left out, since it belongs to the node: ${names.join(', ')}`] : []),
   ];
 }
 
 /** Hook scripts and devices come along where no program on the node takes them away. */
-function tiedLines(plan: Plan): readonly string[] {
-  const tied = listed(plan, 'tied');
-  if (!tied) return [];
-  const { node, vmid } = plan.intent;
-  const line = `${isVm(plan) ? 'qm' : 'pct'} set ${vmid} --delete ${tied.replaceAll(' ', '')}`;
-  const otherwise = plan.intent['gone'] ? `uses them on ${node}` : 'shares them with the original';
+function tiedLines(plan: CopyPlan): readonly string[] {
+  const { gone, node, tied, vmid } = plan.intent;
+  if (tied.length === 0) return [];
+  const line = `${isVm(plan) ? 'qm' : 'pct'} set ${vmid} --delete ${tied.join(',')}`;
+  const otherwise = gone ? `uses them on ${node}` : 'shares them with the original';
   return [`Before you start it, on ${node}: ${line}. Else it ${otherwise}.`];
 }
 
-const jobLines = ({ observations }: Plan): readonly string[] =>
-  observations.flatMap(({ label, value }) =>
-    label === 'Also backed up by'
-      ? [`Backup job ${value} backs up the copy as well, as long as it exists. To prevent that, exclude it in Proxmox`]
-      : [],
-  );
+function addressLine(plan: CopyPlan): string {
+  const { address, gone, network } = plan.intent;
+  const before = `before you ${network ? 'start' : 'connect'} it`;
+  if (isVm(plan) && gone) return `Inside, it has its old address: check that nothing else uses that ${before}`;
+  if (isVm(plan)) return `Inside, it still has the address of the original: change that ${before}`;
+  if (address) return `Its address is ${address}, with a new MAC`;
+  return 'It has a new MAC and no fixed address from Proxmox. One that is set inside it is still the old one';
+}
 
-const addressLines = (plan: Plan): readonly string[] => {
-  if (isVm(plan) && plan.intent['gone'])
-    return ['Inside, it has its old address: check that nothing else uses that before you connect it'];
-  if (isVm(plan)) return ['Inside, it still has the address of the original: change that before you connect it'];
-  const address = intentText(plan, 'address');
-  return [address ? `Its address is ${address}, with a new MAC` : 'It has a new MAC and no fixed address'];
-};
-
-export function besideResult(plan: Plan, run: RunRecord): Card {
-  const text = (key: string) => intentText(plan, key);
-  const noun = isVm(plan) ? 'vm' : 'ct';
-  const { network, start } = plan.intent;
-  const state = start ? 'runs' : 'is stopped';
+export function besideResult(plan: CopyPlan, run: RunRecord): Card {
+  const { backup, gone, guest, jobs = [], name, network, node, rawLines = [], start, vmid } = plan.intent;
+  const others = rawLines.filter((line) => !ID_MAP.test(line));
+  const butIdMap = others.length < rawLines.length;
+  const shared = gone ? '' : ' The copy then shares what they name with the original.';
   return {
-    ...resultCard(`Restored: ${text('vmid')} ${text('name')} ${state} on ${text('node')}`, run, [
-      plan.intent['gone']
-        ? `It was made from a backup of ${text('guest')}, which this cluster no longer has.`
-        : `It is a copy of ${text('guest')}, which was not touched.`,
+    ...resultCard(`Restored: ${vmid} ${name} ${start ? 'runs' : 'is stopped'} on ${node}`, run, [
+      gone
+        ? `It was made from a backup of ${guest}, which this cluster no longer has.`
+        : `It is a copy of ${guest}, which was not touched.`,
       ...lacks(plan),
+      ...(others.length > 0
+        ? [`NOT restored: ${keysOf(others)}. To put them back, type the line below as root on ${node}.${shared}`]
+        : []),
+      ...(butIdMap
+        ? ['NOT restored: lxc.idmap. Do not add it: files would get wrong owners. Only pct restore as root keeps it.']
+        : []),
       ...tiedLines(plan),
-      ...(network ? [] : ['It has no network. To connect it, in Proxmox: Network → edit → untick Disconnect.']),
-      start
-        ? `Next: look into it, on ${text('node')}: ${enter(plan)}`
-        : `Next: {root}${noun} start vmid:${text('vmid')}`,
+      network
+        ? 'It is CONNECTED to the network.'
+        : 'It has no network. To connect it, in Proxmox: Network → edit → untick Disconnect.',
+      `Next: ${nextStep(plan)}`,
     ]),
-    details: [`Backup ${text('backup')}`, ...addressLines(plan), ...jobLines(plan)],
+    ...(others.length > 0 ? { code: [putBackLine(vmid, backup, { butIdMap })] } : {}),
+    details: [
+      `Backup ${backup}`,
+      addressLine(plan),
+      ...(jobs.length > 0
+        ? [
+            `Backup job ${jobs.join(', ')} backs up the copy as well, as long as it exists. To prevent that, exclude it in Proxmox`,
+          ]
+        : []),
+    ],
   };
 }
 
-const enter = (plan: Plan): string =>
-  isVm(plan) ? `Console of ${intentText(plan, 'vmid')} in Proxmox` : `pct enter ${intentText(plan, 'vmid')}`;
+function nextStep(plan: CopyPlan): string {
+  const { gone, guest, network, node, start, vmid } = plan.intent;
+  if (!isVm(plan)) return start ? `look into it, on ${node}: pct enter ${vmid}` : `{root}ct start vmid:${vmid}`;
+  if (start) return `look into it, on ${node}: Console of ${vmid} in Proxmox`;
+  if (!network || gone) return `{root}vm start vmid:${vmid}`;
+  return `start it only while ${guest} is off, since inside both have one address. Or tick Disconnect in Proxmox first.`;
+}

@@ -1,4 +1,4 @@
-import { type ChangeCommand, defineCommand } from '../../../src/core/command.ts';
+import { type ChangeCommand, defineCommand, type PlanBody, type PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { GuestType } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
@@ -7,8 +7,9 @@ import * as options from '../options.ts';
 import { replicateIfReplicated, restoreCopy } from '../privileges.ts';
 import { planBeside } from './beside.ts';
 import { besidePreview, besideResult } from './cards.ts';
+import { isCopy, type RestoreIntent } from './intent.ts';
 import { planReplace } from './replace.ts';
-import { isInPlace, replacePreview, replaceResult } from './replace-cards.ts';
+import { replacePreview, replaceResult } from './replace-cards.ts';
 
 /** `ct restore` and `vm restore`, which differ in little. */
 
@@ -48,7 +49,7 @@ export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeComma
     privileges: [...restoreCopy, ...replicateIfReplicated],
     risk: 'disruptive',
     version: 1,
-    plan: async (wanted, context) => {
+    plan: async (wanted, context: PlanContext<RestoreIntent>): Promise<PlanBody<RestoreIntent>> => {
       const { guest, gone } = await findOrGone(context, wanted.vmid, type, wanted.node);
       const { confirm, replace } = wanted;
       if (confirm !== undefined && confirm !== guest.vmid)
@@ -59,7 +60,9 @@ export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeComma
         });
       return (replace ? planReplace : planBeside)(guest, { ...wanted, gone }, context);
     },
-    preview: (plan) => (isInPlace(plan) ? replacePreview : besidePreview)(plan),
-    result: (plan, run) => (isInPlace(plan) ? replaceResult : besideResult)(plan, run),
+    preview: ({ intent, ...plan }) =>
+      isCopy(intent) ? besidePreview({ ...plan, intent }) : replacePreview({ ...plan, intent }),
+    result: ({ intent, ...plan }, run) =>
+      isCopy(intent) ? besideResult({ ...plan, intent }, run) : replaceResult({ ...plan, intent }, run),
   });
 }

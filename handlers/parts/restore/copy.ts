@@ -27,7 +27,7 @@ export function copyParameters(archived: ArchivedGuest, copy: Copy): Call['param
   return {
     storage,
     ...(type === 'lxc' ? { hostname: name } : { name, unique: 1 }),
-    ...Object.fromEntries(archived.cards.map((card, index) => [card.key, cardText(card, copy, index === 0)])),
+    ...Object.fromEntries(archived.cards.map((card, index) => [card.key, cardText(card, index, archived, copy)])),
     // With disks of our own choice Proxmox leaves out folders of the node, which only root may restore.
     ...(type === 'lxc'
       ? Object.fromEntries(ownDisks(archived).map((disk) => [disk.key, diskText(disk, storage)]))
@@ -52,9 +52,11 @@ export function newAddress(
   return `ip=${address.cidr}${gateway ? `,gw=${gateway}` : ''}`;
 }
 
-function cardText(card: ArchivedCard, copy: Copy, isFirst: boolean): string {
-  const address = copy.type === 'lxc' ? newAddress(card, copy, isFirst) : '';
-  return [card.rest, address, copy.network ? '' : 'link_down=1'].filter((part) => part !== '').join(',');
+function cardText(card: ArchivedCard, index: number, { setup: { networks } }: ArchivedGuest, copy: Copy): string {
+  const address = copy.type === 'lxc' ? newAddress(card, copy, index === 0) : '';
+  // A card that was disconnected beside others that were not is so on purpose.
+  const staysDown = networks[index]?.linkDown && networks.some(({ linkDown }) => !linkDown);
+  return [card.rest, address, copy.network && !staysDown ? '' : 'link_down=1'].filter((part) => part !== '').join(',');
 }
 
 export const ownDisks = ({ disks }: ArchivedGuest): readonly ArchivedDisk[] =>
@@ -63,24 +65,10 @@ export const ownDisks = ({ disks }: ArchivedGuest): readonly ArchivedDisk[] =>
 export const diskText = ({ size, rest }: ArchivedDisk, storage: string): string =>
   `${storage}:${size / GIB}${rest === '' ? '' : `,${rest}`}`;
 
-export interface Missing {
-  /** Disks whose data the backup does not hold: a container gets them empty, a VM not at all. */
-  readonly empty: readonly string[];
-  /** Folders of the node. */
-  readonly folders: readonly string[];
-  /** What Proxmox restores too, lets only root take away, and must not be there twice while it runs. */
-  readonly tied: readonly string[];
-}
-
-export function missingIn({ argsUseNode, disks, setup }: ArchivedGuest): Missing {
-  const label = ({ key, mountpoint }: ArchivedDisk) => `${key}${mountpoint ? ` ${mountpoint}` : ''}`;
-  return {
-    empty: disks.filter(({ storage, held }) => storage !== undefined && !held).map(label),
-    folders: disks.filter(({ storage }) => storage === undefined).map(label),
-    tied: [
-      ...(setup.snippets?.some(({ key }) => key === 'hookscript') ? ['hookscript'] : []),
-      ...(argsUseNode ? ['args'] : []),
-      ...(setup.devices ?? []).map(({ key }) => key),
-    ],
-  };
-}
+/** What Proxmox restores too, lets only root take away, and must not be there twice while the guest runs. */
+export const tiedToNode = ({ argsUseNode, setup }: ArchivedGuest): readonly string[] => [
+  ...(setup.snippets?.some(({ key }) => key === 'hookscript') ? ['hookscript'] : []),
+  ...(argsUseNode ? ['args'] : []),
+  // With the others no token can restore a VM at all.
+  ...(setup.devices ?? []).filter(({ key, mapping }) => mapping || !/^(hostpci|usb)\d/.test(key)).map(({ key }) => key),
+];

@@ -1,9 +1,11 @@
+import { changesOf } from '../../../src/core/changes/of-step.ts';
 import type { Guest, ReplicationJob, Storage } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { Plan, PlannedStep } from '../../../src/core/plan.ts';
 import { switchReplicationStep } from '../../../src/core/pve/operations.ts';
 import type { Offer } from '../../../src/core/schedule.ts';
 import { attempt } from '../guests.ts';
+import type { InPlaceIntent, OldCopiesIntent } from './intent.ts';
 
 /**
  * What other nodes have of the guest that a restore brings back: perhaps the newest data there is. Its replication would
@@ -66,54 +68,48 @@ export async function stoppedJobs(guest: Guest, context: PlanContext): Promise<O
 }
 
 /** For the intent of the plan, which the result is made of. */
-export const copiesIntent = ({ jobs, left, isAlone }: OldCopies): Plan['intent'] => ({
+export const copiesIntent = ({ jobs, left, isAlone }: OldCopies): OldCopiesIntent => ({
   ...(jobs.length > 0 ? { renew: jobs.map(({ id, target }) => ({ id, target })) } : {}),
   ...(left.length > 0 ? { copies: left.map(({ node, storage }) => ({ node, storage })) } : {}),
   ...(isAlone ? { alone: true } : {}),
 });
 
-function copiesOf({ intent }: Plan): OldCopies {
-  const list = (key: string) => (Array.isArray(intent[key]) ? intent[key] : []);
-  return {
-    jobs: list('renew') as unknown as OldCopies['jobs'],
-    left: list('copies') as unknown as OldCopies['left'],
-    isAlone: intent['alone'] === true,
-  };
-}
-
 /** What the preview and the result say of it. */
-export function copyLines(plan: Plan): readonly string[] {
-  const { jobs, left, isAlone } = copiesOf(plan);
-  const isKept = plan.steps.some(({ name }) => name.startsWith('pause-')) || plan.intent['back'] === true;
-  const nodes = jobs.map(({ target }) => target).join(' and ');
-  const ids = jobs.map(({ id }) => id).join(', ');
-  const [one] = left;
+export function copyLines(plan: Plan<InPlaceIntent>): readonly string[] {
+  const { alone, copies = [] } = plan.intent;
+  const [one] = copies;
   return [
-    ...(jobs.length === 0
-      ? []
-      : isKept
-        ? [
-            `Replication ${ids} stays DISABLED: ${nodes} has a copy of the old guest, perhaps with newer data than the backup.`,
-            'Copy what you need from there first. Renewing the replication deletes it.',
-          ]
-        : [`Replication ${ids} STOPS until it is renewed: the copy on ${nodes} is of the old disks.`]),
+    ...jobLines(plan),
     ...(one
       ? [
-          `It is NOT replicated. ${left.map(({ node }) => node).join(' and ')} still has disks of the old guest, perhaps with newer data than the backup.`,
+          `It is NOT replicated. ${copies.map(({ node }) => node).join(' and ')} still has disks of the old guest, perhaps with newer data than the backup.`,
           `To check them: {root}storage space node:${one.node} storage:${one.storage}`,
         ]
       : []),
-    ...(isAlone ? ['It is not replicated: no other node has a copy.'] : []),
+    ...(alone ? ['It is not replicated: no other node has a copy.'] : []),
   ];
 }
 
-export function copyOffers(plan: Plan): readonly Offer[] {
-  const { jobs, left, isAlone } = copiesOf(plan);
-  const vmid = plan.target.id;
+function jobLines(plan: Plan<InPlaceIntent>): readonly string[] {
+  const { back, renew = [] } = plan.intent;
+  if (renew.length === 0) return [];
+  const nodes = renew.map(({ target }) => target).join(' and ');
+  const ids = renew.map(({ id }) => id).join(', ');
+  const isKept = back || changesOf(plan).some((change) => change.kind === 'replication' && change.how === 'disable');
+  if (!isKept) return [`Replication ${ids} STOPS until it is renewed: the copy on ${nodes} is of the old disks.`];
   return [
-    ...(isAlone ? [{ label: `Replicate ${vmid}…`, command: 'replication add', options: { vmid, target: '' } }] : []),
-    ...jobs.map(({ id }) => ({ label: `Renew ${id}`, command: 'replication renew', options: { job: id } })),
-    ...left.map(({ node, storage }) => ({
+    `Replication ${ids} stays DISABLED: ${nodes} has a copy of the old guest, perhaps with newer data than the backup.`,
+    'Copy what you need from there first. Renewing the replication deletes it.',
+  ];
+}
+
+export function copyOffers({ intent, target }: Plan<InPlaceIntent>): readonly Offer[] {
+  const { alone, copies = [], renew = [] } = intent;
+  const vmid = target.id;
+  return [
+    ...(alone ? [{ label: `Replicate ${vmid}…`, command: 'replication add', options: { vmid, target: '' } }] : []),
+    ...renew.map(({ id }) => ({ label: `Renew ${id}`, command: 'replication renew', options: { job: id } })),
+    ...copies.map(({ node, storage }) => ({
       label: `Show old disks on ${node}`,
       command: 'storage space',
       options: { node, storage },

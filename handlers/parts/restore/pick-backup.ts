@@ -6,9 +6,11 @@ import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { fewAtOnce } from '../../../src/core/slices.ts';
 import { dateTime } from '../../../src/core/text/format.ts';
 import { isGood, newestGood, takesBackups } from '../backups.ts';
+import { emptiedNodes } from '../emptied-nodes.ts';
 import { attempt } from '../guests.ts';
 import { askedMoment } from '../moment.ts';
 import { perNode } from '../per-node.ts';
+import type { Restored } from './intent.ts';
 
 /** Which backup somebody means with `from:`, among those that a node can read. */
 
@@ -18,18 +20,20 @@ const KINDS = { lxc: /vzdump-lxc-|:backup\/ct\//, qemu: /vzdump-qemu-|:backup\/v
 export const isOf = (type: GuestType, { volid }: Backup): boolean => KINDS[type].test(volid);
 
 /**
- * Where a copy is made when nobody says: beside the guest, but where that node has no backup of it, on one that has.
- * Backups on a local storage stay behind when a guest moves.
+ * Where a copy is made when nobody says: beside the guest, but where that node is emptied or has no backup of it, on
+ * one that has. Backups on a local storage stay behind when a guest moves.
  */
-export async function nodeWithBackup(guest: Guest, nodes: readonly Node[], { reader }: PlanContext): Promise<string> {
+export async function nodeWithBackup(guest: Guest, nodes: readonly Node[], context: PlanContext): Promise<string> {
+  const { reader } = context;
+  const emptied = await emptiedNodes(context);
   const up = nodes.filter(({ online }) => online).map(({ name }) => name);
   if (!up.includes(guest.node)) return guest.node;
   const holds = async (list: () => Promise<readonly Backup[]>) => {
     const found = await attempt(list);
     return 'value' in found && found.value.some((backup) => backup.vmid === guest.vmid && isOf(guest.type, backup));
   };
-  if (await holds(() => reader.backups(guest))) return guest.node;
-  const others = up.filter((name) => name !== guest.node);
+  if (!emptied.has(guest.node) && (await holds(() => reader.backups(guest)))) return guest.node;
+  const others = up.filter((name) => name !== guest.node && !emptied.has(name));
   const places = [...(await perNode(others, (node) => reader.storages(node)))].flatMap(([node, storages]) =>
     storages.filter((one) => one.active && takesBackups(one)).map(({ id, shared }) => ({ node, id, shared })),
   );
@@ -48,14 +52,14 @@ export async function pickBackup(
   node: string,
   wanted: string | undefined,
   what: string,
-  context: PlanContext,
+  context: PlanContext<Restored>,
 ): Promise<Backup> {
   const all = await context.reader.backups({ vmid: guest.vmid, node });
   const mine = all.filter((backup) => isOf(guest.type, backup));
   if (wanted?.includes(':backup/')) return named(wanted, guest, node, all, what, context);
   if (mine.length === 0) return none(guest, node, what);
   // What was approved stays, though there may be a newer one by now.
-  const before = mine.find(({ volid }) => volid === context.previous?.intent['backup']);
+  const before = mine.find(({ volid }) => volid === context.previous?.intent.backup);
   if (before) return before;
   if (wanted === undefined || wanted === 'latest') {
     return (

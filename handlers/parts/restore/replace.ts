@@ -2,29 +2,35 @@ import type { ArchivedGuest } from '../../../src/core/backups.ts';
 import type { Backup, Guest, GuestDetail, Storage } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { type Guard, MARKER, type Plan, type PlannedStep, type Risk } from '../../../src/core/plan.ts';
+import { type Guard, MARKER, type PlannedStep, type Risk } from '../../../src/core/plan.ts';
 import { covers } from '../../../src/core/pve/backup-jobs.ts';
 import { guestLabel, startStep } from '../../../src/core/pve/operations.ts';
 import { replaceStep, restoreStep, safetyBackupStep } from '../../../src/core/pve/restore-operations.ts';
 import { diskContent } from '../../../src/core/pve/volumes.ts';
+import { begun } from '../../../src/core/slices.ts';
 import { count, dayNear } from '../../../src/core/text/format.ts';
 import { idle, pickStorage, previous, roomFor as roomForBackup } from '../../backup/parts/place.ts';
-import { freeHostname, takenAddresses } from '../../ct/parts/create-names.ts';
+import { freeHostname, type TakenAddresses, takenAddresses } from '../../ct/parts/create-names.ts';
 import { bareIp } from '../address.ts';
-import { jobsIfSeen, newestGood, notBackedUp } from '../backups.ts';
+import { jobsIfSeen, newestGood, notBackedUp, takesBackups } from '../backups.ts';
 import { guestTarget } from '../cards.ts';
-import { knownNode, notReserved, online } from '../checks.ts';
+import { knownNode, notReserved, online, reachable } from '../checks.ts';
 import { haServiceOf } from '../risks.ts';
-import { mayRestore, mustBeIts, readArchive } from './archive.ts';
+import { mustBeIts, readArchive } from './archive.ts';
 import { damaged, type Wanted } from './beside.ts';
 import { diskText, ownDisks } from './copy.ts';
+import { type InPlaceIntent, isCopy, type Restored, type RestoreIntent } from './intent.ts';
+import { droppedLines, emptyDisks, newerLines, shownLines } from './left-out.ts';
 import { copiesIntent, keepOldCopies, stoppedJobs } from './old-copies.ts';
-import { pickBackup } from './pick-backup.ts';
+import { nodeWithBackup, pickBackup } from './pick-backup.ts';
 import { roomFor } from './room.ts';
 
 /** The plans of a restore under the old number: over the guest that has it, or back where that is gone. */
 
+type Context = PlanContext<RestoreIntent>;
+
 interface Source {
+  readonly node: string;
   readonly archived: ArchivedGuest;
   readonly backup: Backup;
   readonly storage: Storage;
@@ -33,7 +39,7 @@ interface Source {
   readonly params: Readonly<Record<string, string | number>>;
 }
 
-export function planReplace(guest: Guest, wanted: Wanted, context: PlanContext): Promise<PlanBody> {
+export function planReplace(guest: Guest, wanted: Wanted, context: Context): Promise<PlanBody<InPlaceIntent>> {
   const other = (['hostname', 'network'] as const).find((name) => wanted[name] !== undefined);
   const what = `${guestLabel(guest)} was not restored`;
   if (other)
@@ -45,16 +51,26 @@ export function planReplace(guest: Guest, wanted: Wanted, context: PlanContext):
   return wanted.gone ? planBack(guest, wanted, context, what) : planOver(guest, wanted, context, what);
 }
 
-async function planOver(guest: Guest, wanted: Wanted, context: PlanContext, what: string): Promise<PlanBody> {
+async function planOver(
+  guest: Guest,
+  wanted: Wanted,
+  context: Context,
+  what: string,
+): Promise<PlanBody<InPlaceIntent>> {
   const { reader } = context;
   if (wanted.node !== undefined && wanted.node !== guest.node)
     fail('bad-input', { what, why: `It is on ${guest.node}`, next: 'leave node: out, and move it afterwards' });
-  const detail = await reader.guestDetail(guest);
+  await reachable(guest, context, what);
+  const present = reader.guestDetail(guest);
+  const chosen = begun(chooseSource(guest, guest.node, present, wanted, context, what));
+  readAheadFor(guest, context);
+  const detail = await present;
   const guards = await mayBeReplaced(detail, context, what);
-  const source = await chooseSource(guest, detail, wanted, context, what);
+  const source = await chosen;
   const safety = await safetyBackup(detail, source.backup.storage, context, what);
   const identity = detail.mac ?? '';
-  const { backup } = source;
+  const { archived, backup } = source;
+  const newer = shownLines(newerLines(detail, archived.setup));
   // Without disks here nothing is backed up first, and the copies may be all there is.
   const copies = safety.storage
     ? { ...(await stoppedJobs(guest, context)), steps: [] }
@@ -68,6 +84,7 @@ async function planOver(guest: Guest, wanted: Wanted, context: PlanContext, what
       ...intentOf(guest, source, wanted),
       replaces: true,
       safety: safety.storage ?? null,
+      ...(newer.length > 0 ? { newerLines: newer } : {}),
       ...copiesIntent(copies),
     },
     guards: [...source.guards, ...guards, ...safety.guards],
@@ -84,18 +101,40 @@ async function planOver(guest: Guest, wanted: Wanted, context: PlanContext, what
   };
 }
 
+/** What the backup that is made first and the list of losses come to ask, while the old backup is being found. */
+function readAheadFor(guest: Guest, { everything }: PlanContext): void {
+  const { node } = guest;
+  const stored = async () => {
+    const stores = (await everything.storages(node)).filter((storage) => storage.active && takesBackups(storage));
+    return Promise.all(stores.map(({ id }) => everything.storedBackups(node, id)));
+  };
+  void Promise.allSettled([
+    stored(),
+    everything.runningBackups(node),
+    everything.snapshots(guest),
+    everything.disksOf(guest),
+  ]);
+}
+
 /** Nothing has the number now, so nothing is destroyed: as after a replacement that failed. */
-async function planBack(guest: Guest, wanted: Wanted, context: PlanContext, what: string): Promise<PlanBody> {
+async function planBack(
+  guest: Guest,
+  wanted: Wanted,
+  context: Context,
+  what: string,
+): Promise<PlanBody<InPlaceIntent>> {
   const { asker, clock, everything, reader, zone } = context;
   const { vmid, type } = guest;
-  const source = await chooseSource(guest, undefined, wanted, context, what);
+  const isFree = begun(everything.vmidFree(vmid));
+  const node = wanted.node ?? (await nodeWithBackup(guest, await reader.nodes(), context));
+  const source = await chooseSource(guest, node, undefined, wanted, context, what);
   const { archived, backup } = source;
   const name = archived.name ?? guest.name;
-  if (!(await everything.vmidFree(vmid)))
+  if (!(await isFree))
     fail('conflict', { what, why: `The number ${vmid} is taken`, next: 'leave replace: out to restore it as a copy' });
   notReserved(context, `vmid/${reader.name}/${vmid}`, `the number ${vmid}`, what, 'leave replace: out');
   await freeHostname(name.toLowerCase(), context, what);
-  const copy = { node: wanted.node ?? guest.node, type, vmid, name };
+  const copy = { node: source.node, type, vmid, name };
   const copies = await keepOldCopies(guest, { node: copy.node, storage: source.storage }, context);
   const at = dayNear(backup.at * 1000, clock.now(), zone);
   const description = `Restored from its backup of ${at} for ${asker.id} by Bascule\n${MARKER}`;
@@ -123,32 +162,37 @@ async function planBack(guest: Guest, wanted: Wanted, context: PlanContext, what
   };
 }
 
-const intentOf = ({ node, vmid, name, ...guest }: Guest, { backup }: Source, { start }: Wanted): Plan['intent'] => ({
-  ...{ guest: guestLabel({ ...guest, vmid, name }), node, vmid, name, backup: backup.volid, at: backup.at },
-  start: start ?? false,
-});
+function intentOf(guest: Guest, { archived, backup }: Source, { start = false }: Wanted): Restored {
+  const { node, vmid, name } = guest;
+  const [rawLines, empty] = [shownLines(droppedLines(archived.setup)), emptyDisks(archived)];
+  return {
+    ...{ guest: guestLabel(guest), node, vmid, name, backup: backup.volid, at: backup.at, start },
+    ...(rawLines.length > 0 ? { rawLines } : {}),
+    ...(empty.length > 0 ? { empty } : {}),
+  };
+}
 
 /** The backup, found to be of this guest and to fit; addresses come back as they were. */
 async function chooseSource(
   guest: Guest,
-  detail: GuestDetail | undefined,
+  on: string,
+  present: Promise<GuestDetail> | undefined,
   wanted: Wanted,
-  context: PlanContext,
+  context: Context,
   what: string,
 ): Promise<Source> {
   const { everything, reader } = context;
   const nodes = await reader.nodes();
-  const node = knownNode(nodes, wanted.node ?? guest.node, what);
+  const node = knownNode(nodes, on, what);
   const up = online(node, nodes, what);
+  // Only the backup of a container names addresses.
+  const taken = guest.type === 'lxc' ? begun(takenAddresses(context)) : undefined;
   const backup = await pickBackup(guest, node.name, wanted.from, what, context);
   const archived = await readArchive(guest, backup, node.name, what, context);
+  const detail = await present;
   const isBare = detail !== undefined && detail.volumes.length === 0;
   if (!isBare) mustBeIts(guest, detail, archived, backup, what);
-  // Proxmox asks for more only where a container becomes privileged by it.
-  if (guest.type === 'qemu' || detail?.unprivileged !== false)
-    await mayRestore(guest, archived, node.name, what, context);
-  noFolders(guest, archived, what);
-  await freeAddresses(guest, archived, context, what);
+  if (taken) freeAddresses(guest, archived, await taken, what);
   const storages = await everything.storages(node.name);
   const usual = [...archived.disks, ...(detail?.volumes ?? [])].map(({ storage }) => storage);
   const room = roomFor(
@@ -160,13 +204,12 @@ async function chooseSource(
     what,
   );
   return {
-    ...{
-      archived,
-      backup,
-      storage: room.storage,
-      guards: [up, ...room.guards],
-      risks: [...room.risks, ...damaged(backup)],
-    },
+    node: node.name,
+    archived,
+    backup,
+    storage: room.storage,
+    guards: [up, ...room.guards],
+    risks: [...room.risks, ...damaged(backup)],
     params: paramsOf(guest, archived, room.storage.id, wanted.storage === undefined ? storages : []),
   };
 }
@@ -190,26 +233,9 @@ function paramsOf(
   };
 }
 
-function noFolders({ type, vmid }: Guest, { disks }: ArchivedGuest, what: string): void {
-  const folders = disks.filter(({ storage }) => storage === undefined);
-  if (folders.length === 0) return;
-  fail('no-privilege', {
-    what,
-    why: `It has folders of its node (${folders.map(({ key, mountpoint }) => `${key} ${mountpoint ?? ''}`.trim()).join(', ')}), and only root can give them back`,
-    next: `restore a copy instead: {root}${type === 'lxc' ? 'ct' : 'vm'} restore vmid:${vmid}`,
-  });
-}
-
 /** Since that backup somebody else may have got its address. */
-async function freeAddresses(
-  guest: Guest,
-  { cards }: ArchivedGuest,
-  context: PlanContext,
-  what: string,
-): Promise<void> {
+function freeAddresses(guest: Guest, { cards }: ArchivedGuest, { byIp }: TakenAddresses, what: string): void {
   const wanted = cards.flatMap(({ ip }) => bareIp(ip) ?? []);
-  if (wanted.length === 0) return;
-  const { byIp } = await takenAddresses(context);
   const taken = wanted.find((ip) => byIp.has(ip) && byIp.get(ip)!.vmid !== guest.vmid);
   if (taken === undefined) return;
   fail('conflict', {
@@ -251,9 +277,11 @@ interface Safety {
 }
 
 /** All that Proxmox will delete is backed up right before. A guest without any disk has nothing to lose. */
-async function safetyBackup(detail: GuestDetail, usual: string, context: PlanContext, what: string): Promise<Safety> {
+async function safetyBackup(detail: GuestDetail, usual: string, context: Context, what: string): Promise<Safety> {
   const { everything } = context;
-  const { node, volumes } = detail;
+  const { node } = detail;
+  // Proxmox deletes no path of the node. That the guest would lose it is a check's to say.
+  const volumes = detail.volumes.filter(({ volid }) => !volid.startsWith('/'));
   if (volumes.length === 0) return { guards: [], steps: [] };
   const left = [
     ...notBackedUp(volumes),
@@ -266,8 +294,9 @@ async function safetyBackup(detail: GuestDetail, usual: string, context: PlanCon
       next: `in Proxmox, tick Backup for it or take it from ${detail.vmid}; or restore a copy: leave replace: out`,
     });
   const jobs = ((await jobsIfSeen(() => everything.backupJobs())) ?? []).filter((job) => covers(job, detail));
-  const before = context.previous?.intent['safety'];
-  const asked = typeof before === 'string' ? before : jobs.some(({ storage }) => storage) ? undefined : usual;
+  const approved = context.previous?.intent;
+  const before = approved && !isCopy(approved) ? approved.safety : undefined;
+  const asked = before ?? (jobs.some(({ storage }) => storage) ? undefined : usual);
   const store = pickStorage(asked, jobs, await everything.storages(node), node, what);
   const guard = await idle(node, context, what);
   const last = newestGood(await previous(detail.vmid, node, store, context));

@@ -16,7 +16,9 @@ unprivileged: 1
 hostname: older
 `;
   expect(archivedIn(file)).toEqual({
-    ...{ name: 'wiki', mac: 'BC:24:11:00:01:17', unprivileged: true, hookscript: 'local:snippets/nas.pl', devices: [] },
+    name: 'wiki',
+    mac: 'BC:24:11:00:01:17',
+    setup: expect.objectContaining({ unprivileged: true, snippets: [expect.objectContaining({ key: 'hookscript' })] }),
     cards: [
       { key: 'net0', ip: '10.1.0.117/24', gateway: '10.1.0.1', rest: 'name=eth0,bridge=vmbr0,firewall=1,type=veth' },
     ],
@@ -44,9 +46,9 @@ scsi0: local-zfs:vm-200-disk-0,iothread=1,size=80G
 scsi1: local-zfs:vm-200-disk-1,backup=0,size=1T
 #qmdump#map:scsi0:drive-scsi0:local-zfs::
 `;
-  const { cards, devices, disks } = archivedIn(file);
+  const { cards, disks, setup } = archivedIn(file);
   expect(cards).toEqual([{ key: 'net0', rest: 'virtio,bridge=vmbr0,tag=7' }]);
-  expect(devices).toEqual(['hostpci0']);
+  expect(setup.devices).toEqual([{ key: 'hostpci0' }]);
   expect(disks.map(({ key, held, size }) => [key, held, size / 1024 ** 3])).toEqual([
     ['scsi0', true, 80],
     ['scsi1', false, 1024],

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { TaskFindings, withoutEnvironment } from '../../../adapters/proxmox/task-findings.ts';
+import { TaskFindings } from '../../../adapters/proxmox/task-findings.ts';
+import { withoutRawSecret } from '../../../src/core/pve/raw-lines.ts';
 
 function heard(log: readonly string[]): TaskFindings {
   const findings = new TaskFindings();
@@ -65,9 +66,9 @@ test('a warning of several lines is kept whole, without the passwords in it', ()
     rule,
     'done',
   ];
-  expect(heard(log.map(withoutEnvironment)).warnings).toEqual([
+  expect(heard(log.map(withoutRawSecret)).warnings).toEqual([
     'skipping custom lxc options:',
     'lxc.idmap: u 0 1 2',
-    'lxc.environment: PW=***',
+    'lxc.environment: (hidden)',
   ]);
 });

@@ -57,6 +57,32 @@ describe('restore in place', () => {
     expect(world.guest(110)).toMatchObject({ config: { cores: 9, hostname: 'metabase' } });
   });
 
+  test('raw lxc lines are named before and after, and no card shows the secret in them', async () => {
+    world = await openWorld();
+    const guest = Object.assign(world.guest(110)!, { running: false });
+    guest.config.lxc = 'lxc.cgroup2.devices.allow: c 10:200 rwm\nlxc.environment: KEY=hunter2';
+    await world.oscar.says('backup run vmid:110 storage:backups');
+    await world.oscar.clicks('Run it', '110 ');
+    await world.becomes('done', 'backup run');
+    await world.alice.says('ct restore vmid:110 replace:yes');
+    await world.oscar.reads('replace CT 110', 'NOT restored', 'lxc.cgroup2.devices.allow: c 10:200 rwm');
+    await world.alice.confirms('110');
+    await world.oscar.clicks('Approve', 'replace CT 110');
+    const card = await world.alice.reads('Restored: 110 metabase');
+    expect(card).toContain(`pvesm extractconfig ${backups(110)[0]!.volid} | grep`);
+    expect(world.guest(110)!.config.lxc).toBeUndefined();
+    expect(world.simulator.tasks.of('ovh3').find(({ type }) => type === 'vzrestore')?.exitstatus).toBe('WARNINGS: 1');
+    expect(world.alice.sees().join()).not.toContain('hunter2');
+  });
+
+  test('a restore that fails before Proxmox deletes anything does not say that disks are damaged', async () => {
+    const fail = 'Permission check failed (/sdn/zones/z1/vnet1, SDN.Use)';
+    await asks({}, ({ simulator }) => simulator.onTask({ type: 'qmrestore' }, { fail, stage: 'locked' }), 200);
+    await world.becomes('failed', 'vm restore');
+    const card = await world.alice.reads('FAILED', 'VM 200 was NOT touched', fail);
+    expect(card).not.toContain('not completely restored');
+  });
+
   test('a backup that fails replaces nothing', async () => {
     await asks({}, ({ simulator }) => simulator.onTask({ type: 'vzdump' }, { fail: 'No space left on device' }));
     await world.becomes('failed', 'ct restore');

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { replaceResult } from '../../../handlers/parts/restore/replace-cards.ts';
+import type { ChangeCommand } from '../../../src/core/command.ts';
 import { isApiCall, type Plan } from '../../../src/core/plan.ts';
-import { goldenPlan, planOf, refusalOf } from '../../views/ask.ts';
+import { commandNamed, goldenPlan, planOf, refusalOf } from '../../views/ask.ts';
 import { backup, card, fourNodes, GIB, job } from '../../views/fake-view.ts';
 
 /** Restoring a container in its place: what is refused, and what is saved first. */
@@ -47,7 +47,12 @@ test('a VM keeps the names of its disks, so its replication stops, and the resul
   world.jobs = [job('200-0', 'ovh3', 'ovh4')];
   const plan = await planOf('vm restore', { vmid: '200', replace: 'yes' }, world);
   expect(plan.steps.map(({ name }) => name)).toEqual(['backup', 'replace']);
-  const { lines, offers } = replaceResult(plan, { id: 'r-1', state: 'done', steps: [], left: [] });
+  const { lines, offers } = (commandNamed('vm restore') as ChangeCommand).result(plan, {
+    id: 'r-1',
+    state: 'done',
+    steps: [],
+    left: [],
+  });
   expect(lines).toContain('Replication 200-0 STOPS until it is renewed: the copy on ovh4 is of the old disks.');
   expect(offers).toEqual([{ label: 'Renew 200-0', command: 'replication renew', options: { job: '200-0' } }]);
 });
@@ -82,7 +87,7 @@ test('is refused for folders of the node, an address that another has now, and o
   const world = backedUp();
   const root = { key: 'rootfs', storage: 'local-zfs', mountpoint: '/', size: 8 * GIB, held: true, rest: '' };
   world.archived = { [VOLID]: { disks: [root, { ...root, key: 'mp1', storage: undefined, mountpoint: '/nas' }] } };
-  expect((await refusal(world)).why).toContain('folders of its node (mp1 /nas)');
+  expect((await refusal(world)).why).toContain('bind mounts (mp1 /nas)');
   world.archived = { [VOLID]: { cards: [{ key: 'net0', rest: 'name=eth0', ip: card('10.1.0.103/24').ip! }] } };
   expect((await refusal(world)).why).toBe('It had the address 10.1.0.103 then, which another guest has now');
   expect((await refusal(backedUp(), { hostname: 'x' })).next).toBe('leave hostname: out');

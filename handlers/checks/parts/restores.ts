@@ -1,0 +1,41 @@
+import type { ArchivedGuest } from '../../../src/core/backups.ts';
+import type { ChangeOf } from '../../../src/core/changes/change.ts';
+import type { CheckContext } from '../../../src/core/changes/check.ts';
+import type { GuestSetup } from '../../../src/core/guests.ts';
+import { restoreLine } from '../../parts/restore/as-root.ts';
+import { originalOf } from '../../parts/restore/copy-mark.ts';
+
+type Made = ChangeOf<'create' | 'replace'>;
+
+export const isRestore = ({ backup }: Made): boolean => backup !== undefined;
+
+/** A change that makes a guest out of a backup, with what that backup holds. */
+export interface Restore {
+  readonly change: Made;
+  readonly archived: ArchivedGuest;
+  /** What the guest that it replaces has now. */
+  readonly present: GuestSetup | undefined;
+  /** Otherwise it takes the place of the guest in the backup, and is relied on as that was. */
+  readonly isCopy: boolean;
+  /** What to do where only root can restore it. */
+  readonly asRoot: string;
+}
+
+export async function restoresOf(changes: readonly Made[], context: CheckContext): Promise<readonly Restore[]> {
+  const restores = changes.map(async (change) => {
+    const { backup, given, kind, node, vmid } = change;
+    if (backup === undefined) return [];
+    const isCopy = kind === 'create' && originalOf(given['description']) !== undefined;
+    const archived = await context.everything.backupGuest(node, backup);
+    const asRoot = `${precaution(change, isCopy)}as root on ${node}: ${restoreLine(change, backup, isCopy)}`;
+    return [{ change, archived, present: kind === 'replace' ? context.configured(vmid) : undefined, isCopy, asRoot }];
+  });
+  return (await Promise.all(restores)).flat();
+}
+
+/** By hand, nothing is backed up first and no copy is disconnected. */
+function precaution({ kind, vmid }: Made, isCopy: boolean): string {
+  if (kind === 'replace') return `back it up with {root}backup run vmid:${vmid}, then restore it `;
+  if (!isCopy) return 'restore it ';
+  return 'restore it by hand, and before you start it, disconnect it and untick Start at boot; ';
+}

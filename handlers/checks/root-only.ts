@@ -1,0 +1,66 @@
+import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import { fail } from '../../src/core/failure.ts';
+import type { Device, GuestSetup, GuestType } from '../../src/core/guests.ts';
+import type { Risk } from '../../src/core/plan.ts';
+import { holds } from '../parts/token-rights.ts';
+import { isRestore, type Restore, restoresOf } from './parts/restores.ts';
+
+/**
+ * Some guests Proxmox does not restore for a token at all (pve-container 6.1, qemu-server 9.2, source). A hook script,
+ * features, the devices of a container and the `args` of a VM come back unchecked.
+ */
+export const rootOnly = defineCheck({
+  name: 'root-only',
+  kinds: ['create', 'replace'],
+  concerns: isRestore,
+  async look(changes, context) {
+    const restores = await restoresOf(changes, context);
+    return { risks: (await Promise.all(restores.map((restore) => risksOf(restore, context)))).flat() };
+  },
+});
+
+async function risksOf(restore: Restore, context: CheckContext): Promise<readonly Risk[]> {
+  const { archived, asRoot, change, present } = restore;
+  const { type, vmid } = change;
+  // A container that is privileged already may stay so.
+  const staysPrivileged = type === 'lxc' && present?.unprivileged === false;
+  const why = staysPrivileged ? undefined : await obstacle(type, archived.setup, context, archived.hardwareRandom);
+  if (why) fail('no-privilege', { what: context.what, why, next: asRoot });
+  const wayBack = present && (await obstacle(type, present, context));
+  if (!wayBack) return [];
+  return [{ code: 'root-way-back', says: `The bot may be unable to bring its present state back. ${wayBack}.`, vmid }];
+}
+
+async function obstacle(
+  type: GuestType,
+  { devices = [], unprivileged }: GuestSetup,
+  context: CheckContext,
+  hardwareRandom = false,
+): Promise<string | undefined> {
+  if (type === 'lxc') {
+    if (unprivileged || (await holds(context, 'Sys.Modify', '/'))) return undefined;
+    return 'It is a privileged container, and only an admin of Proxmox may restore one';
+  }
+  for (const device of hardwareRandom ? [...devices, { key: 'rng0', mapping: 'hwrng' }] : devices) {
+    const why = await ofDevice(device, context);
+    if (why) return why;
+  }
+  return undefined;
+}
+
+/** Where the right to use a mapped device stands. Proxmox asks nothing about other devices, such as serial ports. */
+const MAPPINGS: Readonly<Record<string, string>> = {
+  hostpci: '/mapping/pci',
+  usb: '/mapping/usb',
+  virtiofs: '/mapping/dir',
+  rng: '/mapping',
+};
+
+async function ofDevice({ key, mapping }: Device, context: CheckContext): Promise<string | undefined> {
+  const folder = MAPPINGS[key.replace(/\d+$/, '')];
+  if (folder === undefined) return undefined;
+  if (mapping === undefined) return `It has a device of its node (${key}), and only root may restore that`;
+  const path = `${folder}/${mapping}`;
+  if (await holds(context, 'Mapping.Use', path)) return undefined;
+  return `It has a device of its node (${key}), and the bot's token lacks Mapping.Use on ${path}`;
+}

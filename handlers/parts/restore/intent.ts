@@ -1,0 +1,58 @@
+/** What people rely on when they approve a restore. Keys that plans of earlier versions lack are optional. */
+
+export type Restored = {
+  /** The guest in the backup: `CT 103 robotoff`. */
+  readonly guest: string;
+  /** Place, number and name of what the run makes of it. */
+  readonly node: string;
+  readonly vmid: number;
+  readonly name: string;
+  readonly backup: string;
+  /** When the backup was made; epoch seconds. */
+  readonly at: number;
+  readonly start: boolean;
+  /** Raw `lxc.*` lines of the backup, without their secrets. Proxmox does not restore them. */
+  readonly rawLines?: readonly string[];
+  /** Disks whose data the backup does not hold. */
+  readonly empty?: readonly string[];
+};
+
+export type CopyIntent = Restored & {
+  readonly storage: string;
+  /** Whether it is connected. */
+  readonly network: boolean;
+  readonly address: string | null;
+  /** Bind mounts, and disks of the node, that it lacks. */
+  readonly folders: readonly string[];
+  /** Settings that tie it to its node: those that it keeps, and those that the run takes away. */
+  readonly tied: readonly string[];
+  readonly removed?: readonly string[];
+  /** Backup jobs that take it too. */
+  readonly jobs?: readonly string[];
+  /** Its original was destroyed. */
+  readonly gone?: boolean;
+};
+
+export type InPlaceIntent = Restored &
+  OldCopiesIntent & {
+    /** It is restored over the guest, or `back` under the number of one that is gone. */
+    readonly replaces?: boolean;
+    readonly back?: boolean;
+    /** The storage of the backup that is made first; null where there are no disks to back up. */
+    readonly safety?: string | null;
+    /** Raw lines that the guest has now and the backup has not. */
+    readonly newerLines?: readonly string[];
+  };
+
+export type OldCopiesIntent = {
+  /** Replication jobs that must be made anew. */
+  readonly renew?: readonly { readonly id: string; readonly target: string }[];
+  /** Copies that no job looks after. */
+  readonly copies?: readonly { readonly node: string; readonly storage: string }[];
+  /** No other node has a copy, though it could. */
+  readonly alone?: boolean;
+};
+
+export type RestoreIntent = CopyIntent | InPlaceIntent;
+
+export const isCopy = (intent: RestoreIntent): intent is CopyIntent => 'network' in intent;

@@ -1,0 +1,29 @@
+import type { RawLine } from '../guests.ts';
+
+/** Raw `lxc.*` lines as people may read them. Variables, commands and the options of a mount may hold passwords. */
+
+const HIDDEN = '(hidden)';
+
+/** Keys whose values are numbers, names and paths. */
+const PLAIN =
+  /^lxc\.(id_?map|cgroup2?\..+|prlimit\..+|sysctl\..+|cap\..+|apparmor\.(profile|allow_.+)|seccomp\.profile|mount\.(auto|fstab)|net\..+|include|autodev|arch|(tty|pty)\.max|signal\..+)$/;
+
+export function shownLine({ key, value }: RawLine): string {
+  if (PLAIN.test(key)) return `${key}: ${value}`;
+  return `${key}: ${mountOf({ key, value })?.options.some(isBind) ? value : HIDDEN}`;
+}
+
+export const isBind = (option: string): boolean => option === 'bind' || option === 'rbind';
+
+/** An `lxc.mount.entry` is written as a line of fstab. */
+export function mountOf({ key, value }: RawLine) {
+  if (key !== 'lxc.mount.entry') return undefined;
+  const [source = '', target = '', type = '', options = ''] = value.split(/\s+/);
+  return { source, target, type, options: options.split(',') };
+}
+
+/** A restore by a token prints every line that it skips into its log (pve-container 6.1, source). */
+export function withoutRawSecret(logLine: string): string {
+  const [, key, value = ''] = /^(lxc\.[\w.-]+): (.*)$/s.exec(logLine) ?? [];
+  return key === undefined ? logLine : shownLine({ key, value });
+}
