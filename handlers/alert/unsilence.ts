@@ -3,6 +3,7 @@ import { fail } from '../../src/core/failure.ts';
 import { SILENCES, silencesOf, silenceText } from '../../src/core/incident.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
+import { attempt } from '../parts/guests.ts';
 import { silence } from '../parts/options.ts';
 
 type UnsilenceIntent = { readonly id: string; readonly what: string };
@@ -21,11 +22,12 @@ export const alertUnsilence = defineCommand({
   result: (plan, run) => resultCard(`Silence ended: ${plan.intent.what}`, run),
 });
 
-async function plan(id: string, { kept, clock, root, reader }: PlanContext): Promise<PlanBody<UnsilenceIntent>> {
+async function plan(id: string, context: PlanContext): Promise<PlanBody<UnsilenceIntent>> {
+  const { kept, clock, root, reader } = context;
   const all = await silencesOf(kept, reader.name, clock.now());
   const found = all.find((one) => one.id === id);
   const entry = await kept.entry(SILENCES, id);
-  if (!found || !entry)
+  if (!found || !entry || (await isHidden(found.vmid, context)))
     return fail('not-found', {
       what: 'No silence was ended',
       why: `There is no silence ${id} on ${reader.name}`,
@@ -45,4 +47,12 @@ async function plan(id: string, { kept, clock, root, reader }: PlanContext): Pro
     reserves: [],
     locks: [`silence/${id}`],
   };
+}
+
+/** The silence of a guest that is gone can be ended by anybody. */
+async function isHidden(vmid: number | undefined, { everything, reader }: PlanContext): Promise<boolean> {
+  if (vmid === undefined) return false;
+  const lists = await attempt(() => Promise.all([everything.guests(), reader.guests()]));
+  const [isThere, isSeen] = ('value' in lists ? lists.value : []).map((all) => all.some((one) => one.vmid === vmid));
+  return isThere === true && !isSeen;
 }

@@ -63,7 +63,7 @@ async function plan(
   const proxy = await webProxy(context, what);
   if (guest.vmid === proxy.guest.vmid)
     fail('bad-input', { what, why: `${label} is the proxy itself`, next: 'name the container that has the web site' });
-  mustBeFree(name, proxy, what);
+  mustBeFree(name, proxy, await reader.guests(), what);
   const site = `site/${reader.name}/${name}`;
   notReserved(context, site, name, what, 'choose another domain, or wait until that request is closed');
   const guards = [await reachable(guest, context, what)];

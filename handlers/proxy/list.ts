@@ -16,7 +16,9 @@ export const proxyList = defineCommand({
   async answer(_options, context) {
     const { rules, seen, label } = await webProxy(context, 'The web sites were not listed');
     const guests = await context.reader.guests();
-    const rows = await Promise.all(seen.sites.map((site) => rowOf(site, guests, rules.template.https, context)));
+    const shown = await Promise.all(seen.sites.map((site) => isShown(site, guests, context)));
+    const sites = seen.sites.filter((_, at) => shown[at]);
+    const rows = await Promise.all(sites.map((site) => rowOf(site, guests, rules.template.https, context)));
     const bad = rows.filter(({ trouble }) => trouble !== undefined);
     const others = [...Map.groupBy(seen.names, ({ file }) => file)].map(
       ([file, names]) => `${names.map(({ name }) => name).join(', ')}: ${file}`,
@@ -42,6 +44,10 @@ export const proxyList = defineCommand({
     };
   },
 });
+
+/** The sites of hidden guests are hidden too. Only a free number surely has no guest, and its site needs removing. */
+const isShown = async ({ guest }: WebSite, guests: readonly Guest[], { reader }: ReadContext): Promise<boolean> =>
+  guests.some(({ vmid }) => vmid === guest) || reader.vmidFree(guest);
 
 interface Row {
   readonly cells: readonly string[];

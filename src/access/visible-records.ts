@@ -19,14 +19,7 @@ export function recordsFor(
   };
   const request = async (id: string): Promise<RequestRecord> => {
     const found = await store.request(id.trim().toLowerCase());
-    if (!found || !sees(found)) {
-      return fail('not-found', {
-        what: `There is no request ${id}`,
-        why: 'You see no request by that id',
-        next: '{root}approval list shows the open ones',
-      });
-    }
-    return found;
+    return found && sees(found) ? found : noRequest(id);
   };
   return {
     requests: async (filter) => (await store.requests(filter)).filter(sees),
@@ -68,4 +61,13 @@ export function recordsFor(
       return visible(await store.searchAudit(filter));
     },
   };
+}
+
+/** The same for one that is hidden as for one that does not exist. */
+export function noRequest(id: string): never {
+  return fail('not-found', {
+    what: `There is no request ${id}`,
+    why: 'You see no request by that id',
+    next: '{root}approval list shows the open ones',
+  });
 }

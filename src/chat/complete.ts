@@ -83,8 +83,8 @@ const valuesAnywhere: Readonly<
     if (contexts.clusters(person, query.place).length === 0) return [];
     return Object.keys(config.people).map((id) => ({ label: people.nameOf(id), value: id }));
   },
-  async request({ parts: { planning }, person, query }) {
-    const open = await planning.records(person, query.place).requests({ limit: 50 });
+  async request({ contexts, person, query }) {
+    const open = await contexts.records(person, query.place).requests({ limit: 50 });
     return open.map(({ id, plan, state }) => ({ label: `${id} ${plan.title} (${stateInWords(state)})`, value: id }));
   },
   async incident({ contexts, person, query }) {

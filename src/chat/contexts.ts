@@ -1,6 +1,8 @@
 import { anyGuest, verdictFor } from '../access/explain.ts';
+import { firstVisible } from '../access/first-visible.ts';
 import { everybody, finder, recordsOf } from '../access/github-links.ts';
 import { guestResource, question, reading, requestResource, type Scene } from '../access/questions.ts';
+import { recordsToShow, withoutHiddenRequests } from '../access/visible-requests.ts';
 import { menuEntry } from '../commands/registry.ts';
 import { botHome } from '../config/bot-home.ts';
 import { sitesOf } from '../config/sites.ts';
@@ -11,10 +13,13 @@ import { fail } from '../core/failure.ts';
 import type { Alerts, Incident } from '../core/incident.ts';
 import type { Person } from '../core/person.ts';
 import type { Resource } from '../core/policy.ts';
+import { jsonWithoutHidden } from '../core/sight.ts';
 import { inSlices } from '../core/slices.ts';
+import { isAlsoOfOthers, visibleIncident } from '../incidents/visible-incident.ts';
 import { rootOf } from '../requests/planning.ts';
 import { monitored } from './monitored.ts';
 import type { ChatParts } from './parts.ts';
+import { viewerOf } from './viewer.ts';
 
 const COMMANDS_AT_ONCE = 5;
 /** All are dropped beyond: each is of use for one minute of the clock. */
@@ -40,29 +45,50 @@ export class Contexts {
     };
   }
 
-  records(person: Person, place: Place): Records {
-    return this.#parts.planning.records(person, place);
+  /** Requests to act on: only those that change no guest that is hidden from this person. */
+  requests(person: Person, place: Place): Records {
+    return withoutHiddenRequests(this.#parts.planning.records(person, place), viewerOf(person, place, this.#parts));
   }
 
-  /** Incidents of the clusters this person may see; one that is about guests, only where they may see one of them. */
+  /** The same to be shown, and the audit: they name no such guest either. */
+  records(person: Person, place: Place): Records {
+    const { planning, store } = this.#parts;
+    return recordsToShow(planning.records(person, place), viewerOf(person, place, this.#parts), (id) =>
+      store.request(id),
+    );
+  }
+
+  /** Whether an alert is also about the trouble of a guest that is hidden from this person. */
+  async isAlsoOfOthers(id: string, person: Person, place: Place): Promise<boolean> {
+    const incident = await this.#parts.incidents.get(id);
+    return isAlsoOfOthers(incident, await viewerOf(person, place, this.#parts).sight(incident.cluster));
+  }
+
+  /** Incidents of the clusters this person may see, without what they say of hidden guests. */
   alerts(person: Person, place: Place): Alerts {
-    const { incidents, judge, planning } = this.#parts;
-    const sees = (incident: Incident): boolean => {
-      const { cluster } = incident;
-      const scene = planning.scene(person, place, cluster);
-      const may = (action: string, resource: Resource) => judge.allows(question(scene, action, 'read', resource));
-      if (!may('cluster.see', { type: 'Cluster', cluster })) return false;
-      const guests = incidents.guestsOf(incident);
-      return guests.length === 0 || guests.some((guest) => may('guest.see', guest));
-    };
+    const { incidents } = this.#parts;
+    const viewer = viewerOf(person, place, this.#parts);
+    const clusters = once(() => this.clusters(person, place));
+    const shown = async (incident: Incident) =>
+      clusters().includes(incident.cluster)
+        ? visibleIncident(incident, await viewer.sight(incident.cluster))
+        : undefined;
     return {
-      list: async (filter) => (await incidents.list(filter)).filter(sees),
-      get: async (id) => {
-        const found = await incidents.get(id);
-        return sees(found) ? found : incidents.unknown(id);
-      },
+      list: ({ limit = 500, ...filter }) =>
+        firstVisible(
+          limit,
+          (most) => incidents.list({ ...filter, limit: most }),
+          async (incident) => {
+            const seen = await shown(incident);
+            return seen && (filter.states?.includes(seen.state) ?? true) ? seen : undefined;
+          },
+        ),
+      get: async (id) => (await shown(await incidents.get(id))) ?? incidents.unknown(id),
       card: (incident) => incidents.card(incident),
-      silences: (cluster) => incidents.silences(cluster),
+      async silences(cluster) {
+        const all = await incidents.silences(cluster);
+        return all.length === 0 ? all : jsonWithoutHidden(all, await viewer.sight(cluster));
+      },
       systems: (cluster) => incidents.systems(cluster),
       backupNights: (cluster) => incidents.backupNights(cluster),
     };

@@ -192,7 +192,7 @@ export class Dispatch {
     const id = String(values[command.request] ?? '').trim();
     const requester = asked.doubt ? (await store.request(id.toLowerCase()))?.requester : undefined;
     const person = this.#whoStops(command, asked, requester);
-    const records = this.#contexts.records(person, ask.place);
+    const records = this.#contexts.requests(person, ask.place);
     const request = await records.request(id);
     const scene = planning.scene(person, ask.place, request.cluster);
     const reason = asked.parsed.options['reason'] ?? '';
@@ -253,6 +253,7 @@ export class Dispatch {
     };
     await store.audit([entry]);
     if (verdict.answer !== 'allowed') return this.#sayNo(asked, verdict);
+    if (incident && (await this.#contexts.isAlsoOfOthers(incident.id, person, ask.place))) notTheirsAlone(command);
     const one = () => incident ?? noIncident(command.name);
     const card = await command.tell(values as never, {
       ...this.#contexts.ask(person, ask.place, cluster),
@@ -322,6 +323,14 @@ function noReason(command: Command): never {
     why: 'A policy asks for one',
     next: 'add reason:"…"',
     parameters: { reason: 'A policy asks for a reason' },
+  });
+}
+
+function notTheirsAlone(command: Command): never {
+  return fail('forbidden', {
+    what: `${shownName(command)} was not run: this alert is not only about your guests`,
+    why: 'It would also stop the reminders for what you may not see',
+    next: 'ask somebody who sees all of it; or silence your own guest: {root}alert silence vmid:…',
   });
 }
 

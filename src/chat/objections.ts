@@ -1,5 +1,6 @@
 import type { People } from '../access/people.ts';
 import { notEnrolled } from '../access/second-factor.ts';
+import { changesHiddenGuest } from '../access/visible-requests.ts';
 import type { Place, Press } from '../core/chat.ts';
 import { type Failure, failure } from '../core/failure.ts';
 import type { Person } from '../core/person.ts';
@@ -11,6 +12,7 @@ import { cannotApprove } from '../requests/approvers.ts';
 import { decidedBy, notAllowed } from '../requests/failures.ts';
 import { takesFactor } from '../requests/planning.ts';
 import type { ButtonParts } from './parts.ts';
+import { viewerOf } from './viewer.ts';
 
 /** A button somebody presses, and all that decides whether it counts. Looked up anew each time: roles, votes and plans change. */
 export interface Pressed {
@@ -21,6 +23,8 @@ export interface Pressed {
   /** Why it is not known for sure which roles they have. */
   readonly doubt: string | undefined;
   readonly verdict: Verdict;
+  /** It changes a guest that they may not see. */
+  readonly isHidden: boolean;
   /** The role whose approvals it waits for. */
   readonly role: string;
   /** What they have to say with it: the target's number, a reason. */
@@ -48,6 +52,7 @@ export const objections = (pressed: Pressed, people: People): readonly Objection
   CHECKS.flatMap((check) => check(pressed, people) ?? []);
 
 const CHECKS: readonly Check[] = [
+  changesWhatTheyMayNotSee,
   planIsOutdated,
   requestIsOver,
   rolesAreUnknown,
@@ -118,6 +123,8 @@ export async function examine(
     platform: actor.platform,
     doubt,
     verdict: verb === 'confirm' ? own() : may(),
+    // Who has no role is refused by the policies, which say so better.
+    isHidden: person.roles.length > 0 && (await changesHiddenGuest(request, viewerOf(person, place, parts))),
     role: own().needs.find((need) => need.kind === 'approvals')?.role ?? 'operator',
     asks: asksOf(verb, request, person, { own, may }),
     factor: await factorOf(verb, request, person, place, parts),
@@ -172,6 +179,14 @@ function perhapsTheSame(request: RequestRecord, person: Person, people: People):
   const { also = [], target } = request.plan;
   const about = [...(target.kind === 'person' ? [target.id] : []), ...also.map((one) => one.person)];
   return [request.requester, ...said, ...about].find((id) => id !== person.id && !people.surelyTwo(id, person.id));
+}
+
+/** It comes first, since the other objections name the plan. */
+function changesWhatTheyMayNotSee({ button: { verb }, isHidden }: Pressed): Objection | undefined {
+  if (!isHidden) return undefined;
+  const why = 'This request changes what you may not see (guest.see)';
+  const next = 'leave it to somebody who sees all that it changes';
+  return { failure: failure('forbidden', { what: `${NAMES[verb]} NOT ALLOWED`, why, next }), record: why };
 }
 
 function planIsOutdated({ button, request }: Pressed): Objection | undefined {

@@ -23,5 +23,14 @@ export interface ChatParts extends PlanningParts {
 
 export type ButtonParts = Pick<
   ChatParts,
-  'clock' | 'override' | 'people' | 'planning' | 'requests' | 'secondFactor' | 'store'
+  | 'clock'
+  | 'clusters'
+  | 'incidents'
+  | 'judge'
+  | 'override'
+  | 'people'
+  | 'planning'
+  | 'requests'
+  | 'secondFactor'
+  | 'store'
 >;

@@ -72,11 +72,12 @@ const TITLES: Partial<Record<NewsKind, string>> = {
   'storage-offline': 'Storage NOT AVAILABLE',
   'zfs-degraded': 'ZFS pool NOT OK',
   'certificate-expiring': 'Certificate expires',
+  'node-lost': 'Node UNREACHABLE',
   'guest-down': 'Guest DOWN',
   'guest-locked': 'Guest LOCKED',
 };
 
-function titleOfNews({ kind, facts }: News): string {
+export function titleOfNews({ kind, facts }: News): string {
   if (kind === 'storage-full' && Number(facts?.['percent']) >= 99.5) return 'Storage FULL';
   return TITLES[kind] ?? sentence(kind.replaceAll('-', ' '));
 }

@@ -235,7 +235,7 @@ function isTakenBack(one: News, { incident, guest, facts }: News): boolean {
 
 type Grave = Pick<Incident, 'kind' | 'severity'> & { readonly phase?: News['phase'] };
 
-function gravest(all: readonly Grave[], news: News): Pick<Incident, 'kind' | 'severity'> {
+export function gravest(all: readonly Grave[], news: News): Pick<Incident, 'kind' | 'severity'> {
   const [first, ...rest] = [...all, news].filter(({ phase }) => phase !== 'ends' && phase !== 'note');
   const { kind, severity } = rest.reduce(
     (most, one) => (weight(one.severity) > weight(most.severity) ? one : most),

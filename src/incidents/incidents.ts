@@ -2,7 +2,6 @@ import { fail } from '../core/failure.ts';
 import { type Alerts, type Incident, type Silence, silencesOf, type TestSent } from '../core/incident.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { News, Severity } from '../core/news.ts';
-import type { Resource } from '../core/policy.ts';
 import { eachInSlices } from '../core/slices.ts';
 import { LostLead, type StoredOffer } from '../core/store.ts';
 import { messageKey, noticeOf } from '../messages/keys.ts';
@@ -19,8 +18,13 @@ import type { Pagers } from './pagers.ts';
 import type { IncidentParts } from './parts.ts';
 import { QuietSummary } from './quiet-summary.ts';
 import { isReminderDue } from './reminders.ts';
-import { heldThere } from './routes.ts';
+import { type GuestMarks, heldThere } from './routes.ts';
 import { silencedBy } from './silences.ts';
+
+export interface KnownGuest extends GuestMarks {
+  readonly vmid: number;
+  readonly name?: string;
+}
 
 /**
  * News in, threads out. Everything that must hold is a row: what is open, who acknowledged, what was reminded, when the
@@ -215,13 +219,15 @@ export class Incidents implements Alerts {
     });
   }
 
-  /** The guests it is about, as policy sees them. */
-  guestsOf({ cluster, news }: Incident): readonly Extract<Resource, { type: 'Guest' }>[] {
-    const guests = new Map(news.flatMap((one) => badGuests(one)).map((guest) => [guest.vmid, guest]));
-    return [...guests.values()].map(({ vmid, name = '' }) => {
-      const { tags = [], pool, node = '' } = this.#parts.marks?.(cluster, vmid) ?? {};
-      return { type: 'Guest', cluster, vmid, name, node, tags, ...(pool ? { pool } : {}), protected: 'unknown' };
-    });
+  /** The numbers of the guests that it is about. */
+  guestsOf({ news }: Incident): readonly number[] {
+    return [...new Set(news.flatMap((one) => badGuests(one)).map(({ vmid }) => vmid))];
+  }
+
+  /** The guests of a cluster as monitoring saw them last. */
+  knownGuests(cluster: string): readonly KnownGuest[] {
+    const { guests, marks } = this.#parts;
+    return (guests?.(cluster) ?? []).map(({ vmid, name }) => ({ tags: [], ...marks?.(cluster, vmid), vmid, name }));
   }
 
   card(incident: Incident) {

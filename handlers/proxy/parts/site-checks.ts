@@ -1,4 +1,4 @@
-import type { GuestDetail } from '../../../src/core/cluster.ts';
+import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { NodeReader } from '../../../src/core/nodes.ts';
 import type { Risk } from '../../../src/core/plan.ts';
@@ -41,8 +41,14 @@ export async function reached(
 }
 
 /** Neither a site of ours nor one that somebody else made. */
-export function mustBeFree(name: string, { seen, label }: WebProxy, what: string): void {
+export function mustBeFree(name: string, { seen, label }: WebProxy, guests: readonly Guest[], what: string): void {
   const ours = seen.sites.find((site) => site.domain === name);
+  if (ours && !guests.some(({ vmid }) => vmid === ours.guest))
+    fail('conflict', {
+      what,
+      why: 'It is published already, for a guest that is gone or that you may not see',
+      next: `choose another domain; or, if that guest is gone: {root}proxy remove domain:${name}`,
+    });
   if (ours)
     fail('conflict', {
       what,

@@ -25,7 +25,14 @@ export async function webProxy({ reader, nodes, defaults }: Context, what: strin
       why: `The config of ${reader.name} names no reverse proxy`,
       next: 'ask an admin to set house.proxy in the config: its container and a template',
     });
-  const guest = await refusedAs(what, () => reader.findGuest(String(rules.vmid), 'lxc'));
+  const guests = await refusedAs(what, () => reader.guests());
+  const guest = guests.find(({ type, vmid }) => type === 'lxc' && vmid === rules.vmid);
+  if (!guest)
+    return fail('not-found', {
+      what,
+      why: 'The container of the reverse proxy is gone, or you may not see it',
+      next: 'ask an admin, who checks house.proxy in the config',
+    });
   const label = `${guest.vmid} ${guest.name}`;
   running(guest, `The proxy ${label}`, what);
   if (!nodes.has(guest.node))

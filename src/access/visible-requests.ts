@@ -1,0 +1,112 @@
+import { filedUnder } from '../core/audit-chain.ts';
+import { isGuestChange } from '../core/changes/change.ts';
+import { changesOf } from '../core/changes/of-step.ts';
+import type { Records } from '../core/command.ts';
+import type { AuditEntry, RequestRecord } from '../core/request.ts';
+import { jsonWithoutHidden, namesHidden, type Sight, withoutHidden } from '../core/sight.ts';
+import { firstVisible } from './first-visible.ts';
+import { type GuestResource, guestsOfPlan } from './questions.ts';
+import { noRequest } from './visible-records.ts';
+
+/** Requests and their audit, for somebody who may see only some guests. */
+
+export interface Viewer {
+  /** The id of that person. */
+  readonly id: string;
+  /** No policy keeps any guest from them, so nothing has to be asked. */
+  readonly seesAll: boolean;
+  sees(guest: GuestResource): boolean;
+  sight(cluster: string): Promise<Sight>;
+  /** The same of every cluster. */
+  sights(): Promise<readonly Sight[]>;
+}
+
+/** Their own requests are never hidden from people, so that they can cancel them. */
+export async function changesHiddenGuest({ plan, requester }: RequestRecord, viewer: Viewer): Promise<boolean> {
+  if (viewer.seesAll || requester === viewer.id) return false;
+  const guests = guestsOfPlan(plan);
+  if (!guests.every((guest) => viewer.sees(guest))) return true;
+  // A guest may have left their pool since.
+  for (const { cluster, vmid } of guests) if ((await viewer.sight(cluster)).hidden.has(vmid)) return true;
+  // A plan of an earlier version does not list its guests, and a silence names one without changing it.
+  const listed = new Set(guests.map(({ cluster, vmid }) => `${cluster}/${vmid}`));
+  const sight = await viewer.sight(plan.cluster);
+  if (!sight.isLimited) return false;
+  for (const { cluster = plan.cluster, vmid } of plan.guests ? [] : changesOf(plan).filter(isGuestChange))
+    if (!listed.has(`${cluster}/${vmid}`) && (await viewer.sight(cluster)).hides(vmid)) return true;
+  return guests.length === 0 && namesHidden(plan.title, sight);
+}
+
+/** Without the requests that change a hidden guest. The others are whole, as those who act on one need it. */
+export function withoutHiddenRequests(records: Records, viewer: Viewer): Records {
+  if (viewer.seesAll) return records;
+  const ifVisible = async (found: RequestRecord) => ((await changesHiddenGuest(found, viewer)) ? undefined : found);
+  const request = async (id: string) => (await ifVisible(await records.request(id))) ?? noRequest(id);
+  return {
+    ...records,
+    request,
+    run: async (id) => records.run((await request(id)).id),
+    requests: ({ limit = 500, ...filter }) =>
+      firstVisible(limit, (most) => records.requests({ ...filter, limit: most }), ifVisible),
+  };
+}
+
+/** The same to be shown: a plan about their own guest may still name others, in a danger or in a backup job. */
+export function recordsToShow(
+  all: Records,
+  viewer: Viewer,
+  stored: (id: string) => Promise<RequestRecord | undefined>,
+) {
+  if (viewer.seesAll) return all;
+  const records = withoutHiddenRequests(all, viewer);
+  const shown = async (request: RequestRecord) => requestToShow(request, await viewer.sight(request.cluster));
+  const entryShown = async (entry: AuditEntry): Promise<AuditEntry | undefined> => {
+    const request = await stored(entry.id);
+    if (request && (await changesHiddenGuest(request, viewer))) return undefined;
+    const cluster = request?.cluster ?? entry.body['cluster'];
+    const sights = typeof cluster === 'string' ? [await viewer.sight(cluster)] : await viewer.sights();
+    if (!request && sights.some((sight) => isAboutHidden(entry, sight))) return undefined;
+    return { ...entry, body: sights.reduce((body, sight) => jsonWithoutHidden(body, sight), entry.body) };
+  };
+  return {
+    request: async (id) => shown(await records.request(id)),
+    requests: async (filter) => Promise.all((await records.requests(filter)).map(shown)),
+    async run(id) {
+      const { cluster } = await records.request(id);
+      return jsonWithoutHidden(await all.run(id), await viewer.sight(cluster));
+    },
+    audit: async (id) => (await Promise.all((await all.audit(id)).map(entryShown))).filter((one) => one !== undefined),
+    async search({ skip = 0, limit, ...filter }) {
+      const found = await firstVisible(skip + limit, (most) => all.search({ ...filter, limit: most }), entryShown);
+      return found.slice(skip);
+    },
+  } satisfies Records;
+}
+
+function requestToShow(request: RequestRecord, sight: Sight): RequestRecord {
+  if (!sight.isLimited) return request;
+  const { plan, note, left } = request;
+  const { title, intent, observations, steps } = plan;
+  // A danger stays on the card, whomever it is for.
+  const risks = plan.risks.map((risk) => ({
+    ...risk,
+    code: withoutHidden(risk.code, sight),
+    says: withoutHidden(risk.says, sight),
+  }));
+  return {
+    ...request,
+    ...jsonWithoutHidden({ note, left }, sight),
+    plan: { ...plan, risks, ...jsonWithoutHidden({ title, intent, observations, steps }, sight) },
+  };
+}
+
+/** What never became a request holds what somebody typed, which may be a name alone. */
+function isAboutHidden(entry: AuditEntry, sight: Sight): boolean {
+  if (!sight.isLimited) return false;
+  const { guest } = filedUnder(entry);
+  if (guest !== null && /^\d+$/.test(guest) && sight.hides(Number(guest))) return true;
+  const { actor: _actor, place: _place, command: _command, ...rest } = entry.body;
+  const text = JSON.stringify(rest);
+  const words = new Set(text.toLowerCase().match(/[\w.-]*\w/g));
+  return namesHidden(text, sight) || [...sight.hidden.values()].some((name) => words.has(name.toLowerCase()));
+}
