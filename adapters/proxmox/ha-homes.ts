@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import type { HaHome, HaManager, HaPart, HaRule, HaSetup } from '../../src/core/ha.ts';
+import { type HaHome, type HaManager, type HaPart, type HaRule, type HaSetup, rankedNodes } from '../../src/core/ha.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import type { HaGroups, HaResources, HaRows, HaRules } from './schema.ts';
 
@@ -10,18 +10,6 @@ type Rule = z.output<typeof HaRules>[number];
 type Group = z.output<typeof HaGroups>[number];
 
 const list = (text = ''): readonly string[] => text.split(/[,;\s]+/).filter(Boolean);
-
-/**
- * `ovh1:2,ovh2`: without a number it is 0. Proxmox VE 8.4 tells them in another order each time, and a plan that differs
- * each time could never be carried out.
- */
-const nodesOf = (text: string | undefined): HaHome['nodes'] =>
-  list(text)
-    .map((each) => {
-      const [name = '', priority] = each.split(':');
-      return { name, priority: Number(priority ?? 0) || 0 };
-    })
-    .sort((a, b) => b.priority - a.priority || naturalOrder(a.name, b.name));
 
 export function homesFrom(
   resources: readonly Resource[],
@@ -41,7 +29,7 @@ export function homesFrom(
       return {
         sid,
         ...(rule ? { rule: rule.rule } : group ? { rule: group.group } : {}),
-        nodes: nodesOf(rule?.nodes ?? group?.nodes),
+        nodes: rankedNodes(rule?.nodes ?? group?.nodes),
         strict: rule?.strict ?? group?.restricted ?? false,
         failback: group ? !group.nofailback : failback !== 0,
         together: beside('positive'),
@@ -62,7 +50,7 @@ export function setupFrom(
     .map(
       ({ rule, nodes, strict, resources: guests, disable }): HaRule => ({
         name: rule,
-        nodes: nodesOf(nodes),
+        nodes: rankedNodes(nodes),
         strict,
         failback: true,
         guests: list(guests),
@@ -72,7 +60,7 @@ export function setupFrom(
   const ofGroups = groups.map(
     ({ group, nodes, restricted, nofailback }): HaRule => ({
       name: group,
-      nodes: nodesOf(nodes),
+      nodes: rankedNodes(nodes),
       strict: restricted,
       failback: !nofailback,
       guests: resources.flatMap((each) => (each.group === group ? [each.sid] : [])).sort(),

@@ -1,10 +1,12 @@
 import type { Check } from '../../src/core/changes/check.ts';
+import { canRunThere } from './can-run-there.ts';
 import { diskLimit } from './disk-limit.ts';
 import { disksThere } from './disks-there.ts';
 import { emptiedNode } from './emptied-node.ts';
 import { fileAccess } from './file-access.ts';
 import { fileCopies } from './file-copies.ts';
 import { gateway } from './gateway.ts';
+import { haCanStart } from './ha-can-start.ts';
 import { haState } from './ha-state.ts';
 import { leavesGateway } from './leaves-gateway.ts';
 import { lock } from './lock.ts';
@@ -46,6 +48,8 @@ export const checks: readonly Check[] = [
 
   // Whether a guest can run where it is put.
   emptiedNode,
+  canRunThere,
+  haCanStart,
 
   // Who else depends on a guest or a node.
   gateway,

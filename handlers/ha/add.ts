@@ -5,13 +5,22 @@ import type { PlannedStep, Risk } from '../../src/core/plan.ts';
 import { scheduleText } from '../../src/core/pve/calendar-event.ts';
 import { addToHa, haStep, removeFromHa } from '../../src/core/pve/ha-operations.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
-import { guestTarget, intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
-import { failover, type Holdings, homeText, landings, readHoldings } from '../parts/failover.ts';
+import { failover, type Holdings, homeText, readWithHoldings } from '../parts/failover.ts';
 import { guest, homeOptions } from '../parts/options.ts';
 import { haSid } from '../parts/risks.ts';
 import { haDoer, notMigrating, outlivesItsNode, rehearsed } from './parts/doer.ts';
-import { groupFor, type HomeWish, homeFor, homeRisks, ruleSteps, sparesNewerData } from './parts/home.ts';
+import {
+  causing,
+  groupFor,
+  type HaIntent,
+  type HomeWish,
+  homeFor,
+  moveByHa,
+  ruleSteps,
+  sparesNewerData,
+} from './parts/home.ts';
 
 export const haAdd = defineCommand({
   name: 'ha add',
@@ -23,27 +32,25 @@ export const haAdd = defineCommand({
   aliases: ['ha-manager add {vmid}', 'ha-manager add ct:{vmid}', 'ha-manager add vm:{vmid}'],
   risk: 'disruptive',
   version: 1,
-  plan: (wanted, context) => plan(wanted, context),
+  plan,
   preview: (plan) =>
     previewCard(plan, [
-      `It stays ${intentText(plan, 'state') === 'stopped' ? 'stopped' : 'as it is, without a restart'}.`,
-      `HA may run it on: ${intentText(plan, 'home')}.`,
+      `It stays ${plan.intent.state === 'stopped' ? 'stopped' : 'as it is, without a restart'}.`,
+      `HA may run it on: ${plan.intent.home}.`,
     ]),
   result: (plan, run) =>
     resultCard(`Under HA: ${plan.target.id} ${plan.target.name}`, run, [
-      ...plan.observations
-        .filter(({ label }) => label.startsWith('If '))
-        .map(({ label, value }) => `${label}: ${value}.`),
-      `HA may run it on: ${intentText(plan, 'home')}.`,
+      ...plan.observations.slice(0, 1).map(({ label, value }) => `${label}: ${value}.`),
+      `HA may run it on: ${plan.intent.home}.`,
     ]),
 });
 
 interface Wanted extends HomeWish {
   readonly vmid: string;
-  readonly failback?: boolean | undefined;
 }
 
-async function plan({ vmid, failback = true, ...wish }: Wanted, context: PlanContext): Promise<PlanBody> {
+async function plan({ vmid, ...wish }: Wanted, context: PlanContext): Promise<PlanBody<HaIntent>> {
+  const { failback = true } = wish;
   const { reader, everything } = context;
   const found = await reader.findGuest(vmid);
   const label = guestLabel(found);
@@ -59,15 +66,10 @@ async function plan({ vmid, failback = true, ...wish }: Wanted, context: PlanCon
       why: 'It is under HA already',
       next: `change it: ${context.root}ha set vmid:${found.vmid} nodes:…`,
     });
-  const [detail, holdings, setup] = await Promise.all([
-    reader.guestDetail(found),
-    readHoldings(everything, [found.node]),
-    everything.haSetup(),
-  ]);
+  const [[detail, holdings], setup] = await Promise.all([readWithHoldings(found, everything), everything.haSetup()]);
   notMigrating(setup, what);
-  canRunElsewhere(detail, holdings, context, what);
   const state = stateOf(detail, what);
-  const home = homeFor(detail, wish, holdings, what);
+  const home = homeFor(detail, wish, { holdings, setup }, what);
   sparesNewerData(detail, home, holdings, failback, what);
   const line = `ha-manager add ${sid} --state ${state}`;
   const doer = await haDoer(context, found, what, line);
@@ -79,6 +81,7 @@ async function plan({ vmid, failback = true, ...wish }: Wanted, context: PlanCon
   });
   const steps: readonly PlannedStep[] = group ? [...group.steps, add] : [add, ...ruleSteps(detail, home, setup, doer)];
   await rehearsed(steps, context, what, line);
+  const move = moveByHa(detail, home, holdings, failback);
   return {
     refusal: what,
     target: guestTarget(found, { ...(detail.mac ? { identity: detail.mac } : {}), protected: detail.protection }),
@@ -87,12 +90,12 @@ async function plan({ vmid, failback = true, ...wish }: Wanted, context: PlanCon
     guards: [...guards, { code: 'not-in-ha', says: 'it is not under HA' }],
     observations: outlook(detail, failover(detail, home, holdings).to, holdings),
     risks: [
-      ...homeRisks(detail, home, holdings, failback),
+      ...move.risks,
       ...(services.some(({ node, requested }) => node === found.node && requested !== 'ignored')
         ? []
         : firstThere(found.node)),
     ],
-    steps,
+    steps: causing(steps, move.causes),
     reserves: [],
     locks: [`guest/${reader.name}/${found.vmid}`, `ha/${reader.name}`],
   };
@@ -105,24 +108,7 @@ function stateOf({ status }: GuestDetail, what: string): string {
   return fail('unavailable', { what, why: 'Its node does not report whether it runs', next: 'try again in a minute' });
 }
 
-function canRunElsewhere(guest: GuestDetail, holdings: Holdings, { root }: PlanContext, what: string): void {
-  const others = landings(guest, holdings).filter(({ node }) => node !== guest.node);
-  const first = others.find(({ lacks }) => lacks?.paused) ?? others[0];
-  if (!first?.lacks || others.some(({ lacks }) => !lacks)) return;
-  const { kind, paused, why } = first.lacks;
-  const target = holdings.nodes.find(({ name, online }) => online && name !== guest.node)?.name ?? first.node;
-  const next = {
-    disk: paused
-      ? `copy what only ${first.node} may still have, then ${root}replication enable job:${paused}`
-      : `replicate it first: ${root}replication add vmid:${guest.vmid} target:${target}`,
-    storage: 'move its disks to a storage that several nodes have',
-    mount: 'if every node has the same folder, add shared=1 to that mount point',
-    medium: 'set that drive to "no media" in Proxmox',
-    device: 'use a mapped device, or leave it without HA',
-  }[kind];
-  fail('conflict', { what, why: `It can run only on ${guest.node}: ${why}`, next });
-}
-
+/** The first observation, which the result repeats. */
 function outlook({ vmid, node }: GuestDetail, to: readonly string[], { jobs }: Holdings) {
   const own = jobs.filter(({ guest, target, removing }) => guest === vmid && to.includes(target) && !removing);
   const loses = own[0] ? `; changes since the last replication (${scheduleText(own[0].schedule)}) are lost` : '';

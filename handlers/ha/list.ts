@@ -1,10 +1,12 @@
 import type { Fact } from '../../src/core/card.ts';
 import type { GuestDetail, HaHome, HaManager, HaService } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
+import { atNextStart } from '../../src/core/guests.ts';
 import { allInSlices } from '../../src/core/slices.ts';
 import { count } from '../../src/core/text/format.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
-import { type Failover, failover, type Holdings, homeText, readHoldings } from '../parts/failover.ts';
+import { type Failover, failover, type Holdings, type Home, homeText, readHoldings } from '../parts/failover.ts';
+import { withFiles } from '../parts/fit/equipment.ts';
 import { attempt } from '../parts/guests.ts';
 import { haSid } from '../parts/risks.ts';
 
@@ -102,12 +104,14 @@ async function rowsOf(
     reader,
     services.map(({ node }) => node).filter((name) => name !== ''),
   );
+  const outlookOf = async (guest: GuestDetail, home: Home) =>
+    outlook(guest, failover(guest, home, await withFiles(holdings, [atNextStart(guest)], reader)), root);
   const rows = await allInSlices(services, async (service): Promise<Row> => {
     const guest = guests.get(service.sid)?.[0];
     if (!guest) return { rank: 0, cells: [service.sid, 'its guest is gone', '', service.node, ''] };
     const home = homes.find(({ sid }) => sid === service.sid) ?? { nodes: [], strict: false };
     const detail = await attempt(() => reader.guestDetail(guest));
-    const seen = 'value' in detail ? outlook(detail.value, failover(detail.value, home, holdings), root) : UNKNOWN;
+    const seen = 'value' in detail ? await outlookOf(detail.value, home) : UNKNOWN;
     const state = stateOf(service, holdings);
     return {
       rank: Math.min(state.rank, seen.rank),
@@ -140,7 +144,7 @@ function stateOf({ sid, node, crmState, state = 'queued', requested }: HaService
 }
 
 /** What becomes of a guest when its node fails now. */
-function outlook(guest: GuestDetail, { to, astray, later }: Failover, root: string): Said {
+function outlook(guest: GuestDetail, { to, astray, later, doubts }: Failover, root: string): Said {
   const { vmid } = guest;
   const lacking = astray[0]?.lacks;
   if (to.length === 0) return { rank: 4, says: 'waits: no other node may take it now' };
@@ -160,5 +164,6 @@ function outlook(guest: GuestDetail, { to, astray, later }: Failover, root: stri
     return { rank: 6, says: `may NOT start: ${lacking.why}`, next };
   }
   const more = later.length > 0 ? `; not on ${later.map(({ node }) => node).join(', ')}` : '';
-  return { rank: FINE + 2, says: `starts on ${to.join(' or ')}${more}` };
+  const unsure = doubts.length > 0 ? ', if that has what it takes from its node' : '';
+  return { rank: FINE + 2, says: `starts on ${to.join(' or ')}${unsure}${more}` };
 }

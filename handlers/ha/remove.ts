@@ -3,13 +3,15 @@ import { fail } from '../../src/core/failure.ts';
 import type { PlannedStep } from '../../src/core/plan.ts';
 import { haStep, removeFromHa, setHaGroup } from '../../src/core/pve/ha-operations.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
-import { guestTarget, intentText, previewCard, resultCard, staysAsItIs } from '../parts/cards.ts';
+import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
-import { homeText } from '../parts/failover.ts';
+import { ANYWHERE, homeText } from '../parts/failover.ts';
 import { guest } from '../parts/options.ts';
 import { haSid } from '../parts/risks.ts';
 import { haDoer, rehearsed } from './parts/doer.ts';
-import { ANYWHERE, currentRule } from './parts/home.ts';
+import { currentRule } from './parts/home.ts';
+
+type RemoveIntent = { readonly node: string; readonly vmid: number };
 
 export const haRemove = defineCommand({
   name: 'ha remove',
@@ -21,18 +23,21 @@ export const haRemove = defineCommand({
   aliases: ['ha-manager remove {vmid}', 'ha-manager remove ct:{vmid}', 'ha-manager remove vm:{vmid}'],
   risk: 'disruptive',
   version: 1,
-  plan: ({ vmid }, context) => plan(vmid, context),
+  plan,
   preview: (plan) =>
     previewCard(plan, [
-      `${staysAsItIs(plan)} If ${intentText(plan, 'node')} fails, it stays down until somebody starts it.`,
+      `It stays as it is, without a restart. If ${plan.intent.node} fails, it stays down until somebody starts it.`,
     ]),
   result: (plan, run) =>
     resultCard(`Not under HA any more: ${plan.target.id} ${plan.target.name}`, run, [
-      `If ${intentText(plan, 'node')} fails, it stays down until somebody starts it.`,
+      `If ${plan.intent.node} fails, it stays down until somebody starts it.`,
     ]),
 });
 
-async function plan(wanted: string, context: PlanContext): Promise<PlanBody> {
+async function plan(
+  { vmid: wanted }: { readonly vmid: string },
+  context: PlanContext,
+): Promise<PlanBody<RemoveIntent>> {
   const { reader, everything } = context;
   const found = await reader.findGuest(wanted);
   const label = guestLabel(found);

@@ -4,13 +4,25 @@ import { fail } from '../../src/core/failure.ts';
 import type { Plan, PlannedStep, Risk } from '../../src/core/plan.ts';
 import { type HaDoer, type HaSettings, haStep, setInHa } from '../../src/core/pve/ha-operations.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
-import { guestTarget, intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
-import { failover, type Home, homeText, readHoldings } from '../parts/failover.ts';
+import { failover, type Home, homeText, readWithHoldings } from '../parts/failover.ts';
 import { guest, haState, homeOptions, optional } from '../parts/options.ts';
 import { haSid } from '../parts/risks.ts';
 import { haDoer, notMigrating, rehearsed } from './parts/doer.ts';
-import { currentRule, groupFor, type HomeWish, homeFor, homeRisks, ruleSteps, sparesNewerData } from './parts/home.ts';
+import {
+  agreesWithNeighbours,
+  causing,
+  currentRule,
+  groupFor,
+  type HaIntent,
+  type HomeWish,
+  homeFor,
+  moveByHa,
+  mustBeEqual,
+  ruleSteps,
+  sparesNewerData,
+} from './parts/home.ts';
 
 export const haSet = defineCommand({
   name: 'ha set',
@@ -26,15 +38,15 @@ export const haSet = defineCommand({
   ],
   risk: 'disruptive',
   version: 1,
-  plan: (wanted, context) => plan(wanted, context),
+  plan,
   preview: (plan) => previewCard(plan, changes(plan)),
   result: (plan, run) => resultCard(`HA changed: ${plan.target.id} ${plan.target.name}`, run, changes(plan)),
 });
 
-const changes = (plan: Plan): readonly string[] => [
-  `HA may run it on: ${intentText(plan, 'home')}.`,
-  STATES[intentText(plan, 'state')] ?? '',
-  `When a node that it prefers is back, ${plan.intent['failback'] ? 'HA moves it there again' : 'it stays where it is'}.`,
+const changes = ({ intent }: Plan<HaIntent>): readonly string[] => [
+  `HA may run it on: ${intent.home}.`,
+  STATES[intent.state] ?? '',
+  `When a node that it prefers is back, ${intent.failback ? 'HA moves it there again' : 'it stays where it is'}.`,
 ];
 
 const STATES: Readonly<Record<string, string | undefined>> = {
@@ -44,13 +56,15 @@ const STATES: Readonly<Record<string, string | undefined>> = {
   ignored: 'HA leaves it alone: if its node fails, it stays down.',
 };
 
+const EQUAL = 'Proxmox allows that for no guest that a rule keeps apart from others, or together with them';
+
 interface Wanted extends HomeWish {
   readonly vmid: string;
-  readonly failback?: boolean | undefined;
   readonly state?: 'started' | 'stopped' | 'disabled' | 'ignored' | undefined;
 }
 
-async function plan({ vmid, failback, state, ...wish }: Wanted, context: PlanContext): Promise<PlanBody> {
+async function plan({ vmid, state, ...wish }: Wanted, context: PlanContext): Promise<PlanBody<HaIntent>> {
+  const { failback } = wish;
   const { reader, everything, root } = context;
   const found = await reader.findGuest(vmid);
   const label = guestLabel(found);
@@ -70,8 +84,9 @@ async function plan({ vmid, failback, state, ...wish }: Wanted, context: PlanCon
   if (failback === undefined && state === undefined && wish.nodes === undefined && wish.strict === undefined)
     fail('bad-input', { what, why: 'Nothing to change was named', next: 'give nodes:, strict:, failback: or state:' });
   const wanted = stateFor(service, state, what, root);
-  const [detail, holdings] = await Promise.all([reader.guestDetail(found), readHoldings(everything, [found.node])]);
-  const home = homeFor(detail, wish, holdings, what, now);
+  const [detail, holdings] = await readWithHoldings(found, everything);
+  const home = homeFor(detail, wish, { holdings, setup, now }, what);
+  agreesWithNeighbours(home, now, homes, what);
   const back = failback ?? now.failback;
   // What HA sees to already, no order to stop it may be refused for.
   const draws = wish.nodes !== undefined || wish.strict !== undefined || failback === true;
@@ -88,6 +103,11 @@ async function plan({ vmid, failback, state, ...wish }: Wanted, context: PlanCon
   if (steps.length === 0) fail('conflict', { what, why: 'It is so already', next: 'nothing to do' });
   await rehearsed(steps, context, what, line);
   const to = failover(detail, home, holdings).to;
+  const move = wanted.after === 'started' ? moveByHa(detail, home, holdings, back) : { risks: [], causes: [] };
+  // With groups the failback of a guest is that of its group, so no call names both.
+  const isOfGroup = setup.kind === 'groups' && back !== now.failback;
+  const ofGroup = isOfGroup ? [{ kind: 'ha', how: 'set', vmid: found.vmid, failback: back } as const] : [];
+  const isLevelled = mustBeEqual(now) && (wish.nodes?.length ?? 0) > 1;
   return {
     refusal: what,
     target: guestTarget(found, { ...(detail.mac ? { identity: detail.mac } : {}), protected: detail.protection }),
@@ -100,13 +120,10 @@ async function plan({ vmid, failback, state, ...wish }: Wanted, context: PlanCon
         label: `If ${found.node} fails`,
         value: to.length > 0 ? `HA takes it to ${to.join(' or ')}` : `it stays down until ${found.node} is back`,
       },
+      ...(isLevelled ? [{ label: 'No node is preferred', value: EQUAL }] : []),
     ],
-    risks: [
-      ...(wanted.after === 'ignored' ? [] : homeRisks(detail, home, holdings, back)),
-      ...stateRisks(wanted.after, wanted.before, detail.status),
-      ...togetherRisks(now),
-    ],
-    steps,
+    risks: [...move.risks, ...stateRisks(wanted.after, wanted.before, detail.status), ...togetherRisks(now)],
+    steps: causing(steps, [...move.causes, ...ofGroup]),
     reserves: [],
     locks: [`guest/${reader.name}/${found.vmid}`, `ha/${reader.name}`],
   };
@@ -174,4 +191,6 @@ function stateRisks(after: string, before: string, status: string): readonly Ris
 }
 
 const togetherRisks = ({ together }: HaHome): readonly Risk[] =>
-  together.length > 0 ? [{ code: 'ha-together', says: `HA moves ${together.join(' and ')} along with it.` }] : [];
+  together.length > 0
+    ? [{ code: 'ha-together', says: 'HA moves along with it the guests that a rule keeps together with it.' }]
+    : [];

@@ -16,7 +16,7 @@ import { previewCard, resultCard } from '../parts/cards.ts';
 import { knownNode, online } from '../parts/checks.ts';
 import { guestNames } from '../parts/guest-names.ts';
 import { keepsConnections } from '../parts/migration/plan.ts';
-import { surroundingsOf } from '../parts/migration/read.ts';
+import { asReturned, surroundingsOf } from '../parts/migration/read.ts';
 import { migrationTargets } from '../parts/migration/targets.ts';
 import { besideOthers, meanwhile, paceOf, secondsToMove } from '../parts/migration/time.ts';
 import { node } from '../parts/options.ts';
@@ -171,8 +171,7 @@ async function homeward(
   if (guest.lock) return says(`stays on ${to}: Proxmox is working on it (${guest.lock})`);
   const detail = await context.everything.guestDetail(guest);
   const around = await surroundingsOf(detail, context);
-  const nodes = around.nodes.map((one) => (one.name === home ? { ...one, hastate: 'online' } : one));
-  const place = migrationTargets(detail, { ...around, nodes }).find((one) => one.node === home);
+  const place = migrationTargets(detail, asReturned(around, home)).find((one) => one.node === home);
   if (!place || place.against[0]) return says(`stays on ${to}: ${place?.against[0]?.why ?? `${home} is not there`}`);
   const managed = serviceOf(detail, around.services) !== undefined;
   const seconds = secondsToMove(place, managed);

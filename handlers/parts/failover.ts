@@ -1,39 +1,34 @@
-import type {
-  ClusterReader,
-  GuestDetail,
-  HaHome,
-  Node,
-  ReplicationJob,
-  Storage,
-  Volume,
-} from '../../src/core/cluster.ts';
+import type { ClusterReader, GuestDetail, HaHome, Node, ReplicationJob, Volume } from '../../src/core/cluster.ts';
+import { atNextStart } from '../../src/core/guests.ts';
+import type { Risk } from '../../src/core/plan.ts';
+import { isMedium } from '../../src/core/pve/volumes.ts';
 import { allInSlices } from '../../src/core/slices.ts';
+import { type Arrival, mappedBy, restarted } from './fit/arrival.ts';
+import { canRunOn } from './fit/can-run.ts';
+import { type Equipment, readEquipment, withFiles } from './fit/equipment.ts';
+import { kindOf, type Obstacle } from './fit/verdict.ts';
 import { attempt } from './guests.ts';
-import { perNode } from './per-node.ts';
 
 /**
  * What HA could do for a guest whose node fails. It moves only the configuration and does not look whether the disks are
  * there (pve-ha-manager 5.2, source): without them the guest does not start, and its node must bring it back.
  */
 
-export interface Holdings {
-  readonly nodes: readonly Node[];
-  /** By node; missing where it did not answer. */
-  readonly storages: ReadonlyMap<string, readonly Storage[]>;
+export interface Holdings extends Equipment {
   readonly jobs: readonly ReplicationJob[];
   /** Ids of jobs that have copied everything at least once. */
   readonly synced: ReadonlySet<string>;
   /** Nodes whose replication could not be read: nothing is known of the copies of their guests. */
   readonly silent: ReadonlySet<string>;
+  /** Only where they were read for one guest. */
+  readonly mappedOn?: Arrival['mappedOn'];
 }
 
 /** `reader`: one that sees everything. `guestNodes`: where the guests in question are. */
 export async function readHoldings(reader: ClusterReader, guestNodes: readonly string[]): Promise<Holdings> {
-  const nodes = await reader.nodes();
-  const up = nodes.filter(({ online }) => online).map(({ name }) => name);
-  const [jobs, storages, states] = await Promise.all([
+  const [equipment, jobs, states] = await Promise.all([
+    readEquipment(reader),
     reader.replicationJobs(),
-    perNode(up, (name) => reader.storages(name)),
     allInSlices(
       [...new Set(guestNodes)],
       async (name) => [name, await attempt(() => reader.replicationState(name))] as const,
@@ -41,58 +36,74 @@ export async function readHoldings(reader: ClusterReader, guestNodes: readonly s
   ]);
   const seen = states.flatMap(([, answer]) => ('value' in answer ? answer.value : []));
   return {
-    nodes,
-    storages,
+    ...equipment,
     jobs,
     synced: new Set(seen.filter(({ lastSync }) => lastSync > 0).map(({ id }) => id)),
     silent: new Set(states.filter(([, answer]) => 'failed' in answer).map(([name]) => name)),
   };
 }
 
+/** One guest in full, with all that is needed to say where it would start. */
+export async function readWithHoldings(
+  guest: Pick<GuestDetail, 'vmid' | 'node' | 'type'>,
+  reader: ClusterReader,
+): Promise<readonly [GuestDetail, Holdings]> {
+  const [detail, holdings] = await Promise.all([reader.guestDetail(guest), readHoldings(reader, [guest.node])]);
+  const [equipped, objections] = await Promise.all([
+    withFiles(holdings, [atNextStart(detail)], reader),
+    detail.devices?.some(({ mapping }) => mapping) ? attempt(() => reader.moveObjections(guest)) : undefined,
+  ]);
+  const mappedOn = mappedBy(detail, objections && 'value' in objections ? objections.value : undefined);
+  return [detail, { ...equipped, mappedOn }];
+}
+
 export interface Landing {
   readonly node: string;
-  /** Why it would not start there; undefined: it has all that it needs. */
-  readonly lacks?: {
-    readonly kind: 'disk' | 'storage' | 'mount' | 'medium' | 'device';
-    readonly why: string;
-    /** The disabled replication job that would bring it there. */
-    readonly paused?: string;
-  };
+  /** Why it would not start there; undefined: nothing that it needs is known to be missing. */
+  readonly lacks?: Lack;
+  /** What may keep it from starting there. */
+  readonly doubts: readonly Risk[];
+}
+
+interface Lack extends Obstacle {
+  /** `disk`: the node has no copy of one. */
+  readonly kind: string;
+  /** The disabled replication job that would bring it there. */
+  readonly paused?: string;
 }
 
 /** Every node, its own first. */
 export function landings(guest: GuestDetail, holdings: Holdings): readonly Landing[] {
   const others = holdings.nodes.filter(({ name }) => name !== guest.node);
   const own = { ...holdings, jobs: holdings.jobs.filter((job) => job.guest === guest.vmid) };
-  return [{ node: guest.node }, ...others.map(({ name }) => landing(guest, name, own))];
+  // How much memory is free on the day of a failure, nobody knows today.
+  const starting = { ...restarted(guest, false), mappedOn: holdings.mappedOn };
+  return [{ node: guest.node, doubts: [] }, ...others.map((node) => landing(guest, starting, node, own))];
 }
 
-function landing(guest: GuestDetail, node: string, holdings: Holdings): Landing {
-  const disks = guest.volumes.filter(({ key }) => !key.startsWith('unused'));
-  const lacks =
-    disks.map((disk) => lackOf(disk, guest, node, holdings)).find((lack) => lack !== undefined) ?? ofDevices(guest);
-  return lacks ? { node, lacks } : { node };
+function landing(guest: GuestDetail, starting: Arrival, node: Node, holdings: Holdings): Landing {
+  const { against, risks } = canRunOn(starting, node, holdings);
+  const [first] = against;
+  const disks = starting.setup.volumes.filter(({ key }) => !key.startsWith('unused'));
+  const uncopied = disks.map((disk) => lackOfCopy(disk, guest, node.name, holdings)).find((lack) => lack !== undefined);
+  // A copy helps nothing where the guest could not start with it.
+  return { node: node.name, lacks: first ? { ...first, kind: kindOf(first) } : uncopied, doubts: risks };
 }
 
-function lackOf(disk: Volume, guest: GuestDetail, node: string, holdings: Holdings): Landing['lacks'] {
-  const { key, volid, storage, everywhere } = disk;
-  if (/[-:/]cloudinit/.test(volid) || volid === 'none') return undefined;
-  if (storage === undefined) {
-    if (volid === 'cdrom') return { kind: 'medium', why: `${key} is the CD drive of ${guest.node}` };
-    return everywhere ? undefined : { kind: 'mount', why: `${key} is ${volid} of ${guest.node}` };
+function lackOfCopy(disk: Volume, guest: GuestDetail, node: string, holdings: Holdings): Lack | undefined {
+  const { key, volid, storage, owner = guest.vmid } = disk;
+  const isShared = holdings.storages.get(guest.node)?.find(({ id }) => id === storage)?.shared;
+  if (storage === undefined || isShared || isMedium(volid)) return undefined;
+  const code = `disk:${key}`;
+  if (owner !== guest.vmid) {
+    const why = `${key} belongs to the number ${owner}, and replication copies only a guest's own disks`;
+    return { kind: 'foreign-disk', code, why, next: 'move that disk to shared storage, or take it out, in Proxmox' };
   }
-  const [here, there] = [holdings.storages.get(guest.node), holdings.storages.get(node)];
-  const kept = here?.find(({ id }) => id === storage);
-  if (kept?.shared) {
-    // A node that is off now has the storages that it had.
-    const has = there === undefined || there.some(({ id, active }) => id === storage && active);
-    return has ? undefined : { kind: 'storage', why: `${node} cannot use storage ${storage}` };
-  }
-  if (volid.includes(':iso/')) return { kind: 'medium', why: `${volid} in ${key} is only on ${guest.node}` };
   if (hasCopy(disk, guest, node, holdings)) return undefined;
   const paused = holdings.jobs.find((job) => job.guest === guest.vmid && job.target === node && job.disabled);
-  if (!paused || paused.removing || !disk.replicate) return { kind: 'disk', why: `${node} has no copy of ${key}` };
-  return { kind: 'disk', why: `replication ${paused.id} to ${node} is disabled`, paused: paused.id };
+  if (!paused || paused.removing || !disk.replicate)
+    return { kind: 'disk', code, why: `${node} has no copy of ${key}` };
+  return { kind: 'disk', code, why: `replication ${paused.id} to ${node} is disabled`, paused: paused.id };
 }
 
 function hasCopy({ replicate }: Volume, guest: GuestDetail, node: string, { jobs, synced, silent }: Holdings): boolean {
@@ -102,13 +113,16 @@ function hasCopy({ replicate }: Volume, guest: GuestDetail, node: string, { jobs
   return replicate && job !== undefined && (synced.has(job.id) || silent.has(guest.node));
 }
 
-/** Without a card that is passed through, a VM does not start; other devices may be missing. */
-function ofDevices({ type, node, devices = [] }: GuestDetail): Landing['lacks'] {
-  const own = devices.find(({ key, mapping }) => mapping === undefined && key.startsWith('hostpci'));
-  return type === 'qemu' && own ? { kind: 'device', why: `${own.key} is hardware of ${node}` } : undefined;
-}
-
 export type Home = Pick<HaHome, 'nodes' | 'strict'>;
+
+export const ANYWHERE: Home = { nodes: [], strict: false };
+
+/** Only the order of the priorities counts, and not their numbers. */
+export function isSameHome(one: Home, other: Home): boolean {
+  const ranks = ({ nodes }: Home) =>
+    nodes.map(({ name, priority }) => `${name}:${nodes.filter((each) => each.priority > priority).length}`).sort();
+  return one.strict === other.strict && ranks(one).join() === ranks(other).join();
+}
 
 export interface Failover {
   /** Nodes among which HA chooses when the guest's own fails now; none: it waits until one is back. */
@@ -117,6 +131,8 @@ export interface Failover {
   readonly astray: readonly Landing[];
   /** Further nodes it may get to when those fail as well, without what it needs. */
   readonly later: readonly Landing[];
+  /** What may keep it from starting on the first of the others. */
+  readonly doubts: readonly Risk[];
 }
 
 /** HA takes the best nodes that are up, whatever they have. */
@@ -132,6 +148,7 @@ export function failover(guest: GuestDetail, home: Home, holdings: Holdings): Fa
     to: first.map(({ node }) => node),
     astray: first.filter(({ lacks }) => lacks),
     later: allowed.filter((each) => each.lacks && !(taking.has(each.node) && priority(each) === best)),
+    doubts: first.find(({ lacks, doubts }) => !lacks && doubts.length > 0)?.doubts ?? [],
   };
 }
 

@@ -140,7 +140,7 @@ function usage(guest: Guest, status: string): readonly Fact[] {
 function configuration(detail: Attempt<GuestDetail>): readonly Fact[] {
   if ('failed' in detail) return [{ label: 'Configuration', value: `cannot be read: ${detail.failed}` }];
   const { value } = detail;
-  const note = value.description.trim().split('\n')[0];
+  const note = firstWords(value.description);
   return [
     { label: 'Size', value: sizeText(value) },
     ...value.networks.map((card) => ({
@@ -161,6 +161,15 @@ function configuration(detail: Attempt<GuestDetail>): readonly Fact[] {
     { label: 'Options', value: optionsText(value) },
     ...(note ? [{ label: 'Note', value: note }] : []),
   ];
+}
+
+/** Proxmox shows notes as Markdown, and scripts that make guests fill them with HTML. */
+function firstWords(notes: string): string | undefined {
+  const text = notes.replace(/<!--[\s\S]*?(-->|$)|<\/?[a-z][a-z0-9]*(\s[^<>]*)?\/?>/gi, '');
+  return text
+    .split('\n')
+    .map((line) => line.trim())
+    .find((line) => line !== '');
 }
 
 function sizeText(detail: GuestDetail): string {

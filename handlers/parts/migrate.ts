@@ -5,8 +5,8 @@ import type { Plan } from '../../src/core/plan.ts';
 import { migrationResult } from '../../src/core/pve/migration.ts';
 import type { RunRecord, StepRecord } from '../../src/core/request.ts';
 import { duration } from '../../src/core/text/format.ts';
-import { intentText, previewCard, resultCard } from './cards.ts';
-import { AWAY, planMigration } from './migration/plan.ts';
+import { previewCard, resultCard } from './cards.ts';
+import { type MoveIntent, planMigration } from './migration/plan.ts';
 import { ct, optional, target, vm } from './options.ts';
 import { onGuests } from './privileges.ts';
 
@@ -14,10 +14,10 @@ import { onGuests } from './privileges.ts';
 
 type MoveOptions = { readonly vmid: Option<string>; readonly target: Option<string | undefined> };
 
-export function migrateCommand(type: GuestType): ChangeCommand<MoveOptions> {
+export function migrateCommand(type: GuestType): ChangeCommand<MoveOptions, MoveIntent> {
   const [noun, tool, example] = type === 'lxc' ? (['ct', 'pct', '102'] as const) : (['vm', 'qm', '200'] as const);
   const online = type === 'lxc' ? '--restart' : '--online';
-  return defineCommand<MoveOptions>({
+  return defineCommand<MoveOptions, MoveIntent>({
     name: `${noun} migrate`,
     summary:
       type === 'lxc'
@@ -52,23 +52,19 @@ export function migrateCommand(type: GuestType): ChangeCommand<MoveOptions> {
   });
 }
 
-function preview(plan: Plan): Card {
-  const away = plan.observations.filter(({ label }) => label === AWAY).map(({ value }) => value);
-  return previewCard(
-    plan,
-    away,
-    plan.observations.filter(({ label }) => label !== AWAY),
-  );
+function preview(plan: Plan<MoveIntent>): Card {
+  const [meanwhile, ...facts] = plan.observations;
+  return previewCard(plan, meanwhile ? [meanwhile.value] : [], facts);
 }
 
-function result(type: GuestType, plan: Plan, run: RunRecord): Card {
-  const { replica } = plan.intent;
-  const running = plan.intent['running'] && !migrationResult(run.steps[0]?.result).stopped;
-  const [from, to] = [intentText(plan, 'from'), intentText(plan, 'to')];
+function result(type: GuestType, plan: Plan<MoveIntent>, run: RunRecord): Card {
+  const { from, to, replica, paused } = plan.intent;
+  const running = plan.intent.running && !migrationResult(run.steps[0]?.result).stopped;
+  const copying = paused ? 'stays disabled' : `now copies from ${to} to ${from}`;
   const what = `${plan.target.id} ${plan.target.name}`;
   return resultCard(`Moved: ${what} ${running ? 'runs' : 'is'} on ${to}${running ? '' : ', switched off'}`, run, [
     ...(running ? awayFor(type, run.steps[0]) : []),
-    ...(replica === null ? [] : [`Its replication turned round: ${replica} now copies from ${to} to ${from}.`]),
+    ...(replica === null ? [] : [`Its replication turned round: ${replica} ${copying}.`]),
   ]);
 }
 

@@ -3,10 +3,10 @@ import type { GuestType } from '../../src/core/cluster.ts';
 import { type ChangeCommand, defineCommand, type Option } from '../../src/core/command.ts';
 import type { Plan } from '../../src/core/plan.ts';
 import type { RunRecord } from '../../src/core/request.ts';
-import { intentText, previewCard, resultCard } from './cards.ts';
+import { previewCard, resultCard } from './cards.ts';
 import { ct, optional, seen, target, vm } from './options.ts';
 import { power, replicateIfReplicated } from './privileges.ts';
-import { planRecovery } from './recovery/plan.ts';
+import { planRecovery, type RecoverIntent } from './recovery/plan.ts';
 
 /** Starting a guest of a node that is off on another one; containers and VMs differ in names only. */
 
@@ -16,9 +16,9 @@ type RecoverOptions = {
   readonly target: Option<string | undefined>;
 };
 
-export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions> {
+export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, RecoverIntent> {
   const [noun, example] = type === 'lxc' ? (['ct', '104'] as const) : (['vm', '200'] as const);
-  return defineCommand<RecoverOptions>({
+  return defineCommand<RecoverOptions, RecoverIntent>({
     name: `${noun} recover`,
     summary: `Start a ${type === 'lxc' ? 'container' : 'VM'} on another node, from its replica, while its own node is off`,
     examples: [`${noun} recover ${example} ${seen.example}`, `${noun} recover ${example}`],
@@ -38,17 +38,13 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions> {
   });
 }
 
-const jobsOf = ({ intent }: Plan): readonly string[] =>
-  Array.isArray(intent['replication']) ? intent['replication'].map(String) : [];
-
 const many = (jobs: readonly string[]): string => (jobs.length === 1 ? 'stays' : 'stay');
 
-function preview(plan: Plan): Card {
-  const [from, to] = [intentText(plan, 'from'), intentText(plan, 'to')];
-  const jobs = jobsOf(plan);
+function preview(plan: Plan<RecoverIntent>): Card {
+  const { from, to, lock, replication: jobs } = plan.intent;
   return previewCard(plan, [
     `${from} must be OFF: if it still runs, the guest runs twice and its data is damaged.`,
-    ...(plan.intent['lock'] === null
+    ...(lock === null
       ? []
       : [`It is not started: a backup held it when ${from} failed, and only somebody on ${to} can unlock it.`]),
     ...(jobs.length > 0
@@ -59,12 +55,11 @@ function preview(plan: Plan): Card {
   ]);
 }
 
-function result(type: GuestType, plan: Plan, run: RunRecord): Card {
-  const [from, to] = [intentText(plan, 'from'), intentText(plan, 'to')];
+function result(type: GuestType, plan: Plan<RecoverIntent>, run: RunRecord): Card {
+  const { from, to, lock, replication: jobs } = plan.intent;
   const { id, name } = plan.target;
-  const jobs = jobsOf(plan);
   const label = `${type === 'lxc' ? 'CT' : 'VM'} ${id} ${name}`.trim();
-  const locked = plan.intent['lock'] !== null;
+  const locked = lock !== null;
   const unlock = `on ${to}: ${type === 'lxc' ? 'pct' : 'qm'} unlock ${id}, then {root}${type === 'lxc' ? 'ct' : 'vm'} start vmid:${id}`;
   const missing = plan.risks.filter(({ code }) => code === 'older-copy').map(({ says }) => says);
   return resultCard(locked ? `NOT started yet: ${label} belongs to ${to} now` : `${label} runs on ${to}`, run, [

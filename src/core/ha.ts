@@ -1,5 +1,6 @@
 import type { Guest } from './guests.ts';
 import { perObject } from './per-object.ts';
+import { naturalOrder } from './text/order.ts';
 
 /** Where HA lets one guest run, and beside whom: its node rule (Proxmox VE 9) or its group (8). */
 export interface HaHome {
@@ -86,3 +87,17 @@ export const haIsMoving = (service: HaService | undefined): boolean =>
 /** Of a guest that is stopped: it will not stay so. */
 export const haIsStarting = (service: HaService | undefined): boolean =>
   service?.requested === 'started' && !haGaveUp(service);
+
+/**
+ * `ovh1:2,ovh2`: without a number it is 0. Proxmox VE 8.4 tells them in another order each time, and a plan that differs
+ * each time could never be carried out.
+ */
+export const rankedNodes = (text = ''): HaHome['nodes'] =>
+  text
+    .split(/[,;\s]+/)
+    .filter(Boolean)
+    .map((each) => {
+      const [name = '', priority] = each.split(':');
+      return { name, priority: Number(priority ?? 0) || 0 };
+    })
+    .sort((a, b) => b.priority - a.priority || naturalOrder(a.name, b.name));

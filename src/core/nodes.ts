@@ -202,7 +202,7 @@ export interface LostGuest {
   readonly quorate: boolean;
   /** `from` is in the cluster now. */
   readonly member: boolean;
-  /** Disks, network, devices, lock and names, as they are written. */
+  /** Disks, network, devices, sizes, lock and names, as they are written. Older programs tell fewer. */
   readonly config: Readonly<Record<string, string>>;
 }
 

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Card } from '../core/card.ts';
+import { changesOf } from '../core/changes/of-step.ts';
 import type { Place } from '../core/chat.ts';
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
@@ -57,12 +58,10 @@ export class IncidentMessages {
     const done = await store.requests({ states: ['done'], cluster, since: openedAt });
     const jobs = new Map<string, boolean>();
     const failbacks = new Map<number, boolean>();
-    for (const { command, plan } of done.toReversed()) {
-      if (/^replication (disable|enable)$/.test(command)) jobs.set(plan.target.id, command === 'replication enable');
-      const paused = /^(ct|vm) recover$/.test(command) ? plan.intent['replication'] : undefined;
-      if (Array.isArray(paused)) for (const job of paused) jobs.set(String(job), false);
-      const failback = command === 'ha set' ? plan.intent['failback'] : undefined;
-      if (typeof failback === 'boolean') failbacks.set(Number(plan.target.id), failback);
+    for (const change of done.toReversed().flatMap(({ plan }) => changesOf(plan))) {
+      if (change.kind === 'ha' && change.failback !== undefined) failbacks.set(change.vmid, change.failback);
+      if (change.kind === 'replication' && (change.how === 'enable' || change.how === 'disable'))
+        jobs.set(change.job, change.how === 'enable');
     }
     const off = <T>(all: ReadonlyMap<T, boolean>) => new Set([...all].flatMap(([one, isOn]) => (isOn ? [] : [one])));
     const home = replicasAtRisk(incident).flatMap(({ job, returns }) => {

@@ -7,13 +7,14 @@ import { anywhere, type FakeGuest, type FakeWorld, fakeView, fourNodes, GIB, job
 
 /** No node was emptied. */
 const kept = { entries: async () => [], entry: async () => undefined };
+const underWay = async () => [];
 
 /** The places for one guest, changed as given: 103 is a running container with a replica on ovh3, 200 a running VM on ovh3. */
 async function places(vmid: number, change: Partial<FakeGuest> = {}, world: FakeWorld = fourNodes()) {
   world.guests = world.guests.map((guest) => (guest.vmid === vmid ? { ...guest, ...change } : guest));
   const view = fakeView(world);
   const guest = await view.guestDetail(await view.findGuest(String(vmid)));
-  return migrationTargets(guest, await surroundingsOf(guest, { reader: view, everything: view, kept }));
+  return migrationTargets(guest, await surroundingsOf(guest, { reader: view, everything: view, kept, underWay }));
 }
 
 const names = (all: readonly Place[]) => all.map(({ node }) => node);
@@ -117,15 +118,13 @@ describe('where a guest can go', () => {
     ]);
   });
 
-  test('a VM with hardware of its node stays; with a mapped device it may go', async () => {
+  test('a VM with hardware of its node stays; with a mapped device it goes only while it is off', async () => {
     expect(why(await places(200, { devices: [{ key: 'hostpci0' }] }), 'ovh1')).toEqual([
       'hostpci0 is hardware of ovh3',
     ]);
-    const mapped = await places(200, { devices: [{ key: 'hostpci0', mapping: 'gpu' }] });
-    expect(possible(mapped)).toContain('ovh1');
-    expect(risks(mapped, 'ovh1')).toEqual([
-      'It uses mapped devices (hostpci0). Proxmox may refuse to move it while it runs; then nothing changes.',
-    ]);
+    const devices = [{ key: 'hostpci0', mapping: 'gpu' }];
+    expect(why(await places(200, { devices }), 'ovh1')).toEqual(['With hostpci0 it cannot move while it runs']);
+    expect(possible(await places(200, { devices, status: 'stopped' }))).toHaveLength(3);
   });
 
   test('a running VM that sees the processor as it is goes only where there is the same', async () => {
@@ -228,7 +227,7 @@ describe('where HA lets a guest go', () => {
     const view = fakeView(world);
     const guest = await view.guestDetail(await view.findGuest('103'));
     const reader = fakeView(world, (vmid) => vmid === 103);
-    const all = migrationTargets(guest, await surroundingsOf(guest, { reader, everything: view, kept }));
+    const all = migrationTargets(guest, await surroundingsOf(guest, { reader, everything: view, kept, underWay }));
     expect(why(all, 'ovh2')).toEqual(['An HA rule keeps it apart from another guest, which is on ovh2']);
   });
 

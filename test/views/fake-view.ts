@@ -24,6 +24,7 @@ import type {
 import { fail } from '../../src/core/failure.ts';
 import type { Setting, StoredVolume } from '../../src/core/guest-settings.ts';
 import type { GuestSetup } from '../../src/core/guests.ts';
+import { fromConfig } from '../../src/core/pve/guest-config.ts';
 import type { Keep } from '../../src/core/pve/retention.ts';
 
 /** A guest of the fake world; everything a detail adds has a default. */
@@ -292,6 +293,12 @@ const rootfs = (vmid: number): Volume => ({
   mountpoint: '/',
 });
 
+/** With what the reader derives from the name and the size of a volume. */
+function derived(volume: Volume): Volume {
+  const { bytes, unlimited, owner, base } = fromConfig({ mp0: `${volume.volid},size=${volume.size}` }).volumes[0]!;
+  return { bytes, unlimited, owner, base, ...volume };
+}
+
 function detailed(guest: FakeGuest): GuestDetail {
   return {
     type: 'lxc',
@@ -304,10 +311,10 @@ function detailed(guest: FakeGuest): GuestDetail {
     unprivileged: true,
     description: '',
     networks: [card(`10.1.0.${guest.vmid}/24`)],
-    volumes: [rootfs(guest.vmid)],
     swap: 256,
     digest: 'd1',
     ...guest,
+    volumes: (guest.volumes ?? [rootfs(guest.vmid)]).map(derived),
   };
 }
 

@@ -1,3 +1,4 @@
+import { hasRanksAndNeighbours, RANKS_AND_NEIGHBOURS } from '../cluster/ha-rules.ts';
 import type { HaGroup, HaRule } from '../cluster/state.ts';
 import { audit, badParameters, broken, type Call, has, needQuorum, type Route } from './call.ts';
 import { splitList } from './formats.ts';
@@ -104,6 +105,8 @@ function checkRule(call: Call, doing: string): void {
 
 /** A guest has one node rule; rules that are switched off do not count. Said as a 500 with a line break within. */
 function checkSingle(call: Call, doing: string, rule: HaRule): void {
+  if (hasRanksAndNeighbours(call.state.ha, rule))
+    throw broken(`${doing}: 400 Rule '${rule.rule}' is invalid.\nresources: ${RANKS_AND_NEIGHBOURS}`);
   if (rule.type !== 'node-affinity' || rule.disable) return;
   const own = splitList(rule.resources);
   const twice = [...call.state.ha.rules.values()]

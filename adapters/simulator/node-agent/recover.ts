@@ -44,11 +44,13 @@ function isMember({ agent }: AgentCall, node: string): boolean {
 
 /** Nothing that may be a secret. */
 const told =
-  /^(?:lock|onboot|hookscript|hostname|name|rootfs|(?:net|mp|dev|hostpci|usb|scsi|virtio|sata|ide|efidisk|tpmstate)[0-9]{1,3}|efidisk0)$/;
+  /^(?:lock|onboot|hookscript|cicustom|hostname|name|memory|cores|sockets|rootfs|(?:lxc|net|mp|dev|hostpci|usb|virtiofs|scsi|virtio|sata|ide|efidisk|tpmstate)[0-9]{1,3}|efidisk0)$/;
 
 function lost(args: Lost, call: AgentCall): object {
   const { agent } = call;
-  const now = settings(call, args.from, args);
+  const { lxc = '', ...all } = settings(call, args.from, args);
+  const ties = lxc.split('\n').filter((line) => /^lxc\.(mount\.entry|idmap|include)\b/.test(line));
+  const now = { ...all, ...Object.fromEntries(ties.map((line, at) => [`lxc${at}`, line])) };
   return {
     vmid: args.vmid,
     from: args.from,

@@ -1,4 +1,5 @@
-import type { GuestDetail, HaRule, HaSetup } from '../../../src/core/cluster.ts';
+import type { Change } from '../../../src/core/changes/change.ts';
+import type { GuestDetail, HaHome, HaRule, HaSetup } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlannedStep, Risk } from '../../../src/core/plan.ts';
 import {
@@ -11,39 +12,55 @@ import {
   setHaRule,
 } from '../../../src/core/pve/ha-operations.ts';
 import { knownNode } from '../../parts/checks.ts';
-import { failover, type Holdings, type Home, landings, priorityOn } from '../../parts/failover.ts';
+import { ANYWHERE, type Holdings, type Home, isSameHome, landings, priorityOn } from '../../parts/failover.ts';
 import { haSid } from '../../parts/risks.ts';
 
 /** Where HA may run a guest: a rule of Proxmox VE 9, a group of 8, the same to people. */
 
+export type HaIntent = {
+  readonly node: string;
+  readonly vmid: number;
+  /** What HA keeps it in. */
+  readonly state: string;
+  /** Where it may run, in words. */
+  readonly home: string;
+  readonly failback: boolean;
+};
+
 export interface HomeWish {
-  /** Empty: any. */
-  readonly nodes?: readonly string[] | undefined;
+  /** Ranks of equal nodes, the best first. Empty: any. */
+  readonly nodes?: readonly (readonly string[])[] | undefined;
   readonly strict?: boolean | undefined;
+  readonly failback?: boolean | undefined;
 }
 
-export const ANYWHERE: Home = { nodes: [], strict: false };
+function ranked(ranks: readonly (readonly string[])[], strict: boolean): Home {
+  const all = ranks.flatMap((names, index) => names.map((name) => ({ name, priority: ranks.length - index })));
+  return { nodes: all.filter(({ name }, at) => all.findIndex((other) => other.name === name) === at), strict };
+}
 
-/** The first is the best. */
-const ranked = (names: readonly string[], strict: boolean): Home => ({
-  nodes: names.map((name, index) => ({ name, priority: names.length - index })),
-  strict,
-});
+/** Proxmox VE 9 lets a rule keep guests together or apart only if all their nodes are equal. */
+export const mustBeEqual = (now: HaHome | undefined): boolean =>
+  now !== undefined && now.together.length + now.apart.length > 0;
 
-/** What was wished for; by itself only nodes on which the guest would start. `now`: where it may run so far. */
+/**
+ * What was wished for; by itself only nodes on which the guest would start. With rules these are equal, unless it is to
+ * move back: so an admin can still keep it apart from others. `now`: where it may run so far.
+ */
 export function homeFor(
   guest: GuestDetail,
-  { nodes, strict }: HomeWish,
-  holdings: Holdings,
+  { nodes, strict, failback }: HomeWish,
+  { holdings, setup, now }: { readonly holdings: Holdings; readonly setup: HaSetup; readonly now?: HaHome },
   what: string,
-  now?: Home,
 ): Home {
   const all = landings(guest, holdings);
   const fitting = all.filter(({ lacks }) => !lacks).map(({ node }) => node);
   const isFree = fitting.length === all.length;
   if (nodes === undefined) {
     if (now && now.nodes.length > 0) return { nodes: now.nodes, strict: strict ?? now.strict };
-    return isFree && !strict ? ANYWHERE : ranked(fitting, strict ?? true);
+    if (isFree && !strict) return ANYWHERE;
+    const areEqual = mustBeEqual(now) || (setup.kind === 'rules' && !failback);
+    return ranked(areEqual ? [fitting] : fitting.map((name) => [name]), strict ?? true);
   }
   if (nodes.length === 0) {
     if (!strict) return ANYWHERE;
@@ -53,30 +70,46 @@ export function homeFor(
       next: 'name the nodes, or leave strict out',
     });
   }
-  const names = [...new Set(nodes.map((name) => knownNode(holdings.nodes, name, what, 'nodes').name))];
-  return ranked(names, strict ?? !isFree);
+  const ranks = nodes.map((rank) => rank.map((name) => knownNode(holdings.nodes, name, what, 'nodes').name));
+  return ranked(mustBeEqual(now) ? [ranks.flat()] : ranks, strict ?? !isFree);
 }
 
-/** What HA would do with the guest there, at once and when nodes fail. */
-export function homeRisks(guest: GuestDetail, home: Home, holdings: Holdings, failback: boolean): readonly Risk[] {
-  const { astray, later } = failover(guest, home, holdings);
-  const [lost] = [...astray, ...later];
-  const best = bestNode(guest, home, holdings, failback);
-  const how = guest.type === 'lxc' ? 'It is down until it has arrived.' : 'It goes on running.';
-  return [
-    ...(lost?.lacks
-      ? [
-          {
-            code: 'ha-no-disks',
-            says: `HA may move it to ${lost.node} when a node fails, and there it does NOT start: ${lost.lacks.why}.`,
-          },
-        ]
-      : []),
-    ...(best === guest.node || guest.status === 'stopped'
-      ? []
-      : [{ code: `ha-moves:${best}`, says: `HA moves it to ${best} at once. ${how}` }]),
-  ];
+/** What Proxmox VE 9 would refuse of a new rule, after the approval (pve-ha-manager 5.2, source). */
+export function agreesWithNeighbours(home: Home, now: HaHome, homes: readonly HaHome[], what: string): void {
+  if (home.nodes.length === 0 || isSameHome(home, now)) return;
+  const withRule = (sids: readonly string[]) =>
+    homes.filter(({ sid, rule }) => sids.includes(sid) && rule !== undefined);
+  if (withRule(now.together).length > 0) {
+    const why = 'HA keeps it together with other guests, and Proxmox allows only one rule of nodes for all of them';
+    fail('conflict', { what, why, next: 'change their rule in Proxmox: Datacenter → HA' });
+  }
+  // Guests that are each kept apart from this one may still share a node, so only pairs are sure to collide.
+  const isCramped = ({ nodes }: Home) => new Set([...home.nodes, ...nodes].map(({ name }) => name)).size < 2;
+  if (withRule(now.apart).some(isCramped)) {
+    const why = `HA keeps it apart from a guest that has only ${home.nodes[0]!.name} in its rule too`;
+    fail('conflict', { what, why, next: 'name more nodes' });
+  }
 }
+
+/** The move that HA makes as soon as it knows, as a danger and as a change. */
+export function moveByHa(
+  guest: GuestDetail,
+  home: Home,
+  holdings: Holdings,
+  failback: boolean,
+): { readonly risks: readonly Risk[]; readonly causes: readonly Change[] } {
+  const best = bestNodes(guest, home, holdings, failback);
+  if (best.length === 0 || guest.status === 'stopped') return { risks: [], causes: [] };
+  const how = guest.type === 'lxc' ? 'It is down until it has arrived.' : 'It goes on running.';
+  return {
+    risks: [{ code: `ha-moves:${best[0]}`, says: `HA moves it to ${best.join(' or ')} at once. ${how}` }],
+    causes: best.map((target) => ({ kind: 'move', vmid: guest.vmid, target, running: true })),
+  };
+}
+
+/** They follow from the last step, with which HA knows everything. */
+export const causing = (steps: readonly PlannedStep[], causes: readonly Change[]): readonly PlannedStep[] =>
+  steps.map((step) => (causes.length > 0 && step === steps.at(-1) ? { ...step, causes } : step));
 
 /**
  * HA moves a guest by replicating it there first, as people do, and even by a disabled job. After a failover that deletes
@@ -100,20 +133,17 @@ export function sparesNewerData(
   });
 }
 
-/** Where HA takes it as soon as it knows. */
-function bestNode({ node }: GuestDetail, { nodes, strict }: Home, holdings: Holdings, failback: boolean): string {
-  const up = nodes.filter(({ name }) => holdings.nodes.some((each) => each.name === name && each.online));
-  const best = up.toSorted((a, b) => b.priority - a.priority)[0];
-  const here = nodes.find(({ name }) => name === node);
-  if (!best || (here && (!failback || here.priority >= best.priority))) return node;
-  return here || strict || failback ? best.name : node;
+/** The nodes among which HA chooses as soon as it knows; none: the guest stays. */
+function bestNodes({ node }: GuestDetail, home: Home, holdings: Holdings, failback: boolean): readonly string[] {
+  const up = home.nodes.filter(({ name }) => holdings.nodes.some((each) => each.name === name && each.online));
+  const top = Math.max(...up.map(({ priority }) => priority));
+  const here = home.nodes.find(({ name }) => name === node);
+  const stays = here ? !failback || here.priority >= top : !home.strict && !failback;
+  return stays ? [] : up.filter(({ priority }) => priority === top).map(({ name }) => name);
 }
 
 const nodesText = ({ nodes }: Home): string =>
   nodes.map(({ name, priority }) => (priority > 0 ? `${name}:${priority}` : name)).join(',');
-
-const sameHome = (one: Home, other: Home): boolean =>
-  one.strict === other.strict && nodesText(one).split(',').sort().join() === nodesText(other).split(',').sort().join();
 
 const freeName = ({ rules }: HaSetup, vmid: number): string =>
   [`home-${vmid}`, ...rules.map((_rule, index) => `home-${vmid}-${index + 2}`)].find(
@@ -130,7 +160,7 @@ export const currentRule = ({ rules }: HaSetup, sid: string): HaRule | undefined
 export function ruleSteps(guest: GuestDetail, home: Home, setup: HaSetup, doer: HaDoer): readonly PlannedStep[] {
   const sid = haSid(guest);
   const now = currentRule(setup, sid);
-  if (now ? sameHome(now, home) : home.nodes.length === 0) return [];
+  if (now ? isSameHome(now, home) : home.nodes.length === 0) return [];
   const wish = (rule: HaRule, guests: readonly string[], there = true): RuleWish => ({
     ...{ name: rule.name, guests, nodes: nodesText(rule), strict: rule.strict, there },
   });
@@ -167,7 +197,7 @@ export function groupFor(
 ): { readonly settings: Pick<HaSettings, 'group'>; readonly steps: readonly PlannedStep[] } {
   const now = currentRule(setup, haSid(guest));
   if (home.nodes.length === 0) return { settings: now ? { group: null } : {}, steps: [] };
-  const like = setup.rules.find((group) => sameHome(group, home) && group.failback === failback);
+  const like = setup.rules.find((group) => isSameHome(group, home) && group.failback === failback);
   if (like) return { settings: like === now ? {} : { group: like.name }, steps: [] };
   const wish = (name: string, { nodes, strict }: Home, back: boolean, there: boolean): GroupWish => ({
     ...{ name, nodes: nodesText({ nodes, strict }), strict, failback: back, there },

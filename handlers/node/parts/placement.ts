@@ -1,6 +1,7 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import { duration, size } from '../../../src/core/text/format.ts';
 import type { Place, Surroundings } from '../../parts/migration/parts.ts';
+import { asEmptied } from '../../parts/migration/read.ts';
 import { migrationTargets } from '../../parts/migration/targets.ts';
 import { copySeconds, toCopy } from '../../parts/migration/time.ts';
 import { reasons } from '../../parts/reasons.ts';
@@ -116,10 +117,7 @@ export function placeStopped(node: string, guests: readonly Leaving[], after: re
 }
 
 /** As HA will see the node that is emptied. */
-const inMaintenance = (one: Leaving, node: string): Leaving => {
-  const nodes = one.around.nodes.map((each) => (each.name === node ? { ...each, hastate: 'maintenance' } : each));
-  return { ...one, around: { ...one.around, nodes } };
-};
+const inMaintenance = (one: Leaving, node: string): Leaving => ({ ...one, around: asEmptied(one.around, node) });
 
 /** Nodes that can take it, whoever else comes. */
 const placesOf = ({ guest, around }: Leaving): ReadonlySet<string> =>

@@ -1,111 +1,96 @@
 import type { GuestDetail, ReplicationJob, Storage, Volume } from '../../../src/core/cluster.ts';
-import { bytesOf, diskContent, isMedium } from '../../../src/core/pve/volumes.ts';
+import { isMedium } from '../../../src/core/pve/volumes.ts';
 import { size } from '../../../src/core/text/format.ts';
-import type { Obstacle, Surroundings } from './parts.ts';
+import { byVolume } from '../fit/storages.ts';
+import { doubt, FINE, type Obstacle, obstacle, together, type Verdict } from '../fit/verdict.ts';
+import type { Surroundings as Around, Place } from './parts.ts';
 
 /** What becomes of the disks when a guest moves (pve-container 6.1 and qemu-server 9.2, source). */
 
-interface Disks {
-  readonly against: readonly Obstacle[];
-  readonly replica?: ReplicationJob;
-  readonly copies: number;
-  /** The same by storage. */
-  readonly into: ReadonlyMap<string, number>;
-}
+type Disks = Omit<Place, 'node' | 'free'>;
 
-type Around = Pick<Surroundings, 'storages' | 'jobs' | 'states' | 'inSnapshots'>;
+export const NO_DISKS: Disks = { ...FINE, copies: 0, into: new Map(), isOpenEnded: false, untold: [] };
 
 /** Storages whose disks can be copied to another node. */
 const COPIED = new Set(['dir', 'btrfs', 'zfspool', 'lvm', 'lvmthin']);
 
 export function disksToMove(guest: GuestDetail, node: string, around: Around): Disks {
-  const { volumes } = guest;
   const [here, there] = [around.storages.get(guest.node), around.storages.get(node)];
   if (!here || !there) {
-    const silent = here ? node : guest.node;
     const next = "try again; if it stays so, the bot's token needs Datastore.Audit there";
-    return {
-      against: [{ code: 'unread', why: `The storages of ${silent} cannot be read now`, next }],
-      copies: 0,
-      into: new Map(),
-    };
+    const why = `The storages of ${here ? node : guest.node} cannot be read now`;
+    return { ...NO_DISKS, ...obstacle('unread', why, next) };
   }
   const replica = around.jobs.find((job) => job.guest === guest.vmid && job.target === node && !job.removing);
   const synced = around.states?.some(({ id, lastSync }) => id === replica?.id && lastSync > 0);
-  const local = volumes.filter(({ storage }) => storage && !here.find(({ id }) => id === storage)?.shared);
+  const isLocal = ({ storage }: Volume) => storage !== undefined && !here.find(({ id }) => id === storage)?.shared;
+  const volumes = volumesOf(guest);
+  const local = volumes.filter(isLocal);
   const disks = local.filter(({ volid }) => !isMedium(volid));
   const isReplicated = ({ replicate, storage }: Volume) =>
     replica !== undefined && replicate && here.find(({ id }) => id === storage)?.type === 'zfspool';
-  const copied = disks.filter((disk) => !(synced && isReplicated(disk)));
+  const unreplicated = disks.filter((disk) => !isReplicated(disk));
+  const copied = (synced ? unreplicated : disks).map((disk) => ({ ...disk, holds: bytesIn(disk, guest, around) }));
+  const into = new Map([...Map.groupBy(copied, ({ storage }) => storage ?? '')].map(([id, some]) => [id, sum(some)]));
+  const untold = copied.filter(({ holds }) => holds === undefined).map(({ key }) => key);
+  const inSnapshots = around.inSnapshots.filter((disk) => isLocal(disk) && !isMedium(disk.volid));
+  const against = [
+    ...byReplication(guest, node, around),
+    ...(replica && !synced ? byNewerData(guest, replica, around) : []),
+    ...bySnapshots(guest, unreplicated, here, around),
+  ];
   return {
-    against: [
-      ...ofNode(guest),
-      ...volumes.flatMap((volume) => byStorage(volume, there, node, diskContent(guest.type))),
-      ...disks.flatMap((disk) => byKind(disk, here)),
-      ...byReplication(guest, node, around),
-      ...(replica && !synced ? byNewerData(guest, replica, around) : []),
-      ...bySnapshots(
-        guest,
-        disks.filter((disk) => !isReplicated(disk)),
-        here,
-        around,
-      ),
-      ...byRoom(copied, there, node),
-    ].filter(({ code }, index, all) => all.findIndex((other) => other.code === code) === index),
+    ...together([
+      ...volumes.map((volume) => byVolume(volume, { type: guest.type, from: guest.node }, node, around)),
+      ...local.map(byMedium),
+      ...[...disks, ...inSnapshots].map((disk) => byKind(disk, guest, here)),
+      { against, risks: [] },
+      ...byRoom(into, there, node),
+      byUntoldSizes(untold, node),
+    ]),
     ...(replica && synced ? { replica } : {}),
     copies: sum(copied),
-    into: new Map([...Map.groupBy(copied, ({ storage }) => storage ?? '')].map(([id, some]) => [id, sum(some)])),
+    into,
+    isOpenEnded: copied.some(({ bytes, unlimited, volid }) => unlimited || !(bytes ?? around.listedSizes.get(volid))),
+    untold,
   };
 }
 
-const sum = (disks: readonly Volume[]): number => disks.reduce((total, disk) => total + bytesOf(disk.size), 0);
-
-/** Folders, devices and media that only its node has. */
-function ofNode({ node, type, volumes }: GuestDetail): readonly Obstacle[] {
-  const mounts = volumes.filter(({ storage, volid, everywhere }) => !storage && volid.startsWith('/') && !everywhere);
-  const drives = volumes.filter(({ volid }) => volid === 'cdrom');
-  return [
-    ...mounts.map(({ key, volid }) => ({
-      code: `mount:${key}`,
-      why: `${key} is ${volid} of ${node}, which does not move along`,
-      next: `if the other node has the same there, add shared=1 to ${key}: on ${node}, ${type === 'lxc' ? 'pct' : 'qm'} set`,
-    })),
-    ...drives.map(({ key }) => ({
-      code: `medium:${key}`,
-      why: `${key} is the CD drive of ${node}`,
-      next: `set ${key} to "no media" in Proxmox`,
-    })),
-  ];
+/** Pending disks move along. One that is only asked for yet (`local-zfs:8`) belongs to nobody, and is made at the start. */
+function volumesOf({ volumes, next }: GuestDetail): readonly Volume[] {
+  const isNew = ({ volid, owner }: Volume) => owner !== undefined && !volumes.some((now) => now.volid === volid);
+  return [...volumes, ...(next?.volumes.filter(isNew) ?? [])];
 }
 
-function byStorage(
-  { key, storage, volid }: Volume,
-  there: readonly Storage[],
-  node: string,
-  kind: ReturnType<typeof diskContent>,
-): readonly Obstacle[] {
-  if (storage === undefined) return [];
-  const found = there.find(({ id }) => id === storage);
-  const code = `storage:${storage}`;
-  if (!found) return [{ code, why: `${node} has no storage ${storage}, where its ${key} is` }];
-  if (!found.active) return [{ code, why: `Storage ${storage} is not active on ${node}` }];
-  if (volid.includes(':iso/')) {
-    const eject = `set ${key} to "no media" in Proxmox`;
-    return found.shared ? [] : [{ code: `medium:${key}`, why: `${volid} is in its drive ${key}`, next: eject }];
-  }
-  if (found.content.includes(kind)) return [];
-  return [{ code, why: `Storage ${storage} takes no ${kind === 'rootdir' ? 'containers' : 'disks of VMs'}` }];
+/** Its size; without one what its storage lists, or what a running container reports as used of its first disk. */
+function bytesIn({ bytes, key, volid }: Volume, { disk }: GuestDetail, { listedSizes }: Around): number | undefined {
+  const used = key === 'rootfs' && disk ? disk : undefined;
+  return bytes ?? used ?? listedSizes.get(volid);
 }
 
-function byKind({ storage, volid }: Volume, here: readonly Storage[]): readonly Obstacle[] {
+const sum = (disks: readonly { readonly holds: number | undefined }[]): number =>
+  disks.reduce((total, { holds = 0 }) => total + holds, 0);
+
+/** Proxmox does not look whether the other node has the same image. */
+const byMedium = ({ key, volid }: Volume): Verdict =>
+  volid.includes(':iso/')
+    ? obstacle(`medium:${volid}`, `${volid} is in its drive ${key}`, `set ${key} to "no media" in Proxmox`)
+    : FINE;
+
+/** Proxmox finds all of this out only after it has shut a container down. */
+function byKind({ key, storage, volid, base, owner }: Volume, guest: GuestDetail, here: readonly Storage[]): Verdict {
   const type = here.find(({ id }) => id === storage)?.type;
   if (type !== undefined && !COPIED.has(type)) {
     const why = `Disks on ${storage} (${type}) cannot be copied to another node`;
-    return [{ code: `kind:${storage}`, why, next: 'move the disk to another storage first, in Proxmox' }];
+    return obstacle(`kind:${storage}`, why, 'move the disk to another storage first, in Proxmox');
   }
-  if (!/[:/]base-\d+-disk-\d+\//.test(volid)) return [];
-  const why = `${volid} is a linked clone, which needs the template on its node`;
-  return [{ code: 'linked-clone', why, next: 'make a full clone of it in Proxmox' }];
+  if (base !== undefined) {
+    const why = `${volid} is a linked clone, which needs the template on its node`;
+    return obstacle('linked-clone', why, 'make a full clone of it in Proxmox');
+  }
+  if (owner === undefined || owner === guest.vmid) return FINE;
+  const why = `Its ${key} is ${volid}, which belongs to the number ${owner}: Proxmox moves only a guest's own disks`;
+  return obstacle('foreign-disk', why, 'move that disk to shared storage, or take it out, in Proxmox');
 }
 
 /**
@@ -148,7 +133,7 @@ function bySnapshots(
   here: readonly Storage[],
   { inSnapshots }: Around,
 ): readonly Obstacle[] {
-  const held = disks.filter(({ volid }) => inSnapshots.has(volid));
+  const held = disks.filter(({ volid }) => inSnapshots.some((kept) => kept.volid === volid));
   if (held.length === 0) return [];
   const next = `delete its snapshots first: {root}snapshot list vmid:${vmid}`;
   if (type === 'qemu' && status !== 'stopped') {
@@ -163,12 +148,17 @@ function bySnapshots(
   return [{ code: 'snapshots', why: `It has snapshots on ${stuck.storage}, which cannot be moved`, next }];
 }
 
-function byRoom(copied: readonly Volume[], there: readonly Storage[], node: string): readonly Obstacle[] {
-  return [...Map.groupBy(copied, ({ storage }) => storage)].flatMap(([storage, disks]) => {
+function byRoom(into: Place['into'], there: readonly Storage[], node: string): readonly Verdict[] {
+  return [...into].map(([storage, needs]) => {
     const free = there.find(({ id }) => id === storage)?.free;
-    const needs = sum(disks);
-    if (free === undefined || needs <= free) return [];
+    if (free === undefined || needs <= free) return FINE;
     const why = `Its disks need ${size(needs)}, and ${storage} of ${node} has ${size(free)} free`;
-    return [{ code: `room:${storage}`, why, next: `free space on ${node}` }];
+    return obstacle(`room:${storage}`, why, `free space on ${node}`);
   });
+}
+
+function byUntoldSizes(keys: readonly string[], node: string): Verdict {
+  if (keys.length === 0) return FINE;
+  const says = `The size of ${keys.join(' and ')} is UNKNOWN: the copy may take hours, or fill the storage of ${node}.`;
+  return doubt('size-unknown', says);
 }

@@ -1,15 +1,16 @@
 import type { GuestDetail, HaHome, Node } from '../../../src/core/cluster.ts';
 import type { Risk } from '../../../src/core/plan.ts';
 import { priorityOn, takesGuests } from '../failover.ts';
+import type { Obstacle } from '../fit/verdict.ts';
 import { haSid, serviceOf } from '../risks.ts';
-import type { Obstacle, Surroundings } from './parts.ts';
+import type { Surroundings } from './parts.ts';
 
 /**
  * What HA has to say of a move. Proxmox does not look at node rules when it is asked to move a guest: it moves it, and
  * then HA carries it back, which is two interruptions (Proxmox VE 9.2).
  */
 
-type Around = Pick<Surroundings, 'nodes' | 'homes' | 'services' | 'seen'>;
+type Around = Pick<Surroundings, 'nodes' | 'homes' | 'services' | 'seen' | 'objections'>;
 
 const homeOf = (guest: GuestDetail, around: Around): HaHome | undefined =>
   serviceOf(guest, around.services) && around.homes.find(({ sid }) => sid === haSid(guest));
@@ -35,17 +36,26 @@ export function byHa(guest: GuestDetail, node: Node, around: Around): readonly O
     return [{ code: 'ha-node', why, next }];
   }
   const home = homeOf(guest, around);
-  return home ? [...byRule(home, node.name, around), ...byNeighbours(home, node.name, around)] : [];
+  const known = home ? [...byRule(home, node.name, around), ...byNeighbours(home, node.name, around)] : [];
+  return known.length > 0 ? known : byProxmox(guest, node.name, around);
 }
+
+/** Proxmox answers for the cluster as it is, and not for a maintenance that is about to begin. */
+function byProxmox({ node: from }: GuestDetail, node: string, { nodes, objections }: Around): readonly Obstacle[] {
+  const isEmptied = nodes.some((each) => each.name === from && !takesGuests(each));
+  if (isEmptied || !objections?.nodes.get(node)?.ha) return [];
+  return [{ code: 'ha-rule', why: `Proxmox says that an HA rule keeps it from ${node}`, next: CHANGE_RULE }];
+}
+
+const CHANGE_RULE = 'change that rule first, in Proxmox: Datacenter → HA';
 
 function byRule(home: HaHome, node: string, { nodes }: Around): readonly Obstacle[] {
   const { rule, strict, failback } = home;
   if (rule === undefined) return [];
-  const next = 'change that rule first, in Proxmox: Datacenter → HA';
   const allowed = home.nodes.map(({ name }) => name);
   if (strict && !allowed.includes(node)) {
     const why = `HA rule ${rule} allows only ${allowed.join(' and ')}: HA would carry it back, two interruptions`;
-    return [{ code: 'ha-rule', why, next }];
+    return [{ code: 'ha-rule', why, next: CHANGE_RULE }];
   }
   const up = nodes.filter(takesGuests).map(({ name }) => name);
   const best = up.toSorted((a, b) => priorityOn(home, b) - priorityOn(home, a))[0];
@@ -53,7 +63,7 @@ function byRule(home: HaHome, node: string, { nodes }: Around): readonly Obstacl
   // Without failback it stays wherever the rule lets it be.
   if (stays || best === undefined || (!failback && (!strict || allowed.includes(node)))) return [];
   const why = `HA rule ${rule} prefers ${best}: HA would carry it back there at once, two interruptions`;
-  return [{ code: 'ha-rule', why, next }];
+  return [{ code: 'ha-rule', why, next: CHANGE_RULE }];
 }
 
 const told = (sids: readonly string[], { seen }: Around): string =>

@@ -1,12 +1,19 @@
-import type { HaHome, HaService, Node, ReplicationJob, ReplicationState, Storage } from '../../../src/core/cluster.ts';
-import type { Risk } from '../../../src/core/plan.ts';
+import type {
+  HaHome,
+  HaService,
+  MoveObjections,
+  ReplicationJob,
+  ReplicationState,
+  Volume,
+} from '../../../src/core/cluster.ts';
+import type { EmptiedNode } from '../emptied-nodes.ts';
+import type { Equipment } from '../fit/equipment.ts';
+import type { Verdict } from '../fit/verdict.ts';
 
 /** What is read of a cluster before a guest moves, and what comes of it. */
 
-export interface Surroundings {
-  readonly nodes: readonly Node[];
-  /** By node; missing where it did not answer. */
-  readonly storages: ReadonlyMap<string, readonly Storage[]>;
+export interface Surroundings extends Equipment {
+  readonly emptied: ReadonlyMap<string, EmptiedNode>;
   readonly jobs: readonly ReplicationJob[];
   /** Of the jobs on the guest's node; undefined when it did not tell. */
   readonly states: readonly ReplicationState[] | undefined;
@@ -16,29 +23,26 @@ export interface Surroundings {
   readonly seen: ReadonlySet<string>;
   /** Models of processors by node, where they were asked for. */
   readonly processors: ReadonlyMap<string, string>;
-  /** Volume ids that snapshots of the guest refer to. */
-  readonly inSnapshots: ReadonlySet<string>;
+  /** Volumes that snapshots of the guest refer to. */
+  readonly inSnapshots: readonly Volume[];
+  /** Bytes by volume id, as the storages list the disks that have no size in the configuration. */
+  readonly listedSizes: ReadonlyMap<string, number>;
+  /** Undefined when Proxmox did not tell. */
+  readonly objections: MoveObjections | undefined;
 }
 
-/** `why` it cannot go there. The code says which: `offline`, `storage:tank`, `room:tank`, `ha-rule` … */
-export interface Obstacle {
-  readonly code: string;
-  readonly why: string;
-  /** What would help, beside another node. */
-  readonly next?: string;
-}
-
-export interface Place {
+export interface Place extends Verdict {
   readonly node: string;
-  /** Empty: it can go there. */
-  readonly against: readonly Obstacle[];
-  readonly risks: readonly Risk[];
   /** The replication job whose copy is there. */
   readonly replica?: ReplicationJob;
-  /** Bytes that have to be copied, beyond what the replica has. */
+  /** Bytes that have to be copied, beyond what the replica has, and without the disks in `untold`. */
   readonly copies: number;
   /** The same by storage. */
   readonly into: ReadonlyMap<string, number>;
+  /** A disk that is copied has no fixed size, so `copies` is no upper limit. */
+  readonly isOpenEnded: boolean;
+  /** Keys of the disks that are copied, and of which nobody can tell how much they hold. */
+  readonly untold: readonly string[];
   /** Bytes of memory that are free there. */
   readonly free: number;
 }

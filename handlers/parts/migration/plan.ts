@@ -22,20 +22,32 @@ export interface Wanted {
   readonly target?: string;
 }
 
-/** Observations that the card shows as its first lines. */
-export const AWAY = 'While it moves';
+export type MoveIntent = {
+  readonly from: string;
+  readonly to: string;
+  readonly running: boolean;
+  readonly managed: boolean;
+  /** The replication job that turns round. */
+  readonly replica: string | null;
+  /** That job is disabled, and stays so. */
+  readonly paused?: boolean;
+};
 
-export async function planMigration(type: GuestType, wanted: Wanted, context: PlanContext): Promise<PlanBody> {
+/** The first of its observations says what happens to the guest meanwhile. */
+export async function planMigration(
+  type: GuestType,
+  wanted: Wanted,
+  context: PlanContext<MoveIntent>,
+): Promise<PlanBody<MoveIntent>> {
   const { reader } = context;
   const found = await reader.findGuest(wanted.vmid, type);
   const label = guestLabel(found);
   const what = `${label} was not moved`;
   await reachable(found, context, what);
-  const guest = await reader.guestDetail(found);
+  const [guest, around] = await Promise.all([reader.guestDetail(found), surroundingsOf(found, context)]);
   if (guest.status === 'unknown') {
     fail('unavailable', { what, why: `${guest.node} does not report whether it runs`, next: 'try again in a minute' });
   }
-  const around = await surroundingsOf(guest, context);
   notCopying(guest, around, what);
   const place = await choose(wanted.target, guest, around, context, what);
   const target = place.node;
@@ -46,18 +58,25 @@ export async function planMigration(type: GuestType, wanted: Wanted, context: Pl
     refusal: what,
     target: guestTarget(guest, { ...(guest.mac ? { identity: guest.mac } : {}) }),
     title: `Move ${label} from ${guest.node} to ${target}`,
-    intent: { from: guest.node, to: target, running, managed, replica: place.replica?.id ?? null },
+    intent: {
+      from: guest.node,
+      to: target,
+      running,
+      managed,
+      replica: place.replica?.id ?? null,
+      ...(place.replica?.disabled ? { paused: true } : {}),
+    },
     guards: [
       { code: `node-online:${target}`, says: `${target} is online` },
       { code: `takes:${target}`, says: `${target} has the storages, the room and the memory for it` },
     ],
     observations: [
-      { label: AWAY, value: awayText(guest, place, speed) },
+      { label: 'While it moves', value: awayText(guest, place, speed) },
       ...(wanted.target === undefined ? [{ label: `Why ${target}`, value: whyThere(place) }] : []),
       ...shorterWay(guest, place, around),
       ...afterwards(guest, place, managed, around.jobs),
     ],
-    risks: place.risks,
+    risks: [],
     steps: [
       migrateStep(guest, {
         ...{ target, running, managed },
@@ -95,7 +114,7 @@ async function choose(
   wanted: string | undefined,
   guest: GuestDetail,
   around: Surroundings,
-  { previous, reader }: PlanContext,
+  { previous, reader }: PlanContext<MoveIntent>,
   what: string,
 ): Promise<Place> {
   const nodes = await reader.nodes();
@@ -103,7 +122,7 @@ async function choose(
   const possible = places.filter(({ against }) => against.length === 0);
   const others = possible.map(({ node }) => `target:${node}`);
   if (wanted === undefined) {
-    const place = possible.find(({ node }) => node === previous?.intent['to']) ?? possible[0];
+    const place = possible.find(({ node }) => node === previous?.intent.to) ?? possible[0];
     return place ?? nowhere(places, what);
   }
   const { name } = knownNode(nodes, wanted, what, 'target');
@@ -159,12 +178,17 @@ function afterwards(
   managed: boolean,
   jobs: readonly ReplicationJob[],
 ): readonly Fact[] {
-  const own = jobs.filter((job) => job.guest === guest.vmid);
+  const own = jobs.filter((job) => job.guest === guest.vmid && !job.removing);
   const turned = own.filter(({ target }) => target === node);
   const kept = own.filter(({ target }) => target !== node);
   const replication = [
-    ...turned.map(({ id }) => `${id} turns round, and then copies from ${node} to ${guest.node}`),
-    ...kept.map(({ id, target }) => `${id} goes on copying to ${target}`),
+    ...turned.map(
+      ({ id, disabled }) =>
+        `${id} turns round, and ${disabled ? 'stays disabled' : `then copies from ${node} to ${guest.node}`}`,
+    ),
+    ...kept.map(({ id, target, disabled }) =>
+      disabled ? `${id} stays disabled` : `${id} goes on copying to ${target}`,
+    ),
   ];
   return [
     ...(replication.length > 0 ? [{ label: 'Replication', value: replication.join('; ') }] : []),

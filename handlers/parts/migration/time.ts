@@ -14,6 +14,7 @@ const GIGABIT = 112 * MIB;
 const TELLING = 256 * MIB;
 /** Shutting down, starting, and what Proxmox needs between: 8 to 10 s for a small idle container (VE 9.2). */
 const RESTART = 15;
+const DAY = 86_400;
 
 /** Bytes a second between two nodes, as our last migration between them copied them. */
 export async function speedBetween(
@@ -52,8 +53,13 @@ export const copySeconds = (bytes: number, speed = GIGABIT): number => bytes / s
  * How long to wait for a guest to arrive. HA begins within 10 s and gives a container time to shut down; a copy may be far
  * slower than we think. Approved with the plan, so it must not change with how full a disk is.
  */
-export const secondsToMove = ({ copies }: Pick<Place, 'copies'>, managed: boolean): number =>
-  managed ? 300 + Math.ceil(5 * copySeconds(copies)) : 60;
+export function secondsToMove(
+  { copies, isOpenEnded }: Pick<Place, 'copies' | 'isOpenEnded'>,
+  managed: boolean,
+): number {
+  if (!managed) return 60;
+  return isOpenEnded ? DAY : 300 + Math.ceil(5 * copySeconds(copies));
+}
 
 /** Longer copies share the network, and each guest would be down for as long as all of them take. */
 const SHORT = 10;
@@ -61,7 +67,7 @@ const SHORT = 10;
 /** A VM that runs takes its memory along. */
 export function besideOthers(guest: GuestDetail, place: Place, most: number): Beside {
   const memory = guest.type === 'qemu' && guest.status !== 'stopped' ? (guest.memoryTotal ?? 0) : 0;
-  return { most, heavy: copySeconds(toCopy(guest, place) + memory) > SHORT };
+  return { most, heavy: place.untold.length > 0 || copySeconds(toCopy(guest, place) + memory) > SHORT };
 }
 
 /** How many of these guests move at once, and why no more. */
@@ -83,13 +89,15 @@ export function paceOf({ steps }: Plan, guests: string): readonly string[] {
 export function meanwhile(guest: GuestDetail, place: Place): string {
   if (guest.status === 'stopped') return 'stays off';
   if (guest.type === 'qemu') return 'goes on running';
+  if (place.untold.length > 0) return 'down for an UNKNOWN time';
   return `down for about ${duration(roughly(copySeconds(toCopy(guest, place)) + RESTART))}`;
 }
 
 export function awayText(guest: GuestDetail, place: Place, speed: number | undefined): string {
+  if (place.untold.length > 0) return awayForUnknownTime(guest);
   const bytes = toCopy(guest, place);
   const takes = (more = 0) => `about ${duration(roughly(copySeconds(bytes, speed) + more))}`;
-  const amount = `${bytes < place.copies ? '' : 'up to '}${size(bytes)}`;
+  const amount = `${bytes < place.copies || place.isOpenEnded ? '' : 'up to '}${size(bytes)}`;
   const guess = speed === undefined ? 'if the nodes are linked with 1 Gbit/s' : 'as fast as last time';
   if (guest.status === 'stopped') {
     return `It is off, and stays off.${bytes > 0 ? ` Copying its disks (${amount}) takes ${takes()}, ${guess}.` : ''}`;
@@ -100,6 +108,13 @@ export function awayText(guest: GuestDetail, place: Place, speed: number | undef
   }
   if (bytes > 0) return `It is DOWN for ${takes(RESTART)} while its disks are copied (${amount}), ${guess}.`;
   return `It is down for ${takes(RESTART)}${place.replica ? ': only its last changes are copied' : ''}.`;
+}
+
+function awayForUnknownTime({ status, type }: GuestDetail): string {
+  const how = 'How long that takes cannot be told.';
+  if (status === 'stopped') return `It is off, and stays off. Its disks are copied. ${how}`;
+  if (type === 'qemu') return `It goes on running. First its disks are copied. ${how}`;
+  return `It is DOWN while its disks are copied. ${how}`;
 }
 
 /** No finer than a guess can be. */

@@ -2,18 +2,19 @@ import { LABEL, oneOf, option, optional, shown, yesNo } from './define.ts';
 
 /** Where HA may run a guest, and what it does with it. */
 
-/** Nodes, the best first; empty: any. */
-export const homeNodes = option<readonly string[]>({
-  summary: 'Nodes that may run it, the preferred one first: ovh1,ovh3; any: all nodes',
+/** Ranks of nodes, the best first; the nodes of one rank are equal. Empty: any. */
+export const homeNodes = option<readonly (readonly string[])[]>({
+  summary: 'Nodes that may run it, the preferred one first: ovh1,ovh3; equal ones: ovh1+ovh3; any: all nodes',
   example: 'nodes:ovh1,ovh3',
   completes: 'node',
   read: (text) => {
-    const names = text.split(/[,;\s]+/).filter(Boolean);
-    if (names.length === 1 && /^(any|all|none)$/i.test(names[0]!)) return { value: [] };
-    const wrong = names.find((name) => !LABEL.test(name));
-    return wrong === undefined && names.length > 0
-      ? { value: names }
-      : { problem: `${shown(text)} is not a list of nodes` };
+    if (/^\W*(any|all|none)\W*$/i.test(text)) return { value: [] };
+    const ranks = text
+      .split(/[,;\s]+/)
+      .filter(Boolean)
+      .map((rank) => rank.split(/[+=]/));
+    const isList = ranks.length > 0 && ranks.flat().every((name) => LABEL.test(name));
+    return isList ? { value: ranks } : { problem: `${shown(text)} is not a list of nodes` };
   },
 });
 

@@ -1,6 +1,8 @@
 import type { Storage } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { LostGuest, LostGuestArgs, ZfsSnapshots } from '../../../src/core/nodes.ts';
+import { isMedium } from '../../../src/core/pve/volumes.ts';
+import { setupOf } from './lost-guest.ts';
 
 /** What other nodes have of a guest whose node is off. */
 
@@ -22,7 +24,7 @@ export async function copyOn(node: string, lost: LostGuestArgs, context: PlanCon
     nodes.zfsSnapshots(node, lost.vmid),
     everything.storages(node),
   ]);
-  const disks = disksIn(guest.config).filter(({ storage }) => !isShared(storages, storage));
+  const disks = disksOf(guest).filter(({ storage }) => !isShared(storages, storage));
   // Each storage numbers its disks by itself. Where two have the same name, two copies must be there.
   const named = [...Map.groupBy(disks, ({ volume }) => volume)].map(([volume, same]) => ({
     keys: same.map(({ key }) => key),
@@ -49,20 +51,10 @@ function lastReplications({ snapshots }: ZfsSnapshots, volume: string): ZfsSnaps
   return [...Map.groupBy(all, ({ dataset }) => dataset).values()].map((own) => own.at(-1)!);
 }
 
-const DISK = /^(?:rootfs|(?:mp|scsi|virtio|sata|ide|efidisk|tpmstate)\d+)$/;
-
-/** `local-zfs:subvol-103-disk-0,size=8G`. Media in a drive are no disks, and a folder of the node has no storage. */
-function disksIn(config: LostGuest['config']) {
-  return Object.entries(config).flatMap(([key, value]) => {
-    const [, storage, volume] = /^([^:/,]+):(?:[^,]*\/)?([^,/]+)/.exec(value) ?? [];
-    if (!DISK.test(key) || storage === undefined || volume === undefined || value.includes('media=cdrom')) return [];
-    return [{ key, storage, volume }];
+/** Media in a drive are no disks, and a folder of the node has no storage. `volume` is the name that ZFS has. */
+function disksOf(guest: LostGuest) {
+  return setupOf(guest).volumes.flatMap(({ key, storage, volid }) => {
+    if (storage === undefined || isMedium(volid) || key.startsWith('unused')) return [];
+    return [{ key, storage, volume: volid.split(/[:/]/).at(-1)! }];
   });
 }
-
-/** Folders and devices of the old node: without the same on the new one it does not start. */
-export const tiedTo = ({ config }: LostGuest): readonly string[] =>
-  Object.entries(config)
-    .filter(([key, value]) => (/^mp\d+$/.test(key) && value.startsWith('/')) || /^(?:dev|hostpci|usb)\d+$/.test(key))
-    .map(([key]) => key)
-    .sort();

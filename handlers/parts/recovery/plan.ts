@@ -7,9 +7,11 @@ import { guestLabel, startStep, switchReplicationStep } from '../../../src/core/
 import { clock, span } from '../../../src/core/text/format.ts';
 import { guestTarget } from '../cards.ts';
 import { knownNode, online } from '../checks.ts';
+import { bestCopy } from './best-copy.ts';
 import { linesToStart } from './by-hand.ts';
-import { type Copy, copyOn, tiedTo } from './copies.ts';
-import { hasQuorum, isSilent, notInHa, proofThatOff } from './proof.ts';
+import { type Copy, copyOn } from './copies.ts';
+import { setupOf } from './lost-guest.ts';
+import { hasQuorum, isSilent, notInHa, proofThatOff, type Sighting } from './proof.ts';
 
 /** Starting the guest of a node that is off on another node, from what was replicated there. */
 
@@ -19,7 +21,21 @@ export interface Wanted {
   readonly target?: string;
 }
 
-export async function planRecovery(type: GuestType, wanted: Wanted, context: PlanContext): Promise<PlanBody> {
+export type RecoverIntent = Sighting & {
+  readonly to: string;
+  readonly proof: string;
+  /** When its disks were replicated there, epoch seconds; null: they are shared. */
+  readonly copy: number | null;
+  /** Its jobs, all of which are disabled afterwards. */
+  readonly replication: readonly string[];
+  readonly lock: string | null;
+};
+
+export async function planRecovery(
+  type: GuestType,
+  wanted: Wanted,
+  context: PlanContext<RecoverIntent>,
+): Promise<PlanBody<RecoverIntent>> {
   const { reader, everything, zone } = context;
   const guest = await reader.findGuest(wanted.vmid, type);
   const { node: from, vmid } = guest;
@@ -33,7 +49,7 @@ export async function planRecovery(type: GuestType, wanted: Wanted, context: Pla
   ];
   const jobs = (await everything.replicationJobs()).filter((job) => job.guest === vmid);
   noneBeingRemoved(jobs, from, what);
-  const { copy, newer } = await newestCopy(guest, wanted.target, jobs, nodes, what, context);
+  const { copy, newer } = await chooseCopy(guest, wanted.target, jobs, nodes, what, context);
   const to = copy.node;
   const lock = lockOf(copy, guest, what);
   const { since, ...proven } = await proofThatOff(guest, wanted.seen, what, context);
@@ -44,7 +60,7 @@ export async function planRecovery(type: GuestType, wanted: Wanted, context: Pla
   const paused = jobs.filter(({ disabled }) => !disabled);
   return {
     refusal: what,
-    target: guestTarget(guest, identity(copy)),
+    target: guestTarget(guest, { identity: setupOf(copy.guest).mac }),
     title: `Start ${label} on ${to} instead of ${from}`,
     intent: { from, to, ...proven, copy: copy.taken ?? null, replication: jobs.map(({ id }) => id).sort(), lock },
     guards: [...guards, { code: `copy:${to}`, says: `${to} has all its disks` }],
@@ -52,7 +68,7 @@ export async function planRecovery(type: GuestType, wanted: Wanted, context: Pla
       { label: `Why ${from} is off`, value: proven.proof },
       { label: `Disks on ${to}`, value: ageOf(copy, context) },
     ],
-    risks: [...lost(copy, from, zone), ...newer, ...needsThere(copy, from)],
+    risks: [...lost(copy, from, zone), ...newer],
     steps: [
       ...paused.map((job) => pauseStep(job, from)),
       { ...take, whileOff },
@@ -77,13 +93,8 @@ function noneBeingRemoved(jobs: readonly ReplicationJob[], from: string, what: s
   });
 }
 
-const identity = ({ guest }: Copy) => {
-  const mac = /(?:^|[,=])((?:[0-9A-F]{2}:){5}[0-9A-F]{2})(?:,|$)/i.exec(guest.config['net0'] ?? '')?.[1];
-  return mac ? { identity: mac.toUpperCase() } : {};
-};
-
-/** The node whose copy is the newest, and the danger that another one is newer. Of shared disks there is one state. */
-async function newestCopy(
+/** The copy to start from, and the danger that another one is newer. Of shared disks there is one state. */
+async function chooseCopy(
   guest: Guest,
   wanted: string | undefined,
   jobs: readonly ReplicationJob[],
@@ -101,7 +112,7 @@ async function newestCopy(
   const copies = await copiesOn([...new Set([...asked, ...replicas])], asked, guest, context);
   const possible = copies.filter(({ node }) => asked.includes(node));
   const whole = possible.filter(({ missing }) => missing.length === 0);
-  const best = whole.toSorted((a, b) => (b.taken ?? 0) - (a.taken ?? 0))[0];
+  const best = await bestCopy(guest, whole, copies, what, context);
   if (best) return { copy: best, newer: newerThan(best, copies, jobs, from) };
   const lacks = possible.map(({ node, missing }) => `${node} lacks ${missing.join(', ')}`);
   return fail('conflict', {
@@ -211,11 +222,4 @@ function lost({ taken, node, uneven }: Copy, from: string, zone: string): readon
   const says = `What it wrote after ${clock(taken, zone)} is MISSING on ${node}. Only ${from} may still have it.`;
   const apart = `Its disks on ${node} were copied at different times: a database that uses several of them may be damaged.`;
   return [{ code: 'older-copy', says }, ...(uneven ? [{ code: 'uneven-copy', says: apart }] : [])];
-}
-
-function needsThere(copy: Copy, from: string): readonly Risk[] {
-  const keys = tiedTo(copy.guest);
-  if (keys.length === 0) return [];
-  const says = `It uses ${keys.join(', ')} of ${from}: without the same on ${copy.node} it does not start.`;
-  return [{ code: 'tied-to-node', says }];
 }

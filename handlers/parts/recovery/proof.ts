@@ -61,6 +61,9 @@ export async function notInHa(guest: Guest, what: string, context: PlanContext):
   });
 }
 
+/** What a plan keeps of somebody's word that a node is off: which node, and when, in epoch seconds. */
+export type Sighting = { readonly from: string; readonly seenAt?: number };
+
 interface Proof {
   /** In one line of the card: a completed fencing, or what somebody saw. */
   readonly proof: string;
@@ -75,7 +78,7 @@ export async function proofThatOff(
   guest: Guest,
   seen: string | undefined,
   what: string,
-  context: PlanContext,
+  context: PlanContext<Sighting>,
 ): Promise<Proof> {
   const { node, type, vmid } = guest;
   const { asker, root, zone, outage } = context;
@@ -99,10 +102,10 @@ function stillHolds(
   aliveAt: number | undefined,
   what: string,
   next: string,
-  { asker, clock: { now }, previous, zone }: PlanContext,
+  { asker, clock: { now }, previous, zone }: PlanContext<Sighting>,
 ): number {
-  const from = previous?.intent['from'] ?? node;
-  const seenAt = Number(previous?.intent['seenAt'] ?? Math.floor(now() / 1000));
+  const from = previous?.intent.from ?? node;
+  const seenAt = previous?.intent.seenAt ?? Math.floor(now() / 1000);
   if (from !== node)
     fail('changed', { what, why: `It is on ${node} now, and what ${asker.name} saw was of ${from}`, next });
   if (aliveAt !== undefined && aliveAt > seenAt) {

@@ -1,4 +1,5 @@
 import type { Node } from '../../../src/core/cluster.ts';
+import type { Risk } from '../../../src/core/plan.ts';
 import { failover, type Holdings, type Landing, landings, takesGuests } from '../../parts/failover.ts';
 import { linesToRestore, linesToStart } from '../../parts/recovery/by-hand.ts';
 import type { Member, State } from './state.ts';
@@ -13,6 +14,7 @@ export interface ByHa {
   readonly astray: readonly string[];
   /** A node on which it can. */
   readonly better: string;
+  readonly doubts: readonly Risk[];
 }
 
 export interface ByHand {
@@ -22,6 +24,8 @@ export interface ByHand {
   readonly lines: readonly string[];
   /** How old its disks may be there; undefined: they are shared. */
   readonly copy?: string;
+  /** What may keep it from starting there. */
+  readonly doubts: readonly Risk[];
 }
 
 export interface Stuck {
@@ -103,17 +107,18 @@ function fateOf(member: Member, holdings: Holdings, room: ReadonlyMap<string, nu
   const best = byRoom(fit, room)[0];
   const why = unread ? `its settings cannot be read: ${unread}` : whyNot(all);
   if (home && !disarmed) {
-    const { to, astray } = failover(detail, home, holdings);
+    const { to, astray, doubts } = failover(detail, home, holdings);
     if (to.length === 0) return { kind: 'stuck', member, why: 'HA may run it on no other node that is up' };
-    if (unread) return { kind: 'ha', member, to, astray: [], better: to[0]! };
+    if (unread) return { kind: 'ha', member, to, astray: [], better: to[0]!, doubts };
     if (best === undefined) return { kind: 'stuck', member, why, astray: true };
-    return { kind: 'ha', member, to, astray: astray.map(({ node }) => node), better: best };
+    return { kind: 'ha', member, to, astray: astray.map(({ node }) => node), better: best, doubts };
   }
   const { vmid, type, node: from } = detail;
-  if (best === undefined) return { kind: 'stuck', member, why, ...restoreOf(member, up, room, holdings) };
+  if (best === undefined) return { kind: 'stuck', member, why, ...restoreOf(member, all, room, holdings) };
   const copy = copies.get(best);
   const lines = linesToStart({ vmid, type, from, to: best, jobs });
-  return { kind: 'hand', member, to: best, lines, ...(copy ? { copy } : {}) };
+  const doubts = all.find(({ node }) => node === best)?.doubts ?? [];
+  return { kind: 'hand', member, to: best, lines, doubts, ...(copy ? { copy } : {}) };
 }
 
 function whyNot(others: readonly Landing[]): string {
@@ -122,10 +127,10 @@ function whyNot(others: readonly Landing[]): string {
   return [...new Set(others.flatMap(({ lacks }) => lacks?.why ?? []))].slice(0, 3).join('; ');
 }
 
-/** On the node with the most room that sees its backups and has a storage like its own. */
+/** On the node with the most room that sees its backups and has a storage like its own; if possible one where it starts. */
 function restoreOf(
   { detail, backup, jobs }: Member,
-  up: readonly string[],
+  others: readonly Landing[],
   room: ReadonlyMap<string, number>,
   holdings: Holdings,
 ): Pick<Stuck, 'to' | 'lines'> {
@@ -133,8 +138,12 @@ function restoreOf(
   if (!backup || storage === undefined) return {};
   const has = (node: string, id: string) =>
     (holdings.storages.get(node) ?? []).some((each) => each.id === id && each.active);
-  const fit = up.filter((node) => node !== detail.node && has(node, backup.storage) && has(node, storage));
-  const to = byRoom(fit, room)[0];
+  const fit = others.filter(({ node }) => has(node, backup.storage) && has(node, storage));
+  const starts = fit.filter(({ lacks }) => lacks?.kind === 'disk');
+  const to = byRoom(
+    (starts.length > 0 ? starts : fit).map(({ node }) => node),
+    room,
+  )[0];
   if (to === undefined) return {};
   const { vmid, type, node: from } = detail;
   return { to, lines: linesToRestore({ vmid, type, from, to, jobs, backups: backup.storage, storage }) };

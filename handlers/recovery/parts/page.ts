@@ -1,3 +1,4 @@
+import type { Risk } from '../../../src/core/plan.ts';
 import { inSlices } from '../../../src/core/slices.ts';
 import { dateTimeWithZone, size } from '../../../src/core/text/format.ts';
 import { asTyped, folderOf } from '../../parts/recovery/by-hand.ts';
@@ -164,11 +165,11 @@ function haPart({ byHa }: Outage): readonly Block[] {
   return [
     { heading: 'HA starts these by itself', level: 3 },
     {
-      items: byHa.map(({ member, to }): Text => {
+      items: byHa.map(({ member, to, doubts }): Text => {
         const copy = member.copies.get(to[0]!);
         return [
           strong(label(member)),
-          ` on ${nodesText(to)}${copy ? ` (${copy})` : ''}.${member.unread ? ' Whether its disks are there could not be checked.' : ''}`,
+          ` on ${nodesText(to)}${copy ? ` (${copy})` : ''}.${member.unread ? ' Whether its disks are there could not be checked.' : ''}${doubtsText(doubts)}`,
         ];
       }),
     },
@@ -182,6 +183,8 @@ function haPart({ byHa }: Outage): readonly Block[] {
       ),
   ];
 }
+
+const doubtsText = (doubts: readonly Risk[]): string => doubts.map(({ says }) => ` ${says}`).join('');
 
 const nodesText = (nodes: readonly string[]): string =>
   nodes.length > 5 ? `one of ${nodes.length} nodes` : nodes.join(' or ');
@@ -244,8 +247,8 @@ function handPart({ byHand }: Outage, { membership }: State): readonly Block[] {
       { heading: `Type on ${node}`, level: 3 },
       { text: ['Log in: ', code(`ssh root@${ip}`), ...(own.some(({ copy }) => copy) ? AGE : [])] },
       ...own.map(
-        ({ member, lines, copy }): Block => ({
-          title: [strong(label(member)), ` (${copy ?? 'shared disks, nothing is lost'})`],
+        ({ member, lines, copy, doubts }): Block => ({
+          title: [strong(label(member)), ` (${copy ?? 'shared disks, nothing is lost'})${doubtsText(doubts)}`],
           lines: asTyped(lines),
         }),
       ),

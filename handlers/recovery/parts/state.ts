@@ -7,6 +7,7 @@ import type { SystemReport } from '../../../src/core/systems.ts';
 import { dateAndTime } from '../../../src/core/text/format.ts';
 import { newestGood } from '../../parts/backups.ts';
 import { type Holdings, readHoldings } from '../../parts/failover.ts';
+import { withFiles } from '../../parts/fit/equipment.ts';
 import { attempt } from '../../parts/guests.ts';
 import { haSid, serviceOf } from '../../parts/risks.ts';
 
@@ -67,12 +68,14 @@ export async function readState(
     ),
     attempt(() => reader.backupPlaces()),
   ]);
-  const copies = await copyTexts({ reader, zone }, holdings, now() / 1000);
-  const backups = await newestBackups(reader, holdings);
-  const read = await fewAtOnce(guests, async (guest) => {
-    const detail = await attempt(() => reader.guestConfigured(guest));
-    return 'value' in detail ? { detail: detail.value } : { detail: { ...guest, ...UNREAD }, unread: detail.failed };
-  });
+  const [copies, backups, read] = await Promise.all([
+    copyTexts({ reader, zone }, holdings, now() / 1000),
+    newestBackups(reader, holdings),
+    fewAtOnce(guests, async (guest) => {
+      const detail = await attempt(() => reader.guestConfigured(guest));
+      return 'value' in detail ? { detail: detail.value } : { detail: { ...guest, ...UNREAD }, unread: detail.failed };
+    }),
+  ]);
   const jobsOf = Map.groupBy(holdings.jobs, ({ guest }) => guest);
   const homesOf = Map.groupBy(homes, ({ sid }) => sid);
   const needed = read.filter(({ detail }) => detail.status !== 'stopped' || detail.onboot);
@@ -81,7 +84,11 @@ export async function readState(
     at: now(),
     zone,
     membership,
-    holdings,
+    holdings: await withFiles(
+      holdings,
+      needed.map(({ detail }) => detail),
+      reader,
+    ),
     sites: sites.map(({ name, nodes }) => ({ name, nodes: nodes.filter((node) => isMember(membership, node)) })),
     bot,
     systems,

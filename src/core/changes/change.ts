@@ -1,5 +1,6 @@
 import type { ArchiveSource, FilePath } from '../effects.ts';
 import type { GuestType } from '../guests.ts';
+import type { HaRule } from '../ha.ts';
 
 /**
  * What a plan does to whom. Checks and policies decide by these and by nothing that a command says of itself, so two
@@ -60,8 +61,14 @@ type Setup =
   /** `disk` is its key: `rootfs`, `scsi0`. */
   | { readonly kind: 'resize-disk'; readonly disk: string; readonly bytes: number }
   | { readonly kind: 'unlock' }
-  /** `state`: what HA is to keep it in from now on, where that changes. */
-  | { readonly kind: 'ha'; readonly how: 'add' | 'set' | 'remove'; readonly state?: string };
+  /** Each setting is there where it changes. `state`: what HA is to keep it in; `group`: empty for none. */
+  | {
+      readonly kind: 'ha';
+      readonly how: 'add' | 'set' | 'remove';
+      readonly state?: string;
+      readonly failback?: boolean;
+      readonly group?: string;
+    };
 
 type Inside =
   | { readonly kind: 'access'; readonly how: 'give' | 'end' }
@@ -87,7 +94,13 @@ export type OtherChange =
   /** It counts as emptied no longer. */
   | { readonly kind: 'node-returned'; readonly node: string }
   | { readonly kind: 'maintenance'; readonly node: string; readonly enable: boolean }
-  | { readonly kind: 'ha-rule'; readonly name: string }
+  /** A rule or a group. Without `home` it is removed. `vmids` are all guests of a rule; a group is named by its guests. */
+  | {
+      readonly kind: 'ha-rule';
+      readonly name: string;
+      readonly home?: Pick<HaRule, 'nodes' | 'strict'>;
+      readonly vmids?: readonly number[];
+    }
   | { readonly kind: 'ceph-noout'; readonly enable: boolean }
   | { readonly kind: 'download-template'; readonly node: string }
   /** Keys of the jump account. The guest that they lead to has a change of its own. */

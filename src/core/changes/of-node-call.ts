@@ -3,6 +3,7 @@ import { fail } from '../failure.ts';
 import type { Json } from '../json.ts';
 import type { Change } from './change.ts';
 import { accessByAccount, accessByKeys } from './of-access.ts';
+import { ofHaRule } from './of-ha-rule.ts';
 
 /** What each verb of the node program changes. */
 
@@ -21,7 +22,17 @@ const restoreFile = (call: NodeCall): readonly Change[] => [
 
 const inHa =
   (how: 'add' | 'set' | 'remove') =>
-  (call: NodeCall): readonly Change[] => [{ ...guestOf(call), kind: 'ha', how, state: textOf(call.args['state']) }];
+  (call: NodeCall): readonly Change[] => {
+    const { state, group, failback } = call.args;
+    const settings = { state: textOf(state), group: textOf(group) };
+    return [{ ...guestOf(call), kind: 'ha', how, ...settings, ...(typeof failback === 'boolean' ? { failback } : {}) }];
+  };
+
+function haRule({ args }: NodeCall): readonly Change[] {
+  const { rule, group, nodes, strict, guests } = args;
+  const sids = Array.isArray(guests) ? guests.map(String) : undefined;
+  return [ofHaRule(String(rule ?? group), textOf(nodes), strict === true, sids)];
+}
 
 const inProxy = (call: NodeCall): readonly Change[] => [{ ...guestOf(call), kind: 'web', as: 'proxy' }];
 
@@ -48,9 +59,9 @@ const VERBS: Readonly<Record<string, (call: NodeCall, before?: Effect) => readon
   'file.unpack': restoreFile,
   'guest.adopt': (call) => [{ ...guestOf(call), kind: 'recover', from: String(call.args['from']), target: call.node }],
   'ha.add': inHa('add'),
-  'ha.group': ({ args }) => [{ kind: 'ha-rule', name: String(args['group']) }],
+  'ha.group': haRule,
   'ha.remove': inHa('remove'),
-  'ha.rule': ({ args }) => [{ kind: 'ha-rule', name: String(args['rule']) }],
+  'ha.rule': haRule,
   'ha.set': inHa('set'),
   'jump.keys.set': ({ node }) => [{ kind: 'jump-keys', node }],
   'node.maintenance': ({ node, args }) => [{ kind: 'maintenance', node, enable: args['on'] === true }],

@@ -5,6 +5,7 @@ import type { Probe } from '../probe.ts';
 import { DRAINS } from '../records-kept.ts';
 import type { Change } from './change.ts';
 import { accessByRecord } from './of-access.ts';
+import { ofHaRule } from './of-ha-rule.ts';
 import { changesOfNodeCall } from './of-node-call.ts';
 
 /** All that a plan changes, in the order of its steps. It also works for plans that an earlier version has stored. */
@@ -98,10 +99,13 @@ function changesOfProbe(probe: Probe, call: Call | undefined, before: Effect | u
 const ofJob = (job: string) => ({ kind: 'replication', vmid: Number.parseInt(job, 10), job }) as const;
 
 function ofHaEntry({ of, id, want }: Extract<Probe, { kind: 'ha-entry' }>, call: Call | undefined): Change {
-  if (of !== 'resources') return { kind: 'ha-rule', name: id };
+  if (of === 'rules') return ofHaRule(id, want?.['nodes'], want?.['strict'] === '1', want?.['resources']?.split(','));
+  if (of === 'groups') return ofHaRule(id, want?.['nodes'], want?.['restricted'] === '1');
   const vmid = Number(id.split(':')[1]);
   if (want === null) return { kind: 'ha', how: 'remove', vmid };
-  return { kind: 'ha', how: call?.method === 'POST' ? 'add' : 'set', vmid, state: want['state'] };
+  const { state, group } = want;
+  const failback = want['failback'] === undefined ? undefined : want['failback'] === '1';
+  return { kind: 'ha', how: call?.method === 'POST' ? 'add' : 'set', vmid, state, failback, group };
 }
 
 function ofRecord(call: KeepRecord, before: Effect | undefined): Change {

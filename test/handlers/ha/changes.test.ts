@@ -19,9 +19,9 @@ describe('on Proxmox VE 9, by the program on a node', () => {
   test('a guest is put under HA as it is, where its replica is; changed; and taken out', async () => {
     await open({ ssh: true });
     await approved('ha add 104', 'mongodb under HA');
-    expect(await world.alice.reads('Under HA: 104 mongodb')).toContain('ovh2, then ovh1, nowhere else');
+    expect(await world.alice.reads('Under HA: 104 mongodb')).toContain('ovh2 or ovh1, nowhere else');
     expect(ha().resources.get('ct:104')).toMatchObject({ state: 'started' });
-    expect(ha().rules.get('home-104')).toMatchObject({ resources: 'ct:104', nodes: 'ovh2:2,ovh1:1', strict: 1 });
+    expect(ha().rules.get('home-104')).toMatchObject({ resources: 'ct:104', nodes: 'ovh2:1,ovh1:1', strict: 1 });
     await approved('ha set 104 nodes:ovh2 strict:yes failback:no', 'HA of CT 104');
     await world.alice.reads('HA changed: 104 mongodb');
     expect(ha().rules.get('home-104')).toMatchObject({ nodes: 'ovh2:1' });

@@ -34,12 +34,21 @@ const says = ({ risks }: Plan) => risks.map((risk) => risk.says).join('\n');
 describe('the plan to put a guest under HA', () => {
   test('binds it to the nodes that have its disks, and names what changes for its node', async () => {
     const plan = await planOf('ha add', { vmid: '103' }, api());
-    expect(plan.intent).toMatchObject({ state: 'started', home: 'ovh1, then ovh3, nowhere else' });
+    expect(plan.intent).toMatchObject({ state: 'started', home: 'ovh1 or ovh3, nowhere else' });
     expect(says(plan)).toBe(
       'It is the first guest under HA on ovh1: from now on ovh1 resets itself, with all its guests, after 60 s without quorum.',
     );
     const { text, file } = goldenPlan('ha add', plan);
     await expect(text).toMatchFileSnapshot(file);
+  });
+
+  test.each([
+    [{ failback: 'yes' }, 'ovh1:2,ovh3:1'],
+    [{ nodes: 'ovh1,ovh3' }, 'ovh1:2,ovh3:1'],
+    [{ nodes: 'ovh1+ovh3,ovh4' }, 'ovh1:2,ovh3:2,ovh4:1'],
+  ])('ranks its nodes only where that is asked for: %o', async (options, nodes) => {
+    const plan = await planOf('ha add', { vmid: '103', ...options }, api());
+    expect(calls(plan)[1]).toMatchObject(['POST /cluster/ha/rules', { nodes }]);
   });
 
   test('keeps a stopped guest stopped', async () => {
@@ -136,4 +145,28 @@ test('the plan to take a guest out of HA says that it goes on running, and what 
   expect(calls(plan)).toEqual([['DELETE /cluster/ha/resources/ct%3A103', {}]]);
   const { text, file } = goldenPlan('ha remove', plan);
   await expect(text).toMatchFileSnapshot(file);
+});
+
+describe('the plan for a guest that a rule keeps apart from others, or together with them', () => {
+  const beside = (rule: Partial<HaHome>, other: Partial<HaHome> = {}) =>
+    api((world) => {
+      world.services = [started('ct:103', 'ovh1'), started('ct:117', 'ovh2')];
+      world.homes = [
+        { ...anywhere('ct:103'), ...rule },
+        { ...anywhere('ct:117'), ...other },
+      ];
+    });
+  const onOvh1 = { rule: 'its-own', nodes: [{ name: 'ovh1', priority: 1 }] };
+
+  test('makes its nodes equal, since Proxmox refuses ranks, and says so', async () => {
+    const plan = await planOf('ha set', { vmid: '103', nodes: 'ovh1,ovh3' }, beside({ apart: ['ct:117'] }));
+    expect(calls(plan)).toMatchObject([['POST /cluster/ha/rules', { nodes: 'ovh1:1,ovh3:1' }]]);
+    expect(plan.observations.map(({ label }) => label)).toContain('No node is preferred');
+  });
+
+  test('is refused where Proxmox would refuse the rule after the approval', async () => {
+    const wish = { vmid: '103', nodes: 'ovh1' };
+    expect((await refusalOf('ha set', wish, beside({ together: ['ct:117'] }, onOvh1))).why).toContain('only one rule');
+    expect((await refusalOf('ha set', wish, beside({ apart: ['ct:117'] }, onOvh1))).why).toContain('has only ovh1');
+  });
 });

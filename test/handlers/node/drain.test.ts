@@ -185,7 +185,7 @@ test('a node that was emptied takes no guest until it returns', async () => {
   const world = fourNodes();
   world.nodes[2] = { ...world.nodes[2]!, hastate: 'maintenance' };
   const { next, why } = await refusalOf('ct migrate', { vmid: '103', target: 'ovh3' }, world);
-  expect(why).toContain('ovh3 was emptied, and may go off at any time');
+  expect(why).toContain('ovh3 is in maintenance, and may go off at any time');
   expect(next).toContain('{root}node return node:ovh3');
   expect((await planOf('ct migrate', { vmid: '103' }, world)).intent['to']).not.toBe('ovh3');
 });

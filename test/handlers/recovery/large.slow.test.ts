@@ -34,6 +34,9 @@ function cluster(size: number): State {
     holdings: {
       nodes: names.map((name) => ({ name, online: true, memoryTotal: 256 * GIB })),
       storages: new Map(names.map((name) => [name, [zfs]])),
+      bridges: new Map(names.map((name) => [name, ['vmbr0']])),
+      files: new Map(),
+      rights: new Map(),
       jobs,
       synced: new Set(jobs.map(({ id }) => id)),
       silent: new Set(),

@@ -82,6 +82,7 @@ test('guests are started in the order in which their node would start them', asy
     ...(startup === undefined ? {} : { startup }),
   });
   four.nodes = four.nodes.slice(0, 2);
+  four.storages['ovh2'] = four.storages['ovh2']!.map((storage) => ({ ...storage, content: ['rootdir'] }));
   four.guests = [guest(101), guest(102, 2), guest(103, 1), guest(105)];
   const page = partOf(markdownOf(await answerOf('recovery plan', {}, four)), 'If ovh1 fails');
   expect([...page.matchAll(/pct start (\d+)/g)].map(([, vmid]) => vmid)).toEqual(['103', '102', '101', '105']);

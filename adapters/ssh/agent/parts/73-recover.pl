@@ -46,16 +46,26 @@ sub settings_in {
 }
 
 # Nothing here that may be a secret, such as the password for cloud-init.
-my $TOLD = qr/\A(?:lock|onboot|hookscript|hostname|name|rootfs|(?:net|mp|dev|hostpci|usb|scsi|virtio|sata|ide|efidisk|tpmstate)[0-9]{1,3}|efidisk0)\z/x;
+my $TOLD = qr/\A(?:lock|onboot|hookscript|cicustom|hostname|name|memory|cores|sockets|rootfs|(?:net|mp|dev|hostpci|usb|virtiofs|scsi|virtio|sata|ide|efidisk|tpmstate)[0-9]{1,3}|efidisk0)\z/x;
+
+# The raw lines that take something from the node, as lxc0, lxc1 and so on, without the password of a share.
+# Other raw lines may hold secrets.
+sub ties_in {
+    my ($path) = @_;
+    my ($now) = split /^\[/mx, trusted_or_pve($path), 2;
+    my @ties = grep { /\Alxc[.](?:mount[.]entry|idmap|include)\b/x } split /\n/x, $now // '';
+    return map { ("lxc$_" => one_line($ties[$_] =~ s/\bpass\w*=[^,\s]*//grx)) } grep { $_ < 64 } 0 .. $#ties;
+}
 
 sub guest_lost {
     my ($args) = @_;
     my ($vmid, $from) = @{$args}{qw(vmid from)};
     my $members = membership();
-    my $now = settings_in(config_of($from, $args->{type}, $vmid), $vmid);
+    my $path = config_of($from, $args->{type}, $vmid);
+    my $now = settings_in($path, $vmid);
     return {
         vmid => $vmid, from => $from, here => $members->{here}, quorate => flag($members->{quorate}), member => flag(is_member($members, $from)),
-        config => { map { $_ => one_line($now->{$_}) } grep { $_ =~ $TOLD } keys %{$now} },
+        config => { ties_in($path), map { $_ => one_line($now->{$_}) } grep { $_ =~ $TOLD } keys %{$now} },
     };
 }
 

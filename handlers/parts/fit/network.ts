@@ -1,0 +1,77 @@
+import type { NetworkCard } from '../../../src/core/cluster.ts';
+import { perObject } from '../../../src/core/per-object.ts';
+import type { Arrival } from './arrival.ts';
+import type { Equipment } from './equipment.ts';
+import { hasRight, type Rights } from './rights.ts';
+import { doubt, FINE, obstacle, type Verdict } from './verdict.ts';
+
+/** Bridges and vnets of SDN. A guest does not start without its own, even if the link is down. */
+
+const LOCAL = 'localnetwork';
+
+export function byBridges({ setup, from }: Arrival, node: string, equipment: Equipment): readonly Verdict[] {
+  const there = equipment.bridges.get(node);
+  return setup.networks.map(({ name, bridge }) => {
+    if (bridge === undefined || there?.includes(bridge)) return FINE;
+    if (there && wouldBeListed(bridge, from, equipment)) {
+      const next = `add ${bridge} on ${node} in Proxmox, under Network or SDN`;
+      return obstacle(`bridge:${bridge}`, `${node} has no bridge ${bridge}, which its ${name} needs`, next);
+    }
+    const reason = there ? 'the bot cannot see it on any node' : `${node} does not tell`;
+    return doubt('bridge-unknown', `Without the bridge ${bridge} on ${node} it does not start, and ${reason}.`);
+  });
+}
+
+const listedAnywhere = perObject((bridges: Equipment['bridges']) => new Set([...bridges.values()].flat()));
+
+/**
+ * Proxmox leaves out of its list what our token may not see, by name and on all nodes alike. It does not list a bridge
+ * that was made by hand either: then the node that the guest leaves lacks it too.
+ */
+function wouldBeListed(bridge: string, from: string | undefined, { bridges, rights }: Equipment): boolean {
+  if (listedAnywhere(bridges).has(bridge)) return true;
+  if (from !== undefined && bridges.has(from)) return false;
+  const sees = (path: string) => hasRight(rights, path, 'SDN.Audit') || hasRight(rights, path, 'SDN.Use');
+  return sees('/sdn/zones') && sees(`/sdn/zones/${LOCAL}/${bridge}`);
+}
+
+/** What is known of our token's rights on networks. */
+export interface NetworkRights {
+  readonly rights: Rights;
+  /** The zone of each vnet. */
+  readonly zones: ReadonlyMap<string, string>;
+  /** Bridges and vnets that Proxmox lists for our token. */
+  readonly listed: readonly string[];
+}
+
+/** Making or restoring a guest takes SDN.Use on each bridge, or on each VLAN of it that a card names. A move does not. */
+export function byRightToUse(cards: readonly NetworkCard[], known: NetworkRights): readonly Verdict[] {
+  const { rights, zones, listed } = known;
+  if (rights.size === 0) return [];
+  return cards.flatMap(({ bridge, tag, trunks }) => {
+    if (bridge === undefined) return [];
+    const zone = `/sdn/zones/${zones.get(bridge) ?? LOCAL}`;
+    const whole = `${zone}/${bridge}`;
+    // What is listed without the right to audit it is listed for the right to use it, in a zone that we cannot see.
+    if (listed.includes(bridge) && !hasRight(rights, whole, 'SDN.Audit')) return [];
+    const vlans = [...(tag === undefined ? [] : [tag]), ...vlansOf(trunks)];
+    const paths = vlans.length > 0 ? vlans.map((vlan) => `${whole}/${vlan}`) : [whole];
+    const lacking = paths.find((path) => !hasRight(rights, path, 'SDN.Use'));
+    if (lacking === undefined) return [];
+    return obstacle(
+      `right:${bridge}`,
+      `The bot's token may not connect guests to ${bridge}: it lacks SDN.Use on ${lacking}`,
+      `an admin runs on a node: pveum acl modify ${whole} --roles PVESDNUser --users USER@REALM --tokens 'USER@REALM!TOKEN'`,
+    );
+  });
+}
+
+const LAST_VLAN = 4094;
+
+/** `10;20-29` */
+function vlansOf(trunks: string | undefined): readonly number[] {
+  return (trunks?.split(';') ?? []).flatMap((range) => {
+    const [first = 0, last = first] = range.split('-').map(Number);
+    return Array.from({ length: Math.min(last, LAST_VLAN) - first + 1 }, (_, at) => first + at);
+  });
+}

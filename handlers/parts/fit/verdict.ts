@@ -1,0 +1,49 @@
+import type { Risk } from '../../../src/core/plan.ts';
+
+/** What speaks against a guest on a node. */
+export interface Verdict {
+  /** Empty: it can go there. */
+  readonly against: readonly Obstacle[];
+  /** What may go wrong there, and what cannot be checked. */
+  readonly risks: readonly Risk[];
+}
+
+export interface Obstacle {
+  /** Its kind, and behind a colon what it is about: `offline`, `storage:tank`, `bridge:vmbr1` … */
+  readonly code: string;
+  /** A sentence without its full stop. */
+  readonly why: string;
+  /** What would help, beside another node. */
+  readonly next?: string;
+}
+
+export const FINE: Verdict = { against: [], risks: [] };
+
+export const obstacle = (code: string, why: string, next?: string): Verdict => ({
+  against: [{ code, why, next }],
+  risks: [],
+});
+
+export const doubt = (code: string, says: string): Verdict => ({ against: [], risks: [{ code, says }] });
+
+export const kindOf = ({ code }: Obstacle): string => code.split(':', 1)[0]!;
+
+/** Of obstacles with one code the first stays. A plan has each risk once, so those with one code become one. */
+export function together(verdicts: readonly Verdict[]): Verdict {
+  const against = verdicts.flatMap((verdict) => verdict.against);
+  const risks = verdicts.flatMap((verdict) => verdict.risks);
+  if (against.length + risks.length <= 1) return { against, risks };
+  return {
+    against: [...Map.groupBy(against, ({ code }) => code).values()].map(([first]) => first!),
+    risks: [...Map.groupBy(risks, ({ code }) => code)].map(([code, same]) => ({
+      code,
+      says: [...new Set(same.map(({ says }) => says))].join(' '),
+    })),
+  };
+}
+
+/** Where a guest is put on a node in spite of them. */
+export const asDangers = (against: readonly Obstacle[], node: string): Verdict =>
+  against.length === 0
+    ? FINE
+    : doubt('may-not-start', `It may NOT start on ${node}. ${against.map(({ why }) => `${why}.`).join(' ')}`);

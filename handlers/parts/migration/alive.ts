@@ -1,0 +1,42 @@
+import type { GuestDetail } from '../../../src/core/cluster.ts';
+import { isEncryption, isOfItsNode } from '../fit/hardware.ts';
+import { doubt, FINE, obstacle, type Verdict } from '../fit/verdict.ts';
+import type { Surroundings } from './parts.ts';
+
+/** What keeps a VM from moving, above all while it runs (qemu-server 9.2, source). */
+
+/** It goes on running, and so keeps the settings that it has now. */
+export const movesAlive = ({ type, status }: GuestDetail): boolean => type === 'qemu' && status !== 'stopped';
+
+const shutDownFirst = ({ vmid }: GuestDetail): string => `shut it down first: {root}vm shutdown vmid:${vmid}`;
+
+export function byMachineDevices(guest: GuestDetail, { objections }: Surroundings): readonly Verdict[] {
+  const { type, node, devices = [] } = guest;
+  if (type === 'lxc') return [];
+  const own = devices.filter((device) => device.mapping === undefined && !isEncryption(device));
+  const ofNode = own.map((device) => isOfItsNode(device, node));
+  if (!movesAlive(guest)) return ofNode;
+  // Only Proxmox knows the rare mapped device that can move with a running VM.
+  const held = devices.map(({ key }) => key).filter((key) => !objections?.alive.includes(key));
+  const notAlive = [...held, ...(objections?.notAlive ?? [])].map((key) =>
+    obstacle(`device:${key}`, `With ${key} it cannot move while it runs`, shutDownFirst(guest)),
+  );
+  return [...ofNode, ...notAlive];
+}
+
+/** With these a VM sees the processor as it is, and may crash on another one. */
+const AS_IT_IS = new Set(['host', 'max']);
+
+export const needsProcessor = (guest: GuestDetail): boolean => movesAlive(guest) && AS_IT_IS.has(guest.cpuType ?? '');
+
+export function byProcessor(guest: GuestDetail, node: string, { processors }: Surroundings): Verdict {
+  if (!needsProcessor(guest)) return FINE;
+  const [here, there] = [processors.get(guest.node), processors.get(node)];
+  const type = `Its CPU type is "${guest.cpuType}"`;
+  if (here === undefined || there === undefined)
+    return doubt('processor-unknown', `${type}. If ${node} has another processor than ${guest.node}, it may crash.`);
+  if (here === there) return FINE;
+  const why = `${type}, and ${node} has another processor (${there}, not ${here}): running, it may crash there`;
+  if (!guest.next || AS_IT_IS.has(guest.next.cpuType ?? '')) return obstacle('processor', why, shutDownFirst(guest));
+  return obstacle('processor', why, `restart it, so that its new CPU type counts: {root}vm reboot vmid:${guest.vmid}`);
+}

@@ -1,0 +1,46 @@
+import type { Guest } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { emptiedNodes } from '../emptied-nodes.ts';
+import type { Copy } from './copies.ts';
+import { canBeRecoveredOn } from './lost-guest.ts';
+
+/**
+ * Of the `candidates`, one where the guest can run and may stay, and of those the newest. What speaks against a node
+ * refuses it only where another one has the same data, or newer, and can run the guest. `copies`: all that were read.
+ */
+export async function bestCopy(
+  guest: Guest,
+  candidates: readonly Copy[],
+  copies: readonly Copy[],
+  what: string,
+  context: PlanContext,
+): Promise<Copy | undefined> {
+  const { everything, nodes } = context;
+  if (!candidates[0]) return undefined;
+  const up = (await everything.nodes()).filter(({ name, online }) => online && nodes.has(name)).map(({ name }) => name);
+  const [verdicts, emptied] = await Promise.all([
+    canBeRecoveredOn(up, guest, candidates[0].guest, everything),
+    emptiedNodes(context),
+  ]);
+  const against = (node: string) => verdicts.get(node)?.against ?? [];
+  const best = candidates.toSorted(
+    (a, b) =>
+      against(a.node).length - against(b.node).length ||
+      Number(emptied.has(a.node)) - Number(emptied.has(b.node)) ||
+      (b.taken ?? 0) - (a.taken ?? 0),
+  )[0]!;
+  const { taken } = best;
+  const hasSameData = (node: string) =>
+    taken === undefined ||
+    copies.some((copy) => copy.node === node && copy.missing.length === 0 && (copy.taken ?? 0) >= taken);
+  const better = up.filter((node) => hasSameData(node) && against(node).length === 0 && !emptied.has(node));
+  if (against(best.node).length === 0 || better.length === 0) return best;
+  return fail('conflict', {
+    what,
+    why: against(best.node)
+      .map(({ why }) => why)
+      .join('\n'),
+    next: `choose ${better.map((node) => `target:${node}`).join(' or ')}`,
+  });
+}
