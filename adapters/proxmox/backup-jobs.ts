@@ -33,6 +33,7 @@ export function backupJobsFrom(rows: z.output<typeof BackupJobs>): readonly Back
       ...(row.node ? { node: row.node } : {}),
       ...(row.comment ? { comment: row.comment } : {}),
       ...(row['next-run'] ? { nextRun: row['next-run'] } : {}),
+      ...(row.remove === 0 ? { neverPrunes: true as const } : {}),
       ...keepOf(row['prune-backups']),
     }))
     .sort((a, b) => naturalOrder(a.id, b.id));

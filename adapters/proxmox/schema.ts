@@ -164,6 +164,7 @@ export const BackupJobs = z.array(
     node: text,
     comment: text,
     'next-run': number,
+    remove: number,
     'prune-backups': z.union([z.string(), z.record(z.string(), z.unknown())]).optional(),
   }),
 );

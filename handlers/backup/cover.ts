@@ -1,9 +1,9 @@
-import { defineCommand } from '../../src/core/command.ts';
+import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import type { Plan } from '../../src/core/plan.ts';
 import { count } from '../../src/core/text/format.ts';
-import { intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { previewCard, resultCard } from '../parts/cards.ts';
 import { backupJob, guests, optional } from '../parts/options.ts';
-import { coverPlan } from './parts/cover-plan.ts';
+import { type CoverIntent, coverPlan } from './parts/cover-plan.ts';
 
 export const backupCover = defineCommand({
   name: 'backup cover',
@@ -17,20 +17,18 @@ export const backupCover = defineCommand({
   action: 'backup.cover',
   risk: 'routine',
   version: 1,
-  plan: (wanted, context) => coverPlan(wanted, context),
+  plan: (wanted, context: PlanContext<CoverIntent>) => coverPlan(wanted, context),
   preview: (plan) =>
     previewCard(plan, [
-      `First backup: ${intentText(plan, 'schedule')}, to ${intentText(plan, 'storage')}. Kept of each: ${intentText(plan, 'keep')}.`,
+      `First backup: ${plan.intent.schedule}, to ${plan.intent.storage}. Kept of each: ${plan.intent.keep}.`,
       'The other guests of the job stay in it.',
     ]),
   result: (plan, run) =>
-    resultCard(`Backup job ${intentText(plan, 'job')} now takes ${namesIn(plan)}`, run, [
-      `It runs ${intentText(plan, 'schedule')}. Until then there is no new backup.`,
+    resultCard(`Backup job ${plan.intent.job} now takes ${namesIn(plan)}`, run, [
+      `It runs ${plan.intent.schedule}. Until then there is no new backup.`,
       ...(plan.target.vmid === undefined ? [] : [`Next, for a backup now: {root}backup run vmid:${plan.target.vmid}`]),
     ]),
 });
 
-const namesIn = ({ intent }: Plan): string => {
-  const all = (intent['guests'] as readonly string[]).map(String);
-  return all.length > 3 ? `${count(all.length, 'more guest')}` : all.join(', ');
-};
+const namesIn = ({ intent: { guests } }: Plan<CoverIntent>): string =>
+  guests.length > 3 ? count(guests.length, 'more guest') : guests.join(', ');

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import type { BackupJob, Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -6,12 +5,21 @@ import { isNodeCall, type Plan, type PlannedStep } from '../../src/core/plan.ts'
 import { covers } from '../../src/core/pve/backup-jobs.ts';
 import { scheduleText } from '../../src/core/pve/calendar-event.ts';
 import { type Keep, keepParameter, keepText } from '../../src/core/pve/retention.ts';
-import { count, date, size } from '../../src/core/text/format.ts';
-import { intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { count } from '../../src/core/text/format.ts';
+import { previewCard, resultCard } from '../parts/cards.ts';
 import { backupJob, retention } from '../parts/options.ts';
 import { seeBackups } from '../parts/privileges.ts';
-import { findBackupJob, jobPath, mayChange, nodeFor } from './parts/job-changes.ts';
-import { type Lost, lostBackups } from './parts/lost-backups.ts';
+import { findBackupJob, jobPath, mayChange, nodeFor, type ThroughIntent } from './parts/job-changes.ts';
+import { lostBackups, withNewRule } from './parts/lost-backups.ts';
+
+/** `was` is the old rule as Proxmox writes it, `before` and `after` are for people. */
+type RetentionIntent = ThroughIntent & {
+  readonly job: string;
+  readonly was: string;
+  readonly before: string;
+  readonly after: string;
+  readonly schedule: string;
+};
 
 export const backupRetention = defineCommand({
   name: 'backup retention',
@@ -23,29 +31,34 @@ export const backupRetention = defineCommand({
   privileges: seeBackups,
   risk: 'destructive',
   version: 1,
-  plan: (wanted, context) => plan(wanted, context),
+  plan,
   preview: (plan) =>
     previewCard(plan, [
-      Number(plan.intent['deletes']) > 0
-        ? 'They are deleted after the next backup of each guest, and cannot be brought back.'
+      `Now it keeps ${plan.intent.before} of each guest. Protected backups always stay.`,
+      deletes(plan)
+        ? 'Backups are deleted after the next backup of each guest, and cannot be brought back.'
         : 'No backup is deleted by this change.',
-      `Now it keeps ${intentText(plan, 'before')} of each guest. Protected backups always stay.`,
     ]),
-  result: (plan, run) =>
-    resultCard(`Backup job ${intentText(plan, 'job')} now keeps ${intentText(plan, 'after')} of each guest`, run, [
-      ...(Number(plan.intent['deletes']) > 0
+  result(plan, run) {
+    const { job, after, schedule, was } = plan.intent;
+    return resultCard(`Backup job ${job} now keeps ${after} of each guest`, run, [
+      ...plan.risks.filter(({ code }) => code.startsWith('other-job-prunes:')).map(({ says }) => says),
+      ...(deletes(plan)
         ? [
-            `${count(Number(plan.intent['deletes']), 'backup')} will be deleted after its next run (${intentText(plan, 'schedule')}).`,
-            `If that is a mistake, before then: {root}backup retention job:${intentText(plan, 'job')} keep:${intentText(plan, 'was')}`,
+            `It deletes backups from its next run on (${schedule}).`,
+            `If that is a mistake, before then: {root}backup retention job:${job} keep:${was}`,
           ]
         : []),
-    ]),
+    ]);
+  },
 });
+
+const deletes = ({ risks }: Plan<RetentionIntent>): boolean => risks.some(({ code }) => code === 'deletes-backups');
 
 async function plan(
   { job: wanted, keep }: { readonly job: string; readonly keep: Keep },
-  context: PlanContext,
-): Promise<PlanBody> {
+  context: PlanContext<RetentionIntent>,
+): Promise<PlanBody<RetentionIntent>> {
   const { reader, everything } = context;
   const what = `Backup job ${wanted} was not changed`;
   const job = findBackupJob(await everything.backupJobs(), wanted, what);
@@ -57,37 +70,26 @@ async function plan(
   const was = keepParameter(before);
   if (job.keep !== undefined && was === keepParameter(keep))
     fail('conflict', { what, why: `It already keeps ${keepText(keep)} of each guest`, next: 'nothing to do' });
-  const lost = await lostBackups(job, guests, { before, after: keep }, context, what);
-  const backups = lost.flatMap((each) => each.backups);
-  const step = await stepOf(job, keep, context, what);
+  const [{ known }, step] = await Promise.all([
+    withNewRule(job, keep, context).then((all) => lostBackups(all, context)),
+    stepOf(job, keep, context, what),
+  ]);
+  const atOnce = known.reduce((sum, { first }) => sum + first.length, 0);
   return {
     refusal: what,
     target: { kind: 'cluster', id: reader.name, name: reader.name },
-    title: `${backups.length > 0 ? `DELETE ${count(backups.length, 'backup')}: keep` : 'Keep'} ${keepText(keep)} in job ${job.id}`,
+    title: `${atOnce > 0 ? `DELETE ${count(atOnce, 'backup')}: keep` : 'Keep'} ${keepText(keep)} in job ${job.id}`,
     intent: {
       job: job.id,
       was,
       before: keepText(before),
       after: keepText(keep),
       schedule: scheduleText(job.schedule),
-      deletes: backups.length,
-      // Which they are, for the approval to be of these and no others.
-      archives: createHash('sha256')
-        .update(
-          backups
-            .map(({ volid }) => volid)
-            .sort()
-            .join('\n'),
-        )
-        .digest('hex'),
       through: isNodeCall(step.call) ? step.call.node : null,
     },
     guards: [{ code: `backup-job:${job.id}`, says: `backup job ${job.id} keeps ${keepText(before)}` }],
-    observations: lost.map((each) => lostText(each, context)),
-    risks:
-      backups.length > 0
-        ? [{ code: 'deletes-backups', says: `Frees ${size(backups.reduce((sum, each) => sum + each.size, 0))}.` }]
-        : [],
+    observations: [],
+    risks: [],
     steps: [step],
     reserves: [],
     locks: [`backup-job/${reader.name}/${job.id}`],
@@ -104,13 +106,12 @@ async function storageRule({ storage = 'local' }: BackupJob, { everything }: Pla
   return node ? everything.backupRule(node.name, storage) : 'all';
 }
 
-/** Every one with its day and size: somebody may need just that one. */
-const lostText = ({ guest, backups }: Lost, { zone }: PlanContext): Plan['observations'][number] => ({
-  label: `${guest.vmid} ${guest.name}`,
-  value: backups.map((backup) => `${date(backup.at * 1000, zone)} (${size(backup.size)})`).join(', '),
-});
-
-async function stepOf(job: BackupJob, keep: Keep, context: PlanContext, what: string): Promise<PlannedStep> {
+async function stepOf(
+  job: BackupJob,
+  keep: Keep,
+  context: PlanContext<ThroughIntent>,
+  what: string,
+): Promise<PlannedStep> {
   const rule = keepParameter(keep);
   const byHand = `pvesh set ${jobPath(job)} --prune-backups ${rule}`;
   const args = { job: job.id, keep: rule, ...(job.keep ? { was: keepParameter(job.keep) } : {}) };

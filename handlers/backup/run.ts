@@ -6,8 +6,9 @@ import { scheduleText } from '../../src/core/pve/calendar-event.ts';
 import { backupStep, guestLabel } from '../../src/core/pve/operations.ts';
 import { size, span } from '../../src/core/text/format.ts';
 import { jobsIfSeen, newestGood, notBackedUp } from '../parts/backups.ts';
-import { guestTarget, intentText, previewCard, resultCard, staysAsItIs } from '../parts/cards.ts';
+import { guestTarget, previewCard, resultCard, STAYS_AS_IT_IS } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
+import { attempt } from '../parts/guests.ts';
 import { guest, optional, storage } from '../parts/options.ts';
 import { seeBackups } from '../parts/privileges.ts';
 import { idle, mayAddOne, pickStorage, previous, roomFor } from './parts/place.ts';
@@ -16,6 +17,14 @@ interface Wanted {
   readonly vmid: string;
   readonly storage?: string;
 }
+
+type RunIntent = {
+  readonly guest: string;
+  readonly node: string;
+  readonly storage: string;
+  /** Disks and mounts that the backup leaves out. */
+  readonly leftOut?: readonly string[];
+};
 
 export const backupRun = defineCommand({
   name: 'backup run',
@@ -36,24 +45,21 @@ export const backupRun = defineCommand({
   privileges: seeBackups,
   risk: 'routine',
   version: 1,
-  plan: (wanted, context) => plan(wanted, context),
+  plan,
   preview: (plan) =>
     previewCard(plan, [
       // A VM that is off is started paused for it and ended after; its system does not boot (qemu-server 9.2, source).
-      `${staysAsItIs(plan)} Other changes to it wait until the backup is done.`,
+      `${STAYS_AS_IT_IS} Other changes to it wait until the backup is done.`,
       'Older backups are kept.',
       ...lacks(plan),
     ]),
-  result: (plan, run) =>
-    resultCard(`${intentText(plan, 'guest')} is backed up to ${intentText(plan, 'storage')}`, run, lacks(plan)),
+  result: (plan, run) => resultCard(`${plan.intent.guest} is backed up to ${plan.intent.storage}`, run, lacks(plan)),
 });
 
-const LACKS = 'NOT backed up';
+const lacks = ({ intent: { leftOut } }: Plan<RunIntent>): readonly string[] =>
+  leftOut ? [`NOT backed up: ${leftOut.join(', ')}`] : [];
 
-const lacks = ({ observations }: Plan): readonly string[] =>
-  observations.flatMap(({ label, value }) => (label === LACKS ? [`${LACKS}: ${value}`] : []));
-
-async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
+async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<PlanBody<RunIntent>> {
   const { reader, everything } = context;
   const found = await reader.findGuest(wanted.vmid);
   const label = guestLabel(found);
@@ -66,17 +72,22 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
     jobsIfSeen(() => everything.backupJobs()),
   ]);
   const jobs = (all ?? []).filter((job) => covers(job, found));
-  const store = pickStorage(wanted.storage ?? previousStorage(context), jobs, storages, found.node, what);
-  const guards = [await idle(found.node, context, what)];
-  const stored = await previous(found.vmid, found.node, store, context);
+  const store = pickStorage(wanted.storage ?? context.previous?.intent.storage, jobs, storages, found.node, what);
+  const [guard, stored] = await Promise.all([
+    idle(found.node, context, what),
+    previous(found.vmid, found.node, store, context),
+    // It is needed below, and asked for here so that nobody waits for it.
+    attempt(() => everything.backupLimit(found.node, store.id)),
+  ]);
   const last = newestGood(stored);
   await mayAddOne(stored, found.node, store, context, what);
-  guards.push(...roomFor(store, last, found.node, what));
+  const guards = [guard, ...roomFor(store, last, found.node, what)];
+  const leftOut = notBackedUp(detail.volumes);
   return {
     refusal: what,
     target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
     title: `Back up ${label} on ${found.node} to ${store.id}`,
-    intent: { guest: label, node: found.node, storage: store.id },
+    intent: { guest: label, node: found.node, storage: store.id, ...(leftOut.length > 0 ? { leftOut } : {}) },
     guards,
     observations: [
       { label: 'State', value: found.status },
@@ -87,7 +98,6 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
         value:
           jobs.length > 0 ? jobs.map(jobText).join(', ') : all ? 'no backup job' : 'unknown: the bot may not read them',
       },
-      ...leftOut(detail),
     ],
     risks: [...suspended(detail, able, storages)],
     steps: [backupStep(found, store.id, jobs.find((job) => job.storage === store.id)?.compress ?? 'zstd')],
@@ -96,19 +106,11 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
   };
 }
 
-const previousStorage = ({ previous }: PlanContext): string | undefined =>
-  typeof previous?.intent['storage'] === 'string' ? previous.intent['storage'] : undefined;
-
 const jobText = (job: BackupJob): string => `${job.id} (${job.enabled ? scheduleText(job.schedule) : 'DISABLED'})`;
 
 function lastText(last: Backup | undefined, store: Storage, { clock }: PlanContext): string {
   if (!last) return `none found on ${store.id}`;
   return `${span(clock.now() / 1000 - last.at)} ago on ${store.id}, ${size(last.size)}`;
-}
-
-function leftOut(detail: GuestDetail): Plan['observations'] {
-  const disks = notBackedUp(detail.volumes);
-  return disks.length === 0 ? [] : [{ label: LACKS, value: disks.join(', ') }];
 }
 
 /** Storages on which a container's disks can be snapshotted. */

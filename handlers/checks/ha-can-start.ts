@@ -1,6 +1,5 @@
-import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
-import type { GuestDetail, HaSetup } from '../../src/core/cluster.ts';
+import type { GuestDetail } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Risk } from '../../src/core/plan.ts';
 import { allInSlices } from '../../src/core/slices.ts';
@@ -15,8 +14,7 @@ import {
 } from '../parts/failover.ts';
 import { haSid } from '../parts/risks.ts';
 import { risksOfGuest } from './parts/guests.ts';
-
-type HaChange = ChangeOf<'ha' | 'ha-rule'>;
+import { homesOf } from './parts/homes.ts';
 
 /** When a node fails, HA takes its guests wherever their rules allow, and does not look whether they can start there. */
 export const haCanStart = defineCheck({
@@ -55,26 +53,6 @@ export const haCanStart = defineCheck({
     return { risks: risks.flat() };
   },
 });
-
-/** Where HA may run each guest that has a rule or a group, once these changes are made. */
-function homesOf({ rules }: HaSetup, changes: readonly HaChange[]): ReadonlyMap<number, Home> {
-  const active = rules.filter(({ disabled }) => !disabled);
-  const homes = new Map<string, Home>(active.map((rule) => [rule.name, rule]));
-  const ruleOf = new Map(
-    active.flatMap(({ name, guests }) => guests.map((sid) => [Number(sid.slice(3)), name] as const)),
-  );
-  for (const change of changes) {
-    if (change.kind === 'ha') {
-      if (change.group !== undefined) ruleOf.set(change.vmid, change.group);
-      continue;
-    }
-    homes.set(change.name, change.home ?? ANYWHERE);
-    if (change.vmids === undefined) continue;
-    for (const [vmid, name] of ruleOf) if (name === change.name) ruleOf.delete(vmid);
-    for (const vmid of change.vmids) ruleOf.set(vmid, change.name);
-  }
-  return new Map([...ruleOf].map(([vmid, name]) => [vmid, homes.get(name) ?? ANYWHERE]));
-}
 
 /** Under HA a guest that can run on no other node only gains the dangers of fencing. */
 function runsElsewhere(guest: GuestDetail, holdings: Holdings, { root, what }: CheckContext): void {

@@ -10,10 +10,11 @@ import * as options from '../parts/options.ts';
 import { diskSpace, onGuests, power, replicateIfReplicated } from '../parts/privileges.ts';
 import { freeJobId } from '../parts/replication-targets.ts';
 import { mayReplicate } from '../parts/token-rights.ts';
+import { usedNumbers } from '../parts/used-numbers.ts';
 import { type NewGuest, newcomers, newcomersIntent } from './parts/create-access.ts';
 import { backupOf } from './parts/create-backup.ts';
 import { newCtPreview, newCtResult } from './parts/create-cards.ts';
-import { leftBehind, numbersLeftOn } from './parts/create-leftovers.ts';
+import type { CreateIntent } from './parts/create-intent.ts';
 import { chooseNumber, freeHostname, macFor, type Numbered, takenAddresses } from './parts/create-names.ts';
 import { choosePlace, type Place } from './parts/create-placement.ts';
 import { findSetup, insideSteps, nodesAgree, setupIntent, unlockHint, verbsFor } from './parts/create-setup.ts';
@@ -69,25 +70,28 @@ export const ctCreate = defineCommand({
   ],
   risk: 'disruptive',
   version: 2,
-  plan: (wanted, context) => plan(wanted, context),
-  preview: (plan) => newCtPreview(plan),
-  result: (plan, run) => newCtResult(plan, run),
+  plan,
+  preview: newCtPreview,
+  result: newCtResult,
 });
 
 /** Everything that was asked for or follows from the config, each found free and possible. */
-async function choose(wanted: Wanted, context: PlanContext, what: string) {
+async function choose(wanted: Wanted, context: PlanContext<CreateIntent>, what: string) {
   const { ct } = context.defaults;
   const { hostname } = wanted;
   const start = wanted.start ?? true;
   const agentVerbs = verbsFor(wanted, start, context, what);
   const setup = wanted.setup === undefined ? undefined : findSetup(wanted.setup, context, what);
   const people = await newcomers(wanted, context, what);
-  const place = await choosePlace({ ...wanted, agentVerbs }, context, what);
-  const taken = await takenAddresses(context);
-  const left = await numbersLeftOn(place, context);
-  const numbered = await chooseNumber(wanted.vmid, taken, context, what, left);
+  const [place, taken] = await Promise.all([
+    choosePlace({ ...wanted, agentVerbs }, context, what),
+    takenAddresses(context),
+    // Most of this does not depend on the place, so it is read meanwhile.
+    usedNumbers(context),
+  ]);
+  const used = await usedNumbers(context, [place.node.name, ...(place.replicaOn ? [place.replicaOn] : [])]);
+  const numbered = await chooseNumber(wanted.vmid, taken, context, what, used);
   const { vmid } = numbered;
-  if (left.has(vmid)) leftBehind(vmid, place, what);
   return {
     hostname,
     start,
@@ -126,7 +130,7 @@ async function stepsOf(chosen: Chosen, context: PlanContext, what: string): Prom
   ];
 }
 
-async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
+async function plan(wanted: Wanted, context: PlanContext<CreateIntent>): Promise<PlanBody<CreateIntent>> {
   const { reader, defaults } = context;
   const { hostname } = wanted;
   const what = `${hostname} was not created`;
@@ -160,7 +164,6 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
     ],
     observations: [
       ...observations(place),
-      ...backup.observations,
       ...(job?.unchecked ? [{ label: 'Token rights', value: job.unchecked }] : []),
     ],
     risks: [...risks(numbered, chosen.unread, context), ...tooMuch(size.memory, place.node), ...(people?.risks ?? [])],
@@ -177,7 +180,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
 }
 
 /** Everything that people approve. */
-function intentOf(chosen: Chosen, { defaults: { ct }, zone }: PlanContext): Plan['intent'] {
+function intentOf(chosen: Chosen, { defaults: { ct }, zone }: PlanContext): CreateIntent {
   const { docker, hostname, job, mac, numbered, people, place, setup, size, start, tags } = chosen;
   const { address, vmid } = numbered;
   return {

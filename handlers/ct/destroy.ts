@@ -1,12 +1,4 @@
-import type {
-  Backup,
-  Guest,
-  GuestDetail,
-  Node,
-  ReplicationJob,
-  ReplicationState,
-  Volume,
-} from '../../src/core/cluster.ts';
+import type { Backup, Guest, GuestDetail, Node, ReplicationJob, Volume } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Plan, Risk } from '../../src/core/plan.ts';
@@ -17,6 +9,7 @@ import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
 import { attempt, backupText, describe } from '../parts/guests.ts';
 import { confirm, ct, oneOf, optional } from '../parts/options.ts';
+import { deletedWith } from '../parts/own-disks.ts';
 import { onGuests, replicateIfReplicated } from '../parts/privileges.ts';
 import { haServiceOf } from '../parts/risks.ts';
 import { publishedFact } from '../proxy/parts/published.ts';
@@ -25,6 +18,16 @@ const replicas = oneOf(['delete', 'leave'], {
   summary: 'What becomes of its replicas on other nodes; default: delete',
   example: 'replicas:leave',
 });
+
+type DestroyIntent = {
+  readonly node: string;
+  readonly vmid: number;
+  readonly volumes: readonly string[];
+  /** Its replication jobs. */
+  readonly purges: readonly string[];
+  /** The nodes on which a replica stays. */
+  readonly leaves?: readonly string[];
+};
 
 export const ctDestroy = defineCommand({
   name: 'ct destroy',
@@ -37,25 +40,22 @@ export const ctDestroy = defineCommand({
   privileges: [onGuests('VM.Allocate', 'VM.Config.Options'), ...replicateIfReplicated],
   risk: 'destructive',
   version: 1,
-  plan: (wanted, context) => plan(wanted, context),
+  plan,
   preview: (plan) => previewCard(plan, ['Deletes its disks. Only a backup can bring it back.']),
-  result: (plan, run) =>
+  result: (plan: Plan<DestroyIntent>, run) =>
     resultCard(`CT ${plan.target.id} ${plan.target.name} is destroyed`, run, [
       `The number ${plan.target.id} is free again.`,
       ...leftovers(plan),
     ]),
 });
 
-/** What stays by the approved plan, and how it is deleted. */
-function leftovers({ intent, target }: Plan): readonly string[] {
-  const nodes = Array.isArray(intent['leaves']) ? intent['leaves'].map(String) : [];
-  if (nodes.length === 0) return [];
-  const where = nodes.join(' and ');
-  const volumes = Array.isArray(intent['volumes']) ? intent['volumes'].map(String) : [];
-  const storages = [...new Set(volumes.flatMap((volid) => /^([^:/]+):/.exec(volid)?.[1] ?? []))];
+/** What stays by the approved plan. Another guest may use such a disk, so `storage space` says whether it can go. */
+function leftovers({ intent: { leaves = [], vmid, volumes } }: Plan<DestroyIntent>): readonly string[] {
+  if (leaves.length === 0) return [];
+  const [storage] = volumes.flatMap((volid) => /^([^:/]+):/.exec(volid)?.[1] ?? []);
   return [
-    `Its replica is still on ${where}, in the way of a new replicated ${target.id}.`,
-    `Next: on ${where}, ${storages.map((id) => `pvesm list ${id} --vmid ${target.id}`).join(', ')}, then pvesm free each`,
+    `Its replica is still on ${leaves.join(' and ')}, in the way of a new replicated ${vmid}.`,
+    `Next, to delete it: {root}storage space node:${leaves[0]}${storage ? ` storage:${storage}` : ''}`,
   ];
 }
 
@@ -65,7 +65,10 @@ interface Wanted {
   readonly replicas?: 'delete' | 'leave';
 }
 
-async function plan({ vmid, confirm: typed, replicas }: Wanted, context: PlanContext): Promise<PlanBody> {
+async function plan(
+  { vmid, confirm: typed, replicas }: Wanted,
+  context: PlanContext,
+): Promise<PlanBody<DestroyIntent>> {
   const { reader } = context;
   const guest = await reader.findGuest(vmid, 'lxc');
   const label = guestLabel(guest);
@@ -79,11 +82,10 @@ async function plan({ vmid, confirm: typed, replicas }: Wanted, context: PlanCon
   }
   await reachable(guest, context, what);
   const detail = await reader.guestDetail(guest);
-  await mayGo(detail, context, what);
-  const [service, jobs, states, nodes, backups, disks] = await Promise.all([
+  mayGo(detail, context, what);
+  const [service, jobs, nodes, backups, disks] = await Promise.all([
     haServiceOf(context, guest),
     reader.replicationJobs(),
-    attempt(() => reader.replicationState(guest.node)),
     context.everything.nodes(),
     attempt(() => reader.backups(guest)),
     disksOf(guest, detail, context),
@@ -112,11 +114,12 @@ async function plan({ vmid, confirm: typed, replicas }: Wanted, context: PlanCon
     observations: [
       {
         label: 'Disks',
-        value: [...detail.volumes.filter(isDeleted).map(diskText), ...disks.deleted].join(', ') || 'none',
+        value: [...deletedWith(detail).map(diskText), ...disks.deleted].join(', ') || 'none',
       },
       ...(disks.kept.length > 0
         ? [{ label: 'NOT deleted', value: `${disks.kept.join(', ')}: not in its configuration` }]
         : []),
+      ...foreignDisks(detail),
       // Where there is none, the risk says so already.
       ...('value' in backups && backups.value.length === 0
         ? []
@@ -127,7 +130,6 @@ async function plan({ vmid, confirm: typed, replicas }: Wanted, context: PlanCon
     risks: [
       ...(service ? [{ code: 'ha-managed', says: 'It is removed from HA as well.' }] : []),
       ...replicated(own, leaves),
-      ...(leaves ? [] : newerElsewhere(own, 'value' in states ? states.value : [], guest.node)),
       ...onlyCopy(detail),
       ...noBackup('value' in backups ? backups.value : undefined, now),
     ],
@@ -140,7 +142,7 @@ async function plan({ vmid, confirm: typed, replicas }: Wanted, context: PlanCon
   };
 }
 
-async function mayGo(detail: GuestDetail, context: PlanContext, what: string): Promise<void> {
+function mayGo(detail: GuestDetail, context: PlanContext, what: string): void {
   if (detail.status !== 'stopped') {
     fail('conflict', {
       what,
@@ -157,8 +159,11 @@ async function mayGo(detail: GuestDetail, context: PlanContext, what: string): P
   }
 }
 
-/** Bind mounts stay where they are. */
-const isDeleted = ({ storage }: Volume): boolean => storage !== undefined;
+function foreignDisks(detail: GuestDetail): Plan['observations'] {
+  const deleted = deletedWith(detail);
+  const kept = detail.volumes.filter((volume) => volume.storage !== undefined && !deleted.includes(volume));
+  return kept.map(({ key, volid }) => ({ label: `${key} is NOT deleted`, value: `${volid} has another number` }));
+}
 
 const diskText = ({ key, volid, size }: Volume): string =>
   `${volid}${size ? ` (${size})` : ''}${key.startsWith('unused') ? ', unused' : ''}`;
@@ -195,22 +200,9 @@ function replicated(jobs: readonly ReplicationJob[], leaves: boolean): readonly 
   return [{ code: 'replicated', says: `Its replica on ${targets} is deleted first, which takes a few minutes.` }];
 }
 
-/** After a failover the job has turned round, and its target has what was written last (Proxmox VE 9.2). */
-function newerElsewhere(
-  jobs: readonly ReplicationJob[],
-  states: readonly ReplicationState[],
-  node: string,
-): readonly Risk[] {
-  const unrun = jobs.filter(({ id }) => !states.some((state) => state.id === id && state.lastSync > 0));
-  if (unrun.length === 0) return [];
-  const targets = [...new Set(unrun.map(({ target }) => target))].join(' and ');
-  const says = `It has not been replicated from ${node} yet. If it came from ${targets} after a failure, its newer data there is deleted too.`;
-  return [{ code: 'deletes-lost-changes', says }];
-}
-
 /** What no backup brings back. */
 function onlyCopy(detail: GuestDetail): readonly Risk[] {
-  const disks = notBackedUp(detail.volumes.filter(isDeleted));
+  const disks = notBackedUp(deletedWith(detail));
   if (disks.length === 0) return [];
   return [{ code: 'not-in-backup', says: `Backups leave out ${disks.join(', ')}: that data is lost.` }];
 }

@@ -2,11 +2,13 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import type { Call, Probe } from '../../src/core/plan.ts';
 import { apiPath } from '../../src/core/pve/operations.ts';
-import { guestTarget, intentText, previewCard, resultCard, staysAsItIs } from '../parts/cards.ts';
+import { guestTarget, previewCard, resultCard, STAYS_AS_IT_IS } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
 import { ct, hostname } from '../parts/options.ts';
 import { onGuests } from '../parts/privileges.ts';
 import { freeHostname } from './parts/create-names.ts';
+
+type RenameIntent = { readonly node: string; readonly vmid: number; readonly from: string; readonly hostname: string };
 
 export const ctRename = defineCommand({
   name: 'ct rename',
@@ -19,19 +21,19 @@ export const ctRename = defineCommand({
   privileges: [onGuests('VM.Config.Network')],
   risk: 'routine',
   version: 1,
-  plan: ({ vmid, hostname }, context) => plan(vmid, hostname, context),
+  plan: ({ vmid, hostname }, context: PlanContext<RenameIntent>) => plan(vmid, hostname, context),
   preview: (plan) =>
     previewCard(plan, [
-      `${staysAsItIs(plan)} Inside it, the name changes at its next start.`,
+      `${STAYS_AS_IT_IS} Inside it, the name changes at its next start.`,
       'DNS, backups and monitoring elsewhere may still use the old name.',
     ]),
   result: (plan, run) =>
-    resultCard(`Renamed: ${plan.target.id} is now ${intentText(plan, 'hostname')}`, run, [
+    resultCard(`Renamed: ${plan.target.id} is now ${plan.intent.hostname}`, run, [
       'Inside it, the name changes at its next start.',
     ]),
 });
 
-async function plan(wanted: string, hostname: string, context: PlanContext): Promise<PlanBody> {
+async function plan(wanted: string, hostname: string, context: PlanContext): Promise<PlanBody<RenameIntent>> {
   const { reader } = context;
   const guest = await reader.findGuest(wanted, 'lxc');
   const { node, vmid, name } = guest;

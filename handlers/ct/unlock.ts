@@ -10,6 +10,15 @@ import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
 import { ct } from '../parts/options.ts';
 
+/** `run` and `upid` are those of the create that left the lock. */
+type UnlockIntent = {
+  readonly node: string;
+  readonly vmid: number;
+  readonly lock: 'create';
+  readonly run: string;
+  readonly upid: string | null;
+};
+
 export const ctUnlock = defineCommand({
   name: 'ct unlock',
   summary: 'Remove the lock of an interrupted ct create, so that the container can be destroyed',
@@ -19,7 +28,7 @@ export const ctUnlock = defineCommand({
   action: 'ct.unlock',
   risk: 'disruptive',
   version: 1,
-  plan: ({ vmid }, context) => plan(vmid, context),
+  plan: ({ vmid }, context: PlanContext<UnlockIntent>) => plan(vmid, context),
   preview: (plan) =>
     previewCard(plan, [
       'Its create was interrupted, so it is incomplete: destroy it afterwards.',
@@ -32,7 +41,7 @@ export const ctUnlock = defineCommand({
     ]),
 });
 
-async function plan(wanted: string, context: PlanContext): Promise<PlanBody> {
+async function plan(wanted: string, context: PlanContext): Promise<PlanBody<UnlockIntent>> {
   const { reader, nodes } = context;
   const found = await reader.findGuest(wanted, 'lxc');
   const label = guestLabel(found);
@@ -128,6 +137,7 @@ async function makerOf(guest: Guest, { records, reader, root }: PlanContext, wha
       next: `check ${root}run show id:${request.id}, close it with ${root}run cancel id:${request.id}, then ask again`,
     });
   const { steps } = await records.run(request.id);
-  const upid = steps.find(({ name }) => name === 'create')?.upid;
+  const create = request.plan.steps.find(({ probe }) => probe.kind === 'ct-created');
+  const upid = steps.find(({ name }) => name === create?.name)?.upid;
   return { request, ...(upid === undefined ? {} : { upid }) };
 }

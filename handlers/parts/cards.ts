@@ -41,8 +41,5 @@ export function intentText(plan: Plan, key: string): string {
   return value === undefined || value === null ? '' : String(value);
 }
 
-/** Of a change that leaves a guest running or not, by what the plan says of its `State`. */
-export function staysAsItIs({ observations }: Plan): string {
-  const state = observations.find(({ label }) => label === 'State')?.value;
-  return state === 'stopped' || state === 'paused' ? `It stays ${state}.` : 'It goes on running.';
-}
+/** Of a change that leaves a guest as it finds it, running or not. */
+export const STAYS_AS_IT_IS = 'It is not stopped or started for this.';

@@ -7,7 +7,11 @@ import { attempt } from './guests.ts';
  * Rights of our token that a plan looks at beforehand. Throws no-privilege where it lacks one; resolves undefined when it
  * has it, and the reason when that cannot be read.
  */
-type May = (context: PlanContext, guest: Pick<Guest, 'vmid' | 'pool'>, what: string) => Promise<string | undefined>;
+type May = (
+  context: Pick<PlanContext, 'everything'>,
+  guest: Pick<Guest, 'vmid' | 'pool'>,
+  what: string,
+) => Promise<string | undefined>;
 
 /** Proxmox VE 9 wants VM.Replicate on the guest, 8 wants Datastore.Allocate on exactly /storage. */
 export const mayReplicate: May = async (context, { vmid, pool }, what) => {
@@ -37,7 +41,7 @@ export const mayRollBack: May = async (context, { vmid, pool }, what) => {
 };
 
 async function mustHold(
-  { everything }: PlanContext,
+  { everything }: Pick<PlanContext, 'everything'>,
   privilege: string,
   path: string,
   pool: string | undefined,

@@ -1,9 +1,9 @@
-import { defineCommand } from '../../src/core/command.ts';
+import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { scheduleText } from '../../src/core/pve/calendar-event.ts';
-import { intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { previewCard, resultCard } from '../parts/cards.ts';
 import { guest, optional, schedule, target } from '../parts/options.ts';
 import { replicate } from '../parts/privileges.ts';
-import { replicationPlan } from './parts/add-plan.ts';
+import { type AddIntent, replicationPlan } from './parts/add-plan.ts';
 
 export const replicationAdd = defineCommand({
   name: 'replication add',
@@ -19,14 +19,14 @@ export const replicationAdd = defineCommand({
   privileges: replicate,
   risk: 'routine',
   version: 1,
-  plan: (wanted, context) => replicationPlan(wanted, context),
+  plan: (wanted, context: PlanContext<AddIntent>) => replicationPlan(wanted, context),
   preview: (plan) =>
     previewCard(plan, [
-      `Copies it to ${intentText(plan, 'target')} ${scheduleText(intentText(plan, 'schedule'))} (job ${intentText(plan, 'job')}).`,
+      `Copies it to ${plan.intent.target} ${scheduleText(plan.intent.schedule)} (job ${plan.intent.job}).`,
       'The first run copies everything, later ones only the changes.',
     ]),
   result: (plan, run) =>
-    resultCard(`Replication added: ${plan.target.id} ${plan.target.name} to ${intentText(plan, 'target')}`, run, [
-      `Job ${intentText(plan, 'job')} runs ${scheduleText(intentText(plan, 'schedule'))}. The first run copies everything.`,
+    resultCard(`Replication added: ${plan.target.id} ${plan.target.name} to ${plan.intent.target}`, run, [
+      `Job ${plan.intent.job} runs ${scheduleText(plan.intent.schedule)}. The first run copies everything.`,
     ]),
 });

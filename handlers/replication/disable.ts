@@ -1,11 +1,11 @@
-import { defineCommand } from '../../src/core/command.ts';
+import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { scheduleText } from '../../src/core/pve/calendar-event.ts';
 import { switchReplicationStep } from '../../src/core/pve/operations.ts';
-import { intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { previewCard, resultCard } from '../parts/cards.ts';
 import { job } from '../parts/options.ts';
 import { replicate } from '../parts/privileges.ts';
-import { findJob, jobPlan } from './parts/jobs.ts';
+import { findJob, type JobIntent, jobPlan } from './parts/jobs.ts';
 
 /**
  * Routine, and asks nothing that could be slow: once a failed node is back, replication deletes what only that node has
@@ -24,7 +24,7 @@ export const replicationDisable = defineCommand({
   privileges: replicate,
   risk: 'routine',
   version: 1,
-  async plan({ job }, context) {
+  async plan({ job }, context: PlanContext<JobIntent>) {
     const known = await findJob(job, context, 'disabled');
     if (known.job.disabled) {
       fail('conflict', {
@@ -41,13 +41,13 @@ export const replicationDisable = defineCommand({
   },
   preview: (plan) =>
     previewCard(plan, [
-      `${intentText(plan, 'target')} keeps its copy as it is now. New data is not copied until the job is enabled again.`,
+      `${plan.intent.target} keeps its copy as it is now. New data is not copied until the job is enabled again.`,
       MOVES,
     ]),
   result: (plan, run) =>
-    resultCard(`Replication job ${intentText(plan, 'job')} is disabled`, run, [
-      `${intentText(plan, 'target')} keeps its copy as it is now.`,
+    resultCard(`Replication job ${plan.intent.job} is disabled`, run, [
+      `${plan.intent.target} keeps its copy as it is now.`,
       MOVES,
-      `Next: once you have what you need from there, {root}replication enable job:${intentText(plan, 'job')}`,
+      `Next: once you have what you need from there, {root}replication enable job:${plan.intent.job}`,
     ]),
 });

@@ -1,6 +1,7 @@
 import { defineCommand } from '../../src/core/command.ts';
 import { count } from '../../src/core/text/format.ts';
 import { missingCopies } from './parts/missing.ts';
+import { usualTarget } from './parts/obstacle.ts';
 
 export const replicationMissing = defineCommand({
   name: 'replication missing',
@@ -10,12 +11,13 @@ export const replicationMissing = defineCommand({
   action: 'replication.missing',
   risk: 'read',
   everyCluster: true,
-  async answer(_options, { reader, clock, defaults, root }) {
-    const found = await missingCopies(reader, clock.now() / 1000);
+  async answer(_options, context) {
+    const { reader, defaults, root } = context;
+    const found = await missingCopies(context);
     if (found.length === 0)
       return { title: `Every guest can start on another node with current data: cluster ${reader.name}`, tone: 'good' };
     const first = found.find(({ canAdd }) => canAdd);
-    const target = defaults.ct.replicateTo.find((node) => node !== first?.guest.node) ?? '…';
+    const target = (first && usualTarget(defaults, first.guest.node)) ?? '…';
     return {
       title: `${count(found.length, 'guest')} without a current copy on another node: cluster ${reader.name}`,
       tone: 'warning',
@@ -27,6 +29,7 @@ export const replicationMissing = defineCommand({
         columns: ['Guest', 'Copy', 'Node', 'HA'],
         rows: found.map(({ guest, isHa, says }) => [`${guest.vmid} ${guest.name}`, says, guest.node, isHa ? 'HA' : '']),
       },
+      footer: 'Only the replication of Proxmox counts here: copies by syncoid or zfs send are not seen',
     };
   },
 });

@@ -1,12 +1,11 @@
-import { defineCommand } from '../../src/core/command.ts';
+import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { addReplicationStep, deleteReplicaStep } from '../../src/core/pve/operations.ts';
-import { intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { previewCard, resultCard } from '../parts/cards.ts';
 import { job } from '../parts/options.ts';
 import { replicate } from '../parts/privileges.ts';
-import { noSecondCopy } from '../parts/second-copy.ts';
-import { isNotAllThereIs, lostChanges, withoutReplica } from './parts/delete-copy.ts';
-import { ageOf, findJob, jobPlan, stateOf } from './parts/jobs.ts';
+import { isNotAllThereIs, withoutReplica } from './parts/delete-copy.ts';
+import { ageOf, findJob, type JobIntent, jobPlan, stateOf } from './parts/jobs.ts';
 
 export const replicationRenew = defineCommand({
   name: 'replication renew',
@@ -18,7 +17,7 @@ export const replicationRenew = defineCommand({
   privileges: replicate,
   risk: 'disruptive',
   version: 1,
-  async plan({ job }, context) {
+  async plan({ job }, context: PlanContext<JobIntent>) {
     const known = await findJob(job, context, 'renewed');
     const { id, target, schedule, rate } = known.job;
     const what = `Replication job ${id} was not renewed`;
@@ -26,11 +25,10 @@ export const replicationRenew = defineCommand({
     const wait = `wait until ${target} is back, then ask again`;
     const node = (await context.everything.nodes()).find(({ name }) => name === target);
     if (!node?.online) fail('unavailable', { what, why: `Its copy is on ${target}, which is unreachable`, next: wait });
-    const single = await noSecondCopy(known.guest, target, context, what);
     const state = await stateOf(known.job, known.guest, context);
-    const made = jobPlan('Renew', { ...known, guards: [...known.guards, single] }, context, {
+    const made = jobPlan('Renew', known, context, {
       step: deleteReplicaStep(known.job, wait),
-      risks: [...lostChanges(known, state), ...(await withoutReplica(known, context))],
+      risks: await withoutReplica(known, context),
       observations: [
         { label: 'Last copy', value: ageOf(state, context) },
         ...(state?.error ? [{ label: 'It fails', value: state.error }] : []),
@@ -41,10 +39,10 @@ export const replicationRenew = defineCommand({
   },
   preview: (plan) =>
     previewCard(plan, [
-      `Deletes the copy on ${intentText(plan, 'target')}, then copies everything. Until that has ended there is no copy.`,
+      `Deletes the copy on ${plan.intent.target}, then copies everything. Until that has ended there is no copy.`,
     ]),
   result: (plan, run) =>
-    resultCard(`Replication renewed: ${plan.target.name} to ${intentText(plan, 'target')}`, run, [
+    resultCard(`Replication renewed: ${plan.target.name} to ${plan.intent.target}`, run, [
       'It begins within a minute and copies everything. See how it ends: {root}replication list',
     ]),
 });

@@ -1,13 +1,11 @@
-import { defineCommand } from '../../src/core/command.ts';
+import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { runReplicationStep } from '../../src/core/pve/operations.ts';
 import { count, span } from '../../src/core/text/format.ts';
-import { intentText, previewCard, resultCard } from '../parts/cards.ts';
-import { reachable } from '../parts/checks.ts';
+import { previewCard, resultCard } from '../parts/cards.ts';
 import { job } from '../parts/options.ts';
 import { replicate } from '../parts/privileges.ts';
-import { noSecondCopy } from '../parts/second-copy.ts';
-import { ageOf, findJob, jobPlan, overwrites, stateOf } from './parts/jobs.ts';
+import { ageOf, findJob, type JobIntent, jobPlan, stateOf } from './parts/jobs.ts';
 
 /** The scheduler looks once a minute; a copy may take as long as it takes, but somebody waits for this one. */
 const SCHEDULER = 90;
@@ -24,7 +22,7 @@ export const replicationRun = defineCommand({
   privileges: replicate,
   risk: 'routine',
   version: 1,
-  async plan({ job }, context) {
+  async plan({ job }, context: PlanContext<JobIntent>) {
     const known = await findJob(job, context, 'run');
     const { guest } = known;
     const what = `Replication job ${known.job.id} was not run`;
@@ -39,11 +37,6 @@ export const replicationRun = defineCommand({
     if (!target?.online) {
       fail('unavailable', { what, why: `Its target ${known.job.target} is offline`, next: 'wait until it is back' });
     }
-    const guards = [
-      ...known.guards,
-      await reachable(guest, context, what),
-      await noSecondCopy(guest, known.job.target, context, what),
-    ];
     const state = await stateOf(known.job, guest, context);
     if (state?.running) {
       fail('conflict', {
@@ -59,18 +52,9 @@ export const replicationRun = defineCommand({
         next: `${context.root}replication renew job:${known.job.id} deletes that copy and copies everything`,
       });
     const seconds = Math.min(LONGEST, SCHEDULER + Math.max(120, Math.ceil(5 * (state?.duration ?? 0))));
-    return jobPlan('Run', { ...known, guards }, context, {
+    return jobPlan('Run', known, context, {
       step: runReplicationStep(known.job.id, guest.node, known.job.target, seconds),
-      // After a failover the first run from here deletes what only the old node has (Proxmox VE 9.1).
-      risks:
-        state && state.lastSync > 0
-          ? []
-          : [
-              {
-                code: 'overwrites-target',
-                says: overwrites(guest.node, known.job.target),
-              },
-            ],
+      risks: [],
       observations: [
         { label: 'Last copy', value: ageOf(state, context) },
         ...(state?.duration ? [{ label: 'Took', value: span(state.duration) }] : []),
@@ -80,11 +64,10 @@ export const replicationRun = defineCommand({
       ],
     });
   },
-  preview: (plan) =>
-    previewCard(plan, [`Starts within a minute. ${intentText(plan, 'target')} then has the current data.`]),
+  preview: (plan) => previewCard(plan, [`Starts within a minute. ${plan.intent.target} then has the current data.`]),
   result: (plan, run) =>
-    resultCard(`Replication job ${intentText(plan, 'job')} has run`, run, [
-      `${intentText(plan, 'target')} now has the data from after this request.`,
+    resultCard(`Replication job ${plan.intent.job} has run`, run, [
+      `${plan.intent.target} now has the data from after this request.`,
     ]),
 });
 

@@ -1,10 +1,10 @@
 import { type Answered, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { count } from '../../src/core/text/format.ts';
 import { addressLines } from './parts/address-lines.ts';
-import type { Checked } from './parts/breaches.ts';
+import { type Checked, canFix } from './parts/breaches.ts';
 import { isBroken, offersFor, tableOf } from './parts/cards.ts';
 import { loginLines } from './parts/login-lines.ts';
-import { type Look, lookAtGuests } from './parts/look.ts';
+import { type Look, lookForFixes } from './parts/look.ts';
 import { lookAtNodes, type NodeLook } from './parts/nodes.ts';
 import { adviceOf, advised } from './parts/systems.ts';
 
@@ -19,7 +19,7 @@ export const rulesCheck = defineCommand({
   async answer(_options, context) {
     // Who can log in where is not for everybody who sees the cluster.
     const seesLogins = context.may('ssh.who');
-    const [look, nodes] = await Promise.all([lookAtGuests(context), seesLogins ? lookAtNodes(context) : NOTHING]);
+    const [look, nodes] = await Promise.all([lookForFixes(context), seesLogins ? lookAtNodes(context) : NOTHING]);
     return cardOf(look, nodes, await addressLines(look, context), context);
   },
 });
@@ -33,9 +33,10 @@ function cardOf(look: Look, nodes: NodeLook, addresses: readonly string[], conte
   const { checked, gaps } = look;
   const broken = checked.filter(isBroken);
   const open = nodes.checked.filter(({ breaches }) => breaches.length > 0);
-  const fixable = broken.find(({ breaches }) => breaches.some((breach) => breach.fixable));
+  const fixable = broken.find(({ breaches }) => breaches.some(canFix));
   const offers = mayRun('rules fix') ? offersFor(broken) : [];
   const details = [
+    ...obstaclesIn(broken),
     ...exceptionsIn(checked),
     ...advice.details,
     ...(nodes.blind ? ['Logins to the nodes are not checked: the bot has no SSH access to them.'] : []),
@@ -81,6 +82,16 @@ function titleOf([guests, allGuests]: Share, [nodes, allNodes]: Share, systems: 
   if (systems > 0) return `House rules followed, ${count(systems, 'system')} to improve: cluster ${cluster}`;
   const all = [count(allGuests, 'guest'), ...(allNodes > 0 ? [count(allNodes, 'node')] : [])].join(' and ');
   return `${all} checked, all as the house rules say: cluster ${cluster}`;
+}
+
+function obstaclesIn(broken: readonly Checked[]): readonly string[] {
+  const all = broken.flatMap(({ guest, breaches }) =>
+    breaches.flatMap(({ rule, obstacle }) => (obstacle === undefined ? [] : [{ vmid: guest.vmid, rule, obstacle }])),
+  );
+  return [...Map.groupBy(all, ({ obstacle }) => obstacle)].map(([obstacle, same]) => {
+    const whose = same.length > 5 ? count(same.length, 'guest') : same.map(({ vmid }) => vmid).join(', ');
+    return `The bot cannot fix ${same[0]!.rule} of ${whose}. ${obstacle}`;
+  });
 }
 
 const exceptionsIn = (checked: readonly Checked[]): readonly string[] =>

@@ -1,8 +1,8 @@
-import { defineCommand } from '../../src/core/command.ts';
-import { intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { defineCommand, type PlanContext } from '../../src/core/command.ts';
+import { previewCard, resultCard } from '../parts/cards.ts';
 import { guest } from '../parts/options.ts';
 import { onGuests } from '../parts/privileges.ts';
-import { exceptionPlan } from './parts/exception-plan.ts';
+import { type ExceptionIntent, exceptionPlan } from './parts/exception-plan.ts';
 import { rule } from './parts/rule-option.ts';
 
 export const rulesEnforce = defineCommand({
@@ -15,12 +15,10 @@ export const rulesEnforce = defineCommand({
   privileges: [onGuests('VM.Config.Options')],
   risk: 'routine',
   version: 1,
-  plan: (wanted, context) => exceptionPlan(wanted, undefined, context),
+  plan: (wanted, context: PlanContext<ExceptionIntent>) => exceptionPlan(wanted, undefined, context),
   preview: (plan) => previewCard(plan, ['The guest itself is not changed: its tag and the reason in its notes go.']),
   result: (plan, run) =>
-    resultCard(
-      `Exception ended: house rule ${intentText(plan, 'rule')} holds for ${plan.target.id} ${plan.target.name}`,
-      run,
-      [`Next, to follow it: {root}rules fix vmid:${plan.target.id}`],
-    ),
+    resultCard(`Exception ended: house rule ${plan.intent.rule} holds for ${plan.target.id} ${plan.target.name}`, run, [
+      `Next, to follow it: {root}rules fix vmid:${plan.target.id}`,
+    ]),
 });

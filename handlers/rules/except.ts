@@ -1,9 +1,9 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { dateTime } from '../../src/core/text/format.ts';
-import { intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { previewCard, resultCard } from '../parts/cards.ts';
 import { expires, guest, optional, reason } from '../parts/options.ts';
 import { onGuests } from '../parts/privileges.ts';
-import { exceptionPlan } from './parts/exception-plan.ts';
+import { type ExceptionIntent, exceptionPlan } from './parts/exception-plan.ts';
 import { rule } from './parts/rule-option.ts';
 
 export const rulesExcept = defineCommand({
@@ -21,31 +21,34 @@ export const rulesExcept = defineCommand({
   privileges: [onGuests('VM.Config.Options')],
   risk: 'routine',
   version: 1,
-  plan: (wanted, context) => {
+  plan: (wanted, context: PlanContext<ExceptionIntent>) => {
     const until = lastDay(wanted.expires, context);
     const why = wanted.reason.replaceAll(/\s+/g, ' ').trim();
     return exceptionPlan(wanted, { reason: why, ...(until === undefined ? {} : { until }) }, context);
   },
   preview: (plan) =>
     previewCard(plan, [
-      `${end(intentText(plan, 'until'))} {root}rules check no longer reports it. The guest itself is not changed.`,
-      `Its notes then say why: ${intentText(plan, 'reason')}`,
+      `${end(plan.intent.until)} {root}rules check no longer reports it. The guest itself is not changed.`,
+      `Its notes then say why: ${plan.intent.reason}`,
     ]),
   result: (plan, run) =>
     resultCard(
-      `Exception set: ${plan.target.id} ${plan.target.name} may differ from house rule ${intentText(plan, 'rule')}`,
+      `Exception set: ${plan.target.id} ${plan.target.name} may differ from house rule ${plan.intent.rule}`,
       run,
       [
-        `${end(intentText(plan, 'until'))} To end it sooner: {root}rules enforce vmid:${plan.target.id} rule:${intentText(plan, 'rule')}`,
+        `${end(plan.intent.until)} To end it sooner: {root}rules enforce vmid:${plan.target.id} rule:${plan.intent.rule}`,
       ],
     ),
 });
 
-const end = (until: string): string => (until === '' ? 'It has no end.' : `It ends after ${until}.`);
+const end = (until: string | null): string => (until === null ? 'It has no end.' : `It ends after ${until}.`);
 
 /** Planned again past midnight, it is still the day that people approved. */
-function lastDay(seconds: number | undefined, { clock, previous, zone }: PlanContext): string | undefined {
-  const approved = previous?.intent['until'];
-  if (typeof approved === 'string') return approved;
+function lastDay(
+  seconds: number | undefined,
+  { clock, previous, zone }: PlanContext<ExceptionIntent>,
+): string | undefined {
+  const approved = previous?.intent.until;
+  if (approved) return approved;
   return seconds === undefined ? undefined : dateTime(clock.now() + seconds * 1000, zone).slice(0, 10);
 }

@@ -1,11 +1,11 @@
 import type { Card } from '../../src/core/card.ts';
-import { defineCommand } from '../../src/core/command.ts';
+import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import type { Plan } from '../../src/core/plan.ts';
 import { count } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
 import { guest, oneOf, optional } from '../parts/options.ts';
 import { onGuests, replicate } from '../parts/privileges.ts';
-import { fixPlan } from './parts/fix-plan.ts';
+import { type FixIntent, fixPlan } from './parts/fix-plan.ts';
 
 const rule = oneOf(['onboot', 'protection', 'swap', 'replication', 'backup'], {
   summary: 'Only this rule; without a guest for all guests that break it',
@@ -25,7 +25,7 @@ export const rulesFix = defineCommand({
   privileges: [onGuests('VM.Config.Options', 'VM.Config.Memory'), ...replicate],
   risk: 'routine',
   version: 1,
-  plan: (wanted, context) => fixPlan(wanted, context),
+  plan: (wanted, context: PlanContext<FixIntent>) => fixPlan(wanted, context),
   preview: (plan) => ({
     ...previewCard(plan, ['Every guest goes on as it is: none is stopped or restarted.']),
     ...changesTable(plan),
@@ -36,14 +36,11 @@ export const rulesFix = defineCommand({
   }),
 });
 
-const rowsOf = ({ intent }: Plan): readonly (readonly string[])[] =>
-  intent['changes'] as readonly (readonly string[])[];
-
-function namesIn(plan: Plan): string {
-  const names = [...new Set(rowsOf(plan).map(([guest]) => guest))];
+function namesIn(plan: Plan<FixIntent>): string {
+  const names = [...new Set(plan.intent.changes.map(([guest]) => guest))];
   return names.length > 3 ? count(names.length, 'guest') : names.join(', ');
 }
 
-const changesTable = (plan: Plan): Pick<Card, 'table'> => ({
-  table: { columns: ['Guest', 'Changes to'], rows: rowsOf(plan) },
+const changesTable = (plan: Plan<FixIntent>): Pick<Card, 'table'> => ({
+  table: { columns: ['Guest', 'Changes to'], rows: plan.intent.changes },
 });

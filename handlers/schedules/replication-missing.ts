@@ -5,6 +5,7 @@ import { guestLabel } from '../../src/core/pve/operations.ts';
 import { defineSchedule, type Notice, type Offer, type ScheduleContext } from '../../src/core/schedule.ts';
 import { count } from '../../src/core/text/format.ts';
 import { missingCopies, type NoCopy } from '../replication/parts/missing.ts';
+import { usualTarget } from '../replication/parts/obstacle.ts';
 
 export const replicationMissingWeekly = defineSchedule({
   name: 'replication-missing',
@@ -57,7 +58,7 @@ async function look(context: ScheduleContext): Promise<void> {
   const only = isListOld || isDue ? undefined : watched;
   if (only?.size === 0) return context.remember({ ...memory, ha });
   // Where there is one node, nobody can have a copy elsewhere.
-  const found = (await reader.nodes()).length < 2 ? [] : await missingCopies(reader, clock.now() / 1000, only);
+  const found = (await reader.nodes()).length < 2 ? [] : await missingCopies(context, only);
   const open = await underHa(found, memory, context);
   const unread = found.filter(({ state }) => state === 'unknown').map(({ guest }) => guest.vmid);
   const seen = ha.filter((vmid) => memory.ha.includes(vmid) || !unread.includes(vmid));
@@ -89,11 +90,14 @@ async function underHa(found: readonly NoCopy[], memory: Memory, context: Schedu
   return open;
 }
 
-function haNotice({ guest, canAdd, says }: NoCopy, context: ScheduleContext): Omit<Notice, 'key'> {
+function haNotice({ guest, canAdd, isByChoice, says }: NoCopy, context: ScheduleContext): Omit<Notice, 'key'> {
   const { root } = context;
+  const remedy = isByChoice
+    ? 'move its disks to ZFS or a shared storage'
+    : 'remove what keeps it from being replicated';
   const next = canAdd
     ? 'replicate it to another node.'
-    : `move its disks to ZFS or a shared storage, or take it out of HA: ${root}ha remove vmid:${guest.vmid}`;
+    : `${remedy}, or take it out of HA: ${root}ha remove vmid:${guest.vmid}`;
   return {
     card: {
       title: `HA without a copy: ${guestLabel(guest)} is only on ${guest.node}`,
@@ -116,7 +120,7 @@ async function post(
   isPosted = false,
 ): Promise<Memory['list']> {
   const { cluster, root } = context;
-  const listed = found.filter(({ canAdd, isHa, state }) => canAdd || isHa || state === 'old');
+  const listed = found.filter(({ isByChoice, isHa, state }) => isHa || (state !== 'unknown' && !isByChoice));
   const addable = listed.filter(({ canAdd }) => canAdd).map(({ guest }) => guest);
   if (listed.length === 0) {
     const title = `Resolved: every guest that can be replicated has a copy on another node: cluster ${cluster}`;
@@ -147,5 +151,5 @@ const offerFor = ({ node, vmid }: NoCopy['guest'], { defaults }: ScheduleContext
   label: `Replicate ${vmid}`,
   style: 'primary',
   command: 'replication add',
-  options: { vmid: String(vmid), target: defaults.ct.replicateTo.find((name) => name !== node) ?? '' },
+  options: { vmid: String(vmid), target: usualTarget(defaults, node) ?? '' },
 });

@@ -4,7 +4,7 @@ import { giveWay } from '../../src/core/give-way.ts';
 import { defineSchedule, type Offer, type ScheduleContext } from '../../src/core/schedule.ts';
 import { count } from '../../src/core/text/format.ts';
 import { openText } from '../rules/parts/cards.ts';
-import { lookAtGuests } from '../rules/parts/look.ts';
+import { lookAtGuests, lookForFixes } from '../rules/parts/look.ts';
 import { lookAtNodes } from '../rules/parts/nodes.ts';
 
 export const rulesNew = defineSchedule({
@@ -67,7 +67,7 @@ async function run(context: ScheduleContext): Promise<void> {
   const messages = [...told];
   if (fresh.length > 0) {
     const key = `rules-new/${now}`;
-    await tell({ whole: true, key, ...notice(fresh, context) });
+    await tell({ whole: true, key, ...notice(await withoutRefused(fresh, context), context) });
     messages.push({ key, breaches: fresh.flatMap(idsOf) });
   }
   const over = messages.filter(({ breaches }) => !breaches.some(stands));
@@ -130,6 +130,22 @@ async function look(
   const isSure = (id: string, replication = false) =>
     asked.has(id) ? !(replication && unread.has(id)) : /^\d+$/.test(id) && !there.has(id);
   return { subjects, isSure };
+}
+
+/** Whether a fix would be refused is read only when there is something to post. */
+async function withoutRefused(fresh: readonly Subject[], context: ScheduleContext): Promise<readonly Subject[]> {
+  const ids = new Set(fresh.map(({ id }) => id));
+  const guests = (await context.reader.guests()).filter(({ vmid }) => ids.has(String(vmid)));
+  const { checked } = await lookForFixes(context, guests);
+  const refused = new Set(
+    checked.flatMap(({ guest, breaches }) =>
+      breaches.flatMap(({ rule, obstacle }) => (obstacle === undefined ? [] : `${guest.vmid} ${rule}`)),
+    ),
+  );
+  return fresh.map((one) => ({
+    ...one,
+    breaches: one.breaches.map((each) => (refused.has(`${one.id} ${each.rule}`) ? { ...each, fixable: false } : each)),
+  }));
 }
 
 function notice(fresh: readonly Subject[], { cluster, root }: ScheduleContext) {

@@ -1,7 +1,7 @@
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
 import { dateTime } from '../../src/core/text/format.ts';
 import { isBroken, offersFor, openText, tableOf } from '../rules/parts/cards.ts';
-import { lookAtGuests } from '../rules/parts/look.ts';
+import { lookForFixes } from '../rules/parts/look.ts';
 import { lookAtNodes } from '../rules/parts/nodes.ts';
 import { adviceCounts, advised } from '../rules/parts/systems.ts';
 
@@ -16,7 +16,7 @@ export const rulesWeekly = defineSchedule({
 /** Where nothing is wrong there is nothing to read. */
 async function run(context: ScheduleContext): Promise<void> {
   const { clock, cluster, root, tell, zone } = context;
-  const [guests, nodes] = await Promise.all([lookAtGuests(context), lookAtNodes(context)]);
+  const [guests, nodes] = await Promise.all([lookForFixes(context), lookAtNodes(context)]);
   const broken = guests.checked.filter(isBroken);
   const open = nodes.checked.filter(({ breaches }) => breaches.length > 0);
   const systems = advised(context.systems);

@@ -2,7 +2,8 @@ import type { GuestDetail } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { createSnapshotStep, guestLabel } from '../../src/core/pve/operations.ts';
-import { guestTarget, intentText, previewCard, resultCard, staysAsItIs } from '../parts/cards.ts';
+import { notBackedUp } from '../parts/backups.ts';
+import { guestTarget, previewCard, resultCard, STAYS_AS_IT_IS } from '../parts/cards.ts';
 import { notReserved, reachable } from '../parts/checks.ts';
 import { description, guest, newSnapshot, optional } from '../parts/options.ts';
 import { makeSnapshots } from '../parts/privileges.ts';
@@ -15,6 +16,15 @@ interface Wanted {
   readonly description?: string;
 }
 
+type CreateIntent = {
+  readonly guest: string;
+  readonly node: string;
+  readonly snapshot: string;
+  readonly description: string;
+  /** `103-0 to ovh3`; empty where it is not replicated. */
+  readonly copies: string;
+};
+
 export const snapshotCreate = defineCommand({
   name: 'snapshot create',
   summary: 'Save the disks of a guest as they are now, to be able to go back',
@@ -26,30 +36,31 @@ export const snapshotCreate = defineCommand({
   privileges: makeSnapshots,
   risk: 'routine',
   version: 1,
-  plan: (wanted, context) => plan(wanted, context),
+  plan,
   preview: (plan) =>
     previewCard(plan, [
-      `Saves disks and configuration, not memory. ${staysAsItIs(plan)}`,
+      `Saves disks and configuration, not memory. ${STAYS_AS_IT_IS}`,
       'A snapshot is no backup: it is on the same disks.',
-      ...(plan.intent['copies'] ? [`It is replicated too: ${intentText(plan, 'copies')}.`] : []),
+      ...(plan.intent.copies ? [`It is replicated too: ${plan.intent.copies}.`] : []),
     ]),
   result: (plan, run) =>
-    resultCard(`Snapshot created: ${intentText(plan, 'snapshot')} of ${intentText(plan, 'guest')}`, run, [
+    resultCard(`Snapshot created: ${plan.intent.snapshot} of ${plan.intent.guest}`, run, [
       'It uses more and more space until it is deleted.',
     ]),
 });
 
-async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
+async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<CreateIntent>> {
   const { reader } = context;
   const { snapshot: name } = wanted;
   const found = await reader.findGuest(wanted.vmid);
   const label = guestLabel(found);
   const what = `Snapshot ${name} of ${label} was not created`;
   await reachable(found, context, what);
-  const [detail, list, able] = await Promise.all([
+  const [detail, list, able, copies] = await Promise.all([
     reader.guestDetail(found),
     reader.snapshots(found),
     reader.canSnapshot(found),
+    copiesOf(found, context),
   ]);
   const twin = list.all.find((each) => each.name === name);
   if (twin) {
@@ -62,7 +73,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
   const reserve = `snapshot/${reader.name}/${found.vmid}/${name}`;
   notReserved(context, reserve, `the snapshot name ${name}`, what, 'choose another name');
   if (!able) refuseUnable(detail, what);
-  const [ground, copies] = [await groundOf(detail, context), await copiesOf(found, context)];
+  const ground = await groundOf(detail, context);
   return {
     refusal: what,
     target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
@@ -94,15 +105,23 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
 }
 
 /** Bind mounts and disks on directories are the usual reasons; which one it is Proxmox does not say. */
-function refuseUnable(detail: GuestDetail, what: string): never {
-  const binds = detail.volumes.filter((volume) => volume.storage === undefined && volume.volid.startsWith('/'));
-  const disks = detail.volumes.map((volume) => `${volume.key} ${volume.volid}`).join(', ');
+function refuseUnable({ vmid, node, volumes }: GuestDetail, what: string): never {
+  const backup = `{root}backup run vmid:${vmid}`;
+  const binds = volumes.filter(({ storage, volid }) => storage === undefined && volid.startsWith('/'));
+  if (binds.length > 0) {
+    const mounts = binds.map(({ key, volid }) => `${key} (${volid})`).join(', ');
+    return fail('conflict', {
+      what,
+      why: `${mounts} ${binds.length === 1 ? 'is a bind or device mount' : 'are bind or device mounts'}, and Proxmox snapshots all disks or none. A backup leaves such mounts out too`,
+      next: `for its own disks: ${backup}. Save the mounted data on ${node} itself, with zfs snapshot if it is on ZFS`,
+    });
+  }
+  const disks = volumes.map(({ key, volid }) => `${key} ${volid}`).join(', ');
+  const leftOut = notBackedUp(volumes);
+  const without = leftOut.length > 0 ? `, which leaves out ${leftOut.join(', ')}` : '';
   return fail('conflict', {
     what,
-    why:
-      binds.length > 0
-        ? `${binds.map((volume) => volume.key).join(', ')} is a bind or device mount, and Proxmox snapshots all disks or none`
-        : `One of its disks is on a storage without snapshots (${disks}), and Proxmox snapshots all disks or none`,
-    next: `make a backup instead: {root}backup run vmid:${detail.vmid}; or move that disk to ZFS, Ceph or LVM-thin`,
+    why: `One of its disks is on a storage without snapshots (${disks}), and Proxmox snapshots all disks or none`,
+    next: `make a backup instead${without}: ${backup}; or move that disk to ZFS, Ceph or LVM-thin`,
   });
 }

@@ -2,7 +2,7 @@ import type { Snapshot } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import type { Risk } from '../../src/core/plan.ts';
 import { deleteSnapshotStep, guestLabel } from '../../src/core/pve/operations.ts';
-import { guestTarget, intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
 import { guest, snapshot } from '../parts/options.ts';
 import { makeSnapshots } from '../parts/privileges.ts';
@@ -10,6 +10,8 @@ import { prodTag } from '../parts/risks.ts';
 import { ageOf, busyText, type Copy, copiesOf, findSnapshot, madeBy, overview, remark } from '../parts/snapshots.ts';
 import { notNeeded } from './parts/replication-base.ts';
 import { onNode } from './parts/zfs.ts';
+
+type DeleteIntent = { readonly guest: string; readonly node: string; readonly snapshot: string; readonly at: number };
 
 export const snapshotDelete = defineCommand({
   name: 'snapshot delete',
@@ -22,14 +24,13 @@ export const snapshotDelete = defineCommand({
   privileges: makeSnapshots,
   risk: 'disruptive',
   version: 1,
-  plan: ({ vmid, snapshot }, context) => plan(vmid, snapshot, context),
+  plan: ({ vmid, snapshot }, context: PlanContext<DeleteIntent>) => plan(vmid, snapshot, context),
   preview: (plan) =>
     previewCard(plan, ['The guest does not change. Nothing can be restored from this snapshot any more.']),
-  result: (plan, run) =>
-    resultCard(`Snapshot deleted: ${intentText(plan, 'snapshot')} of ${intentText(plan, 'guest')}`, run),
+  result: (plan, run) => resultCard(`Snapshot deleted: ${plan.intent.snapshot} of ${plan.intent.guest}`, run),
 });
 
-async function plan(wanted: string, name: string, context: PlanContext): Promise<PlanBody> {
+async function plan(wanted: string, name: string, context: PlanContext): Promise<PlanBody<DeleteIntent>> {
   const { reader } = context;
   const found = await reader.findGuest(wanted);
   const label = guestLabel(found);

@@ -16,9 +16,12 @@ import {
   type GuestWork,
   itemsOf,
   nameReserve,
+  type ScheduledIntent,
   type SnapshotWork,
   snapshotWork,
 } from './parts/scheduled.ts';
+
+type RetentionIntent = ScheduledIntent & { readonly table: readonly (readonly string[])[] };
 
 const spared = option<readonly SnapshotClass[]>({
   summary: 'Delete none of these kinds: hourly, daily, weekly, monthly, with commas between them',
@@ -46,7 +49,7 @@ export const snapshotKeep = defineCommand({
   privileges: makeSnapshots,
   risk: 'routine',
   version: 1,
-  plan: ({ vmid, keep }, context) => plan(vmid, keep, context),
+  plan: ({ vmid, keep }, context: PlanContext<RetentionIntent>) => plan(vmid, keep, context),
   preview: (plan) => preview(plan),
   result: (plan, run) => result(plan, run),
 });
@@ -56,8 +59,8 @@ const WHAT = 'No scheduled snapshot was created or deleted';
 async function plan(
   wanted: string | undefined,
   keep: readonly SnapshotClass[] | undefined,
-  context: PlanContext,
-): Promise<PlanBody> {
+  context: PlanContext<RetentionIntent>,
+): Promise<PlanBody<RetentionIntent>> {
   const { reader, defaults, root } = context;
   if (defaults.snapshots.length === 0) {
     fail('not-found', {
@@ -159,18 +162,18 @@ function shortened(left: SnapshotWork['left']): string {
   return lines.length > 6 ? [...lines.slice(0, 6), `and ${lines.length - 6} more`].join('\n') : lines.join('\n');
 }
 
-function preview(plan: Plan): Card {
+function preview(plan: Plan<RetentionIntent>): Card {
   return {
     ...previewCard(plan, ['Deletes only scheduled snapshots. If one fails, the others are done all the same.']),
-    table: { columns: ['Guest', 'Create', 'Delete'], rows: plan.intent['table'] as readonly (readonly string[])[] },
+    table: { columns: ['Guest', 'Create', 'Delete'], rows: plan.intent.table },
   };
 }
 
-function result(plan: Plan, run: RunRecord): Card {
-  const created = plan.steps.filter(({ name }) => name.startsWith('make-')).length;
+function result(plan: Plan<RetentionIntent>, run: RunRecord): Card {
+  const created = plan.steps.filter(({ probe }) => probe.kind === 'snapshot-exists').length;
   return {
     ...resultCard(`Scheduled snapshots: ${created} created, ${plan.steps.length - created} deleted`, run),
-    table: { columns: ['Guest', 'Created', 'Deleted'], rows: plan.intent['table'] as readonly (readonly string[])[] },
+    table: { columns: ['Guest', 'Created', 'Deleted'], rows: plan.intent.table },
     ...(plan.observations.length > 0 ? { facts: plan.observations } : {}),
   };
 }

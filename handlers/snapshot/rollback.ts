@@ -6,7 +6,7 @@ import type { Guard, Plan, Risk } from '../../src/core/plan.ts';
 import { deleteSnapshotStep, guestLabel, rollbackStep, startStep } from '../../src/core/pve/operations.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { count, span } from '../../src/core/text/format.ts';
-import { guestTarget, intentText, previewCard, resultCard } from '../parts/cards.ts';
+import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
 import { attempt, backupText, describe } from '../parts/guests.ts';
 import { guest, optional, snapshot, yesNo } from '../parts/options.ts';
@@ -33,6 +33,14 @@ interface Wanted {
   readonly start?: boolean;
 }
 
+type RollbackIntent = {
+  readonly guest: string;
+  readonly node: string;
+  readonly snapshot: string;
+  readonly at: number;
+  readonly afterwards: Afterwards;
+};
+
 export const snapshotRollback = defineCommand({
   name: 'snapshot rollback',
   summary: 'Put a guest back to a snapshot; everything written since then is lost',
@@ -56,12 +64,12 @@ export const snapshotRollback = defineCommand({
   privileges: [{ ...onGuests('VM.Snapshot.Rollback'), onRequest: true }],
   risk: 'destructive',
   version: 1,
-  plan: (wanted, context) => plan(wanted, context),
-  preview: (plan) => preview(plan),
-  result: (plan, run) => result(plan, run),
+  plan,
+  preview,
+  result,
 });
 
-async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
+async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<RollbackIntent>> {
   const { reader } = context;
   const found = await reader.findGuest(wanted.vmid);
   const label = guestLabel(found);
@@ -96,7 +104,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody> {
       { label: 'State', value: `${found.status}${found.uptime ? ` for ${span(found.uptime)}` : ''}` },
       { label: 'Last successful backup', value: describe(backups, (all) => backupText(all, now)) },
       ...(busy ? [{ label: 'Replication', value: busy }] : []),
-      ...looked(node, known.snapshot, found),
+      ...looked(node, known.snapshot, found, newer),
       ...(newer.scheduled.length > SHOWN
         ? [{ label: 'Deleted first', value: newer.scheduled.map(({ name }) => name).join(', ') }]
         : []),
@@ -179,14 +187,18 @@ function notBlocked(node: OnNode, wanted: Snapshot, found: Guest, what: string):
   });
 }
 
-const LOOKED = 'Newer on the node';
-
 /** What was seen there, so that people know whether anybody looked. */
-function looked(node: OnNode, wanted: Snapshot, { node: name }: Guest): readonly Fact[] {
-  if (node.kind === 'failed') return [{ label: LOOKED, value: `unknown, ${name} did not answer: ${node.why}` }];
-  if (node.kind === 'none') return [];
-  const { lost } = newerThan(node.zfs, wanted.name);
-  return [{ label: LOOKED, value: lost.length > 0 ? `${namesOf(lost)}: deleted with it` : 'nothing' }];
+function looked(node: OnNode, wanted: Snapshot, { node: name }: Guest, { scheduled }: Newer): readonly Fact[] {
+  const label = 'Newer on the node';
+  if (node.kind === 'seen') {
+    const { lost } = newerThan(node.zfs, wanted.name);
+    return [{ label, value: lost.length > 0 ? `${namesOf(lost)}: deleted with it` : 'nothing' }];
+  }
+  const left = scheduled.length > 0 ? 'it fails, and only the scheduled ones are gone' : 'it fails and nothing changes';
+  return [
+    { label: 'If somebody made newer snapshots with zfs', value: left },
+    ...(node.kind === 'failed' ? [{ label, value: `unknown, ${name} did not answer: ${node.why}` }] : []),
+  ];
 }
 
 const SHOWN = 5;
@@ -271,26 +283,20 @@ function basesLost(
 const isLost = ({ zfs }: Extract<OnNode, { readonly kind: 'seen' }>, to: Snapshot, job: string): boolean =>
   newerThan(zfs, to.name).lost.some(({ name }) => name.startsWith(`__replicate_${job}_`));
 
-function preview(plan: Plan): Card {
-  const seen = plan.observations.some(({ label, value }) => label === LOOKED && !/^(?:unknown|not known)/.test(value));
-  const deletes = plan.steps.some(({ name }) => name.startsWith('delete-'));
-  const left = deletes ? 'it fails, and only the scheduled ones are gone' : 'it fails and nothing changes';
-  const after: Readonly<Record<string, string>> = {
+function preview(plan: Plan<RollbackIntent>): Card {
+  const after: Readonly<Record<Afterwards, string>> = {
     started: 'Puts its disks and configuration back, then starts it.',
     stopped: 'Puts its disks and configuration back, and leaves it stopped.',
     memory: 'Puts its disks, configuration and memory back. It runs on from that moment.',
   };
-  return previewCard(plan, [
-    after[intentText(plan, 'afterwards')] ?? '',
-    ...(seen ? [] : [`If somebody made newer snapshots with zfs, ${left}.`]),
-  ]);
+  return previewCard(plan, [after[plan.intent.afterwards]]);
 }
 
-function result(plan: Plan, run: RunRecord): Card {
-  const name = intentText(plan, 'snapshot');
+function result(plan: Plan<RollbackIntent>, run: RunRecord): Card {
+  const name = plan.intent.snapshot;
   const replicated = plan.risks.some((risk) => risk.code === 'replication-restarts');
-  return resultCard(`${intentText(plan, 'guest')} is back at snapshot ${name}`, run, [
-    intentText(plan, 'afterwards') === 'stopped' ? 'It is stopped.' : 'It runs.',
+  return resultCard(`${plan.intent.guest} is back at snapshot ${name}`, run, [
+    plan.intent.afterwards === 'stopped' ? 'It is stopped.' : 'It runs.',
     ...(replicated ? [`Do not delete ${name} before the next replication has run: it may need it.`] : []),
   ]);
 }

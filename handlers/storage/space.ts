@@ -8,7 +8,8 @@ import { knownNode, online } from '../parts/checks.ts';
 import { attempt } from '../parts/guests.ts';
 import { node, optional, storage } from '../parts/options.ts';
 import { seeBackups } from '../parts/privileges.ts';
-import { type Holder, holdersOf, type Place } from './parts/holders.ts';
+import type { Holder, Place } from './parts/holder.ts';
+import { holdersOf } from './parts/holders.ts';
 
 export const storageSpace = defineCommand({
   name: 'storage space',
@@ -87,7 +88,7 @@ function cardOf({ node: name, storage: found }: Place, holders: readonly Holder[
     tone: isTight ? 'warning' : 'plain',
     lines:
       holders.length > 0
-        ? advice(goes, lines, name, isTight)
+        ? [...doubtIn(holders), ...advice(goes, lines, name, isTight)]
         : ['The bot sees no disks, backups or templates there.', ...(isTight ? [MAKE_ROOM] : [])],
     ...(holders.length > 0 ? { table: tableOf(holders) } : {}),
     ...(lines.length > 0 ? { code: [lines.slice(0, LINES).join('\n')] } : {}),
@@ -99,6 +100,11 @@ function cardOf({ node: name, storage: found }: Place, holders: readonly Holder[
 }
 
 const MAKE_ROOM = 'Next: move a guest to another storage or node, or add space.';
+
+function doubtIn(holders: readonly Holder[]): readonly string[] {
+  const doubt = holders.find((holder) => holder.doubt)?.doubt;
+  return doubt ? [`No disk is offered for deleting, since a guest may still use it: ${doubt}.`] : [];
+}
 
 function advice(goes: readonly Holder[], lines: readonly string[], name: string, isTight: boolean): readonly string[] {
   const [largest] = goes;

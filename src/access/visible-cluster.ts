@@ -3,6 +3,7 @@ import type { ClusterReader, Guest, Node, VisibleCluster } from '../core/cluster
 import { fail } from '../core/failure.ts';
 import { nodeNamed } from '../core/node-named.ts';
 import { perObject } from '../core/per-object.ts';
+import { storageUse } from '../core/pve/volume-use.ts';
 import { inSlices } from '../core/slices.ts';
 import { goneGuests, type Places } from './gone-guests.ts';
 
@@ -63,6 +64,7 @@ export function scopedView(
       for (const { vmid } of mine) gone.add(vmid);
       return mine[0];
     },
+    storageUse: async (node, storage) => storageUse(await spelled(node), storage, reader, sees),
     async guestDetail(guest) {
       return (await visible(guest.vmid)) ? reader.guestDetail(guest) : hidden(`guest ${guest.vmid}`);
     },

@@ -46,6 +46,8 @@ export interface BackupJob {
   readonly comment?: string;
   /** What it keeps of each guest; undefined: as its storage says. */
   readonly keep?: Keep;
+  /** It has `remove: 0`, and then deletes nothing, whatever its rule says. */
+  readonly neverPrunes?: true;
   /** Epoch seconds, as Proxmox reckons it. */
   readonly nextRun?: number;
 }

@@ -10,7 +10,7 @@ import type {
 import type { Ceph } from './ceph.ts';
 import type { BackupSource, Effect } from './effects.ts';
 import type { GuestLookout } from './guest-now.ts';
-import type { Settings, StoredVolume } from './guest-settings.ts';
+import type { Settings, StorageUse, StoredVolume } from './guest-settings.ts';
 import type { Guest, GuestDetail, GuestSetup, GuestType, Snapshots, Volume } from './guests.ts';
 import type { HaHome, HaManager, HaService, HaSetup } from './ha.ts';
 import type { Json } from './json.ts';
@@ -166,6 +166,8 @@ export interface VisibleCluster extends ClusterReader {
    * was. From then on this view shows its backups.
    */
   findGone(wanted: string, type?: GuestType, node?: string): Promise<Guest | undefined>;
+  /** Reads the configuration of every guest that could use a volume there, also of those that this view hides. */
+  storageUse(node: string, storage: Storage): Promise<StorageUse>;
 }
 
 /** One configured cluster: a fresh reader per request, and the writer that only a run may have. */

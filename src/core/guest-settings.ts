@@ -28,3 +28,11 @@ export interface StoredVolume {
   readonly at: number;
   readonly protected: boolean;
 }
+
+/** Who uses the volumes of a storage, by the configurations of all guests, hidden ones included. */
+export interface StorageUse {
+  /** By the name of a volume. A guest that the asker may not see has no number here. */
+  readonly users: ReadonlyMap<string, readonly { readonly vmid?: number; readonly label: string }[]>;
+  /** Why a guest may use a volume without being listed for it. */
+  readonly unknown?: string;
+}

@@ -112,10 +112,18 @@ export interface Risk {
   readonly says: string;
   /** The guest that it is a danger for. Without one it is a danger of the whole plan. */
   readonly vmid?: number;
+  /** What exactly is at stake, such as each backup that goes. One more needs a new approval; one fewer does not. */
+  readonly items?: readonly string[];
 }
 
 /** The same danger for another guest is another danger. */
 export const riskKey = ({ code, vmid }: Risk): string => (vmid === undefined ? code : `${vmid}:${code}`);
+
+/** All that an approval of this danger covers. */
+export const riskKeys = (risk: Risk): readonly string[] => [
+  riskKey(risk),
+  ...(risk.items ?? []).map((item) => `${riskKey(risk)}:${item}`),
+];
 
 /** Whether anything of it can be taken back once it is done. */
 export const wayBack = ({ steps }: Pick<Plan, 'steps'>): boolean => steps.some(({ undo = [] }) => undo.length > 0);
@@ -192,7 +200,7 @@ export interface UndoCall {
  * sha256 over what people approve: command and version, cluster, target, intent, changed guests, guard codes, risk codes, and
  * every call with its probe and undo. Not over: observations, sayings, ages, run id (still a hole here).
  */
-export function fingerprint(plan: Plan, risks: readonly string[] = plan.risks.map(riskKey)): string {
+export function fingerprint(plan: Plan, risks: readonly string[] = plan.risks.flatMap(riskKeys)): string {
   const hashed = {
     command: plan.command,
     version: plan.version,

@@ -7,7 +7,7 @@ import type { ChangeCommand, PlanContext } from '../core/command.ts';
 import { Failed, fail, failure } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
 import type { Person } from '../core/person.ts';
-import { fingerprint, type Plan, type Risk, riskKey } from '../core/plan.ts';
+import { fingerprint, type Plan, type Risk, riskKeys } from '../core/plan.ts';
 import { planned } from '../core/plan-title.ts';
 import type { Need } from '../core/policy.ts';
 import type { RequestRecord, Vote } from '../core/request.ts';
@@ -113,8 +113,9 @@ export class LastCheck {
       except: request.id,
       previous: request.plan,
     });
-    const had = request.plan.risks.map(riskKey);
-    const news = plan.risks.filter((risk) => !had.includes(riskKey(risk)));
+    const had = request.plan.risks.flatMap(riskKeys);
+    const approved = new Set(had);
+    const news = plan.risks.filter((risk) => riskKeys(risk).some((key) => !approved.has(key)));
     if (news.length === 0 && fingerprint(plan, had) === request.fingerprint) return undefined;
     await this.#notForEver(request);
     const { refused } = await requests.submit(command, request.options, plan, {

@@ -57,12 +57,3 @@ test('the copy of a container whose node is unreachable is not deleted', async (
   const refusal = await removing(moved(['ovh1', 'ovh3'], 'ovh1'));
   expect(refusal.why).toBe('ovh1 is unreachable, so the copy on ovh3 may be all that is left of CT 110 metabase');
 });
-
-test('a job that a failover turned around is removed only after a word about the lost changes', async () => {
-  const world = fourNodes();
-  world.states = [{ ...world.states[0]!, lastSync: 0 }];
-  const { risks } = await planOf('replication remove', { job: '103-0' }, world);
-  expect(risks[0]!.says).toBe(
-    'It has not run from ovh1 yet. If ovh1 took over from ovh3, changes that only ovh3 has are deleted.',
-  );
-});

@@ -136,7 +136,7 @@ const table: readonly Row[] = [
   ['enabling twice', 'replication enable', { job: '103-0' }, nothing, 'conflict', /enabled already/],
   ['a snapshot name that is taken', 'snapshot create', { vmid: '103', snapshot: 'before-upgrade' }, nothing, 'conflict', /taken by one that is 5 h old/],
   ['a snapshot name that is reserved', 'snapshot create', { vmid: '103', snapshot: 'v3' }, nothing, 'conflict', /snapshot name v3 is reserved/, { reserved: ['snapshot/off/103/v3'] }],
-  ['a guest with a bind mount', 'snapshot create', { vmid: '110', snapshot: 'v3' }, (world) => { world.unable = [110]; guest(1, { volumes: [{ key: 'mp0', volid: '/mnt/data', replicate: true }] })(world); }, 'conflict', /mp0 is a bind or device mount/],
+  ['a guest with a bind mount', 'snapshot create', { vmid: '110', snapshot: 'v3' }, (world) => { world.unable = [110]; guest(1, { volumes: [{ key: 'mp0', volid: '/mnt/data', replicate: true }] })(world); }, 'conflict', /mp0 \(\/mnt\/data\) is a bind or device mount.*A backup leaves such mounts out too/],
   ['a guest on a directory', 'snapshot create', { vmid: '110', snapshot: 'v3' }, (world) => (world.unable = [110]), 'conflict', /storage without snapshots \(rootfs local-zfs:subvol-110-disk-0\)/],
   ['a snapshot under a lock', 'snapshot create', { vmid: '103', snapshot: 'v3' }, guest(0, { lock: 'backup' }), 'conflict', /locked \(backup\)/],
   ['a snapshot on a dead node', 'snapshot create', { vmid: '117', snapshot: 'v3' }, down('ovh2'), 'unavailable', /ovh2 is offline/],

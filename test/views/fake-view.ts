@@ -26,6 +26,7 @@ import type { Setting, StoredVolume } from '../../src/core/guest-settings.ts';
 import type { GuestSetup } from '../../src/core/guests.ts';
 import { fromConfig } from '../../src/core/pve/guest-config.ts';
 import type { Keep } from '../../src/core/pve/retention.ts';
+import { storageUse } from '../../src/core/pve/volume-use.ts';
 
 /** A guest of the fake world; everything a detail adds has a default. */
 export interface FakeGuest extends Partial<GuestDetail> {
@@ -262,6 +263,18 @@ export function backup(vmid: number, hours: number, more: Partial<Backup> = {}):
   return { vmid, volid, storage: 'backups', at, size: 2 * GIB, protected: false, ...more };
 }
 
+/** The same under the name that vzdump gives it: only those are pruned. */
+export function prunable(
+  vmid: number,
+  hours: number,
+  type: 'lxc' | 'qemu' = 'lxc',
+  more: Partial<Backup> = {},
+): Backup {
+  const [day, time] = new Date(NOW - hours * 3_600_000).toISOString().slice(0, 19).replaceAll(/[-:]/g, '_').split('T');
+  const storage = more.storage ?? 'backups';
+  return backup(vmid, hours, { volid: `${storage}:backup/vzdump-${type}-${vmid}-${day}-${time}.tar.zst`, ...more });
+}
+
 export function snapshot(name: string, hours: number, more: Partial<Snapshot> = {}): Snapshot {
   return { name, at: NOW / 1000 - hours * 3600, description: '', usable: true, memory: false, ...more };
 }
@@ -368,8 +381,11 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       return found[0] ?? fail('not-found', { what: `${wanted} was not found`, why: 'no such guest', next: 'ct list' });
     },
     findGone: async () => undefined,
+    storageUse: (name, storage) => storageUse(name, storage, fakeView(world), ({ vmid }) => sees(vmid)),
     async guestDetail({ vmid, node }) {
       nodeUp(node);
+      const template = world.guests.find((guest) => guest.template && guest.vmid === vmid && sees(vmid));
+      if (template) return detailed(template);
       return known(vmid) ?? fail('not-found', { what: `${vmid} was not found`, why: 'no such guest', next: 'ct list' });
     },
     vnetZones: async () => new Map(),

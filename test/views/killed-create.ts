@@ -1,3 +1,4 @@
+import { createCtStep } from '../../src/core/pve/operations.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import { type Around, noRecords } from './ask.ts';
 import { fakeNodes } from './fake-nodes.ts';
@@ -14,9 +15,9 @@ export function killed(vmid: number, more: Partial<RequestRecord> = {}): Around 
     note: 'create failed: the task was killed',
     createdAt: NOW - 3_700_000,
     startedAt: NOW - 3_600_000,
-    plan: { target: { vmid } },
+    plan: { target: { vmid }, steps: [createCtStep('ovh1', vmid, 'half', {})] },
     ...more,
-  } as RequestRecord;
+  } as unknown as RequestRecord;
   const upid = `UPID:ovh1:0001A2B3:01C9D0E1:6917A2B3:vzcreate:${vmid}:bascule@pve!bot:`;
   const steps = [{ name: 'create', says: '', state: 'failed', note: '', sent: 1, upid }] as const;
   return {

@@ -31,7 +31,8 @@ export class BackupScheduler {
   /** What *Run now* does; a node without quorum runs nothing. */
   runOnAll(job: BackupJob): void {
     const { world } = this.#sim;
-    for (const { name, powered } of world.nodes.values()) if (powered && world.quorate(name)) this.run(job, name);
+    for (const { name, powered } of world.nodes.values())
+      if (powered && world.quorate(name) && (job.node ?? name) === name) this.run(job, name);
   }
 
   /** That node's part of a job, as root@pam. */

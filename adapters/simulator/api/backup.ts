@@ -19,6 +19,7 @@ function jobRow(job: BackupJob): Record<string, unknown> {
     mode: job.mode,
     ...(job.pool ? { pool: job.pool } : job.vmid === 'all' ? { all: 1 } : { vmid: job.vmid }),
     ...(job.exclude ? { exclude: job.exclude } : {}),
+    ...(job.node ? { node: job.node } : {}),
     ...(job.comment !== undefined && { comment: job.comment }),
     ...(job.compress !== undefined && { compress: job.compress }),
     ...(job.pruneBackups && { 'prune-backups': job.pruneBackups }),

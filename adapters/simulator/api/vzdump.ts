@@ -263,19 +263,20 @@ function freeze(guest: Guest, run: TaskRun): void {
 }
 
 /** After each backup, as the job or the storage says. */
-function prune(call: Call, { vmid, node }: Guest, { id }: Storage, run: TaskRun): void {
-  const wanted = call.params['prune-backups'];
+function prune(call: Call, { vmid, node, kind }: Guest, { id, shared, keep: ofStorage }: Storage, run: TaskRun): void {
+  const wanted = call.params['prune-backups'] ?? ofStorage;
   const keep = keepFrom(wanted);
   if (keep === undefined || keep === 'all' || call.params.remove === '0') return;
   run.log(`INFO: prune older backups with retention: ${wanted}`);
   const own = call.world
     .volumesOn(node, id)
     .filter((volume) => volume.vmid === vmid && volume.content === 'backup')
+    .filter(({ volid }) => /-lxc-|backup\/ct\//.test(volid) === (kind === 'lxc'))
     .map(({ volid, ctime, protected: isProtected = false }) => ({ volid, at: ctime, protected: isProtected }));
   const old = pruned(own, keep, call.world.zone);
   for (const { volid } of old) {
     run.log(`INFO: removing backup '${volid}'`);
-    call.world.dropVolume(volid);
+    call.world.dropVolume(volid, shared ? undefined : node);
   }
   run.log(`INFO: pruned ${old.length} backup(s)${old.length > 0 ? ' not covered by keep-retention policy' : ''}`);
 }

@@ -175,6 +175,8 @@ export interface BackupJob {
   /** Numbers that a job for all leaves out. */
   exclude?: string;
   pool?: string;
+  /** Only this node runs it. */
+  node?: string;
   enabled: boolean;
   comment?: string;
   mode: string;

@@ -8,7 +8,7 @@ import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { keepText } from '../../../src/core/pve/retention.ts';
 import { count } from '../../../src/core/text/format.ts';
 import { guestTarget } from '../../parts/cards.ts';
-import { findBackupJob, joinStep } from './job-changes.ts';
+import { findBackupJob, joinStep, type ThroughIntent } from './job-changes.ts';
 import { joinPoolStep } from './pool.ts';
 
 export interface WantedCover {
@@ -16,8 +16,20 @@ export interface WantedCover {
   readonly job?: string | undefined;
 }
 
+/** What a plan must remember for the next one to choose the same job and node. */
+export type JobChoice = ThroughIntent & { readonly job?: string | null };
+
+export type CoverIntent = ThroughIntent & {
+  readonly job: string;
+  /** `110 metabase` */
+  readonly guests: readonly string[];
+  readonly schedule: string;
+  readonly storage: string;
+  readonly keep: string;
+};
+
 /** Guests join one backup job. */
-export async function coverPlan(wanted: WantedCover, context: PlanContext): Promise<PlanBody> {
+export async function coverPlan(wanted: WantedCover, context: PlanContext<JobChoice>): Promise<PlanBody<CoverIntent>> {
   const { reader, everything } = context;
   const what = wanted.vmid ? `${wanted.vmid.join(', ')}: no backup job was changed` : 'No backup job was changed';
   const jobs = await everything.backupJobs();
@@ -63,13 +75,17 @@ const otherJobs = (jobs: readonly BackupJob[], job: BackupJob): Plan['observatio
   return rest.length > 0 ? [{ label: 'Could join instead', value: rest.join(', ') }] : [];
 };
 
+/** Any guest can join such a job, wherever it runs and whichever pool it is in. */
+export const isOpenToAll = ({ enabled, node, pool }: BackupJob): boolean => enabled && !node && !pool;
+
 /** The one of the approved plan, or that with most guests, which people mean when they say “the backup”. */
-function usualJob(jobs: readonly BackupJob[], { previous }: PlanContext, what: string): BackupJob {
-  const enabled = jobs.filter((job) => job.enabled && !job.node && !job.pool);
+function usualJob(jobs: readonly BackupJob[], { previous }: PlanContext<JobChoice>, what: string): BackupJob {
+  const enabled = jobs.filter(isOpenToAll);
   const size = (job: BackupJob) => (job.all ? Number.POSITIVE_INFINITY : job.vmids.length);
   const [usual] = enabled.toSorted((a, b) => size(b) - size(a) || a.id.localeCompare(b.id, 'en'));
-  const before = enabled.find(({ id }) => id === previous?.intent['job']);
-  if (before ?? usual) return (before ?? usual)!;
+  const before = enabled.find(({ id }) => id === previous?.intent.job);
+  const chosen = before ?? usual;
+  if (chosen) return chosen;
   return fail('not-found', {
     what,
     why: jobs.length > 0 ? 'No enabled backup job takes guests of every node' : 'There is no backup job',
@@ -102,7 +118,7 @@ function joiningOf(asked: readonly Guest[], job: BackupJob, what: string): reado
 const stepOf = (
   job: BackupJob,
   joining: readonly Guest[],
-  context: PlanContext,
+  context: PlanContext<JobChoice>,
   what: string,
 ): Promise<PlannedStep> | PlannedStep =>
   job.pool === undefined

@@ -26,6 +26,9 @@ export function findBackupJob(jobs: readonly BackupJob[], wanted: string, what: 
 
 export const jobPath = ({ id }: Pick<BackupJob, 'id'>): string => apiPath('cluster', 'backup', id);
 
+/** `through`: the node that changes the job; null where our token does it. */
+export type ThroughIntent = { readonly through?: string | null };
+
 /** Our token may change this job by itself. */
 export const mayChange = async (context: Pick<PlanContext, 'everything'>, { storage = 'local' }: BackupJob) =>
   (await holds(context, 'Sys.Modify', '/')) && (await holds(context, 'Datastore.Allocate', `/storage/${storage}`));
@@ -36,11 +39,11 @@ export const mayChange = async (context: Pick<PlanContext, 'everything'>, { stor
  */
 export async function nodeFor(
   call: Pick<NodeCall, 'verb' | 'args'>,
-  { everything, nodes, previous, reader }: PlanContext,
+  { everything, nodes, previous, reader }: PlanContext<ThroughIntent>,
   what: string,
   byHand: string,
 ): Promise<NodeCall> {
-  const before = previous?.intent['through'];
+  const before = previous?.intent.through;
   const online = (await everything.nodes()).filter((node) => node.online && nodes.has(node.name));
   const names = online.map(({ name }) => name).sort((a, b) => Number(b === before) - Number(a === before));
   let refused: Failed | undefined;
@@ -69,7 +72,7 @@ const READ_BACK = 30;
 export async function joinStep(
   job: BackupJob,
   vmids: readonly number[],
-  context: PlanContext,
+  context: PlanContext<ThroughIntent>,
   what: string,
 ): Promise<PlannedStep<Call | NodeCall>> {
   const byHand = joinByHand(job, vmids);
@@ -104,7 +107,7 @@ export async function joinStep(
 async function throughNode(
   { id }: BackupJob,
   vmids: readonly number[],
-  context: PlanContext,
+  context: PlanContext<ThroughIntent>,
   what: string,
   byHand: string,
 ): Promise<(change: JobMembers['change']) => NodeCall> {

@@ -1,112 +1,167 @@
-import type { Backup, BackupJob, Guest } from '../../../src/core/cluster.ts';
+import type { Backup, BackupJob, ClusterReader, Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
-import { fail } from '../../../src/core/failure.ts';
-import { covers } from '../../../src/core/pve/backup-jobs.ts';
-import { type Keep, pruned } from '../../../src/core/pve/retention.ts';
+import { Failed, type Failure } from '../../../src/core/failure.ts';
+import { covers, longestGap } from '../../../src/core/pve/backup-jobs.ts';
+import { type Keep, keepParameter } from '../../../src/core/pve/retention.ts';
+import { allInSlices } from '../../../src/core/slices.ts';
 import { isGood } from '../../parts/backups.ts';
 import { attempt } from '../../parts/guests.ts';
-import { lacksRight } from './rights.ts';
+import { Expiry, type Pruner } from './expiry.ts';
+import { Stores, storageOf } from './stores.ts';
 
-/** Until the next backup, where Proxmox does not tell when that is. */
-const DAY = 86_400;
-
-export interface Lost {
+/** The enabled jobs that take a guest before a change, and after it. A job that stays as it is is the same object in both. */
+export interface JobsOfGuest {
+  /** On the node where it is afterwards. */
   readonly guest: Guest;
-  /** Oldest first. */
-  readonly backups: readonly Backup[];
+  /** The node where it was before. */
+  readonly from: string;
+  readonly before: readonly BackupJob[];
+  readonly after: readonly BackupJob[];
 }
 
-/**
- * The backups that a job deletes with the new rule and would have kept with the old one. It prunes after the next backup
- * of each guest, which then counts as well, and only what vzdump has named itself.
- */
+export interface Rule extends Pruner {
+  readonly job: string;
+}
+
+/** What a change means for the backups of one guest on one storage. */
+export interface Pruning {
+  readonly guest: Guest;
+  readonly storage: string;
+  /** Those that are new to the guest. */
+  readonly rules: readonly Rule[];
+  /** Other jobs that prune the same backups. */
+  readonly others: readonly Rule[];
+  /** The next run deletes these. Here and below, the oldest comes first. */
+  readonly first: readonly Backup[];
+  /** The runs after it delete these, sooner than they would go without the change. */
+  readonly later: readonly Backup[];
+  /** Proxmox counts damaged backups like others, and after the next run only such would be left of these. */
+  readonly leavesOnlyDamaged: boolean;
+}
+
+export interface UnknownPruning {
+  readonly guest: Guest;
+  readonly storage: string;
+  readonly failure: Failure;
+}
+
+type Context = Pick<PlanContext, 'everything' | 'clock' | 'zone'>;
+
+/** Which of the backups that exist are deleted because the jobs of these guests change. */
 export async function lostBackups(
-  job: BackupJob,
-  guests: readonly Guest[],
-  { before, after }: { readonly before: Keep; readonly after: Keep },
-  context: PlanContext,
-  what: string,
-): Promise<readonly Lost[]> {
-  const { clock, zone } = context;
-  const stored = await storedOf(job, guests, context, what);
-  const next = { at: job.nextRun ?? clock.now() / 1000 + DAY, protected: false };
-  return [...guests, ...(await unlisted(job, stored, context))].flatMap((guest) => {
-    const own = (stored.get(guest.node) ?? []).filter((backup) => isOf(guest, backup));
-    const gone = (keep: Keep) => new Set(pruned([...own, next], keep, zone));
-    const [anyway, now] = [gone(before), gone(after)];
-    const lost = [...now].filter((backup): backup is Backup => 'volid' in backup && !anyway.has(backup));
-    const stay = own.filter((backup) => !now.has(backup));
-    if (lost.some(isGood) && stay.length > 0 && !stay.some(isGood)) lastGood(guest, what);
-    return lost.length > 0 ? [{ guest, backups: lost.toSorted((a, b) => a.at - b.at) }] : [];
+  guests: readonly JobsOfGuest[],
+  { everything, clock, zone }: Context,
+): Promise<{ readonly known: readonly Pruning[]; readonly unknown: readonly UnknownPruning[] }> {
+  const places = guests.flatMap((jobs) => [...new Set(newJobs(jobs).map(storageOf))].map((id) => [jobs, id] as const));
+  if (places.length === 0) return { known: [], unknown: [] };
+  const stores = await Stores.open(everything);
+  const expiry = new Expiry(clock.now() / 1000, zone);
+  const all = await allInSlices(places, async ([jobs, storage]): Promise<Pruning | UnknownPruning> => {
+    try {
+      return await pruningOn(storage, jobs, stores, expiry);
+    } catch (error) {
+      if (!(error instanceof Failed)) throw error;
+      return { guest: jobs.guest, storage, failure: error.failure };
+    }
   });
+  return { known: all.filter((one) => 'rules' in one), unknown: all.filter((one) => 'failure' in one) };
 }
 
-/** Proxmox counts damaged backups like others, and would keep only those. */
-function lastGood({ vmid, name }: Guest, what: string): never {
-  return fail('conflict', {
-    what,
-    why: `The last good backup of ${vmid} ${name} would be deleted: the backup server found those that stay DAMAGED`,
-    next: `back it up first: {root}backup run vmid:${vmid}; then ask again`,
+const newJobs = ({ before, after }: JobsOfGuest): readonly BackupJob[] => after.filter((job) => !before.includes(job));
+
+async function pruningOn(storage: string, jobs: JobsOfGuest, stores: Stores, expiry: Expiry): Promise<Pruning> {
+  const { guest, from } = jobs;
+  const rulesOf = (some: readonly BackupJob[]): Promise<readonly Rule[]> =>
+    Promise.all(
+      some
+        .filter((job) => storageOf(job) === storage)
+        .map(async (job) => ({ job: job.id, schedule: job.schedule, keep: await stores.ruleOf(job, guest.node) })),
+    );
+  const staying = jobs.after.filter((job) => jobs.before.includes(job));
+  // A job of the node that it leaves has never touched a local storage of this one.
+  const earlier = from === guest.node || stores.isShared(storage) ? jobs.before : staying;
+  const [before, rules, kept] = await Promise.all([rulesOf(earlier), rulesOf(newJobs(jobs)), rulesOf(staying)]);
+  const after = [...rules, ...kept];
+  const others = kept.filter(prunes);
+  const nothing = { guest, storage, rules, others, first: [], later: [], leavesOnlyDamaged: false };
+  if (!after.some(prunes) || habitOf(before) === habitOf(after)) return nothing;
+  const own = await stores.backupsOf(guest, storage);
+  const atStake = own.filter((backup) => !backup.protected);
+  if (atStake.length === 0) return nothing;
+  const [was, is] = [expiry.of(atStake, before), expiry.of(atStake, after)];
+  const next = Math.min(...rules.map(({ schedule }) => expiry.nextRun(schedule)));
+  const sooner = noticeably(rules, before);
+  const isLost = (_: Backup, index: number) => was[index]! - is[index]! >= sooner;
+  const atOnce = new Set(atStake.filter((_, index) => is[index]! <= next));
+  const lost = atStake.filter(isLost);
+  const first = lost.filter((backup) => atOnce.has(backup));
+  const left = own.filter((backup) => !atOnce.has(backup));
+  return {
+    ...nothing,
+    first,
+    later: lost.filter((backup) => !atOnce.has(backup)),
+    leavesOnlyDamaged: first.some(isGood) && left.length > 0 && !left.some(isGood),
+  };
+}
+
+const prunes = ({ keep }: Rule): boolean => keep !== 'all';
+
+/** Many clusters have the same job once for each node, and a guest that moves loses nothing by that. */
+const habitOf = (rules: readonly Rule[]): string =>
+  rules
+    .map(({ keep, schedule }) => `${keepParameter(keep)} ${schedule.replace(/\b\d\d?:\d\d$/, '')}`)
+    .sort()
+    .join('|');
+
+/** Seconds. Another job runs at another hour or on another day, and that alone loses nothing. */
+function noticeably(rules: readonly Rule[], before: readonly Rule[]): number {
+  const isSameJob = rules.every(({ job }) => before.some((old) => old.job === job));
+  return isSameJob ? 1 : Math.min(...rules.map(({ schedule }) => longestGap(schedule)));
+}
+
+/** Every guest of a job whose rule changes, templates included. A disabled job counts as if it ran again. */
+export async function withNewRule(
+  job: BackupJob,
+  keep: Keep,
+  { everything }: Context,
+): Promise<readonly JobsOfGuest[]> {
+  const [jobs, guests, templates] = await Promise.all([
+    everything.backupJobs(),
+    everything.guests(),
+    everything.guestTemplates(),
+  ]);
+  const listed = [...guests, ...templates];
+  const taken = listed.filter((guest) => covers(job, guest));
+  const changed = { ...job, keep };
+  return [...taken, ...(await unlisted(job, taken, listed, everything))].map((guest) => {
+    const others = jobs.filter((other) => other.id !== job.id && other.enabled && covers(other, guest));
+    return { guest, from: guest.node, before: [job, ...others], after: [changed, ...others] };
   });
 }
 
 /** Guests that our token may not see: no list has them, but a job for all or for their number backs them up too (VE 9.2, source). */
 async function unlisted(
   job: BackupJob,
-  stored: ReadonlyMap<string, readonly Backup[]>,
-  { everything }: PlanContext,
+  taken: readonly Guest[],
+  listed: readonly Guest[],
+  everything: ClusterReader,
 ): Promise<readonly Guest[]> {
-  const listed = [...(await everything.guests()), ...(await everything.guestTemplates())];
+  const stores = await Stores.open(everything);
   const known = new Set(listed.map(({ vmid }) => vmid));
-  const found: Guest[] = [];
-  for (const [node, backups] of stored) {
-    for (const { vmid, volid } of backups.toSorted((a, b) => b.at - a.at)) {
-      if (known.has(vmid) || !covers(job, { vmid })) continue;
-      known.add(vmid);
-      if (await everything.vmidFree(vmid)) continue;
-      const type = /vzdump-qemu-|backup\/vm\//.test(volid) ? 'qemu' : 'lxc';
-      found.push({ vmid, type, name: 'hidden guest', node, status: 'unknown', tags: [], template: false });
-    }
-  }
-  return found;
+  const lists = await allInSlices([...new Set(taken.map(({ node }) => node))].sort(), async (node) => {
+    const found = await attempt(() => stores.backups(storageOf(job), node));
+    const groups = 'value' in found ? [...found.value] : [];
+    return groups.filter(([vmid]) => !known.has(vmid) && covers(job, { vmid })).map(([, own]) => ownerOf(own, node));
+  });
+  const owners = new Map(lists.flat().map((guest) => [guest.vmid, guest]));
+  const alive = await allInSlices([...owners.values()], async (guest) =>
+    (await everything.vmidFree(guest.vmid)) ? [] : [guest],
+  );
+  return alive.flat();
 }
 
-/** A number may have been another kind of guest once. PBS names a backup by its group; files have the time in their name. */
-function isOf({ vmid, type }: Guest, backup: Backup): boolean {
-  const names =
-    type === 'lxc'
-      ? /[:/](?:vzdump-lxc-\d+-\d{4}_\d\d_\d\d-\d\d_\d\d_\d\d\.|backup\/ct\/|ct\/)/
-      : /[:/](?:vzdump-qemu-\d+-\d{4}_\d\d_\d\d-\d\d_\d\d_\d\d\.|backup\/vm\/|vm\/)/;
-  return backup.vmid === vmid && names.test(backup.volid);
-}
-
-/**
- * By node: a job counts only what lies where the guest is now, not what it left on the local storage of another node.
- * What cannot be read cannot be promised.
- */
-async function storedOf(
-  { storage = 'local' }: BackupJob,
-  guests: readonly Guest[],
-  { everything }: PlanContext,
-  what: string,
-): Promise<ReadonlyMap<string, readonly Backup[]>> {
-  const nodes = [...new Set(guests.map(({ node }) => node))].sort();
-  const found = new Map<string, readonly Backup[]>();
-  for (const node of nodes) {
-    const list = await attempt(() => everything.storedBackups(node, storage));
-    if ('failed' in list)
-      return fail('unavailable', {
-        what,
-        why: `Which backups would be deleted is unknown: ${storage} on ${node} cannot be read: ${list.failed}`,
-        next: 'ask again when it answers',
-      });
-    found.set(node, list.value);
-  }
-  if ([...found.values()].every(({ length }) => length === 0) && (await lacksRight(everything)))
-    fail('no-privilege', {
-      what,
-      why: "Which backups would be deleted is unknown: the bot's token may not see backups",
-      next: 'an admin runs bascule setup pve',
-    });
-  return found;
+function ownerOf(backups: readonly Backup[], node: string): Guest {
+  const { vmid, volid } = backups.reduce((newest, one) => (one.at > newest.at ? one : newest));
+  const type = /vzdump-qemu-|backup\/vm\//.test(volid) ? 'qemu' : 'lxc';
+  return { vmid, type, name: 'hidden guest', node, status: 'unknown', tags: [], template: false };
 }

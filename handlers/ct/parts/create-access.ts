@@ -1,11 +1,12 @@
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { isNodeCall, type Json, type PlannedStep, type Risk } from '../../../src/core/plan.ts';
+import { isNodeCall, type PlannedStep, type Risk } from '../../../src/core/plan.ts';
 import { GRANTS, type Grant, grantSchema, readRecords } from '../../../src/core/records-kept.ts';
 import { count } from '../../../src/core/text/format.ts';
 import { timeLimitOf } from '../../parts/time-limits.ts';
 import { keyRisks, keysFor, keyText, linkedPerson } from '../../ssh/parts/github-login.ts';
 import { type Access, grantSteps, linuxName, NEW_ID } from '../../ssh/parts/steps.ts';
+import type { AccessIntent } from './create-intent.ts';
 
 /** Who gets SSH access to a new container, with which keys, for how long and through which jump host. */
 
@@ -159,7 +160,7 @@ export function goesWithContainer(step: PlannedStep): PlannedStep {
 }
 
 /** Hashed: who, which keys, how long, through which jump host. */
-export function newcomersIntent({ people, sudo, lease, jump }: Newcomers): Json {
+export function newcomersIntent({ people, sudo, lease, jump }: Newcomers): AccessIntent {
   return {
     people: people.map(({ id, login, githubId, user, keys }) => ({ id, login, githubId, user, keys })),
     sudo,

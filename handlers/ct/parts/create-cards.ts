@@ -4,112 +4,78 @@ import { scheduleText } from '../../../src/core/pve/calendar-event.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { count, mebibytes, span } from '../../../src/core/text/format.ts';
 import { said } from '../../../src/core/text/said.ts';
-import { intentText, resultCard } from '../../parts/cards.ts';
+import { resultCard } from '../../parts/cards.ts';
 import { endsAt } from '../../parts/time-limits.ts';
+import type { AccessIntent, CreateIntent } from './create-intent.ts';
 
 /** What people see of a new container, before and after. */
 
-interface Access {
-  readonly people: readonly { readonly user: string; readonly keys: readonly string[] }[];
-  readonly sudo: boolean;
-  readonly leaseSeconds: number;
-  readonly jump: {
-    readonly node: string;
-    readonly account: string;
-    readonly host: string;
-    readonly port: number;
-  } | null;
-}
+type CreatePlan = Plan<CreateIntent>;
 
-interface Setup {
-  readonly name: string;
-  readonly sha256: string;
-  readonly bytes: number;
-  readonly minutes: number;
-}
-
-const accessIn = ({ intent }: Plan): Access | null => intent['access'] as unknown as Access | null;
-const setupIn = ({ intent }: Plan): Setup | null => intent['setup'] as unknown as Setup | null;
-
-/** Behind `Backup` among what was seen. */
-export const NO_JOB = 'no backup job';
-
-export function newCtPreview(plan: Plan): Card {
+export function newCtPreview(plan: CreatePlan): Card {
   const { intent, observations, risks } = plan;
-  const text = (key: string) => intentText(plan, key);
   const size = [
-    count(Number(intent['cores']), 'core'),
-    `${mebibytes(Number(intent['memoryMiB']))} memory`,
-    `${text('diskGiB')} GiB disk`,
-    text('address').split('/')[0],
+    count(intent.cores, 'core'),
+    `${mebibytes(intent.memoryMiB)} memory`,
+    `${intent.diskGiB} GiB disk`,
+    intent.address.split('/')[0],
   ];
   const { lines, details } = accessText(plan);
   return {
     title: plan.title,
     tone: risks.length > 0 ? 'warning' : 'plain',
     lines: [
-      `${size.join(', ')}${intent['start'] ? '' : '. It is not started'}`,
+      `${size.join(', ')}${intent.start ? '' : '. It is not started'}`,
       safetyText(plan),
       ...downloadLines(plan),
       ...lines,
       ...setupLines(plan),
     ],
-    facts: observations.filter(({ label }) => label !== BACKUP),
+    facts: observations,
     details: [...details, ...configuration(plan)],
   };
 }
 
-const BACKUP = 'Backup';
-
 /** Its size is told by nobody beforehand; those of Proxmox are about that large. */
-function downloadLines({ intent }: Plan): readonly string[] {
-  const from = intent['downloadFrom'];
+function downloadLines({ intent }: CreatePlan): readonly string[] {
+  const from = intent.downloadFrom;
   if (!from) return [];
-  const [storage] = String(intent['template']).split(':');
+  const [storage] = intent.template.split(':');
   return [
-    `${intent['templateName']} is downloaded first, from ${from} to ${storage}: mostly 100 to 200 MB, so it can take some minutes.`,
+    `${intent.templateName} is downloaded first, from ${from} to ${storage}: mostly 100 to 200 MB, so it can take some minutes.`,
   ];
 }
 
-/** Older plans, which may still wait, say more behind it. */
-const isNone = (jobs = ''): boolean => /^(?:no backup|IN NO) job/i.test(jobs);
-
-const backupIn = ({ observations }: Plan): string | undefined =>
-  observations.find(({ label }) => label === BACKUP)?.value;
-
 /** What is there when its node fails: `Replicated to ovh3 every 5 min. No backup job, no HA.` */
-function safetyText(plan: Plan): string {
-  const { intent } = plan;
-  const jobs = backupIn(plan);
-  const backup = jobs === undefined ? '' : isNone(jobs) ? 'No backup job, no HA.' : `Backup job ${jobs}, no HA.`;
-  const copies = intent['replicateTo']
-    ? `Replicated to ${intentText(plan, 'replicateTo')} ${scheduleText(intentText(plan, 'schedule'))}.`
-    : 'NOT replicated.';
-  return `${copies} ${backup || 'No HA.'}`;
+function safetyText({ intent }: CreatePlan): string {
+  const { backupJobs, replicateTo, schedule } = intent;
+  const copies =
+    replicateTo && schedule ? `Replicated to ${replicateTo} ${scheduleText(schedule)}.` : 'NOT replicated.';
+  if (backupJobs === undefined) return `${copies} No HA.`;
+  return `${copies} ${backupJobs.length > 0 ? `Backup job ${backupJobs.join(', ')}` : 'No backup job'}, no HA.`;
 }
 
 /** What only an expert checks. */
-function configuration(plan: Plan): readonly string[] {
+function configuration(plan: CreatePlan): readonly string[] {
   const { intent, target } = plan;
-  const text = (key: string) => intentText(plan, key);
   const tags = target.tags ?? [];
   return [
-    `${text('address')} on ${text('bridge')}, gateway ${text('gateway')}`,
-    `${text('templateName')} on ${text('storage')}, swap ${mebibytes(Number(intent['swapMiB']))}`,
+    `${intent.address} on ${intent.bridge}, gateway ${intent.gateway}`,
+    `${intent.templateName} on ${intent.storage}, swap ${mebibytes(intent.swapMiB)}`,
     [
-      intent['unprivileged'] ? 'unprivileged' : 'PRIVILEGED',
-      ...(intent['docker'] ? ['Docker allowed (nesting, keyctl)'] : []),
-      ...(intent['onboot'] ? ['starts with its node'] : []),
-      intent['protection'] ? 'protected' : 'NOT protected',
+      intent.unprivileged ? 'unprivileged' : 'PRIVILEGED',
+      ...(intent.docker ? ['Docker allowed (nesting, keyctl)'] : []),
+      ...(intent.onboot ? ['starts with its node'] : []),
+      intent.protection ? 'protected' : 'NOT protected',
       ...(tags.length > 0 ? [`tags ${tags.join(' ')}`] : []),
-      ...(intent['pool'] ? [`pool ${text('pool')}`] : []),
+      ...(intent.pool ? [`pool ${intent.pool}`] : []),
     ].join(', '),
   ];
 }
 
 /** Who gets in, for everybody to read; the fingerprints of their keys, for who compares them. */
-function accessText(plan: Plan): { readonly lines: readonly string[]; readonly details: readonly string[] } {
-  const access = accessIn(plan);
+function accessText(plan: CreatePlan): { readonly lines: readonly string[]; readonly details: readonly string[] } {
+  const access = plan.intent.access;
   if (!access) return { lines: [], details: ['No root password: people log in with SSH keys'] };
   const { people, sudo, leaseSeconds, jump } = access;
   const names = people.map(({ user }) => user).join(', ');
@@ -121,8 +87,8 @@ function accessText(plan: Plan): { readonly lines: readonly string[]; readonly d
 }
 
 /** Not the script itself, which is long: the sum says which it is, and people read it before they approve. */
-function setupLines(plan: Plan): readonly string[] {
-  const setup = setupIn(plan);
+function setupLines(plan: CreatePlan): readonly string[] {
+  const setup = plan.intent.setup;
   if (!setup) return [];
   const { name, sha256, bytes, minutes } = setup;
   return [
@@ -131,44 +97,42 @@ function setupLines(plan: Plan): readonly string[] {
   ];
 }
 
-export function newCtResult(plan: Plan, run: RunRecord): Card {
-  const text = (key: string) => intentText(plan, key);
-  const { start, replicateTo } = plan.intent;
-  const setup = setupIn(plan);
-  const access = accessIn(plan);
-  const ip = text('address').split('/')[0];
-  const name = `CT ${text('vmid')} ${text('hostname')}`;
+export function newCtResult(plan: CreatePlan, run: RunRecord): Card {
+  const { intent } = plan;
+  const { access, replicateTo, schedule, setup, start } = intent;
+  const ip = intent.address.split('/')[0];
+  const name = `CT ${intent.vmid} ${intent.hostname}`;
   return {
     ...resultCard(
       start
-        ? `Created: ${name} runs on ${text('node')}, ${ip}`
-        : `Created, not started: ${name} on ${text('node')}, ${ip}`,
+        ? `Created: ${name} runs on ${intent.node}, ${ip}`
+        : `Created, not started: ${name} on ${intent.node}, ${ip}`,
       run,
       [
-        ...(access ? [accessLine(access, text('zone'), run)] : []),
+        ...(access ? [accessLine(access, intent.zone, run)] : []),
         ...(setup ? [`The script ${setup.name} ran in it; its output is in the thread.`] : []),
-        ...(replicateTo ? [] : [`It is not replicated: only ${text('node')} has it.`]),
-        ...(isNone(backupIn(plan))
-          ? [`No job backs it up: {root}backup cover vmid:${text('vmid')} adds it to one.`]
+        ...(replicateTo ? [] : [`It is not replicated: only ${intent.node} has it.`]),
+        ...(intent.backupJobs?.length === 0
+          ? [`No job backs it up: {root}backup cover vmid:${intent.vmid} adds it to one.`]
           : []),
         ...(access
           ? []
-          : [`Next: {root}ssh grant person:… vmid:${text('vmid')}, or on ${text('node')}: pct enter ${text('vmid')}`]),
+          : [`Next: {root}ssh grant person:… vmid:${intent.vmid}, or on ${intent.node}: pct enter ${intent.vmid}`]),
       ],
     ),
-    ...(access ? { code: access.people.map(({ user }) => loginLine(user, access, text('address'))) } : {}),
+    ...(access ? { code: access.people.map(({ user }) => loginLine(user, access, intent.address)) } : {}),
     details: [
-      `${text('address')} on ${text('bridge')}, gateway ${text('gateway')}`,
-      ...(replicateTo
+      `${intent.address} on ${intent.bridge}, gateway ${intent.gateway}`,
+      ...(replicateTo && schedule
         ? [
-            `Replicated to ${text('replicateTo')} ${scheduleText(text('schedule'))} (job ${text('replicationJob')}); the first run copies everything`,
+            `Replicated to ${replicateTo} ${scheduleText(schedule)} (job ${intent.replicationJob}); the first run copies everything`,
           ]
         : []),
     ],
   };
 }
 
-function accessLine({ people, sudo, leaseSeconds }: Access, zone: string, { approvedAt }: RunRecord): Text {
+function accessLine({ people, sudo, leaseSeconds }: AccessIntent, zone: string, { approvedAt }: RunRecord): Text {
   const names = people.map(({ user }) => user).join(', ');
   const until =
     approvedAt === undefined
@@ -177,7 +141,7 @@ function accessLine({ people, sudo, leaseSeconds }: Access, zone: string, { appr
   return said`${names} can log in ${until}${sudo ? ', with sudo' : ''}. Open sessions are not closed then.`;
 }
 
-function loginLine(user: string, { jump }: Access, cidr: string): string {
+function loginLine(user: string, { jump }: AccessIntent, cidr: string): string {
   const ip = cidr.split('/')[0];
   if (!jump) return `ssh ${user}@${ip}`;
   return `ssh -J ${jump.account}@${jump.host}${jump.port === 22 ? '' : `:${jump.port}`} ${user}@${ip}`;

@@ -1,10 +1,13 @@
 import { createHash } from 'node:crypto';
+import { changesOf } from '../../../src/core/changes/of-step.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
+import { fewAtOnce } from '../../../src/core/slices.ts';
 import { type Address, bareIp, deriveAddress, LARGEST_IN_OCTET } from '../../parts/address.ts';
 import { notReserved } from '../../parts/checks.ts';
 import { attempt } from '../../parts/guests.ts';
+import type { CreateIntent } from './create-intent.ts';
 
 /** What a new container is called: its hostname, number and address, each unique over the cluster. */
 
@@ -43,8 +46,6 @@ export interface TakenAddresses {
   readonly unread: readonly string[];
 }
 
-const AT_ONCE = 8;
-
 /** Fixed addresses of every guest; DHCP leases are not in Proxmox. */
 export async function takenAddresses({ everything }: PlanContext): Promise<TakenAddresses> {
   const [guests, nodes] = await Promise.all([everything.guests(), everything.nodes()]);
@@ -52,25 +53,22 @@ export async function takenAddresses({ everything }: PlanContext): Promise<Taken
   const unread = new Set(guests.filter((guest) => !up.has(guest.node)).map((guest) => guest.node));
   const readable = guests.filter((guest) => up.has(guest.node));
   const byIp = new Map<string, Guest>();
-  for (let at = 0; at < readable.length; at += AT_ONCE) {
-    const batch = readable.slice(at, at + AT_ONCE);
-    const details = await Promise.all(batch.map((guest) => detailOf(guest, everything)));
-    for (const [index, detail] of details.entries()) {
-      const guest = batch[index]!;
-      if (detail === 'unreachable') unread.add(guest.node);
-      else for (const card of detail) byIp.set(card, guest);
-    }
+  const found = await fewAtOnce(readable, (guest) => addressesOf(guest, everything));
+  for (const [index, addresses] of found.entries()) {
+    const guest = readable[index]!;
+    if (addresses === 'unreachable') unread.add(guest.node);
+    else for (const ip of addresses) byIp.set(ip, guest);
   }
   return { byIp, unread: [...unread].sort() };
 }
 
 /** A node may go down between two answers; a guest destroyed meanwhile has no address any more. */
-async function detailOf(
+async function addressesOf(
   guest: Guest,
   everything: PlanContext['everything'],
 ): Promise<readonly string[] | 'unreachable'> {
   try {
-    const { networks } = await everything.guestDetail(guest);
+    const { networks } = await everything.guestConfigured(guest);
     return networks.map((card) => bareIp(card.ip)).filter((ip) => ip !== undefined);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
@@ -97,10 +95,7 @@ export async function chooseNumber(
   avoid: ReadonlySet<number> = new Set(),
 ): Promise<Numbered> {
   if (wanted !== undefined) return checkedNumber(wanted, taken, context, what);
-  const { previous } = context;
-  // Of a restore the target is the old guest.
-  const planned = previous?.intent['vmid'];
-  const before = typeof planned === 'number' ? planned : previous?.target.vmid;
+  const before = plannedNumber(context);
   if (before !== undefined && (await context.everything.vmidFree(before)) && addressOf(before, taken, context)) {
     return checkedNumber(before, taken, context, what);
   }
@@ -123,6 +118,10 @@ export async function chooseNumber(
   const vmid = unused && 'value' in unused ? unused.value : await next(skip);
   return checkedNumber(vmid, taken, context, what);
 }
+
+/** That of the guest that the approved plan makes. */
+export const plannedNumber = ({ previous }: PlanContext): number | undefined =>
+  previous && changesOf(previous).find((change) => change.kind === 'create')?.vmid;
 
 /** By other requests on this cluster. */
 export function reservedNumbers({ reader, reserved }: PlanContext): ReadonlySet<number> {
@@ -182,9 +181,9 @@ async function checkedNumber(
  * A network card of our own choice, since a grant is bound to it before the container is there. Other each time, and
  * the same when planned again.
  */
-export function macFor(vmid: number, hostname: string, { previous, reader, clock }: PlanContext): string {
-  const before = previous?.intent['mac'];
-  if (typeof before === 'string' && previous?.target.vmid === vmid) return before;
+export function macFor(vmid: number, hostname: string, { previous, reader, clock }: PlanContext<CreateIntent>): string {
+  const before = previous?.intent.mac;
+  if (before && previous?.target.vmid === vmid) return before;
   const hash = createHash('sha256').update(`${reader.name} ${vmid} ${hostname} ${clock.now()}`).digest('hex');
   return `BC:24:11:${hash.slice(0, 2)}:${hash.slice(2, 4)}:${hash.slice(4, 6)}`.toUpperCase();
 }

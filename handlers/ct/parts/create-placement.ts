@@ -5,6 +5,7 @@ import type { Guard } from '../../../src/core/plan.ts';
 import { knownNode, online, roomOn } from '../../parts/checks.ts';
 import { type Refusal, reasons } from '../../parts/reasons.ts';
 import { replicates, targetNode } from '../../parts/replication-targets.ts';
+import type { CreateIntent } from './create-intent.ts';
 import { chooseTemplate } from './create-template.ts';
 
 /** Where a new container goes: node, template, storage, bridge and the node it is copied to. */
@@ -33,7 +34,7 @@ export interface Place {
 }
 
 /** The node asked for; else the one planned before; else the one with most free memory where everything fits. */
-export async function choosePlace(wish: Wish, context: PlanContext, what: string): Promise<Place> {
+export async function choosePlace(wish: Wish, context: PlanContext<CreateIntent>, what: string): Promise<Place> {
   const nodes = await context.reader.nodes();
   if (wish.node !== undefined) return placeOn(knownNode(nodes, wish.node, what), nodes, wish, true, context, what);
   const before = context.previous?.target.node;
@@ -70,7 +71,7 @@ async function placeOn(
   nodes: readonly Node[],
   wish: Wish,
   mayDownload: boolean,
-  context: PlanContext,
+  context: PlanContext<CreateIntent>,
   what: string,
 ): Promise<Place> {
   const { reader, defaults } = context;

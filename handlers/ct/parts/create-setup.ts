@@ -1,9 +1,10 @@
 import { Buffer } from 'node:buffer';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
-import { isNodeCall, type Json, type NodeCall, type PlannedStep } from '../../../src/core/plan.ts';
+import { isNodeCall, type NodeCall, type PlannedStep } from '../../../src/core/plan.ts';
 import { nodeStep } from '../../../src/core/pve/node-operations.ts';
 import { goesWithContainer, type Newcomers, type NewGuest, newcomerSteps, type PeopleWish } from './create-access.ts';
+import type { SetupIntent } from './create-intent.ts';
 
 /** What needs SSH access to the node of a new container: features for Docker, and the scripts of the config. */
 
@@ -132,7 +133,12 @@ export function insideSteps(docker: boolean, setup: Setup | undefined, people: N
   };
 }
 
-export const setupIntent = ({ name, sha256, bytes }: Setup): Json => ({ name, sha256, bytes, minutes: SETUP_MINUTES });
+export const setupIntent = ({ name, sha256, bytes }: Setup): SetupIntent => ({
+  name,
+  sha256,
+  bytes,
+  minutes: SETUP_MINUTES,
+});
 
 /** An interrupted create leaves a lock that the node agent can remove. */
 export function unlockHint({ node, vmid }: NewGuest, { nodes, root }: PlanContext): readonly string[] {

@@ -6,6 +6,7 @@ import { size } from '../../../src/core/text/format.ts';
 import { nearest } from '../../../src/core/text/nearest.ts';
 import { attempt } from '../../parts/guests.ts';
 import { holds } from '../../parts/token-rights.ts';
+import type { CreateIntent } from './create-intent.ts';
 
 /** What a new container is made of: a template of its node, or one that is downloaded first. */
 export interface ChosenTemplate {
@@ -27,7 +28,7 @@ export async function chooseTemplate(
   wanted: string,
   where: Where,
   mayDownload: boolean,
-  context: PlanContext,
+  context: PlanContext<CreateIntent>,
   what: string,
 ): Promise<ChosenTemplate> {
   const { node } = where;
@@ -37,10 +38,10 @@ export async function chooseTemplate(
   const fitting = templates.filter(
     ({ name, volid }) => begins(name) || volid === wanted || begins(volid.split('/').at(-1)),
   );
-  const before = fitting.find(({ volid }) => volid === previous?.intent['template']);
-  const from = previous?.intent['downloadFrom'];
+  const before = fitting.find(({ volid }) => volid === previous?.intent.template);
+  const from = previous?.intent.downloadFrom;
   // Somebody else has downloaded it since people approved that: the plan is the same, and its step finds it done.
-  if (before && typeof from === 'string')
+  if (before && from !== undefined)
     return downloaded(node, before.storage, { file: before.volid.split('/').at(-1)!, name: before.name, from });
   const template = before ?? fitting[0];
   if (template)

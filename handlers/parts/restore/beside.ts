@@ -13,12 +13,13 @@ import { guestTarget } from '../cards.ts';
 import { knownNode, online } from '../checks.ts';
 import { attempt } from '../guests.ts';
 import { holds } from '../token-rights.ts';
+import { usedNumbers } from '../used-numbers.ts';
 import { mustBeIts, readArchive } from './archive.ts';
 import { briefNumber } from './brief-number.ts';
 import { copyParameters, newAddress, tiedToNode } from './copy.ts';
 import { copyDescription } from './copy-mark.ts';
 import type { CopyIntent, Restored } from './intent.ts';
-import { jobsFor, numbersWithBackups } from './jobs.ts';
+import { jobsFor } from './jobs.ts';
 import { droppedLines, emptyDisks, lackingPaths, shownLines } from './left-out.ts';
 import { detachStep } from './on-node.ts';
 import { nodeWithBackup, pickBackup } from './pick-backup.ts';
@@ -80,7 +81,7 @@ export async function chooseCopy(guest: Guest, wanted: Wanted, context: PlanCont
 }
 
 async function numberFor(guest: Guest, { brief, node }: Wanted, context: PlanContext<Restored>, what: string) {
-  const used = begun(numbersWithBackups(node ?? guest.node, context));
+  const used = begun(usedNumbers(context, [node ?? guest.node]));
   if (brief) return briefNumber(await used, context, what);
   return chooseNumber(undefined, await takenAddresses(context), context, what, await used);
 }

@@ -2,8 +2,7 @@ import type { BackupJob } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { covers } from '../../../src/core/pve/backup-jobs.ts';
 import type { GuestRef } from '../../../src/core/pve/operations.ts';
-import { jobsIfSeen, takesBackups } from '../backups.ts';
-import { attempt } from '../guests.ts';
+import { jobsIfSeen } from '../backups.ts';
 
 /** What backup jobs mean for a copy. A job takes the guests that are there when it begins (Proxmox VE 9.2, source). */
 
@@ -15,11 +14,4 @@ export async function jobsFor(
   const { vmid, node, pool } = copy;
   const jobs = await jobsIfSeen(() => everything.backupJobs());
   return (jobs ?? []).filter((job) => job.enabled && covers(job, { vmid, node, ...(pool ? { pool } : {}) }));
-}
-
-/** Numbers that have backups: those of a new guest would push out the ones that are left of an old guest. */
-export async function numbersWithBackups(node: string, { everything }: PlanContext): Promise<ReadonlySet<number>> {
-  const stores = (await everything.storages(node)).filter((storage) => storage.active && takesBackups(storage));
-  const lists = await Promise.all(stores.map(({ id }) => attempt(() => everything.storedBackups(node, id))));
-  return new Set(lists.flatMap((list) => ('value' in list ? list.value.map(({ vmid }) => vmid) : [])));
 }

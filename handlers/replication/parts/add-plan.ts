@@ -1,10 +1,9 @@
-import type { GuestDetail, ReplicationJob, Volume } from '../../../src/core/cluster.ts';
+import type { ReplicationJob, Volume } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { addReplicationStep, guestLabel } from '../../../src/core/pve/operations.ts';
 import { guestTarget } from '../../parts/cards.ts';
 import { reachable } from '../../parts/checks.ts';
-import { refusedAs } from '../../parts/guests.ts';
 import { freeJobId, replicates, storagesToCopy, targetNode } from '../../parts/replication-targets.ts';
 import { mayReplicate } from '../../parts/token-rights.ts';
 
@@ -13,6 +12,14 @@ export interface WantedReplication {
   readonly target: string;
   readonly schedule?: string;
 }
+
+export type AddIntent = {
+  readonly job: string;
+  readonly source: string;
+  readonly target: string;
+  readonly schedule: string;
+  readonly storages: readonly string[];
+};
 
 /** Proxmox also copies disks that are unused or that only a snapshot still has, and refuses the job over one of them. */
 function otherStorage(disks: readonly Volume[]): string {
@@ -24,7 +31,7 @@ function otherStorage(disks: readonly Volume[]): string {
 }
 
 /** One replication job more. */
-export async function replicationPlan(wanted: WantedReplication, context: PlanContext): Promise<PlanBody> {
+export async function replicationPlan(wanted: WantedReplication, context: PlanContext): Promise<PlanBody<AddIntent>> {
   const { reader, everything, defaults } = context;
   const guest = await reader.findGuest(wanted.vmid);
   const what = `${guestLabel(guest)} is not replicated to ${wanted.target}`;
@@ -49,7 +56,6 @@ export async function replicationPlan(wanted: WantedReplication, context: PlanCo
   const own = jobs.filter((job) => job.guest === guest.vmid);
   const twin = own.find((job) => job.target === destination.name);
   if (twin) fail('conflict', { what, ...already(twin) });
-  await hasNoneThere(detail, destination.name, storages, context, what);
   const unknownRights = await mayReplicate(context, guest, what);
   const event = wanted.schedule ?? defaults.ct.replicateSchedule;
   const id = freeJobId(guest.vmid, own, context.reserved, reader.name);
@@ -75,28 +81,6 @@ export async function replicationPlan(wanted: WantedReplication, context: PlanCo
     reserves: [`replication/${reader.name}/${id}`],
     locks: [`guest/${reader.name}/${guest.vmid}`],
   };
-}
-
-/**
- * Where an old copy shares a snapshot with the guest, the first run takes it back to that and writes over it, and deletes
- * others (pve-guest-common 6.0, source). If the guest ran there before, that copy has data that is nowhere else.
- */
-async function hasNoneThere(
-  guest: GuestDetail,
-  target: string,
-  storages: readonly string[],
-  { everything }: PlanContext,
-  what: string,
-): Promise<void> {
-  const disks = await refusedAs(what, () => everything.disksOf({ ...guest, node: target }));
-  const old = disks.filter((volid) => storages.includes(volid.split(':')[0]!));
-  const [first] = old;
-  if (first === undefined) return;
-  fail('conflict', {
-    what,
-    why: `${target} already has ${old.join(', ')}. Replication would overwrite or delete ${old.length === 1 ? 'it' : 'them'}, and newer data may be there if the guest ran on ${target} before`,
-    next: `see how to check and delete old copies: {root}storage space node:${target} storage:${first.split(':')[0]}`,
-  });
 }
 
 /** A disabled one may keep what a failed node alone has, so enabling it is a question of its own. */

@@ -1,4 +1,3 @@
-import type { ReplicationState } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Risk } from '../../../src/core/plan.ts';
@@ -22,17 +21,6 @@ export async function isNotAllThereIs(
       next: `wait until ${guest.node} is back`,
     });
 }
-
-/** After a failover the job is reversed, and its target is the node that failed (Proxmox VE 9.1). */
-export const lostChanges = ({ job, guest }: KnownJob, state: ReplicationState | undefined): readonly Risk[] =>
-  state && state.lastSync > 0
-    ? []
-    : [
-        {
-          code: 'deletes-lost-changes',
-          says: `It has not run from ${guest.node} yet. If ${guest.node} took over from ${job.target}, changes that only ${job.target} has are deleted.`,
-        },
-      ];
 
 /** What its guest lacks without that copy. */
 export async function withoutReplica({ job, guest }: KnownJob, context: PlanContext): Promise<readonly Risk[]> {

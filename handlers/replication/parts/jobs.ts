@@ -7,6 +7,8 @@ import { span } from '../../../src/core/text/format.ts';
 
 /** Changing a replication job that exists: removing, disabling and enabling differ only in their step. */
 
+export type JobIntent = { readonly job: string; readonly target: string; readonly guest: number };
+
 export interface KnownJob {
   readonly job: ReplicationJob;
   readonly guest: Guest;
@@ -75,10 +77,6 @@ export function ageOf(state: ReplicationState | undefined, context: PlanContext)
   return state.lastSync > 0 ? `${span(context.clock.now() / 1000 - state.lastSync)} ago` : 'never';
 }
 
-/** The danger of a job that has not run from this side yet. */
-export const overwrites = (source: string, target: string): string =>
-  `It has not run from ${source} yet. Its first run deletes everything that only ${target} has.`;
-
 /** The job as a target: its id identifies it, the guest's tags and pool are for policy. */
 function jobTarget(job: ReplicationJob, guest: Guest): Target {
   return {
@@ -98,7 +96,7 @@ export function jobPlan(
   { job, guest, guards, what }: KnownJob,
   context: PlanContext,
   more: { readonly step: PlannedStep; readonly risks: readonly Risk[]; readonly observations: Plan['observations'] },
-): PlanBody {
+): PlanBody<JobIntent> {
   const { reader } = context;
   return {
     refusal: what,

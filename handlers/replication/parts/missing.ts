@@ -1,9 +1,11 @@
-import type { ClusterReader, Guest, Storage } from '../../../src/core/cluster.ts';
+import type { ClusterReader, Guest, GuestDetail, Storage } from '../../../src/core/cluster.ts';
+import type { ReadContext } from '../../../src/core/command.ts';
 import { isRealTime, replicationHealth } from '../../../src/core/pve/replication.ts';
 import { allInSlices } from '../../../src/core/slices.ts';
 import { span } from '../../../src/core/text/format.ts';
 import { attempt } from '../../parts/guests.ts';
 import { serviceOf } from '../../parts/risks.ts';
+import { obstacleToReplication, usualTarget } from './obstacle.ts';
 
 /** A guest that another node could not start with its current data. */
 export interface NoCopy {
@@ -13,16 +15,18 @@ export interface NoCopy {
   readonly state: 'none' | 'old' | 'unknown';
   /** `NO copy`, `copy is 3 d old`, `unknown: …` */
   readonly says: string;
-  /** It has no replication job, and its disks could be copied. */
+  /** It has no replication job, and `replication add` would take it. */
   readonly canAdd: boolean;
+  /** Its disks are on a storage that cannot be replicated, which somebody has chosen. */
+  readonly isByChoice?: true;
 }
 
 /** Those under HA first: HA starts them elsewhere, copy or not. `only`: of these guests, not of all. */
 export async function missingCopies(
-  reader: ClusterReader,
-  now: number,
+  { reader, clock, defaults }: Pick<ReadContext, 'reader' | 'clock' | 'defaults'>,
   only?: ReadonlySet<number>,
 ): Promise<readonly NoCopy[]> {
+  const now = clock.now() / 1000;
   const [all, nodes, jobs, services] = await Promise.all([
     reader.guests(),
     reader.nodes(),
@@ -61,7 +65,10 @@ export async function missingCopies(
     const disks = await localDisks(guest, look.storages, reader);
     if ('unread' in disks) return row('unknown', `unknown: ${disks.unread}`);
     if (!disks.isLocal) return [];
-    return disks.why === undefined ? row('none', 'NO copy', true) : row('none', `NO copy: ${disks.why}`);
+    if (disks.why)
+      return [{ guest, isHa, state: 'none', says: `NO copy: ${disks.why}`, canAdd: false, isByChoice: true }];
+    const obstacle = await obstacleToReplication(disks.detail, usualTarget(defaults, guest.node), reader);
+    return obstacle === undefined ? row('none', 'NO copy', true) : row('none', `NO copy: ${obstacle}`);
   });
   return rows.flat().toSorted((a, b) => Number(b.isHa) - Number(a.isHa) || a.guest.vmid - b.guest.vmid);
 }
@@ -72,7 +79,7 @@ const oldText = (lastSync: number, now: number): string =>
 type LocalDisks =
   | { readonly unread: string }
   /** `why`: they cannot be replicated. */
-  | { readonly isLocal: boolean; readonly why?: string };
+  | { readonly detail: GuestDetail; readonly isLocal: boolean; readonly why?: string };
 
 /** Whether only its own node has its disks. */
 async function localDisks(
@@ -80,7 +87,7 @@ async function localDisks(
   storages: { readonly value: readonly Storage[] } | { readonly failed: string },
   reader: ClusterReader,
 ): Promise<LocalDisks> {
-  const detail = await attempt(() => reader.guestDetail(guest));
+  const detail = await attempt(() => reader.guestConfigured(guest));
   if ('failed' in detail) return { unread: `its disks cannot be read: ${detail.failed}` };
   if ('failed' in storages) return { unread: `the storages of ${guest.node} cannot be read: ${storages.failed}` };
   const ids = new Set(
@@ -89,5 +96,5 @@ async function localDisks(
   const local = storages.value.filter(({ id, shared }) => ids.has(id) && !shared);
   const other = local.find(({ type }) => type !== 'zfspool');
   const why = other && `${other.id} is ${other.type}, only ZFS can be replicated`;
-  return { isLocal: local.length > 0, ...(why ? { why } : {}) };
+  return { detail: detail.value, isLocal: local.length > 0, ...(why ? { why } : {}) };
 }

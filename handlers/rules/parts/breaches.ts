@@ -15,11 +15,15 @@ export interface Breach {
   readonly says: string;
   /** Why an exception does not count. */
   readonly note?: string;
-  /** `rules fix` can end it. */
+  /** It is of a kind that `rules fix` ends. */
   readonly fixable: boolean;
+  /** Why `rules fix` would be refused for it all the same. */
+  readonly obstacle?: string;
   /** The setting that ends it. */
   readonly set?: { readonly key: string; readonly value: number };
 }
+
+export const canFix = ({ fixable, obstacle }: Breach): boolean => fixable && obstacle === undefined;
 
 export interface Checked {
   readonly guest: GuestDetail;
@@ -69,7 +73,7 @@ const set = (rule: GuestRule, says: string, value: number): Breach => ({
 });
 
 /** Proxmox leaves out what is not set: a container without a swap has this much, in MiB. */
-const USUAL_SWAP = 512;
+export const USUAL_SWAP = 512;
 
 const swapOf = ({ swap = USUAL_SWAP }: GuestDetail, wanted: number): Breach | undefined =>
   swap === wanted ? undefined : set('swap', `swap ${mebibytes(swap)}, not ${mebibytes(wanted)}`, wanted);

@@ -1,7 +1,7 @@
 import type { Table } from '../../../src/core/card.ts';
 import { GUEST_RULES } from '../../../src/core/defaults.ts';
 import type { Offer } from '../../../src/core/schedule.ts';
-import type { Breach, Checked } from './breaches.ts';
+import { type Breach, type Checked, canFix } from './breaches.ts';
 
 /** How breaches are shown, to one person or in a channel. */
 
@@ -29,7 +29,7 @@ export const tableOf = (
 /** One for each rule that a plan can mend. */
 export function offersFor(broken: readonly Checked[]): readonly Offer[] {
   return GUEST_RULES.flatMap((rule) => {
-    const guests = broken.filter(({ breaches }) => breaches.some((each) => each.rule === rule && each.fixable));
+    const guests = broken.filter(({ breaches }) => breaches.some((each) => each.rule === rule && canFix(each)));
     return guests.length > 0
       ? [{ label: `Fix ${rule} (${guests.length})`, command: 'rules fix', options: { rule } }]
       : [];

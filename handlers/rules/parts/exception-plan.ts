@@ -7,12 +7,20 @@ import { guestTarget } from '../../parts/cards.ts';
 import { reachable } from '../../parts/checks.ts';
 import { type Exception, exceptionTag, notesWith } from './exceptions.ts';
 
+/** `reason` is null where an exception ends, and `until` also where it has no last day. */
+export type ExceptionIntent = {
+  readonly node: string;
+  readonly rule: GuestRule;
+  readonly reason: string | null;
+  readonly until: string | null;
+};
+
 /** Puts the tag and the reason of an exception on a guest, or takes both away. */
 export async function exceptionPlan(
   { vmid: wanted, rule }: { readonly vmid: string; readonly rule: GuestRule },
   exception: Exception | undefined,
   context: PlanContext,
-): Promise<PlanBody> {
+): Promise<PlanBody<ExceptionIntent>> {
   const { reader } = context;
   const found = await reader.findGuest(wanted);
   const label = guestLabel(found);

@@ -1,17 +1,20 @@
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { GUEST_RULES, type GuestRule } from '../../../src/core/defaults.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
-import type { Json, Target } from '../../../src/core/plan.ts';
+import type { Target } from '../../../src/core/plan.ts';
 import { scheduleText } from '../../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
-import { count } from '../../../src/core/text/format.ts';
-import { coverPlan } from '../../backup/parts/cover-plan.ts';
+import { count, mebibytes } from '../../../src/core/text/format.ts';
+import { coverPlan, type JobChoice } from '../../backup/parts/cover-plan.ts';
 import { guestTarget } from '../../parts/cards.ts';
 import { reachable, unlocked } from '../../parts/checks.ts';
+import { hasItsDisks } from '../../parts/disks.ts';
+import { noOldDisks } from '../../parts/newer-data.ts';
 import { replicationPlan } from '../../replication/parts/add-plan.ts';
-import type { Breach, Checked } from './breaches.ts';
+import { usualTarget } from '../../replication/parts/obstacle.ts';
+import { type Breach, type Checked, canFix, USUAL_SWAP } from './breaches.ts';
 import { breachText } from './cards.ts';
-import { type Look, lookAtGuests } from './look.ts';
+import { type Look, lookForFixes } from './look.ts';
 import { settingsStep } from './settings-step.ts';
 
 /** What `rules fix` does: one guest in all that can be fixed, or all guests in one rule. */
@@ -21,19 +24,25 @@ export interface WantedFix {
   readonly rule?: GuestRule | undefined;
 }
 
+/** `changes` are the rows of its table: a guest, and what it gets. */
+export type FixIntent = JobChoice & { readonly changes: readonly (readonly string[])[] };
+
 /** More would not be read; those that are left are fixed by the next one. */
 const MOST = 20;
 
 type Part = Pick<PlanBody, 'guards' | 'risks' | 'steps' | 'reserves' | 'locks'> & {
   /** What people read of it, by guest. */
   readonly says: readonly { readonly vmid: number; readonly text: string }[];
-  readonly intent?: PlanBody['intent'];
+  readonly intent?: JobChoice;
 };
 
-export async function fixPlan(wanted: WantedFix, context: PlanContext): Promise<PlanBody> {
+export async function fixPlan(wanted: WantedFix, context: PlanContext<FixIntent>): Promise<PlanBody<FixIntent>> {
   const { reader } = context;
   const what = await whatOf(wanted, context);
-  const look = await lookAtGuests(context);
+  const look = await lookForFixes(
+    context,
+    wanted.vmid === undefined ? undefined : [await reader.findGuest(wanted.vmid)],
+  );
   const broken = await chosen(wanted, look, context, what);
   const some = broken.slice(0, MOST);
   const { parts, refused } = await partsOf(some, context, what);
@@ -57,8 +66,8 @@ export async function fixPlan(wanted: WantedFix, context: PlanContext): Promise<
     refusal: what,
     title: `Apply ${wanted.rule ? `house rule ${wanted.rule}` : 'the house rules'} to ${who}`,
     intent: {
-      ...Object.assign({}, ...parts.map(({ intent = {} }) => intent)),
-      changes: changes.flatMap(({ guest, texts }) => texts.map((text): Json => [`${guest.vmid} ${guest.name}`, text])),
+      ...parts.find(({ intent }) => intent)?.intent,
+      changes: changes.flatMap(({ guest, texts }) => texts.map((text) => [`${guest.vmid} ${guest.name}`, text])),
     },
     guards: unique(
       parts.flatMap(({ guards }) => guards),
@@ -108,7 +117,9 @@ async function chosen(
     .map((each) => ({ ...each, breaches: ofRule(each).filter((breach) => breach.fixable) }))
     .filter(({ breaches }) => breaches.length > 0)
     .toSorted((a, b) => a.guest.vmid - b.guest.vmid);
-  if (fixable.length > 0) return fixable;
+  // Guests that will be refused come last, or the same twenty would keep all others waiting.
+  const isHopeless = ({ breaches }: Checked) => Number(!breaches.some(canFix));
+  if (fixable.length > 0) return fixable.toSorted((a, b) => isHopeless(a) - isHopeless(b));
   const byHand = asked.find((each) => ofRule(each).length > 0);
   if (byHand)
     fail('conflict', {
@@ -136,30 +147,31 @@ interface Refused {
 /** What one guest does not allow must not keep the others from it. */
 async function partsOf(
   broken: readonly Checked[],
-  context: PlanContext,
+  context: PlanContext<FixIntent>,
   what: string,
 ): Promise<{ readonly parts: readonly Part[]; readonly refused: readonly Refused[] }> {
-  const parts: Part[] = [];
-  const refused: Refused[] = [];
-  const attempted = async (label: string, make: () => Promise<Part>) => {
-    try {
-      parts.push(await make());
-    } catch (error) {
-      if (!(error instanceof Failed)) throw error;
-      refused.push({ label, error });
-    }
-  };
   const has = ({ breaches }: Checked, rule: GuestRule) => breaches.some((breach) => breach.rule === rule);
-  for (const each of broken) {
-    const { breaches, guest } = each;
-    const settings = breaches.filter(({ set }) => set);
-    const label = `${guest.vmid} ${guest.name}`;
-    if (settings.length > 0) await attempted(label, () => settingsPart(each, settings, context, what));
-    if (has(each, 'replication')) await attempted(`${label}, replication`, () => replicationPart(each, context));
-  }
+  const ofGuests = broken.flatMap((each) => {
+    const settings = each.breaches.filter(({ set }) => set);
+    const label = `${each.guest.vmid} ${each.guest.name}`;
+    return [
+      ...(settings.length > 0 ? [attempted(label, settingsPart(each, settings, context, what))] : []),
+      ...(has(each, 'replication') ? [attempted(`${label}, replication`, replicationPart(each, context))] : []),
+    ];
+  });
   const uncovered = broken.filter((each) => has(each, 'backup'));
-  if (uncovered.length > 0) await attempted('backup job', () => backupPart(uncovered, context));
-  return { parts, refused };
+  const ofJob = uncovered.length > 0 ? [attempted('backup job', backupPart(uncovered, context))] : [];
+  const all = await Promise.all([...ofGuests, ...ofJob]);
+  return { parts: all.filter((one) => 'steps' in one), refused: all.filter((one) => 'error' in one) };
+}
+
+async function attempted(label: string, part: Promise<Part>): Promise<Part | Refused> {
+  try {
+    return await part;
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    return { label, error };
+  }
 }
 
 async function settingsPart(
@@ -175,26 +187,29 @@ async function settingsPart(
     steps: [settingsStep(guest, breaches, await context.reader.settings(guest))],
     reserves: [],
     locks: [`guest/${context.reader.name}/${guest.vmid}`],
-    says: breaches.map(({ set, says }) => ({ vmid: guest.vmid, text: changeText(set!, says) })),
+    says: breaches.map(({ set }) => ({ vmid: guest.vmid, text: changeText(set!, guest) })),
   };
 }
 
 const WORDS: Readonly<Record<string, string>> = { onboot: 'starts at boot', protection: 'protected against removal' };
 
-const changeText = ({ key, value }: NonNullable<Breach['set']>, says: string): string =>
-  WORDS[key] ?? `${key} ${value} MiB (now: ${says.replace(/^swap |, not .*$/g, '')})`;
+const changeText = ({ key, value }: NonNullable<Breach['set']>, { swap = USUAL_SWAP }: Checked['guest']): string =>
+  WORDS[key] ?? `${key} ${value} MiB (now: ${mebibytes(swap)})`;
 
 async function replicationPart({ guest }: Checked, context: PlanContext): Promise<Part> {
-  const { replicateTo } = context.defaults.ct;
-  const target = replicateTo.find((node) => node !== guest.node);
+  const what = `${guestLabel(guest)} is not replicated`;
+  const target = usualTarget(context.defaults, guest.node);
   if (target === undefined)
     return fail('conflict', {
-      what: `${guestLabel(guest)} is not replicated`,
+      what,
       why: `The config names only its own node ${guest.node} to replicate to (house.ct.replicateTo)`,
       next: `choose another node: {root}replication add vmid:${guest.vmid}`,
     });
   const { intent, ...body } = await replicationPlan({ vmid: String(guest.vmid), target }, context);
-  const text = `replicated to ${intent['target']} ${scheduleText(String(intent['schedule']))}`;
+  // The checks would refuse the whole plan over these.
+  await hasItsDisks(guest, context, what);
+  await noOldDisks({ vmid: guest.vmid, node: intent.target }, intent.storages, context.everything, what);
+  const text = `replicated to ${intent.target} ${scheduleText(intent.schedule)}`;
   return {
     ...body,
     steps: body.steps.map((step) => ({ ...step, name: `${step.name}-${guest.vmid}` })),
@@ -202,14 +217,14 @@ async function replicationPart({ guest }: Checked, context: PlanContext): Promis
   };
 }
 
-async function backupPart(uncovered: readonly Checked[], context: PlanContext): Promise<Part> {
+async function backupPart(uncovered: readonly Checked[], context: PlanContext<FixIntent>): Promise<Part> {
   const vmids = uncovered.map(({ guest }) => guest.vmid);
   const { intent, ...body } = await coverPlan({ vmid: vmids.map(String) }, context);
-  const text = `joins backup job ${intent['job']}`;
+  const text = `joins backup job ${intent.job}`;
   return {
     ...body,
     // By these the next plan chooses the same job and node again.
-    intent: { job: intent['job'] ?? null, through: intent['through'] ?? null },
+    intent: { job: intent.job, through: intent.through ?? null },
     says: vmids.map((vmid) => ({ vmid, text })),
   };
 }

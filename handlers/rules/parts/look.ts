@@ -1,9 +1,10 @@
-import type { Guest, VisibleCluster } from '../../../src/core/cluster.ts';
+import type { Guest } from '../../../src/core/cluster.ts';
 import type { Defaults } from '../../../src/core/defaults.ts';
 import { inSlices } from '../../../src/core/slices.ts';
 import { count, dateTime } from '../../../src/core/text/format.ts';
 import { type Checked, checkGuest } from './breaches.ts';
 import { type Known, readKnown } from './known.ts';
+import { type Around, withObstacles } from './obstacles.ts';
 
 /** All guests that may be seen, held against the house rules. */
 export interface Look {
@@ -14,11 +15,10 @@ export interface Look {
   readonly gaps: readonly string[];
 }
 
-export interface Around {
-  readonly reader: VisibleCluster;
-  readonly defaults: Defaults;
-  readonly clock: { now(): number };
-  readonly zone: string;
+/** With the reasons why a breach cannot be fixed, which take more questions. */
+export async function lookForFixes(around: Around, only?: readonly Guest[]): Promise<Look> {
+  const look = await lookAtGuests(around, only);
+  return { ...look, checked: await withObstacles(look.checked, look.known.backups, around) };
 }
 
 export async function lookAtGuests({ reader, defaults, clock, zone }: Around, only?: readonly Guest[]): Promise<Look> {

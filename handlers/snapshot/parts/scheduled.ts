@@ -33,7 +33,7 @@ export interface LeftAlone {
 }
 
 export type Reader = Pick<
-  PlanContext,
+  PlanContext<ScheduledIntent>,
   'reader' | 'everything' | 'defaults' | 'clock' | 'zone' | 'reserved' | 'previous' | 'heldBack'
 > & {
   /** Classes of which nothing is deleted. */
@@ -212,6 +212,8 @@ function bounded(found: readonly GuestWork[], context: Reader): Pick<SnapshotWor
   return { guests, later: found.length - guests.length };
 }
 
+export type ScheduledIntent = { readonly items: readonly string[] };
+
 const itemOf = (vmid: number, verb: 'make' | 'remove', name: string): string => `${vmid} ${verb} ${name}`;
 
 /** What a plan of `snapshot keep` holds, as its intent lists it. */
@@ -223,8 +225,7 @@ export function itemsOf({ guest, make, remove }: GuestWork): readonly string[] {
 }
 
 function plannedItems(previous: Reader['previous']): ReadonlySet<string> | undefined {
-  const items = previous?.intent['items'];
-  return Array.isArray(items) ? new Set(items.map(String)) : undefined;
+  return previous && new Set(previous.intent.items);
 }
 
 function plannedName(previous: Reader['previous'], vmid: number, kind: SnapshotClass): string | undefined {

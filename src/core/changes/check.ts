@@ -40,6 +40,8 @@ export interface CheckContext extends PlanContext {
   guest(vmid: number): Guest | undefined;
   /** The same with its configuration. There is none either where that cannot be read, as on a node that is off. */
   configured(vmid: number): GuestDetail | undefined;
+  /** Whether the asker may see this guest. One that is hidden is neither named nor counted. */
+  sees(vmid: number): boolean;
   /** `CT 103 robotoff`, or words that name no guest where the asker may not see it. */
   label(guest: Pick<Guest, 'type' | 'vmid' | 'name'>): string;
 }

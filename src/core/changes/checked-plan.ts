@@ -77,13 +77,15 @@ async function checkContext(
 ): Promise<CheckContext> {
   // What changes only the bot's own records must work while the cluster does not answer.
   const asksCluster = about.changes.some(({ kind }) => kind !== 'record');
-  const visible: readonly Guest[] = asksCluster ? await context.reader.guests() : [];
+  const lists = asksCluster ? await Promise.all([context.reader.guests(), context.reader.guestTemplates()]) : [];
+  const visible: readonly Guest[] = lists.flat();
   const mayName = new Set([...visible.map(({ vmid }) => vmid), ...madeBy(about.changes)]);
   return {
     ...context,
     ...about,
     guest: (vmid) => read.get(vmid)?.guest,
     configured: (vmid) => read.get(vmid)?.detail,
+    sees: (vmid) => mayName.has(vmid),
     label: (guest) => (mayName.has(guest.vmid) ? guestLabel(guest) : 'a guest that you may not see'),
   };
 }

@@ -1,3 +1,5 @@
+import { DateTime } from 'luxon';
+
 /**
  * The calendar events of Proxmox, by which its replication and backup jobs run: `[WEEKDAYS] [[YYYY-]MM-DD] [HH:MM] [UTC]`,
  * or a named one.
@@ -44,11 +46,35 @@ export function readSchedule(text: string): Read<string> {
   return problem === undefined ? { value } : { problem };
 }
 
+/** A schedule as Proxmox has stored it. One that cannot be read counts as daily. */
+function eventOf(schedule = ''): CalendarEvent {
+  const read = readEvent(schedule.trim().toLowerCase().replace(/ utc$/, ' UTC').replace(/ +/g, ' '));
+  return 'value' in read ? read.value : { hours: new Set([0]), minutes: new Set([0]) };
+}
+
+/** Of a schedule that runs more often than this, only the last run of each further day is listed. */
+const EVERY_RUN = 200;
+
+/** When it runs within so many days after `from`, in epoch seconds. */
+export function runsWithin(schedule: string, from: number, days: number, zone: string): readonly number[] {
+  const { date, weekdays, hours = range(0, 23, 1), minutes } = eventOf(schedule);
+  const times = [...hours].flatMap((hour) => [...minutes].map((minute) => ({ hour, minute })));
+  times.sort((a, b) => a.hour - b.hour || a.minute - b.minute);
+  const first = DateTime.fromSeconds(from, { zone: / utc$/i.test(schedule.trim()) ? 'UTC' : zone });
+  const runs: number[] = [];
+  for (let ahead = 0; ahead <= days; ahead += 1) {
+    const day = first.plus({ days: ahead });
+    if (weekdays && !weekdays.has(day.weekday - 1)) continue;
+    if (date && !(date.months.has(day.month) && date.days.has(day.day))) continue;
+    const today = runs.length < EVERY_RUN ? times : times.slice(-1);
+    runs.push(...today.map((time) => day.set({ ...time, second: 0, millisecond: 0 }).toSeconds()));
+  }
+  return runs.filter((at) => at > from);
+}
+
 /** The longest time between two runs, seconds, rounded up: a day for whatever runs daily or more often. */
 export function longestGap(schedule: string | undefined): number {
-  const read = readEvent((schedule ?? '').trim().toLowerCase().replace(/ utc$/, ' UTC').replace(/ +/g, ' '));
-  if ('problem' in read) return DAY;
-  const { date, weekdays } = read.value;
+  const { date, weekdays } = eventOf(schedule);
   if (date && weekdays) return longestOfBoth(date, weekdays);
   if (date) return (date.months.size < 12 ? 366 : 31) * DAY;
   const days = [...(weekdays ?? [])].sort((a, b) => a - b);

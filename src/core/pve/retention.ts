@@ -61,6 +61,18 @@ const PERIOD: Readonly<Record<KeepKind, string>> = {
   yearly: 'yyyy',
 };
 
+export type Periods = (at: number, kind: KeepKind) => string;
+
+/** It remembers its answers: the calendar of a time zone is slow, and a look ahead asks about each backup many times. */
+export function periodsIn(zone: string): Periods {
+  const known = new Map(KEEP_KINDS.map((kind) => [kind, new Map<number, string>()]));
+  return (at, kind) => {
+    const ofKind = known.get(kind)!;
+    if (!ofKind.has(at)) ofKind.set(at, DateTime.fromSeconds(at, { zone }).toFormat(PERIOD[kind]));
+    return ofKind.get(at)!;
+  };
+}
+
 /**
  * Which backups of ONE guest that rule deletes. From the newest on, each kind keeps one of every period that nothing of
  * a kind before it has kept, until it has its number; the newest of a period counts. Protected ones neither count nor go.
@@ -68,14 +80,15 @@ const PERIOD: Readonly<Record<KeepKind, string>> = {
 export function pruned<T extends { readonly at: number; readonly protected: boolean }>(
   backups: readonly T[],
   keep: Keep,
-  zone: string,
+  zone: string | Periods,
 ): readonly T[] {
   if (keep === 'all') return [];
+  const periods = typeof zone === 'string' ? periodsIn(zone) : zone;
   const judged = backups.filter((backup) => !backup.protected).toSorted((a, b) => b.at - a.at);
   const kept = new Set<T>();
   const gone = new Set<T>();
-  for (const kind of KEEP_KINDS) {
-    const period = ({ at }: T) => DateTime.fromSeconds(at, { zone }).toFormat(PERIOD[kind]);
+  for (const kind of KEEP_KINDS.filter((each) => keep[each])) {
+    const period = ({ at }: T) => periods(at, kind);
     const before = new Set([...kept].map(period));
     const own = new Set<string>();
     for (const backup of judged) {

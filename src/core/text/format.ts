@@ -90,6 +90,9 @@ export const weekday = (at: number, zone: string): string => shown(at, zone, 'cc
 /** Epoch milliseconds as `Tue 10 Nov`. */
 export const date = (at: number, zone: string): string => shown(at, zone, 'ccc d LLL');
 
+/** Epoch milliseconds as `Tue 10 Nov 2026`. */
+export const dateWithYear = (at: number, zone: string): string => shown(at, zone, 'ccc d LLL yyyy');
+
 /** Epoch seconds as `13:41:21`, with the day where it is another than that of `now`, epoch milliseconds. */
 export function clock(at: number, zone: string, now = at * 1000): string {
   return (isSameDay(at * 1000, now, zone) ? timeOfDay : dateAndTime)(at * 1000, zone);

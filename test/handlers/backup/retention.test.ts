@@ -24,9 +24,10 @@ describe('backup retention', () => {
     four.backups[4] = { ...four.backups[4]!, protected: true };
     const plan = await planOf('backup retention', { job: 'nightly', keep: '3 daily' }, four);
     expect(plan.title).toBe('DELETE 3 backups: keep 3 daily in job nightly');
-    expect(plan.observations).toEqual([
-      { label: '103 robotoff', value: 'Tue 10 Nov (2 GiB), Thu 12 Nov (2 GiB), Fri 13 Nov (2 GiB)' },
-    ]);
+    expect(plan.risks[0]?.says).toContain(
+      'With its next run: Tue 10 Nov 2026 (2 GiB), Thu 12 Nov 2026 (2 GiB), Fri 13 Nov 2026 (2 GiB). Over the following runs: Sat 14 Nov 2026 (2 GiB), Sun 15 Nov 2026 (2 GiB).',
+    );
+    expect(plan.guests?.map(({ vmid }) => vmid)).toEqual([103, 117]);
     const { text, file } = goldenPlan('backup retention', plan);
     await expect(text).toMatchFileSnapshot(file);
   });
@@ -38,10 +39,12 @@ describe('backup retention', () => {
       ...(night < 3 ? { verified: 'failed' as const } : {}),
     }));
     const { next, why } = await refusalOf('backup retention', { job: 'nightly', keep: '3 daily' }, four);
-    expect(why).toContain('The last good backup of 103 robotoff would be deleted');
-    expect(next).toContain('backup run vmid:103');
+    expect(why).toContain('The last good backup of CT 103 robotoff would be deleted');
+    expect(next).toContain('backup run');
     four.backups[1] = { ...four.backups[1]!, verified: 'ok' };
-    expect((await planOf('backup retention', { job: 'nightly', keep: '3 daily' }, four)).intent['deletes']).toBe(4);
+    expect((await planOf('backup retention', { job: 'nightly', keep: '3 daily' }, four)).title).toContain(
+      'DELETE 4 backups',
+    );
   });
 
   test('a longer one deletes nothing, nor is blamed for what would go anyway', async () => {
@@ -53,17 +56,19 @@ describe('backup retention', () => {
     const four = nights(6);
     four.backups[5] = { ...four.backups[5]!, volid: 'backups:backup/vzdump-lxc-103-before-v2.tar.zst' };
     four.backups[4] = { ...four.backups[4]!, volid: 'backups:backup/vzdump-qemu-103-2026_11_11-02_02_11.vma.zst' };
-    expect((await planOf('backup retention', { job: 'nightly', keep: 'last 1' }, four)).intent['deletes']).toBe(4);
+    expect((await planOf('backup retention', { job: 'nightly', keep: 'last 1' }, four)).title).toContain(
+      'DELETE 4 backups',
+    );
   });
 
   test('counts what lies on the node of the guest, not what it left on the local storage of another', async () => {
     const four = nights(13, 3);
-    four.backupJobs = [backupJob('nightly', [103, 117], { keep: { last: 3 } })];
+    four.backupJobs = [backupJob('nightly', [103, 117], { keep: { last: 3 }, storage: 'local' })];
     four.backups = four.backups
       .filter((_, night) => night < 3 || night > 9)
-      .map((one, index) => ({ ...one, node: index < 3 ? 'ovh2' : 'ovh1' }));
+      .map((one, index) => ({ ...one, storage: 'local', node: index < 3 ? 'ovh2' : 'ovh1' }));
     const plan = await planOf('backup retention', { job: 'nightly', keep: 'last 2' }, four);
-    expect(plan.observations.map(({ value }) => value)).toEqual([expect.stringMatching(/^Wed 0?4 Nov \(2 GiB\)$/)]);
+    expect(plan.risks[0]?.says).toContain('With its next run: Wed 4 Nov 2026 (2 GiB). Over');
   });
 
   test.each([
@@ -77,8 +82,7 @@ describe('backup retention', () => {
       backup(130, 12 + 24 * night, { volid: `backups:backup/vzdump-lxc-130-2026_11_1${5 - night}-02_02_11.tar.zst` }),
     );
     const plan = await planOf('backup retention', { job: 'nightly', keep: 'last 1' }, four);
-    expect(plan.intent['deletes']).toBe(2);
-    expect(plan.observations[0]?.label).toBe('130 golden');
+    expect(plan.risks[0]?.says).toContain('DELETES 2 backups of CT 130 golden');
   });
 
   test('is refused where nobody can tell what would go, and over guests that the asker may not see', async () => {

@@ -39,7 +39,9 @@ describe('backup run', () => {
     world.guests[0] = { ...world.guests[0]!, volumes };
     const plan = await run({}, world);
     expect(plan.risks.map(({ code }) => code)).toEqual(['suspends']);
-    expect(plan.observations).toContainEqual({ label: 'NOT backed up', value: 'mp0 /mnt/photos' });
+    expect((commandNamed('backup run') as ChangeCommand).preview(plan).lines).toContain(
+      'NOT backed up: mp0 /mnt/photos',
+    );
   });
 
   test('asks nothing of the size of the last one where blocks are kept once', async () => {
@@ -57,12 +59,6 @@ describe('backup run', () => {
     expect(refusal.why).toBe('backups keeps at most 2 backups of a guest, and has 2 of it');
     world.backupLimit = 3;
     expect(storageOf(await run({}, world))).toBe('backups');
-  });
-
-  test('of a stopped guest says that it stays stopped', async () => {
-    const { preview } = commandNamed('backup run') as ChangeCommand;
-    expect(preview(await run({ vmid: '110', storage: 'backups' })).lines?.[0]).toMatch(/^It stays stopped\./);
-    expect(preview(await run({ vmid: '103' })).lines?.[0]).toMatch(/^It goes on running\./);
   });
 });
 

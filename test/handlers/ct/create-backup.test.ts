@@ -1,6 +1,8 @@
 import { afterEach, describe, expect, test } from 'vitest';
+import type { ChangeCommand } from '../../../src/core/command.ts';
+import type { Plan } from '../../../src/core/plan.ts';
 import { openWorld, type World } from '../../fakes/bot-world.ts';
-import { planOf, refusalOf } from '../../views/ask.ts';
+import { commandNamed, planOf, refusalOf } from '../../views/ask.ts';
 import { backupJob, fourNodes } from '../../views/fake-view.ts';
 
 describe('a new container', () => {
@@ -13,8 +15,8 @@ describe('a new container', () => {
   };
   const create = (four: ReturnType<typeof fourNodes>, more = {}) =>
     planOf('ct create', { hostname: 'hello', node: 'ovh1', ...more }, four);
-  const backupIn = ({ observations }: Awaited<ReturnType<typeof create>>) =>
-    observations.find(({ label }) => label === 'Backup')?.value;
+  const backupIn = (plan: Plan) =>
+    /Backup job (.*), no HA|$/.exec(String((commandNamed('ct create') as ChangeCommand).preview(plan).lines?.[1]))?.[1];
 
   test('joins the only backup job once all else is done', async () => {
     world = await openWorld({ ssh: true });
@@ -46,7 +48,7 @@ describe('a new container', () => {
   test('joins the job that is named, or none', async () => {
     const four = allowed();
     four.backupJobs.push(backupJob('weekly', []), backupJob('old', [], { enabled: false }));
-    expect(backupIn(await create(four))).toContain('no backup job');
+    expect(backupIn(await create(four))).toBeUndefined();
     expect(backupIn(await create(four, { backup: 'weekly' }))).toBe('weekly');
     expect((await create(four, { backup: 'no' })).steps.map(({ name }) => name)).not.toContain('backup-job');
     const refusal = await refusalOf('ct create', { hostname: 'hello', node: 'ovh1', backup: 'old' }, four);
@@ -61,6 +63,6 @@ describe('a new container', () => {
   });
 
   test('is made all the same where the bot may not change the only job', async () => {
-    expect(backupIn(await create(fourNodes()))).toContain('no backup job');
+    expect(backupIn(await create(fourNodes()))).toBeUndefined();
   });
 });

@@ -53,7 +53,7 @@ describe('ct create', () => {
     world.contents = { [`${target}/local-zfs`]: [{ ...left, protected: false }] };
     expect((await create({}, world)).target.vmid).toBe(vmid! + 1);
     const { next, why } = await refusalOf('ct create', { hostname: 'newbie', vmid: String(vmid) }, world);
-    expect(why).toBe(`${target} still has disks of an earlier guest ${vmid}, and replication could delete them`);
+    expect(why).toContain(`${target} already has ${left.volid}. Replication would overwrite or delete it`);
     expect(next).toContain(`storage space node:${target} storage:local-zfs`);
     expect((await create({ vmid: String(vmid), replicate: 'no' }, world)).target.vmid).toBe(vmid);
   });

@@ -38,10 +38,10 @@ describe('the plan to destroy a container', () => {
     const state = { ...world.states[0]!, id: '110-0', guest: 110 };
     const says = async (more = {}) => (await destroying(world, more)).risks.map((risk) => risk.says).join(' ');
     world.states = [{ ...state, lastSync: 0 }];
-    expect(await says()).toContain('If it came from ovh3 after a failure, its newer data there is deleted too.');
-    expect(await says({ replicas: 'leave' })).not.toContain('deleted too');
+    expect(await says()).toContain('ovh3 may have the ONLY copy of the last changes');
+    expect(await says({ replicas: 'leave' })).not.toContain('ONLY copy');
     world.states = [state];
-    expect(await says()).not.toContain('deleted too');
+    expect(await says()).not.toContain('ONLY copy');
   });
 
   test('a disk with its number that is not in its configuration stays, and is named', async () => {
@@ -63,6 +63,26 @@ describe('the plan to destroy a container', () => {
     const plan = await destroying(world);
     expect(plan.observations[0]).toEqual({ label: 'Disks', value: 'local-zfs:subvol-110-disk-0' });
     expect(lastCall(plan)).toMatchObject({ params: { 'destroy-unreferenced-disks': 1 } });
+  });
+
+  test('a disk with another number is not called deleted', async () => {
+    const world = fourNodes();
+    const data = { key: 'mp0', storage: 'tank', volid: 'tank:subvol-999-disk-0', owner: 999, replicate: true };
+    world.guests[1] = { ...world.guests[1]!, volumes: [{ ...data, notBackedUp: true }] };
+    const { observations, risks } = await destroying(world);
+    expect(observations[0]).toEqual({ label: 'Disks', value: 'none' });
+    expect(observations).toContainEqual({ label: 'mp0 is NOT deleted', value: `${data.volid} has another number` });
+    expect(risks.map(({ code }) => code)).not.toContain('not-in-backup');
+  });
+
+  test('what a cut-off create has left stays while another guest mounts it by its path', async () => {
+    const world = fourNodes();
+    world.guests[1] = { ...world.guests[1]!, volumes: [] };
+    world.strays = { 110: ['local-zfs:subvol-110-disk-0'] };
+    const rawLines = [{ key: 'lxc.mount.entry', value: '/rpool/data/subvol-110-disk-0/srv srv none bind 0 0' }];
+    world.guests[0] = { ...world.guests[0]!, rawLines };
+    const { why } = await refusalOf('ct destroy', { vmid: '110' }, world, { sees: (vmid) => vmid === 110 });
+    expect(why).toContain('the configuration of a guest that you may not see names it too');
   });
 
   test('a disk that no backup holds is a danger', async () => {

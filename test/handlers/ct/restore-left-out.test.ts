@@ -26,7 +26,11 @@ function worldWith(then: string, now = '') {
   world.backups = [backup(110, 11, { volid: CT }), backup(200, 11, { volid: VM })];
   world.archived = { [CT]: holding(CONTAINER + then), [VM]: holding(MACHINE + then) };
   world.guests[1] = { ...world.guests[1]!, ...fromConfig(configIn(CONTAINER + now)) };
-  world.guests[3] = { ...world.guests[3]!, ...fromConfig(configIn(MACHINE + now)), status: 'stopped' };
+  world.guests[3] = {
+    ...world.guests[3]!,
+    ...fromConfig(configIn(MACHINE + now.replaceAll('-110-', '-200-'))),
+    status: 'stopped',
+  };
   return world;
 }
 

@@ -82,7 +82,7 @@ describe('the schedule', () => {
     expect(await looks(four, MONDAY + 300_000, memory)).toEqual([['HA without a copy: CT 117 wiki is only on ovh2']]);
   });
 
-  test('reads only that guest and its node while a notice stands open', async () => {
+  test('reads only that guest, its node and its usual target while a notice stands open', async () => {
     const memory = {};
     const four = onZfs();
     await looks(four, NOW, memory);
@@ -92,7 +92,7 @@ describe('the schedule', () => {
     const [details, storages] = [vi.spyOn(reader, 'guestDetail'), vi.spyOn(reader, 'storages')];
     await looks(four, NOW + 600_000, memory, reader);
     expect(details.mock.calls.map(([{ vmid }]) => vmid)).toEqual([117]);
-    expect(storages.mock.calls).toEqual([['ovh2']]);
+    expect(new Set(storages.mock.calls.flat())).toEqual(new Set(['ovh2', 'ovh3']));
   });
 
   test('says at once that a guest came under HA without a copy, and when that has ended', async () => {

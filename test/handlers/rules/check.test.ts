@@ -31,8 +31,35 @@ test('guests that are as the rules say are only counted', async () => {
   expect(answer).not.toHaveProperty('table');
 });
 
+test('no fix is offered that would be refused, and the card says why', async () => {
+  const disk = { key: 'rootfs', storage: 'local-zfs', volid: 'local-zfs:subvol-103-disk-0', replicate: true };
+  const world = asRuled((it) => {
+    it.jobs = it.jobs.filter(({ guest }) => guest === 200);
+    it.guests[0] = { ...it.guests[0]!, volumes: [disk, { key: 'mp0', volid: '/mnt/data', replicate: true }] };
+    const old = {
+      volid: 'local-zfs:subvol-110-disk-0',
+      content: 'rootdir',
+      vmid: 110,
+      size: 1,
+      at: 0,
+      protected: false,
+    };
+    it.contents = { 'ovh3/local-zfs': [old] };
+    it.backupJobs = [backupJob('nightly', [103, 110, 117])];
+  });
+  const { details, lines, offers }: Answered = await answerOf('rules check', {}, world);
+  expect(offers?.map(({ label }) => label)).toEqual(['Fix replication (1)']);
+  expect(lines?.join()).toContain('rules fix vmid:117');
+  expect(details?.join('\n')).toMatch(/of 103\. mp0 is a bind.*\n.*of 110\. ovh3 already has.*\n.*backup of 200/);
+  expect((await planOf('rules fix', { rule: 'replication' }, world)).title).toContain('to CT 117 wiki');
+  const missing = await answerOf('replication missing', {}, world);
+  expect(missing.lines?.at(-1)).toContain('replication add vmid:117 target:ovh3');
+  expect(missing.table?.rows[0]?.[1]).toContain('mp0 is a bind or device mount');
+});
+
 test('every difference is named, the worst guest first, with a button for what a plan can mend', async () => {
   const world = asRuled((it) => {
+    it.permissions['/']!.push('Sys.Modify');
     it.guests[0] = { ...it.guests[0]!, swap: 512 };
     const wrong = { onboot: false, protection: false, networks: [card('10.1.0.171/24')] };
     it.guests[2] = { ...it.guests[2]!, ...wrong };

@@ -68,10 +68,10 @@ describe('snapshot rollback past scheduled snapshots', () => {
     const plan = await planOf('snapshot rollback', wanted, scheduled());
     const says = plan.risks.map((risk) => risk.says);
     expect(says).toContain(`4 newer scheduled snapshots are deleted first: ${names.join(', ')}.`);
-    const { lines } = (commandNamed('snapshot rollback') as ChangeCommand).preview(plan);
-    expect(lines).toContain(
-      'If somebody made newer snapshots with zfs, it fails, and only the scheduled ones are gone.',
-    );
+    expect(plan.observations).toContainEqual({
+      label: 'If somebody made newer snapshots with zfs',
+      value: 'it fails, and only the scheduled ones are gone',
+    });
   });
 
   test('is refused while a replication that never ran needs them', async () => {

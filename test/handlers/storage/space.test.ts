@@ -3,7 +3,7 @@ import type { StoredVolume } from '../../../src/core/guest-settings.ts';
 import { openWorld, type World } from '../../fakes/bot-world.ts';
 import { answerOf } from '../../views/ask.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../../views/fake-nodes.ts';
-import { fourNodes, GIB, NOW } from '../../views/fake-view.ts';
+import { type FakeGuest, fourNodes, GIB, NOW } from '../../views/fake-view.ts';
 
 const disk = (vmid: number, gib: number, n = 0): StoredVolume => ({
   ...{
@@ -59,10 +59,67 @@ describe('storage space', () => {
     expect(await look()).toEqual(kept);
     world.disksOn = { 117: ['ovh2', 'ovh3'] };
     world.guests[2] = { ...world.guests[2]!, status: 'stopped' };
-    expect(await look()).toEqual(kept);
+    expect(await look()).toEqual([expect.stringMatching(/has its disks on ovh2.*may have newer data/), undefined]);
     world.guests[2] = { ...world.guests[2]!, status: 'running' };
     world.nodes[1] = { ...world.nodes[1]!, online: false };
     expect(await look()).toEqual(kept);
+  });
+
+  describe('a disk with a number that no guest has', () => {
+    const { volid } = disk(999, 2);
+    const volumes = [{ key: 'mp0', storage: 'local-zfs', volid, replicate: true }];
+    const setup = { protection: false, onboot: true, unprivileged: true, description: '', networks: [], digest: '' };
+    const shown = (user: Partial<FakeGuest>, world = fourNodes(), sees = (_vmid: number) => true) => {
+      world.contents = { 'ovh1/local-zfs': [disk(999, 2)] };
+      world.guests.push({ vmid: 106, name: 'user', node: 'ovh1', ...user });
+      return answerOf('storage space', { node: 'ovh1', storage: 'local-zfs' }, world, { sees });
+    };
+
+    test.each<[string, Partial<FakeGuest>]>([
+      ['a mount point', { volumes }],
+      ['an unused disk', { volumes: [{ ...volumes[0]!, key: 'unused0' }] }],
+      ['a pending disk', { next: { ...setup, volumes } }],
+      ['a template', { volumes, template: true }],
+      ['a guest of another node', { volumes, node: 'ovh4' }],
+      ['the base of a linked clone', { volumes: [{ ...volumes[0]!, volid: `${volid}/subvol-106-disk-0` }] }],
+      ['a bind mount', { volumes: [{ key: 'mp0', volid: '/rpool/data/subvol-999-disk-0/www', replicate: false }] }],
+    ])('is not offered when it is named by %s', async (_how, user) => {
+      const { code, table } = await shown(user);
+      expect([table?.rows, code]).toEqual([[['up to 2 GiB', 'subvol-999-disk-0, used by 106 user', '']], undefined]);
+    });
+
+    test('is not offered when a snapshot of a hidden guest names it', async () => {
+      const { code, table } = await shown(
+        {},
+        { ...fourNodes(), snapshotVolumes: { 106: volumes } },
+        (id) => id !== 106,
+      );
+      expect([table?.rows[0]?.[1], code]).toEqual([
+        'subvol-999-disk-0, used by a guest that you may not see',
+        undefined,
+      ]);
+    });
+
+    test('is not offered while a configuration cannot be read, and the card says why', async () => {
+      const off = fourNodes();
+      off.nodes[1] = { ...off.nodes[1]!, online: false };
+      const blind = { ...fourNodes(), permissions: { '/pool/web': ['VM.Audit'] } };
+      const cards = [await shown({}, off), await shown({}, blind)];
+      expect(cards.map(({ code, lines }) => [code, lines?.[0]])).toEqual([
+        [undefined, expect.stringContaining('the configuration of 117 wiki cannot be read: ovh2 is offline')],
+        [undefined, expect.stringContaining('may not see every guest')],
+      ]);
+    });
+  });
+
+  test('says of a disk that a failed move left that its guest does not use it, and offers none while it moves', async () => {
+    const world = fourNodes();
+    world.contents = { 'ovh3/local-zfs': [disk(117, 50, 1)] };
+    const look = () => answerOf('storage space', { node: 'ovh3', storage: 'local-zfs' }, world);
+    expect((await look()).table?.rows[0]?.[1]).toContain('has its disks on ovh2. Left by a failed move');
+    world.contents = { 'ovh3/local-zfs': [disk(117, 50)] };
+    world.guests[2] = { ...world.guests[2]!, lock: 'migrate' };
+    expect((await look()).table?.rows).toEqual([['up to 50 GiB', 'Copy of 117 wiki, which is being moved', '']]);
   });
 
   test('never offers disks that may be of another cluster on the same storage', async () => {

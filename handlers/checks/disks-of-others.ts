@@ -1,0 +1,58 @@
+import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import type { GuestDetail } from '../../src/core/cluster.ts';
+import { fail } from '../../src/core/failure.ts';
+import type { Risk } from '../../src/core/plan.ts';
+import { volumeName, volumeUse } from '../../src/core/pve/volume-use.ts';
+import { attempt } from '../parts/guests.ts';
+import { deletedWith } from '../parts/own-disks.ts';
+import { guestsOf, refusalFor } from './parts/guests.ts';
+
+/** With more guests than this in reach of a disk, what only their snapshots name is not read. */
+const FEW_GUESTS = 50;
+
+/** Proxmox deletes a disk with the guest whose number it has, and does not look who else uses it (pve-container 6.1, source). */
+export const disksOfOthers = defineCheck({
+  name: 'disks-of-others',
+  kinds: ['destroy', 'replace'],
+  async look(changes, context) {
+    const details = guestsOf(changes, context).flatMap(({ vmid }) => context.configured(vmid) ?? []);
+    const risks = await Promise.all(details.map((guest) => nobodyElseUses(guest, context)));
+    return { risks: risks.flat() };
+  },
+});
+
+async function nobodyElseUses(guest: GuestDetail, context: CheckContext): Promise<readonly Risk[]> {
+  const { everything, label } = context;
+  const [guests, templates, storages] = await Promise.all([
+    everything.guests(),
+    everything.guestTemplates(),
+    attempt(() => everything.storages(guest.node)),
+  ]);
+  const disks = await disksThatGo(guest, context);
+  if (disks.length === 0) return [];
+  const local = 'value' in storages ? storages.value.filter(({ shared }) => !shared) : [];
+  const isLocal = disks.every((volid) => local.some(({ id }) => volid.startsWith(`${id}:`)));
+  const others = [...guests, ...templates].filter(({ vmid }) => vmid !== guest.vmid);
+  // HA moves only the configuration of a guest, which then stands stopped on another node while its disks are here.
+  const inReach = others.filter(({ node, status }) => !isLocal || node === guest.node || status === 'stopped');
+  const { users, unread } = await volumeUse(inReach, everything, { snapshots: inReach.length <= FEW_GUESTS });
+  for (const volid of disks) {
+    const [user] = users.get(volumeName(volid)) ?? [];
+    if (!user) continue;
+    fail('conflict', {
+      what: refusalFor(guest, context),
+      why: `Its disk ${volid} would be deleted, and the configuration of ${label(user)} names it too`,
+      next: 'in Proxmox, take the disk from that guest, or give it to that guest: Volume Action → Reassign Owner',
+    });
+  }
+  if (!unread[0]) return [];
+  const says = `Whether another guest uses its disks is unknown: the configuration of ${label(unread[0].guest)} cannot be read.`;
+  return [{ code: 'disk-users-unknown', vmid: guest.vmid, says }];
+}
+
+/** A create that was cut off leaves a configuration without disks, and then all that has its number goes with it. */
+async function disksThatGo(guest: GuestDetail, { everything }: CheckContext): Promise<readonly string[]> {
+  if (guest.volumes.length > 0) return deletedWith(guest).map(({ volid }) => volid);
+  const strays = await attempt(() => everything.disksOf(guest));
+  return 'value' in strays ? strays.value : [];
+}

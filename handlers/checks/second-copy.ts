@@ -1,0 +1,75 @@
+import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import type { Guest } from '../../src/core/cluster.ts';
+import { Failed, fail } from '../../src/core/failure.ts';
+import type { Guard } from '../../src/core/plan.ts';
+import { stopCopy } from '../../src/core/pve/second-copy.ts';
+import { otherEnd } from '../parts/newer-data.ts';
+
+/**
+ * A node that was cut off goes on running a guest that was started elsewhere meanwhile, also after its return. No list of
+ * Proxmox shows that copy, but its node still has its network card (PVE 9.2). Replication would write over the disk that it
+ * uses, and the newer data may be there.
+ */
+export const secondCopy = defineCheck({
+  name: 'second-copy',
+  kinds: ['replication'],
+  concerns: ({ how }) => how !== 'disable',
+  async look(changes, context) {
+    const jobs = await context.everything.replicationJobs();
+    const guards = changes.map(async ({ vmid, job: id, how }) => {
+      const [guest, job] = [context.guest(vmid), jobs.find((each) => each.id === id)];
+      // A new job is refused wherever its target has a disk of the guest, so nothing can run there.
+      if (!guest || !job) return [];
+      const node = otherEnd(job, guest);
+      await notSeenTwice(guest, node, context);
+      // Removing a job must also work while its target is away for ever.
+      return how === 'remove' ? [] : [await wouldBeSeen(guest, node, context)];
+    });
+    return { guards: (await Promise.all(guards)).flat() };
+  },
+});
+
+async function notSeenTwice(guest: Guest, node: string, context: CheckContext): Promise<void> {
+  if (!(await isOnline(node, context)) || !(await cardsOn(node, guest, context)).includes(guest.vmid)) return;
+  const { label, what } = context;
+  if (guest.lock === 'migrate')
+    fail('conflict', { what, why: `${label(guest)} is being moved`, next: 'try again when it has arrived' });
+  fail('conflict', {
+    what,
+    why: `A second copy of ${label(guest)} RUNS on ${node}. Its data there would be overwritten, and may be newer`,
+    next: `stop that copy on ${node}, as root: ${stopCopy(guest)}. Then compare the data of both copies of ${guest.vmid} before you ask again`,
+  });
+}
+
+/** Refuses where nobody can know whether a second copy runs. */
+async function wouldBeSeen(guest: Guest, node: string, context: CheckContext): Promise<Guard> {
+  const { configured, label, what } = context;
+  const unknown = `so it is unknown whether a second copy of ${label(guest)} runs there`;
+  if (!(await isOnline(node, context))) {
+    const next = `wait until ${node} is back, then ask again`;
+    fail('unavailable', { what, why: `${node} is unreachable, ${unknown}`, next });
+  }
+  const { networks } = configured(guest.vmid) ?? (await context.everything.guestDetail(guest));
+  if (networks.length === 0) {
+    const look = guest.type === 'lxc' ? `lxc-info -n ${guest.vmid}` : `cat /run/qemu-server/${guest.vmid}.pid`;
+    fail('conflict', {
+      what,
+      why: `${label(guest)} has no network card, and only by that Proxmox shows what runs on ${node}, ${unknown}`,
+      next: `check on ${node}, as root: ${look}. If it does not run there, do this in Proxmox, under Replication`,
+    });
+  }
+  return { code: `no-second-copy:${node}`, says: `no second copy of it runs on ${node}` };
+}
+
+const isOnline = async (node: string, { everything }: CheckContext): Promise<boolean> =>
+  (await everything.nodes()).some(({ name, online }) => name === node && online);
+
+async function cardsOn(node: string, guest: Guest, { everything, label, what }: CheckContext) {
+  try {
+    return await everything.cardsOn(node);
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    const why = `Whether a second copy of ${label(guest)} runs on ${node} cannot be checked: ${error.failure.why}`;
+    throw new Failed({ ...error.failure, what, why }, { cause: error });
+  }
+}

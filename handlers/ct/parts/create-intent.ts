@@ -1,0 +1,66 @@
+import type { ThroughIntent } from '../../backup/parts/job-changes.ts';
+
+/** Everything that people approve of a new container. */
+export type CreateIntent = ThroughIntent & {
+  readonly node: string;
+  readonly vmid: number;
+  readonly hostname: string;
+  /** CIDR. */
+  readonly address: string;
+  readonly gateway: string;
+  readonly gatewayInside: boolean;
+  readonly bridge: string;
+  /** Its volume id. */
+  readonly template: string;
+  readonly templateName: string;
+  /** The host from which the template is downloaded first. */
+  readonly downloadFrom?: string;
+  readonly storage: string;
+  readonly diskGiB: number;
+  readonly cores: number;
+  readonly memoryMiB: number;
+  readonly swapMiB: number;
+  readonly unprivileged: boolean;
+  readonly onboot: boolean;
+  readonly protection: boolean;
+  readonly tags: readonly string[];
+  readonly pool: string | null;
+  readonly start: boolean;
+  readonly replicateTo: string | null;
+  readonly replicationJob: string | null;
+  readonly schedule: string | null;
+  readonly mac: string | null;
+  readonly access: AccessIntent | null;
+  readonly zone: string;
+  readonly docker: boolean;
+  readonly setup: SetupIntent | null;
+  /** The jobs that will back it up; missing where that is not known. */
+  readonly backupJobs?: readonly string[];
+  /** The one of them that the run adds it to. */
+  readonly backupJob?: string;
+};
+
+export type AccessIntent = {
+  readonly people: readonly {
+    readonly id: string;
+    readonly login: string;
+    readonly githubId: number;
+    readonly user: string;
+    readonly keys: readonly string[];
+  }[];
+  readonly sudo: boolean;
+  readonly leaseSeconds: number;
+  readonly jump: {
+    readonly node: string;
+    readonly account: string;
+    readonly host: string;
+    readonly port: number;
+  } | null;
+};
+
+export type SetupIntent = {
+  readonly name: string;
+  readonly sha256: string;
+  readonly bytes: number;
+  readonly minutes: number;
+};

@@ -1,0 +1,70 @@
+import type { ClusterReader, Guest, ReplicationJob } from '../../src/core/cluster.ts';
+import { fail } from '../../src/core/failure.ts';
+import { attempt, refusedAs } from './guests.ts';
+
+/**
+ * After a failover or a recovery, the node that failed has what the guest wrote last, and nobody else has. The replication
+ * job turns round towards that node and has no last run; its first one deletes those changes (Proxmox VE 9.2).
+ */
+export interface NewerData {
+  readonly job: ReplicationJob;
+  /** The node that may have it. */
+  readonly node: string;
+  /** False where the guest's node does not tell whether the job has run. */
+  readonly hasNotRun: boolean;
+}
+
+/** A job that has never run has nothing to delete where its target is seen to have no disk of the guest. */
+export async function newerData(guest: Guest, everything: ClusterReader): Promise<readonly NewerData[]> {
+  const jobs = (await everything.replicationJobs()).filter((job) => job.guest === guest.vmid);
+  if (jobs.length === 0) return [];
+  const states = await attempt(() => everything.replicationState(guest.node));
+  const found = jobs.map(async (job) => {
+    const state = 'value' in states ? states.value.find(({ id }) => id === job.id) : undefined;
+    const node = otherEnd(job, guest);
+    if ((state && state.lastSync > 0) || (await hasNoDisk(guest, node, everything))) return [];
+    return [{ job, node, hasNotRun: state !== undefined }];
+  });
+  return (await Promise.all(found)).flat();
+}
+
+/** Until the guest's new node has looked at the job, it is written down as if it copied to that node. */
+export const otherEnd = ({ source, target }: ReplicationJob, { node }: Pick<Guest, 'node'>): string =>
+  target === node ? (source ?? target) : target;
+
+/** An empty list says so only if our token sees the guest's own disks, and their storages are active on that node. */
+async function hasNoDisk(guest: Guest, node: string, everything: ClusterReader): Promise<boolean> {
+  if (!(await everything.nodes()).some(({ name, online }) => online && name === node)) return false;
+  const read = await attempt(() =>
+    Promise.all([everything.disksOf(guest), everything.disksOf({ ...guest, node }), everything.storages(node)]),
+  );
+  if ('failed' in read) return false;
+  const [here, there, storages] = read.value;
+  const storageOf = (volid: string) => storages.find(({ id }) => volid.startsWith(`${id}:`));
+  const isListed = here.length > 0 && here.every((volid) => storageOf(volid)?.active !== false);
+  return isListed && there.every((volid) => storageOf(volid)?.shared);
+}
+
+/**
+ * Refuses a new job to a node that has disks with the guest's number on these storages. Where such a disk shares a snapshot
+ * with the guest, the first run writes over it, and it deletes others (pve-guest-common 6.0, source).
+ */
+export async function noOldDisks(
+  { vmid, node }: Pick<Guest, 'vmid' | 'node'>,
+  storages: readonly string[],
+  reader: Pick<ClusterReader, 'contents' | 'storages'>,
+  what: string,
+): Promise<void> {
+  const lists = await refusedAs(what, async () => {
+    const copied = (await reader.storages(node)).filter(({ id, type }) => storages.includes(id) && type === 'zfspool');
+    return Promise.all(copied.map(({ id }) => reader.contents(node, id)));
+  });
+  const old = lists.flat().flatMap((volume) => (volume.vmid === vmid ? [volume.volid] : []));
+  const [first] = old;
+  if (first === undefined) return;
+  fail('conflict', {
+    what,
+    why: `${node} already has ${old.join(', ')}. Replication would overwrite or delete ${old.length === 1 ? 'it' : 'them'}, and newer data may be there if a guest ${vmid} ran on ${node} before`,
+    next: `see how to check and delete old copies: {root}storage space node:${node} storage:${first.split(':')[0]}`,
+  });
+}

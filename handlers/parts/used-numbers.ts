@@ -1,0 +1,89 @@
+import type { ChangeOf } from '../../src/core/changes/change.ts';
+import type { ClusterReader, Storage } from '../../src/core/cluster.ts';
+import type { PlanContext } from '../../src/core/command.ts';
+import { takesBackups } from './backups.ts';
+import { attempt } from './guests.ts';
+import { perNode } from './per-node.ts';
+
+/**
+ * What outlives a destroyed guest under its number. A new guest with that number inherits all of it: its backups push the
+ * old ones out, and its replication deletes old disks on the target (pve-manager 9.2, source).
+ */
+export type Trace =
+  | { readonly kind: 'backup'; readonly vmid: number; readonly storage: string; readonly at: number }
+  | { readonly kind: 'disk'; readonly vmid: number; readonly storage: string; readonly node: string }
+  | { readonly kind: 'backup-job' | 'excluded' | 'replication' | 'ha'; readonly vmid: number; readonly id: string };
+
+/** In a cluster with more nodes, only the storages of the nodes that a new guest uses are looked at. */
+const FEW_NODES = 16;
+
+/**
+ * By number, with those of living guests among them. `near` are the nodes that the new guest uses. What cannot be read
+ * keeps nobody from a new guest; the checks name that where a job would delete something.
+ */
+export async function tracesOfNumbers(
+  { everything }: Pick<PlanContext, 'everything'>,
+  near: readonly string[],
+): Promise<ReadonlyMap<number, readonly Trace[]>> {
+  const traces = await Promise.all([onStorages(everything, near), inJobs(everything)]);
+  return Map.groupBy(traces.flat(), ({ vmid }) => vmid);
+}
+
+/** What a command avoids when it chooses a number. */
+export const usedNumbers = async (
+  context: Pick<PlanContext, 'everything'>,
+  near: readonly string[] = [],
+): Promise<ReadonlySet<number>> => new Set((await tracesOfNumbers(context, near)).keys());
+
+async function onStorages(reader: ClusterReader, near: readonly string[]): Promise<readonly Trace[]> {
+  const up = (await reader.nodes()).filter(({ online }) => online).map(({ name }) => name);
+  const nodes = up.length <= FEW_NODES ? up : up.filter((name) => near.includes(name));
+  const places = [...(await perNode(nodes, (node) => reader.storages(node)))].flatMap(([node, storages]) =>
+    storages.filter(({ active }) => active).map((storage) => ({ node, storage })),
+  );
+  const distinct = Map.groupBy(places, ({ node, storage }) => (storage.shared ? storage.id : `${node}/${storage.id}`));
+  const lists = [...distinct.values()].flatMap((same) => {
+    const { node, storage } = same[0]!;
+    return [backupsOn(node, storage, reader), disksOn(node, storage, reader)];
+  });
+  return (await Promise.all(lists)).flat();
+}
+
+async function backupsOn(node: string, storage: Storage, reader: ClusterReader): Promise<readonly Trace[]> {
+  if (!takesBackups(storage)) return [];
+  const backups = await orNone(() => reader.storedBackups(node, storage.id));
+  return backups.map(({ vmid, at }) => ({ kind: 'backup', vmid, storage: storage.id, at }));
+}
+
+const isDisk = (content: string): boolean => content === 'rootdir' || content === 'images';
+
+async function disksOn(node: string, storage: Storage, reader: ClusterReader): Promise<readonly Trace[]> {
+  if (!storage.content.some(isDisk)) return [];
+  const volumes = await orNone(() => reader.contents(node, storage.id));
+  return volumes.flatMap(({ vmid, content }) =>
+    vmid !== undefined && isDisk(content) ? [{ kind: 'disk' as const, vmid, storage: storage.id, node }] : [],
+  );
+}
+
+async function inJobs(reader: ClusterReader): Promise<readonly Trace[]> {
+  const [backups, replications, services] = await Promise.all([
+    orNone(() => reader.backupJobs()),
+    orNone(() => reader.replicationJobs()),
+    orNone(() => reader.haServices()),
+  ]);
+  return [
+    ...backups.flatMap(({ id, vmids }) => vmids.map((vmid) => ({ kind: 'backup-job' as const, vmid, id }))),
+    ...backups.flatMap(({ id, exclude }) => exclude.map((vmid) => ({ kind: 'excluded' as const, vmid, id }))),
+    ...replications.map(({ id, guest }) => ({ kind: 'replication' as const, vmid: guest, id })),
+    ...services.map(({ sid }) => ({ kind: 'ha' as const, vmid: Number(sid.split(':')[1]), id: sid })),
+  ];
+}
+
+async function orNone<T>(look: () => Promise<readonly T[]>): Promise<readonly T[]> {
+  const found = await attempt(look);
+  return 'value' in found ? found.value : [];
+}
+
+/** A destroyed guest is restored from its own backup under its own number, so all that the number has is its own. */
+export const comesBack = ({ vmid, backup = '' }: ChangeOf<'create'>): boolean =>
+  Number(/(?:vzdump-(?:lxc|qemu)-|backup\/(?:ct|vm)\/)(\d+)/.exec(backup)?.[1]) === vmid;

@@ -1,0 +1,42 @@
+import type { BackupJob, GuestDetail } from '../../../src/core/cluster.ts';
+import type { ReadContext } from '../../../src/core/command.ts';
+import { allInSlices } from '../../../src/core/slices.ts';
+import { isOpenToAll } from '../../backup/parts/cover-plan.ts';
+import { mayChange } from '../../backup/parts/job-changes.ts';
+import { obstacleToReplication, usualTarget } from '../../replication/parts/obstacle.ts';
+import type { Breach, Checked } from './breaches.ts';
+
+export type Around = Pick<ReadContext, 'reader' | 'nodes' | 'defaults' | 'clock' | 'zone'>;
+
+/** Notes on each breach why `rules fix` would be refused for it, so that no button leads only to a refusal. */
+export async function withObstacles(
+  checked: readonly Checked[],
+  jobs: readonly BackupJob[] | undefined,
+  around: Around,
+): Promise<readonly Checked[]> {
+  const lacksJob = checked.some(({ breaches }) => breaches.some(({ rule }) => rule === 'backup'));
+  const toBackup = lacksJob ? await obstacleToBackup(jobs ?? [], around) : undefined;
+  const obstacleTo = async ({ rule, fixable }: Breach, guest: GuestDetail) => {
+    if (!fixable) return undefined;
+    if (rule === 'backup') return toBackup;
+    if (rule !== 'replication') return undefined;
+    const target = usualTarget(around.defaults, guest.node);
+    if (target === undefined) return `The config names only its own node ${guest.node} to replicate to`;
+    return obstacleToReplication(guest, target, around.reader);
+  };
+  return allInSlices(checked, async (each) => {
+    const breaches = each.breaches.map(async (breach) => {
+      const obstacle = await obstacleTo(breach, each.guest);
+      return obstacle === undefined ? breach : { ...breach, obstacle };
+    });
+    return { ...each, breaches: await Promise.all(breaches) };
+  });
+}
+
+async function obstacleToBackup(jobs: readonly BackupJob[], { nodes, reader }: Around): Promise<string | undefined> {
+  const [job] = jobs.filter(isOpenToAll);
+  if (!job) return 'No enabled backup job takes guests of every node';
+  const hasAccess = (await reader.nodes()).some(({ name, online }) => online && nodes.has(name));
+  if (hasAccess || (await mayChange({ everything: reader }, job))) return undefined;
+  return 'The bot may not change backup jobs: add the guest in Proxmox, Datacenter → Backup';
+}

@@ -1,0 +1,34 @@
+import type { Guest, ReplicationJob, Storage } from '../../../src/core/cluster.ts';
+import type { ReadContext } from '../../../src/core/command.ts';
+import type { StorageUse, StoredVolume } from '../../../src/core/guest-settings.ts';
+import type { Offer } from '../../../src/core/schedule.ts';
+
+/** One row of `storage space`. */
+export interface Holder {
+  readonly what: string;
+  readonly bytes: number;
+  /** It may take that much; what it does take is not known. */
+  readonly upTo?: true;
+  /** Why it could go, and how: a command of ours as a button, or lines for its node. */
+  readonly go?: { readonly why: string; readonly offer?: Offer; readonly type?: readonly string[] };
+  /** It looks unused, and this is why nobody can be sure of that. */
+  readonly doubt?: string;
+}
+
+export interface Place {
+  readonly node: string;
+  readonly storage: Storage;
+}
+
+export interface Look extends Place {
+  readonly guests: readonly Guest[];
+  readonly jobs: readonly ReplicationJob[];
+  readonly context: ReadContext;
+  /** It reads many configurations, so it is asked only before a disk is offered. */
+  use(): Promise<StorageUse>;
+}
+
+export const sum = (volumes: readonly StoredVolume[]): number => volumes.reduce((total, { size }) => total + size, 0);
+
+export const free = (volumes: readonly StoredVolume[]): readonly string[] =>
+  volumes.map(({ volid }) => `pvesm free ${volid}`);

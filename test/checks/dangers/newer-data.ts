@@ -1,0 +1,23 @@
+import { job } from '../../views/fake-view.ts';
+import type { Danger } from '../danger.ts';
+
+/** The guest came from another node by a failover, and its job has not run since. */
+export const danger: Danger = {
+  arrange({ change, guest, world }) {
+    if (!guest) return false;
+    const { vmid, node } = guest;
+    const others = world.nodes.map(({ name }) => name).filter((name) => name !== node);
+    const chosen = change.kind === 'move' && change.target !== undefined ? [change.target] : others;
+    const own = world.jobs.filter((each) => each.guest === vmid);
+    const missing =
+      change.kind === 'replication' ? [] : chosen.filter((name) => !own.some(({ target }) => target === name));
+    const added = missing.map((target, index) => job(`${vmid}-${index + 7}`, node, target));
+    world.jobs.push(...added);
+    const neverRun = { lastSync: 0, lastTry: 0, nextSync: 0, failCount: 0, running: false };
+    world.states = [
+      ...world.states.filter((state) => state.guest !== vmid),
+      ...[...own, ...added].map(({ id, target }) => ({ id, guest: vmid, source: node, target, ...neverRun })),
+    ];
+  },
+  said: /may have the ONLY copy of the last changes|has not run from \w+ yet/,
+};
