@@ -29,7 +29,7 @@ import { type Planning, rootOf } from './requests/planning.ts';
 import { LastCheck } from './requests/recheck.ts';
 import { Reminders } from './requests/reminders.ts';
 import type { Requests } from './requests/requests.ts';
-import { Alive } from './runs/downtime.ts';
+import { Alive, gapNotice } from './runs/downtime.ts';
 import type { RunnerSide } from './runs/parts.ts';
 import { Runner } from './runs/runner.ts';
 import { Schedules } from './schedules/schedules.ts';
@@ -80,6 +80,7 @@ export class Bot {
   readonly #stop = new AbortController();
   #ticking: Promise<void> = Promise.resolve();
   readonly #alive: Alive;
+  readonly #notices: Notices;
   #leading = false;
 
   constructor(given: BotParts) {
@@ -102,6 +103,7 @@ export class Bot {
     this.outbox = outbox;
     this.requests = requests;
     this.#messages = messages;
+    this.#notices = notices;
     this.#readOnly = side.readOnly;
     this.#names = side.names;
     this.#secondFactor = side.secondFactor;
@@ -240,6 +242,7 @@ export class Bot {
     }
     this.#leading = true;
     this.runner.absence = await this.#alive.absence();
+    const gap = await this.#alive.afterCrash();
     await this.#alive.sign();
     await store.beginSealing(clock.now());
     await this.#readOnly.load();
@@ -248,6 +251,8 @@ export class Bot {
     this.#away = await connectChats({ chats, desk: this.receiver, clock, log, signal: this.#stop.signal });
     await this.#messages.redraw();
     await this.outbox.resume();
+    for (const [name, { zone }] of Object.entries(this.#parts.config.clusters))
+      if (gap) await this.#notices.post(name, gapNotice(name, gap, zone));
     await this.incidents.resume();
     await this.requests.expire();
     await this.requests.recount();
@@ -337,7 +342,7 @@ export class Bot {
     const connections = [...clusters, ...ssh, ...pbs, ...(kubernetes?.values() ?? [])];
     await Promise.allSettled(connections.map((connection) => connection.close()));
     await this.#parts.factors.close();
-    if (this.#leading) await this.#alive.sign(0).catch(() => undefined);
+    if (this.#leading) await this.#alive.signOff().catch(() => undefined);
     await store.close();
     this.#leading = false;
   }
