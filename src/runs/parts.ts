@@ -43,9 +43,3 @@ export interface RunnerParts {
   /** The journal can no longer be written (another leader, disk gone): the process must end. */
   readonly onBroken: (error: unknown) => void;
 }
-
-/** Why a guest or snapshot is not touched; `theirs`: it is known to be somebody else's. */
-export interface NotOurs {
-  readonly why: string;
-  readonly state: 'gone' | 'theirs' | 'unclear';
-}

@@ -8,6 +8,7 @@ import { hasMarker } from '../core/pve/guest-config.ts';
 import { guestLabel } from '../core/pve/operations.ts';
 import type { RequestRecord } from '../core/request.ts';
 import { fewAtOnce } from '../core/slices.ts';
+import type { RunnerParts } from './parts.ts';
 
 /** Pauses before a guest that does not answer is asked about again, milliseconds. */
 const AGAIN = [1000, 5000] as const;
@@ -26,18 +27,20 @@ export class SameGuest {
   readonly #request: RequestRecord;
   readonly #lookout: GuestLookout;
   readonly #clock: Clock;
+  readonly #store: RunnerParts['store'];
   readonly #signal: AbortSignal;
   /** By step. Plans of earlier versions name no guests, and their runs go on as they would have. */
   readonly #changes: readonly (readonly GuestChange[])[];
   /** By vmid, as it was before the latest step that changes it. */
   readonly #before = new Map<number, GuestNow>();
 
-  constructor(request: RequestRecord, lookout: GuestLookout, clock: Clock, signal: AbortSignal) {
+  constructor(request: RequestRecord, lookout: GuestLookout, { clock, store }: RunnerParts, signal: AbortSignal) {
     this.#request = request;
     const { guests, steps } = request.plan;
     this.#changes = guests ? steps.map((step) => (isKeepRecord(step.call) ? [] : guestChanges(step))) : [];
     this.#lookout = lookout;
     this.#clock = clock;
+    this.#store = store;
     this.#signal = signal;
   }
 
@@ -88,7 +91,18 @@ export class SameGuest {
     });
   }
 
+  /** A recovery has taken the guest. Even an undo could harm now: a replication that is enabled again deletes newer data. */
+  async #overtaken(n: number): Promise<string | undefined> {
+    const { cluster, id, plan } = this.#request;
+    const lost = await this.#store.lostLocks(id);
+    const changes = lost.length > 0 ? guestChanges(plan.steps[n]!) : [];
+    const change = changes.find((one) => lost.includes(`guest/${one.cluster ?? cluster}/${one.vmid}`));
+    return change && `the node of guest ${change.vmid} failed, and its recovery has taken over`;
+  }
+
   async #firstObjection(n: number, object: (touch: Touch) => Promise<string | undefined>) {
+    const overtaken = await this.#overtaken(n);
+    if (overtaken !== undefined) return overtaken;
     const objections = await fewAtOnce(this.#touches(n), (touch) =>
       object(touch).catch((error: unknown) => {
         if (!(error instanceof Failed)) throw error;
@@ -165,7 +179,7 @@ export class SameGuest {
 }
 
 /** What the call itself changes, without what Proxmox then does by itself. */
-export const guestChanges = ({ call, probe }: PlannedStep): readonly GuestChange[] =>
+const guestChanges = ({ call, probe }: PlannedStep): readonly GuestChange[] =>
   changesOfStep({ call, probe }).filter(isGuestChange);
 
 function needsLook(change: GuestChange): boolean {
