@@ -111,6 +111,12 @@ export function guestsOfPlan(plan: Targeted): readonly GuestResource[] {
   return target.type === 'Guest' ? [target] : [];
 }
 
+/** Those that somebody must see to decide on the plan. A copy that the run makes is seen with its original. */
+export function guestsToSee(plan: Targeted): readonly GuestResource[] {
+  const copies = (plan.guests ?? []).filter(({ isNew, vmid }) => isNew && vmid !== plan.target.vmid);
+  return guestsOfPlan(plan).filter(({ vmid }) => !copies.some((copy) => copy.vmid === vmid));
+}
+
 export function changedResource(guest: Omit<GuestResource, 'type'> | ChangedGuest): GuestResource {
   const { cluster, vmid, name, node, tags, pool } = guest;
   return { type: 'Guest', cluster, vmid, name, node, tags, ...(pool ? { pool } : {}), protected: guest.protected };

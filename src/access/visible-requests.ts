@@ -5,7 +5,7 @@ import type { Records } from '../core/command.ts';
 import type { AuditEntry, RequestRecord } from '../core/request.ts';
 import { jsonWithoutHidden, namesHidden, type Sight, withoutHidden } from '../core/sight.ts';
 import { firstVisible } from './first-visible.ts';
-import { type GuestResource, guestsOfPlan } from './questions.ts';
+import { type GuestResource, guestsToSee } from './questions.ts';
 import { noRequest } from './visible-records.ts';
 
 /** Requests and their audit, for somebody who may see only some guests. */
@@ -15,7 +15,8 @@ export interface Viewer {
   readonly id: string;
   /** No policy keeps any guest from them, so nothing has to be asked. */
   readonly seesAll: boolean;
-  sees(guest: GuestResource): boolean;
+  /** As a plan knew it, and as it is now: it may have left their pool since. */
+  sees(guest: GuestResource): Promise<boolean>;
   sight(cluster: string): Promise<Sight>;
   /** The same of every cluster. */
   sights(): Promise<readonly Sight[]>;
@@ -24,10 +25,8 @@ export interface Viewer {
 /** Their own requests are never hidden from people, so that they can cancel them. */
 export async function changesHiddenGuest({ plan, requester }: RequestRecord, viewer: Viewer): Promise<boolean> {
   if (viewer.seesAll || requester === viewer.id) return false;
-  const guests = guestsOfPlan(plan);
-  if (!guests.every((guest) => viewer.sees(guest))) return true;
-  // A guest may have left their pool since.
-  for (const { cluster, vmid } of guests) if ((await viewer.sight(cluster)).hidden.has(vmid)) return true;
+  const guests = guestsToSee(plan);
+  for (const guest of guests) if (!(await viewer.sees(guest))) return true;
   // A plan of an earlier version does not list its guests, and a silence names one without changing it.
   const listed = new Set(guests.map(({ cluster, vmid }) => `${cluster}/${vmid}`));
   const sight = await viewer.sight(plan.cluster);

@@ -15,13 +15,15 @@ export function viewerOf(person: Person, place: Place, parts: Parts): Viewer {
   const { clusters, judge, planning } = parts;
   const scenes = once((cluster) => planning.scene(person, place, cluster));
   const sees = (guest: GuestResource) => judge.allows(question(scenes(guest.cluster), 'guest.see', 'read', guest));
+  const guestsOf = once((cluster) => knownGuests(cluster, parts));
+  const byVmid = once(async (cluster) => new Map((await guestsOf(cluster)).map((guest) => [guest.vmid, guest])));
   const sight = once(async (cluster): Promise<Sight> => {
     const isSeen = (guest: KnownGuest) => sees(resourceOf(cluster, guest));
     if (judge.isBlind('guest.see') && isSeen(unknown(0))) return SEES_ALL;
-    const known = await knownGuests(cluster, parts);
+    const known = await guestsOf(cluster);
     const others = await inSlices(known, (some) => some.filter((guest) => !isSeen(guest)));
     const hidden = new Map(others.map(({ vmid, name = '' }) => [vmid, name]));
-    const numbers = new Set(known.map(({ vmid }) => vmid));
+    const numbers = await byVmid(cluster);
     return {
       isLimited: hidden.size > 0 || !isSeen(unknown(0)),
       hidden,
@@ -34,7 +36,11 @@ export function viewerOf(person: Person, place: Place, parts: Parts): Viewer {
     get seesAll() {
       return judge.isBlind('guest.see') && sees(resourceOf(names[0] ?? '', unknown(0)));
     },
-    sees,
+    async sees(guest) {
+      if (!sees(guest)) return false;
+      const now = (await byVmid(guest.cluster)).get(guest.vmid);
+      return !now || sees({ ...resourceOf(guest.cluster, now), protected: guest.protected });
+    },
     sight,
     sights: () => Promise.all(names.map(sight)),
   };

@@ -1,3 +1,5 @@
+import type { Plan } from './plan.ts';
+
 /** Which guests of one cluster somebody may not see, for what the bot has stored: alerts, requests and the audit. */
 export interface Sight {
   /** Whether there may be any. Where there is none, nothing has to be looked through. */
@@ -9,6 +11,12 @@ export interface Sight {
 }
 
 export const SEES_ALL: Sight = { isLimited: false, hides: () => false, hidden: new Map() };
+
+/** What is hidden from who asked for a plan, as far as the plan changes it. */
+export function sightOfRequester({ guests = [] }: Pick<Plan, 'guests'>): Sight {
+  const hidden = new Map(guests.filter(({ isHidden }) => isHidden).map(({ vmid, name }) => [vmid, name]));
+  return { isLimited: hidden.size > 0, hides: (vmid) => hidden.has(vmid), hidden };
+}
 
 /**
  * Stored texts were written for people who see everything. They name a guest by its number, with or without its name:

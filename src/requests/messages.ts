@@ -8,6 +8,7 @@ import type { Answered } from '../core/command.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { Log } from '../core/log.ts';
 import type { RequestRecord, RequestState, StepRecord } from '../core/request.ts';
+import { jsonWithoutHidden, sightOfRequester } from '../core/sight.ts';
 import type { Store, StoredOffer, StoredStep } from '../core/store.ts';
 import { calledKey, mirrorKey, requestKey } from '../messages/keys.ts';
 import { ANSWER, storedOffer, withButtons } from '../messages/notices.ts';
@@ -223,7 +224,8 @@ export class RequestMessages {
   }
 
   async #card(request: RequestRecord, scene: Scene, place: Place): Promise<Card> {
-    const { offers = [], ...card } = this.#cardOf(request, scene, place);
+    const { offers = [], ...whole } = this.#cardOf(request, scene, place);
+    const card = forRequester(whole, request);
     if (offers.length === 0) return card;
     const at = request.endedAt ?? this.#parts.clock.now();
     const stored = offers.map((offer) => ({ ...storedOffer(request.cluster, `${ANSWER}${request.id}`, offer), at }));
@@ -252,8 +254,14 @@ export class RequestMessages {
       ...(log.length > 0 ? { code: [log.slice(-LOG_LINES).join('\n')] } : {}),
       ...(step.upid === undefined ? {} : { footer: step.upid }),
     };
-    await this.#parts.outbox.show(`thread/${request.id}/${step.n}`, threadOf(posted), card);
+    await this.#parts.outbox.show(`thread/${request.id}/${step.n}`, threadOf(posted), forRequester(card, request));
   }
+}
+
+/** Emptying a node moves guests that who asked may not see. Those who may, find them in `approval show` and `run show`. */
+function forRequester(card: Card, { plan }: RequestRecord): Card {
+  const { actions: _buttons, ...words } = card;
+  return { ...card, ...jsonWithoutHidden(words, sightOfRequester(plan)) };
 }
 
 const ENDED: Readonly<Partial<Record<StoredStep['state'], string>>> = {

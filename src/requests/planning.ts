@@ -6,7 +6,7 @@ import { withProtection } from '../access/protection.ts';
 import {
   changedResource,
   guestResource,
-  guestsOfPlan,
+  guestsToSee,
   overrideVote,
   question,
   reading,
@@ -294,18 +294,14 @@ export class Planning {
     const scene = { ...this.scene(person, place, request.cluster), ...(now === undefined ? {} : { now }) };
     const { judge } = this.#parts;
     const asked = question(scene, action, 'control', requestResource(request), { secondFactor });
-    // A brake is one for the whole, and takes no sight of what it stops.
+    // A brake is one for the whole.
     if (action !== 'approve' && action !== 'break-glass') return judge.decide(asked);
     const { verdict } = judge.decideAll(asked, decisionAspects(action, request, this.#ownAction(request)));
     return verdict.answer === 'denied' || this.#seesEveryGuest(request.plan, scene) ? verdict : UNSEEN;
   }
 
-  /** A copy that the run makes is seen with its original. */
   #seesEveryGuest(plan: Plan, scene: Scene): boolean {
-    const copies = (plan.guests ?? []).filter((guest) => guest.isNew && !isTarget(plan, guest));
-    return guestsOfPlan(plan)
-      .filter(({ vmid }) => !copies.some((copy) => copy.vmid === vmid))
-      .every((guest) => this.#parts.judge.allows(question(scene, 'guest.see', 'read', guest)));
+    return guestsToSee(plan).every((guest) => this.#parts.judge.allows(question(scene, 'guest.see', 'read', guest)));
   }
 }
 

@@ -133,6 +133,14 @@ const MORE = [
   'proxy remove site.example.org',
   'node shutdown ovh2 down:yes',
   'backup cover',
+  'ct create hostname:mongodb node:ovh1',
+  'ct create hostname:shop vmid:104',
+  'ct restore 110 node:ovh1',
+  'ct migrate 110',
+  'ssh revoke person:alice',
+  'storage space node:ovh2 storage:local-zfs',
+  'storage space node:ovh2 storage:backups',
+  ...['network', 'shares', 'pools', 'hosts', 'backups', 'storage'].map((system) => `system show ${system}`),
   'rules fix rule:protection',
 ];
 
@@ -194,6 +202,18 @@ describe('somebody who may see only some guests', () => {
     }
     const [silence] = await world.store.keptRecords('silences');
     expect(await answer('oscar', `alert unsilence id:${silence!.key}`)).toContain('There is no silence');
+  });
+
+  test('may empty a node, and its cards name nobody that was on it', async () => {
+    await answer('alice', `run cancel id:${ids['drain']}`);
+    const before = new Set(world.oscar.sees());
+    await answer('oscar', 'node drain ovh1');
+    await world.nina.clicks('Approve', (await world.request()).id);
+    await world.becomes('done');
+    await world.settled();
+    const shown = world.oscar.sees().filter((text) => !before.has(text));
+    expect(shown.join('\n')).toContain('(hidden)');
+    expect(leaksIn(shown.join('\n'))).toEqual([]);
   });
 
   test('sees his own part of an alert about several guests, and cannot mute the rest', async () => {

@@ -25,8 +25,8 @@ describe('docs/policies.md', () => {
   test.each([
     ['ovh', 'home'],
     ['home', 'ovh'],
-  ])('shows twelve policies that load, change something, and pass the tests it shows, with %s first', (...names) => {
-    expect(examples).toHaveLength(12);
+  ])('shows thirteen policies that load, change something, and pass the tests it shows, with %s first', (...names) => {
+    expect(examples).toHaveLength(13);
     const directory = site(Object.fromEntries(examples.map((text, i) => [`${i}.cedar`, text])));
     const config = configSchema.parse({
       slack: { botToken: 'x', appToken: 'x' },

@@ -75,6 +75,7 @@ const table: readonly Row[] = [
   ['an account of somebody else', 'ssh grant', ask, users(['alice-hub', { ours: false, keys: [key('alice')] }]), 'conflict', /the bot did not make it \(1 key line\)/, /ssh import/],
   ['an account granted to another person', 'ssh grant', ask, (there) => { users(['alice-hub'])(there); there.kept = [grantEntry(granted({ person: 'carol' }))] }, 'conflict', /belongs to carol/, /ssh revoke person:carol/],
   ['an account that has expired', 'ssh grant', ask, users(['alice-hub', { expired: true }]), 'conflict', /has expired/, /usermod --expiredate/],
+  ['a lease of a year', 'ssh grant', { ...ask, expires: '1y' }, nothing, 'bad-input', /config allows: 30 d/, /expires:30d/],
   ['a lease longer than the house allows', 'ssh grant', { ...ask, expires: '31d' }, nothing, 'bad-input', /longer than the config allows/, /expires:30d/],
   ['sudo where the house has none', 'ssh grant', { ...ask, sudo: 'yes' }, nothing, 'forbidden', /allows no sudo/, /without sudo/, ssh({ sudo: false })],
   ['sudo that the node refuses', 'ssh grant', { ...ask, sudo: 'yes' }, (there) => (there.refuses['ct.user.ensure'] = 'this node does not allow sudo for people'), 'forbidden', /does not allow sudo/, /./],

@@ -130,6 +130,8 @@ export interface ChangedGuest {
   readonly protected: boolean | 'unknown';
   /** Mostly the MAC address of net0 (`identityOf`): another guest under the same number has another one. */
   readonly identity?: string;
+  /** Who asked may not see it, so the cards of their request do not name it. */
+  readonly isHidden?: true;
   /** The run itself makes it. */
   readonly isNew?: true;
   /** The single commands that have the same effects on it. */

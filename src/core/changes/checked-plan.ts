@@ -1,3 +1,4 @@
+import type { ClusterReader } from '../cluster.ts';
 import type { ChangeCommand, Options, PlanContext, Values } from '../command.ts';
 import { Failed } from '../failure.ts';
 import type { Guest } from '../guests.ts';
@@ -21,7 +22,8 @@ export async function checkedPlan(
   const { refusal, ...draft } = await ownPlan(command, values, context, checks);
   const plan = wholePlan(command, context.reader.name, draft);
   const all = changesOf(plan);
-  const changes = all.filter((change) => !isGuestChange(change) || (change.cluster ?? plan.cluster) === plan.cluster);
+  const own = all.filter((change) => !isGuestChange(change) || (change.cluster ?? plan.cluster) === plan.cluster);
+  const changes = (await endsAccessUnseen(own, context.everything)) ? [] : own;
   const read = await readGuests(existing(changes), context.everything);
   const what = refusal ?? `Not planned: ${planned(plan)}`;
   const findings = await runChecks(checks, await checkContext(context, { plan, changes, what }, read));
@@ -34,7 +36,7 @@ export async function checkedPlan(
     guards: withoutRepeats([...findings.flatMap(({ guards = [] }) => guards), ...plan.guards], ({ code }) => code),
     risks: withoutRepeats([...plan.risks, ...findings.flatMap(({ risks = [] }) => risks)], riskKey),
     observations: [...plan.observations, ...findings.flatMap(({ observations = [] }) => observations)],
-    guests: [...here, ...elsewhere],
+    guests: [...(await withHiddenMarked(here, context)), ...elsewhere],
   };
 }
 
@@ -52,6 +54,28 @@ async function ownPlan(
       for (const check of checks) await check.explain?.(error.failure, command, context);
     throw error;
   }
+}
+
+/** Access through the jump host must end even while the cluster does not answer, and nothing of its guests can be read. */
+async function endsAccessUnseen(changes: readonly Change[], reader: ClusterReader): Promise<boolean> {
+  const ends = (change: Change) => change.kind === 'access' && change.how === 'end';
+  if (!changes.some(ends)) return false;
+  if (!changes.every((change) => ends(change) || change.kind === 'jump-keys' || change.kind === 'record')) return false;
+  try {
+    await reader.guests();
+    return false;
+  } catch (error) {
+    if (error instanceof Failed) return true;
+    throw error;
+  }
+}
+
+async function withHiddenMarked(guests: readonly ChangedGuest[], { everything, reader }: PlanContext) {
+  if (guests.length === 0) return guests;
+  const [all, seen] = await Promise.all([everything.guests(), reader.guests()]);
+  if (all.length === seen.length) return guests;
+  const hidden = new Set(all.map(({ vmid }) => vmid)).difference(new Set(seen.map(({ vmid }) => vmid)));
+  return guests.map((guest): ChangedGuest => (hidden.has(guest.vmid) ? { ...guest, isHidden: true } : guest));
 }
 
 /** The changes that a check looks at. */
@@ -141,6 +165,7 @@ async function guestsElsewhere(
   const others = clusters.filter(({ name }) => name !== plan.cluster);
   const lists = others.map(async ({ name, reader }) => {
     const there = changes.filter((change): change is GuestChange => isGuestChange(change) && change.cluster === name);
+    if (await endsAccessUnseen(there, reader)) return [];
     const byGuest = Map.groupBy(there, ({ vmid }) => vmid);
     const read = await readGuests(new Set(byGuest.keys()), reader);
     return [...read].map(([vmid, guest]) => changedGuest(name, guest, byGuest.get(vmid) ?? [], []));

@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest';
+import { checks } from '../../../handlers/checks/index.ts';
+import { checkedPlan } from '../../../src/core/changes/checked-plan.ts';
+import { changesOf } from '../../../src/core/changes/of-step.ts';
+import type { ChangeCommand } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { Plan } from '../../../src/core/plan.ts';
+import { commandNamed, parse, planContext, planOf } from '../../views/ask.ts';
+import { access, accessGranted, around } from '../../views/fake-access.ts';
+import { fourNodes } from '../../views/fake-view.ts';
+
+const ask = { person: '@alice', vmid: '103' };
+const ways = (plan: Plan) => [...new Set(changesOf(plan).flatMap((one) => (one.kind === 'access' ? [one.how] : [])))];
+
+test.each([
+  ['ssh grant', {}, 'running', access, 'give'],
+  ['ssh grant', { stopped: 'wait' }, 'stopped', access, 'give'],
+  ['ssh extend', { expires: '2d' }, 'running', accessGranted, 'give'],
+  ['ssh revoke', { account: 'keep' }, 'running', accessGranted, 'end'],
+  ['ssh revoke', {}, 'stopped', accessGranted, 'end'],
+] as const)('every step of %s %j in a %s container goes the same way', async (name, more, status, there, how) => {
+  const world = fourNodes();
+  world.guests[0] = { ...world.guests[0]!, status };
+  expect(ways(await planOf(name, { ...ask, ...more }, world, around(there())))).toEqual([how]);
+});
+
+test.each(['ssh revoke', 'person remove'])('%s ends the way in while the cluster does not answer', async (name) => {
+  const context = planContext(fourNodes(), around(accessGranted()));
+  const silent = async () => fail('unavailable', { what: 'No answer', why: 'It timed out', next: '', sent: 'no' });
+  const reader = { ...context.reader, guests: silent, nodes: silent };
+  const cutOff = { ...context, reader, everything: reader, clusters: [{ ...context.clusters[0]!, reader }] };
+  const command = commandNamed(name) as ChangeCommand;
+  const plan = await checkedPlan(command, parse(command, { person: '@alice' }), cutOff, checks);
+  expect(changesOf(plan)).toContainEqual({ kind: 'jump-keys', node: 'ovh1' });
+});
