@@ -34,6 +34,8 @@ interface Run {
 export interface OpenOptions {
   /** Did Proxmox carry out the call whose answer the old bot did not live to see? */
   readonly tookEffect: boolean;
+  /** What goes wrong in the cluster once today's bot takes over. */
+  readonly trouble?: (world: World) => void;
   /** An empty database, instead of SQLite. */
   readonly url?: string;
 }
@@ -41,7 +43,7 @@ export interface OpenOptions {
 /** Formats of the store that were released, as names of folders. */
 export const stores = readdirSync(import.meta.dirname).filter((name) => /^store-\d+$/.test(name));
 
-export async function openReleased(store: string, { tookEffect, url }: OpenOptions): Promise<Released> {
+export async function openReleased(store: string, { tookEffect, trouble, url }: OpenOptions): Promise<Released> {
   const folder = join(import.meta.dirname, store);
   const rest = JSON.parse(readFileSync(join(folder, 'rest.json'), 'utf8')) as Rest;
   // All live a minute after the old bot ended: a longer absence would end its runs.
@@ -67,6 +69,7 @@ export async function openReleased(store: string, { tookEffect, url }: OpenOptio
     for (const run of runsOf(file)) runs.set(run.plan.target.name, run);
     await carryOut([...runs.values()], world, tookEffect);
     fill(world.simulator, 0.92);
+    trouble?.(world);
     if (url !== undefined) await intoPostgres(file, url);
   });
   return { world, rest, runs };

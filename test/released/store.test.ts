@@ -5,7 +5,7 @@ import { openFactors } from '../../src/app.ts';
 import { sealer } from '../../src/core/audit-chain.ts';
 import { GRANTS } from '../../src/core/records-kept.ts';
 import { startPostgres } from '../fakes/postgres.ts';
-import { openReleased, type Released, stores } from './opened.ts';
+import { type OpenOptions, openReleased, type Released, stores } from './opened.ts';
 import { AUDIT_KEY, fill } from './scene.ts';
 
 /** Whoever updates Bascule keeps their store: today's bot goes on where that of each released format was killed. */
@@ -19,10 +19,10 @@ afterAll(() => open?.world.close());
 const engines = ['SQLite', ...(postgres ? ['PostgreSQL'] : [])];
 
 describe.each(stores.flatMap((store) => engines.map((engine) => ({ store, engine }))))('$store on $engine', (which) => {
-  const opened = async (tookEffect: boolean) => {
+  const opened = async (tookEffect: boolean, trouble?: OpenOptions['trouble']) => {
     await open?.world.close();
     const url = which.engine === 'PostgreSQL' ? await postgres!.fresh() : undefined;
-    open = await openReleased(which.store, { tookEffect, ...(url === undefined ? {} : { url }) });
+    open = await openReleased(which.store, { tookEffect, trouble, ...(url === undefined ? {} : { url }) });
     await open.world.settled();
   };
   const request = (guest: string) => open.world.store.request(open.runs.get(guest)!.id);
@@ -112,6 +112,15 @@ describe.each(stores.flatMap((store) => engines.map((engine) => ({ store, engine
         expect(Object.keys(body as object), kind).toEqual(expect.arrayContaining(names));
     }
     expect(new Set(added.map(({ kind }) => kind)).size).toBeGreaterThan(3);
+  });
+
+  test('a run whose next step fails undoes what the old bot did', async () => {
+    const refusal = { kind: 'answer', status: 403, reason: 'Permission check failed' } as const;
+    await opened(true, ({ simulator }) =>
+      simulator.onRequest({ method: 'POST', path: '/cluster/replication' }, refusal),
+    );
+    expect(await request('half')).toMatchObject({ state: 'failed', left: [] });
+    expect([effects('create', 105), open.world.guest(105)]).toEqual([1, undefined]);
   });
 
   test('where a call without an answer took no effect, it is in doubt, since it may still do so', async () => {

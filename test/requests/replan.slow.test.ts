@@ -176,7 +176,7 @@ describe('one run per guest at a time', () => {
     await oscar.reads('shut down CT 120', 'Waits for run');
     world.clock.passes(6 * MINUTES);
     world.tasks.release();
-    await oscar.reads('shut down CT 120', 'approved too long ago', 'Waiting for 1 approval');
+    await oscar.reads('shut down CT 120', 'could not start within 5 min', 'Waiting for 1 approval');
     expect(world.writes()).toEqual(['POST /nodes/ovh4/lxc/120/status/reboot']);
     await nina.clicks('Approve', 'shut down CT 120');
     await oscar.reads('CT 120 staging is shut down on ovh4', 'approved by nina');
