@@ -93,6 +93,9 @@ const REHEARSAL: Question = {
   },
 };
 
+/** The search for what is missing asks each of them some ten times. */
+const MOST_SEARCHED = 40;
+
 class CedarJudge implements Judge {
   readonly pools: readonly string[];
   readonly #policies: ReadonlyMap<string, Policy>;
@@ -153,8 +156,11 @@ class CedarJudge implements Judge {
     if (!refused) return { verdict: { answer: 'allowed', needs: [], policies, why: '' } };
     const final = denial(given, ({ errors }) => errors.length > 0) ?? denial(best);
     if (final) return final;
+    // Of very many guests, one stands for all that the same policies hold back. Each vote is judged for all of them.
+    const alike = Map.groupBy(parts, ({ aspect, ask }) => `${aspect.action} ${ask(context).policies.toSorted()}`);
+    const searched = parts.length > MOST_SEARCHED ? [...alike.values()].map(([first]) => first!) : parts;
     const needs = findNeeds(context, {
-      ask: (shared) => parts.every(({ ask }) => ask(shared).allowed),
+      ask: (shared) => searched.every(({ ask }) => ask(shared).allowed),
       roles: this.#roles,
       counted: this.#counted,
       approver: () => this.#approver(parts[0]!.question),

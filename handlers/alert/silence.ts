@@ -36,7 +36,7 @@ export const alertSilence = defineCommand({
   action: 'alert.silence',
   risk: 'routine',
   version: 1,
-  plan: (options, context) => plan(options, context),
+  plan: (options, context): Promise<PlanBody<SilenceIntent>> => plan(options, context),
   preview: (plan) =>
     previewCard(plan, [
       plan.intent.seconds === null

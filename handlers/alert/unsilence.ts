@@ -17,7 +17,7 @@ export const alertUnsilence = defineCommand({
   action: 'alert.unsilence',
   risk: 'routine',
   version: 1,
-  plan: ({ id }, context) => plan(id, context),
+  plan: ({ id }, context): Promise<PlanBody<UnsilenceIntent>> => plan(id, context),
   preview: (plan) => previewCard(plan, ['Open problems there are posted at once.']),
   result: (plan, run) => resultCard(`Silence ended: ${plan.intent.what}`, run),
 });

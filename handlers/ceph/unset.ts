@@ -24,7 +24,7 @@ export const cephUnset = defineCommand({
   action: 'ceph.unset',
   risk: 'disruptive',
   version: 1,
-  plan: (_, context) => plan(context),
+  plan: (_, context): Promise<PlanBody<UnsetIntent>> => plan(context),
   preview: (plan) =>
     previewCard(plan, [plan.intent.set ? AS_USUAL : 'Only its end is removed from the records of Bascule.']),
   result: ({ intent, cluster }, run) =>

@@ -77,6 +77,8 @@ describe('the rules of a site', () => {
      @id("e") forbid (principal, action == Action::"ct.migrate", resource is Guest)
        when { context.riskCodes.contains("devices") && resource has pool };
      @id("f") forbid (principal, action == Action::"node.reboot", resource) when { context.riskCodes.contains("104:devices") };
+     @id("h") forbid (principal, action == Action::"ct.start", resource is Guest)
+       when { resource.vmid == 740 } unless { context.approvals.admin >= 2 };
      @id("g") forbid (principal, action == Action::"rules.fix", resource is Guest)
        when { context.risk == "destructive" || (resource has pool && resource.pool == "shop") };`,
   );
@@ -111,9 +113,9 @@ describe('the rules of a site', () => {
   });
 
   test('find the one guest among many that they name', () => {
-    const guests = (from: number) => Array.from({ length: 20 }, (_, n) => guest(from + n, [START]));
+    const guests = (from: number) => Array.from({ length: 21 }, (_, n) => guest(from + n, [START]));
     expect(answer(judge, 'node.return', onNode(guests(650)))).toBe('no');
-    expect(answer(judge, 'node.return', onNode(guests(600)))).not.toBe('no');
+    expect(answer(judge, 'node.return', onNode(guests(720)))).toBe('0 of 2 approvals from admin');
   });
 
   test('see the raised risk under the action of the command, and the pool that a guest joins', () => {
