@@ -100,17 +100,20 @@ async function rowsOf(
   { reader, root }: ReadContext,
 ): Promise<readonly Row[]> {
   const guests = Map.groupBy(await reader.guests(), haSid);
-  const holdings = await readHoldings(
-    reader,
-    services.map(({ node }) => node).filter((name) => name !== ''),
-  );
+  const managed = services.flatMap(({ sid }) => guests.get(sid) ?? []);
+  const homeNodes = services.map(({ node }) => node).filter((name) => name !== '');
+  const [holdings, read] = await Promise.all([
+    readHoldings(reader, homeNodes),
+    allInSlices(managed, async (guest) => [guest, await attempt(() => reader.guestDetail(guest))] as const),
+  ]);
+  const details = new Map(read);
   const outlookOf = async (guest: GuestDetail, home: Home) =>
     outlook(guest, failover(guest, home, await withFiles(holdings, [atNextStart(guest)], reader)), root);
   const rows = await allInSlices(services, async (service): Promise<Row> => {
     const guest = guests.get(service.sid)?.[0];
     if (!guest) return { rank: 0, cells: [service.sid, 'its guest is gone', '', service.node, ''] };
     const home = homes.find(({ sid }) => sid === service.sid) ?? { nodes: [], strict: false };
-    const detail = await attempt(() => reader.guestDetail(guest));
+    const detail = details.get(guest)!;
     const seen = 'value' in detail ? await outlookOf(detail.value, home) : UNKNOWN;
     const state = stateOf(service, holdings);
     return {

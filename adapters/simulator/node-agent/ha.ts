@@ -1,4 +1,4 @@
-import { leaveRules } from '../cluster/ha-rules.ts';
+import { hasRanksAndNeighbours, leaveRules, RANKS_AND_NEIGHBOURS } from '../cluster/ha-rules.ts';
 import type { HaResource } from '../cluster/state.ts';
 import { badInput, fault } from './answer.ts';
 import { type AgentCall, type Verbs, verb } from './call.ts';
@@ -189,6 +189,9 @@ function setRule(args: Rule, call: AgentCall): object {
   );
   if (wanted ? now && different.length === 0 : !now) return { id, changed: false };
   if (!wanted) return run(call, wish, ['rules', 'remove', id]);
+  const rule = { rule: id, type: 'node-affinity', resources: args.guests.join(), nodes: args.nodes, order: 0 } as const;
+  if (hasRanksAndNeighbours(call.agent.world.state.ha, rule))
+    fault('unavailable', 'nothing was changed', `ha-manager said: ${RANKS_AND_NEIGHBOURS}`, 'check the rules of HA');
   return run(call, wish, ['rules', now ? 'set' : 'add', 'node-affinity', id, ...options(wanted)]);
 }
 

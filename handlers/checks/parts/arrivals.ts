@@ -1,7 +1,7 @@
 import type { ChangeOf } from '../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
 import type { GuestSetup } from '../../../src/core/cluster.ts';
-import { canBeMadeOn, type Making } from '../../parts/fit/made.ts';
+import { canBeMadeOn, type Making, withoutHookScript } from '../../parts/fit/made.ts';
 import { asDangers, doubt, FINE, kindOf, together, type Verdict } from '../../parts/fit/verdict.ts';
 import { attempt } from '../../parts/guests.ts';
 import type { Surroundings } from '../../parts/migration/parts.ts';
@@ -38,7 +38,7 @@ export async function movedThere(change: ChangeOf<'move'>, context: CheckContext
   ]);
 }
 
-/** With these Proxmox moves the guest all the same, and it is down afterwards or its data is gone. */
+/** With these Proxmox moves the guest all the same, and it is down afterwards. */
 const STRANDS = new Set(['bridge', 'snippet', 'cores', 'processor']);
 
 function afterMaintenance(read: Surroundings, { changes }: CheckContext): Surroundings {
@@ -98,10 +98,8 @@ async function archivedSetup(
 ): Promise<GuestSetup | undefined> {
   if (backup === undefined) return undefined;
   const { setup } = await context.everything.backupGuest(node, backup);
+  if (kind === 'create') return withoutHookScript(setup);
+  // What the guest reads on this node today is there.
   const inUse = context.configured(vmid)?.snippets ?? [];
-  // A copy loses its hook script, or its card says so. What the replaced guest reads on this node is there.
-  const snippets = setup.snippets?.filter(({ key, volid }) =>
-    kind === 'create' ? key !== 'hookscript' : !inUse.some((used) => used.volid === volid),
-  );
-  return { ...setup, snippets };
+  return { ...setup, snippets: setup.snippets?.filter(({ volid }) => !inUse.some((used) => used.volid === volid)) };
 }

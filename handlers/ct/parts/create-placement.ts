@@ -2,7 +2,11 @@ import type { Node, OfferedTemplate, Storage, Template } from '../../../src/core
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { Guard } from '../../../src/core/plan.ts';
+import { begun } from '../../../src/core/slices.ts';
 import { knownNode, online, roomOn } from '../../parts/checks.ts';
+import { emptiedNodes } from '../../parts/emptied-nodes.ts';
+import { freeMemory } from '../../parts/fit/hardware.ts';
+import { canBeMadeOn } from '../../parts/fit/made.ts';
 import { type Refusal, reasons } from '../../parts/reasons.ts';
 import { replicates, targetNode } from '../../parts/replication-targets.ts';
 import type { CreateIntent } from './create-intent.ts';
@@ -39,13 +43,15 @@ export async function choosePlace(wish: Wish, context: PlanContext<CreateIntent>
   if (wish.node !== undefined) return placeOn(knownNode(nodes, wish.node, what), nodes, wish, true, context, what);
   const before = context.previous?.target.node;
   const rank = (node: Node) => (node.name === before ? Number.POSITIVE_INFINITY : freeMemory(node));
+  const emptied = await emptiedNodes(context);
+  const unwanted = nodes.flatMap(({ name, online }) => (online && emptied.get(name)) || []);
   const candidates = nodes
-    .filter((node) => node.online)
+    .filter((node) => node.online && !emptied.has(node.name))
     .sort((a, b) => rank(b) - rank(a) || (a.name < b.name ? -1 : 1));
   let refusals: Refusal[] = [];
   // A node that has the template is ready sooner than one that has to download it.
   for (const mayDownload of [false, true]) {
-    refusals = [];
+    refusals = [...unwanted];
     for (const candidate of candidates) {
       try {
         return await placeOn(candidate, nodes, wish, mayDownload, context, what);
@@ -62,10 +68,6 @@ export async function choosePlace(wish: Wish, context: PlanContext<CreateIntent>
   });
 }
 
-function freeMemory(node: Node): number {
-  return (node.memoryTotal ?? 0) - (node.memoryUsed ?? 0);
-}
-
 async function placeOn(
   node: Node,
   nodes: readonly Node[],
@@ -77,18 +79,22 @@ async function placeOn(
   const { reader, defaults } = context;
   const up = online(node, nodes, what);
   withAgent(node, wish.agentVerbs ?? [], context, what);
-  const [storages, bridges] = await Promise.all([reader.storages(node.name), reader.bridges(node.name)]);
+  const { bridge } = defaults.ct;
+  const given = { net0: `name=eth0,bridge=${bridge}` };
+  const connects = begun(canBeMadeOn([node.name], { type: 'lxc', given, starts: false }, context.everything));
+  const storages = await reader.storages(node.name);
   const wanted = wish.template ?? defaults.ct.template;
   const where = { node: node.name, storages };
   const { template, download, guard } = await chooseTemplate(wanted, where, mayDownload, context, what);
   const disk = wish.disk ?? defaults.ct.disk;
   const room = roomOn(storages, wish.storage ?? defaults.ct.storage, node.name, disk, what);
-  const { bridge } = defaults.ct;
-  if (!bridges.includes(bridge)) {
-    fail('not-found', {
+  const [obstacle] = (await connects).get(node.name)?.against ?? [];
+  if (obstacle) {
+    const next = obstacle.code.startsWith('right:') ? obstacle.next : undefined;
+    fail(next ? 'no-privilege' : 'not-found', {
       what,
-      why: `${node.name} has no bridge ${bridge}${bridges.length > 0 ? ` (it has ${bridges.join(', ')})` : ' that the bot may see'}`,
-      next: "choose another node, or an admin corrects house.ct.bridge in the config; the bot's token needs SDN.Use on the bridge",
+      why: obstacle.why,
+      next: next ?? 'choose another node, or an admin corrects house.ct.bridge in the config',
     });
   }
   const replica = await chooseReplica(wish.replicate, { node, nodes, storages }, room.storage, context, what);

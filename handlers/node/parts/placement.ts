@@ -101,6 +101,10 @@ export function placeStopped(node: string, guests: readonly Leaving[], after: re
     const places = migrationTargets(guest, room.left(around));
     const possible = places.filter(({ against }) => against.length === 0);
     const found = possible.find(({ node: to }) => to === before) ?? possible[0];
+    if (found && found.untold.length > 0) {
+      stuck.push({ ...one, why: `the size of ${found.untold.join(' and ')} is unknown, so copying may take hours` });
+      continue;
+    }
     const copying = found ? copySeconds(toCopy(guest, found)) : 0;
     if (!found || copying > LONGEST_COPY) {
       const long =

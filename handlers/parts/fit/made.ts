@@ -1,6 +1,7 @@
 import type { ChangeOf } from '../../../src/core/changes/change.ts';
 import type { ClusterReader, GuestSetup, Node, Volume } from '../../../src/core/cluster.ts';
 import { fromConfig } from '../../../src/core/pve/guest-config.ts';
+import { begun } from '../../../src/core/slices.ts';
 import { size } from '../../../src/core/text/format.ts';
 import { attempt } from '../guests.ts';
 import { type Arrival, arrival } from './arrival.ts';
@@ -16,6 +17,17 @@ export interface Making extends Pick<ChangeOf<'create'>, 'type' | 'given'> {
   readonly archived?: GuestSetup;
   /** It is started at once, and then needs its memory. */
   readonly starts: boolean;
+}
+
+/** A copy loses its hook script, or its card says how to take that away. */
+export const withoutHookScript = (setup: GuestSetup): GuestSetup => ({
+  ...setup,
+  snippets: setup.snippets?.filter(({ key }) => key !== 'hookscript'),
+});
+
+/** Begins the questions of {@link canBeMadeOn}, so that their answers are there when the backup has been read. */
+export function lookAheadAt(node: string, reader: ClusterReader): void {
+  begun(Promise.all([readEquipment(reader, [node]), reader.vnetZones()]));
 }
 
 /** By node, of those among `nodes` that are up. */

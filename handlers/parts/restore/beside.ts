@@ -11,6 +11,7 @@ import { chooseNumber, freeHostname, takenAddresses } from '../../ct/parts/creat
 import { isGood } from '../backups.ts';
 import { guestTarget } from '../cards.ts';
 import { knownNode, online } from '../checks.ts';
+import { lookAheadAt } from '../fit/made.ts';
 import { attempt } from '../guests.ts';
 import { holds } from '../token-rights.ts';
 import { usedNumbers } from '../used-numbers.ts';
@@ -23,6 +24,7 @@ import { jobsFor } from './jobs.ts';
 import { droppedLines, emptyDisks, lackingPaths, shownLines } from './left-out.ts';
 import { detachStep } from './on-node.ts';
 import { nodeWithBackup, pickBackup } from './pick-backup.ts';
+import { nodeForCopy } from './pick-node.ts';
 import { roomFor } from './room.ts';
 
 /** The plan of a restore beside the guest: it touches nothing that is there. */
@@ -47,10 +49,14 @@ export async function chooseCopy(guest: Guest, wanted: Wanted, context: PlanCont
   const nodes = await reader.nodes();
   const original = begun(attempt(() => reader.guestDetail(guest)));
   const number = begun(numberFor(guest, wanted, context, what));
-  const node = knownNode(nodes, wanted.node ?? (await nodeWithBackup(guest, nodes, context)), what);
+  const asked = knownNode(nodes, wanted.node ?? (await nodeWithBackup(guest, nodes, context)), what);
+  online(asked, nodes, what);
+  lookAheadAt(asked.name, everything);
+  const backup = await pickBackup(guest, asked.name, wanted.from, what, context);
+  const archived = await readArchive(guest, backup, asked.name, what, context);
+  const source = { backup, archived, starts: wanted.start ?? false };
+  const node = wanted.node === undefined ? await nodeForCopy(asked, guest, source, context) : asked;
   const up = online(node, nodes, what);
-  const backup = await pickBackup(guest, node.name, wanted.from, what, context);
-  const archived = await readArchive(guest, backup, node.name, what, context);
   const read = await original;
   const detail = 'value' in read ? read.value : undefined;
   mustBeIts(guest, detail, archived, backup, what);

@@ -68,8 +68,8 @@ function originOf(volid: string): Pick<Volume, 'owner' | 'base'> {
 }
 
 function sizeOf(size: string | undefined): Pick<Volume, 'bytes' | 'unlimited'> {
-  if (size !== undefined && /^0+(\.0+)?[KMGT]?$/.test(size)) return { unlimited: true };
   const bytes = bytesOf(size);
+  if (bytes === 0) return { unlimited: true };
   return bytes ? { bytes } : {};
 }
 

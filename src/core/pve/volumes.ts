@@ -16,8 +16,8 @@ export function nodePathKind(type: GuestType, path: string): string {
 
 const UNITS: Readonly<Record<string, number>> = { '': 1, K: 1024, M: 1024 ** 2, G: 1024 ** 3, T: 1024 ** 4 };
 
-/** Bytes of `8G` and the like; a disk without a size counts nothing. */
-export function bytesOf(size = ''): number {
-  const [, number = '0', unit = ''] = /^(\d+(?:\.\d+)?)([KMGT]?)$/.exec(size) ?? [];
-  return Number(number) * UNITS[unit]!;
+/** Bytes of `8G` and the like; undefined where that is no size. */
+export function bytesOf(size = ''): number | undefined {
+  const [, number, unit = ''] = /^(\d+(?:\.\d+)?)([KMGT]?)$/.exec(size) ?? [];
+  return number === undefined ? undefined : Number(number) * UNITS[unit]!;
 }

@@ -147,6 +147,14 @@ describe('the guest of a node that is off', () => {
     expect((await both('guest.adopt', from)).why).toBe('ovh1 has no quorum');
   });
 
+  test('raw lines that tie it to its node are told, without secrets', async () => {
+    await off();
+    const raw = 'lxc.environment: KEY=secret\nlxc.mount.entry: //nas/a a cifs user=a,password=secret 0 0\n';
+    node.write('nodes/ovh2/lxc/104.conf', `cores: 2\n${raw}[old]\nlxc.idmap: u 0 0 1\n`);
+    const { answer } = await node.ask('guest.lost', { vmid: 104, type: 'lxc', ...from });
+    expect(answer.result.config).toEqual({ cores: '2', lxc0: 'lxc.mount.entry: //nas/a a cifs user=a, 0 0' });
+  });
+
   test('passwords for cloud-init are not told', async () => {
     await off();
     node.write('nodes/ovh2/qemu-server/104.conf', 'name: vm\ncipassword: $5$secret\nscsi0: local-zfs:vm-104-disk-0\n');

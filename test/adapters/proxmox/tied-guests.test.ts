@@ -29,3 +29,19 @@ test('a folder that every node has is told from one of its own', () => {
   const [own, shared] = fromConfig({ mp0: '/mnt/a,mp=/a', mp1: '/mnt/b,mp=/b,shared=1' }).volumes;
   expect([own?.everywhere, shared?.everywhere]).toEqual([undefined, true]);
 });
+
+test('a size that is missing or has no limit is never zero', () => {
+  const { volumes } = fromConfig({ mp0: 'z:subvol-1-disk-1,size=0T', mp1: 'z:subvol-1-disk-2', rootfs: 'z:1,size=1K' });
+  expect(volumes.map(({ bytes, unlimited }) => [bytes, unlimited])).toEqual([
+    [undefined, true],
+    [undefined, undefined],
+    [1024, undefined],
+  ]);
+});
+
+test('a card has all its addresses, and that of a VM those of cloud-init', () => {
+  const net1 = 'virtio=BC:24:11:00:02:00,bridge=vnet1,tag=20,link_down=1';
+  expect(fromConfig({ net1, ipconfig1: 'ip=10.0.0.2/24,ip6=fd00::2/64,gw6=fd00::1' }).networks).toMatchObject([
+    { bridge: 'vnet1', tag: 20, linkDown: true, ip: '10.0.0.2/24', ip6: 'fd00::2/64', gateway6: 'fd00::1' },
+  ]);
+});

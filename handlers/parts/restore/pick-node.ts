@@ -1,0 +1,48 @@
+import type { ArchivedGuest } from '../../../src/core/backups.ts';
+import type { Backup, Guest, Node } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { emptiedNodes } from '../emptied-nodes.ts';
+import { freeMemory } from '../fit/hardware.ts';
+import { canBeMadeOn, withoutHookScript } from '../fit/made.ts';
+import { perNode } from '../per-node.ts';
+import type { Restored } from './intent.ts';
+
+interface Source {
+  readonly backup: Backup;
+  readonly archived: ArchivedGuest;
+  readonly starts: boolean;
+}
+
+/**
+ * Where a copy goes when nobody says: to the `usual` node, unless that is emptied or could not run it. Then it goes to
+ * another one that sees the same backup. If there is none, the checks say what is wrong with the usual one.
+ */
+export async function nodeForCopy(
+  usual: Node,
+  { type }: Guest,
+  { backup, archived, starts }: Source,
+  context: PlanContext<Restored>,
+): Promise<Node> {
+  const { everything, reader, previous } = context;
+  const setup = withoutHookScript(archived.setup);
+  const making = { type, given: {}, archived: setup, starts };
+  // On the usual node its disks go to any storage that takes them.
+  const [emptied, there] = await Promise.all([
+    emptiedNodes(context),
+    canBeMadeOn([usual.name], { ...making, archived: { ...setup, volumes: [] } }, everything),
+  ]);
+  if (!emptied.has(usual.name) && there.get(usual.name)?.against.length === 0) return usual;
+  const others = (await reader.nodes()).filter(
+    ({ name, online }) => online && !emptied.has(name) && name !== usual.name,
+  );
+  const names = others.map(({ name }) => name);
+  const [verdicts, storages] = await Promise.all([
+    canBeMadeOn(names, making, everything),
+    perNode(names, (name) => everything.storages(name)),
+  ]);
+  const seesBackup = (name: string) =>
+    storages.get(name)?.some(({ id, shared, active }) => id === backup.storage && shared && active);
+  const able = others.filter(({ name }) => seesBackup(name) && verdicts.get(name)?.against.length === 0);
+  const planned = able.find(({ name }) => name === previous?.intent.node);
+  return planned ?? able.toSorted((a, b) => freeMemory(b) - freeMemory(a))[0] ?? usual;
+}
