@@ -6,7 +6,7 @@ import { allInSlices } from '../../src/core/slices.ts';
 import { count } from '../../src/core/text/format.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import { type Failover, failover, type Holdings, type Home, homeText, readHoldings } from '../parts/failover.ts';
-import { withFiles } from '../parts/fit/equipment.ts';
+import { withFiles } from '../parts/fit/files.ts';
 import { attempt } from '../parts/guests.ts';
 import { haSid } from '../parts/risks.ts';
 

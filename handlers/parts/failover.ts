@@ -5,7 +5,8 @@ import { isMedium } from '../../src/core/pve/volumes.ts';
 import { allInSlices } from '../../src/core/slices.ts';
 import { type Arrival, mappedBy, restarted } from './fit/arrival.ts';
 import { canRunOn } from './fit/can-run.ts';
-import { type Equipment, readEquipment, withFiles } from './fit/equipment.ts';
+import { type Equipment, readEquipment } from './fit/equipment.ts';
+import { withFiles } from './fit/files.ts';
 import { kindOf, type Obstacle } from './fit/verdict.ts';
 import { attempt } from './guests.ts';
 

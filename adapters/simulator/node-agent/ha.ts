@@ -191,7 +191,12 @@ function setRule(args: Rule, call: AgentCall): object {
   if (!wanted) return run(call, wish, ['rules', 'remove', id]);
   const rule = { rule: id, type: 'node-affinity', resources: args.guests.join(), nodes: args.nodes, order: 0 } as const;
   if (hasRanksAndNeighbours(call.agent.world.state.ha, rule))
-    fault('unavailable', 'nothing was changed', `ha-manager said: ${RANKS_AND_NEIGHBOURS}`, 'check the rules of HA');
+    fault(
+      'refused',
+      `HA was not changed: ${id}`,
+      `ha-manager said: ${RANKS_AND_NEIGHBOURS} (exit code 255)`,
+      'on the node: ha-manager status',
+    );
   return run(call, wish, ['rules', now ? 'set' : 'add', 'node-affinity', id, ...options(wanted)]);
 }
 

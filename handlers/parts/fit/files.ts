@@ -1,4 +1,6 @@
-import type { GuestSetup } from '../../../src/core/cluster.ts';
+import type { ClusterReader, GuestSetup } from '../../../src/core/cluster.ts';
+import { fewAtOnce } from '../../../src/core/slices.ts';
+import { attempt } from '../guests.ts';
 import type { Arrival } from './arrival.ts';
 import type { Equipment } from './equipment.ts';
 import { hasRight } from './rights.ts';
@@ -14,11 +16,29 @@ interface File {
   readonly storage: string;
 }
 
-export function filesOf({ snippets = [], volumes }: GuestSetup): readonly File[] {
+function filesOf({ snippets = [], volumes }: GuestSetup): readonly File[] {
   const images = volumes.flatMap(({ key, volid, storage }): File[] =>
     storage !== undefined && volid.includes(':iso/') ? [{ kind: 'medium', key, volid, storage }] : [],
   );
   return [...snippets.map((snippet): File => ({ kind: 'snippet', ...snippet })), ...images];
+}
+
+/** Adds what the nodes have on the storages where these guests keep files. Most guests have none, and nothing is asked. */
+export async function withFiles<E extends Equipment>(
+  equipment: E,
+  setups: readonly GuestSetup[],
+  reader: ClusterReader,
+): Promise<E> {
+  const wanted = new Set(setups.flatMap(filesOf).map(({ storage }) => storage));
+  if (wanted.size === 0) return equipment;
+  const places = [...equipment.storages].flatMap(([node, storages]) =>
+    storages.filter(({ id, active, shared }) => wanted.has(id) && active && !shared).map(({ id }) => ({ node, id })),
+  );
+  const lists = await fewAtOnce(places, async ({ node, id }) => {
+    const list = await attempt(() => reader.contents(node, id));
+    return 'value' in list ? [[`${node}/${id}`, new Set(list.value.map(({ volid }) => volid))] as const] : [];
+  });
+  return { ...equipment, files: new Map(lists.flat()) };
 }
 
 export function byFiles({ setup }: Arrival, node: string, equipment: Equipment): readonly Verdict[] {

@@ -6,7 +6,8 @@ import { size } from '../../../src/core/text/format.ts';
 import { attempt } from '../guests.ts';
 import { type Arrival, arrival } from './arrival.ts';
 import { canRunOn } from './can-run.ts';
-import { type Equipment, readEquipment, withFiles } from './equipment.ts';
+import { type Equipment, readEquipment } from './equipment.ts';
+import { withFiles } from './files.ts';
 import { byRightToUse } from './network.ts';
 import { FINE, obstacle, together, type Verdict } from './verdict.ts';
 

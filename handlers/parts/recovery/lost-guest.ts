@@ -3,7 +3,8 @@ import type { LostGuest } from '../../../src/core/nodes.ts';
 import { fromConfig } from '../../../src/core/pve/guest-config.ts';
 import { arrival } from '../fit/arrival.ts';
 import { canRunOn } from '../fit/can-run.ts';
-import { readEquipment, withFiles } from '../fit/equipment.ts';
+import { readEquipment } from '../fit/equipment.ts';
+import { withFiles } from '../fit/files.ts';
 import type { Verdict } from '../fit/verdict.ts';
 
 /** The guest of a node that is off, as the program on another node reads it. */

@@ -7,7 +7,7 @@ import type { SystemReport } from '../../../src/core/systems.ts';
 import { dateAndTime } from '../../../src/core/text/format.ts';
 import { newestGood } from '../../parts/backups.ts';
 import { type Holdings, readHoldings } from '../../parts/failover.ts';
-import { withFiles } from '../../parts/fit/equipment.ts';
+import { withFiles } from '../../parts/fit/files.ts';
 import { attempt } from '../../parts/guests.ts';
 import { haSid, serviceOf } from '../../parts/risks.ts';
 
