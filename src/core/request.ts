@@ -33,6 +33,9 @@ const STATES: Readonly<Record<RequestState, string>> = {
   superseded: 'outdated, a newer plan replaces it',
 };
 
+/** How the note of a run begins that somebody has stopped. It is stored, and its card goes by it. */
+export const STOPPED_ON_REQUEST = 'stopped on request';
+
 /** As it goes behind "the request is". */
 export const stateInWords = (state: RequestState): string => STATES[state];
 

@@ -3,7 +3,13 @@ import type { Card } from '../core/card.ts';
 import type { Answered } from '../core/command.ts';
 import { wayBack } from '../core/plan.ts';
 import { planned } from '../core/plan-title.ts';
-import { type RequestRecord, type RunRecord, type StepRecord, warningsOf } from '../core/request.ts';
+import {
+  type RequestRecord,
+  type RunRecord,
+  STOPPED_ON_REQUEST,
+  type StepRecord,
+  warningsOf,
+} from '../core/request.ts';
 import { duration } from '../core/text/format.ts';
 import { said } from '../core/text/said.ts';
 import { quoted } from './denial.ts';
@@ -163,7 +169,7 @@ function failedCard(request: RequestRecord, scene: CardScene): Card {
   const isUndone = scene.steps.some(
     ({ name, state }) => state === 'undone' || (state === 'done' && name.startsWith('undo:')),
   );
-  const isStopped = request.note.startsWith('stopped on request');
+  const isStopped = request.note.startsWith(STOPPED_ON_REQUEST);
   const begun = new Set(scene.steps.filter(({ state }) => state !== 'pending').map(({ name }) => name));
   const open = isStopped && isEach ? request.plan.steps.filter(({ name }) => !begun.has(name)) : [];
   // Only a person ends what nobody knew the result of.

@@ -49,8 +49,8 @@ function rolesInWords(roles: readonly string[]): string {
 }
 
 /** What a policy said, for those who write policies. */
-export const decidedBy = ({ policies, unpermitted, why }: Verdict): readonly string[] => [
-  ...(unpermitted ? [why] : []),
+export const decidedBy = ({ part = '', policies, unpermitted, why }: Verdict): readonly string[] => [
+  ...(unpermitted ? [why.slice(part.length).trim()] : []),
   ...(policies.length > 0 ? [`Decided by ${policies.join(', ')}`] : []),
 ];
 

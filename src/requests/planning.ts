@@ -22,6 +22,7 @@ import type { Config } from '../config/schema.ts';
 import type { ChangedGuest } from '../core/changes/change.ts';
 import type { Check } from '../core/changes/check.ts';
 import { checkedPlan } from '../core/changes/checked-plan.ts';
+import { isAbove } from '../core/changes/risk.ts';
 import type { Place } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection, ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
@@ -245,8 +246,12 @@ export class Planning {
   ): string | undefined {
     if (!guest) return undefined;
     const label = this.label(guest, scene.person, scene.place);
-    if (refused !== action) return `For ${label} it counts as ${refused.replace('.', ' ')} (${context.risk}).`;
-    return isTarget(plan, guest) ? undefined : `It also changes ${label}.`;
+    if (refused === action) return isTarget(plan, guest) ? undefined : `It also changes ${label}.`;
+    const countsAs = `For ${label} it counts as ${refused.replace('.', ' ')} (${context.risk}).`;
+    if (!isAbove(context.risk, this.#parts.judge.riskOf(action) ?? '')) return countsAs;
+    // Nobody expects that of this command, and no card is there to say why.
+    const dangers = plan.risks.filter(({ vmid }) => vmid === guest.vmid).map(({ says }) => says);
+    return [...dangers, countsAs].join(' ');
   }
 
   /** A request has the risk of its effects, which may be above that of its action. */

@@ -1,5 +1,5 @@
 import { canTurnBack, type PlannedStep } from '../core/plan.ts';
-import type { RequestRecord } from '../core/request.ts';
+import { type RequestRecord, STOPPED_ON_REQUEST } from '../core/request.ts';
 import type { StoredStep } from '../core/store.ts';
 import { approvedWriter } from './approved-effects.ts';
 import { linesByHand, madeBefore } from './by-hand.ts';
@@ -65,7 +65,7 @@ export class Run {
     }
     // Asked for while the last step ran; one without a way back is done all the same.
     if (canTurnBack(this.#request.plan) && (await this.#parts.store.stopAsked(this.#request.id)))
-      return this.#startUndo('stopped on request');
+      return this.#startUndo(STOPPED_ON_REQUEST);
     if (this.#doubts.length > 0) return this.#someInDoubt(this.#doubts, this.#failed);
     if (this.#failed.length === 0) return this.#end('done', '', []);
     const count = `${this.#failed.length} of ${this.#request.plan.steps.length} steps did not work`;
@@ -76,7 +76,7 @@ export class Run {
   async #step({ n, planned }: Numbered): Promise<End | undefined> {
     // What has begun is followed to its end, also after a cancel and a restart.
     if (!this.#journal.begun(n) && (await this.#parts.store.stopAsked(this.#request.id)))
-      return () => this.#startUndo('stopped on request');
+      return () => this.#startUndo(STOPPED_ON_REQUEST);
     const lacks = planned.needs?.find((name) => !this.#journal.worked(name) && !this.#undecided.has(name));
     if (lacks !== undefined) {
       this.#failed.push(`${planned.says}: not tried, since ${lacks} did not work`);
@@ -98,7 +98,7 @@ export class Run {
       const objection = await this.#sameGuest.againstStep(n);
       stopHere(this.#signal);
       // The look may have waited for a node.
-      if (await this.#parts.store.stopAsked(this.#request.id)) return () => this.#startUndo('stopped on request');
+      if (await this.#parts.store.stopAsked(this.#request.id)) return () => this.#startUndo(STOPPED_ON_REQUEST);
       if (objection !== undefined) await this.#journal.refuse(n, planned, objection);
     }
     const repeat = danger ? 'never' : planned.repeat;
@@ -157,7 +157,7 @@ export class Run {
 
   #failedNote(): string {
     const failed = this.#journal.rows.find((row) => row.n < UNDO_FROM && row.state === 'failed');
-    return failed ? `${failed.name} failed: ${failed.note}` : this.#request.note || 'stopped on request';
+    return failed ? `${failed.name} failed: ${failed.note}` : this.#request.note || STOPPED_ON_REQUEST;
   }
 
   async #startUndo(note: string): Promise<void> {
