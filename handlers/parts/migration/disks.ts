@@ -63,12 +63,9 @@ function volumesOf({ volumes, next }: GuestDetail): readonly Volume[] {
 }
 
 /** Its size; without one what its storage lists, or what a running container reports as used of its first disk. */
-function bytesIn(
-  { bytes, key, volid }: Volume,
-  { disk = 0 }: GuestDetail,
-  { listedSizes }: Around,
-): number | undefined {
-  return bytes ?? (Math.max(listedSizes.get(volid) ?? 0, key === 'rootfs' ? disk : 0) || undefined);
+function bytesIn({ bytes, key, volid }: Volume, guest: GuestDetail, { listedSizes }: Around): number | undefined {
+  const used = key === 'rootfs' && guest.status === 'running' ? guest.disk : undefined;
+  return bytes ?? (Math.max(listedSizes.get(volid) ?? 0, used ?? 0) || undefined);
 }
 
 const sum = (disks: readonly { readonly holds: number | undefined }[]): number =>

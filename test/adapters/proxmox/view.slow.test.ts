@@ -200,6 +200,8 @@ describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
         volid: 'local-zfs:subvol-103-disk-0',
         storage: 'local-zfs',
         size: '32G',
+        bytes: 32 * 1024 ** 3,
+        owner: 103,
         replicate: true,
         mountpoint: '/',
       },

@@ -91,10 +91,10 @@ describe('a plan to move', () => {
   test('keeps the node that was approved while that can still take it', async () => {
     const world = fourNodes();
     const previous = await planOf('ct migrate', { vmid: '110' }, world);
-    expect(previous.intent['to']).toBe('ovh2');
+    expect(previous.intent).toMatchObject({ to: 'ovh2' });
     world.nodes[1] = { ...world.nodes[1]!, memoryUsed: 60 * GIB };
-    expect((await planOf('ct migrate', { vmid: '110' }, world)).intent['to']).toBe('ovh3');
-    expect((await planOf('ct migrate', { vmid: '110' }, world, { previous })).intent['to']).toBe('ovh2');
+    expect((await planOf('ct migrate', { vmid: '110' }, world)).intent).toMatchObject({ to: 'ovh3' });
+    expect((await planOf('ct migrate', { vmid: '110' }, world, { previous })).intent).toMatchObject({ to: 'ovh2' });
   });
 
   test('tells the time by the last copy between the two nodes, once there was one', async () => {
