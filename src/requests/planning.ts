@@ -251,7 +251,7 @@ export class Planning {
     if (!isAbove(context.risk, this.#parts.judge.riskOf(action) ?? '')) return countsAs;
     // Nobody expects that of this command, and no card is there to say why.
     const dangers = plan.risks.filter(({ vmid }) => vmid === guest.vmid).map(({ says }) => says);
-    return [...dangers, countsAs].join(' ');
+    return dangers.length > 0 ? `${countsAs} If it ran: ${dangers.join(' ')}` : countsAs;
   }
 
   /** A request has the risk of its effects, which may be above that of its action. */

@@ -55,7 +55,7 @@ describe('a command that changes several guests', () => {
     await nina.reads('Approve NOT ALLOWED', 'Not that one.');
     await alice.says('ct stop 110');
     await oscar.clicks('Approve', 'CT 110');
-    await oscar.reads('NOT ALLOWED', 'a guest that you may not see');
+    await oscar.reads('Approve NOT ALLOWED', 'you may not see');
     await nina.clicks('Approve', 'CT 110');
     expect((await world.becomes('done')).votes.map(({ person }) => person)).toEqual(['nina']);
     expect(world.guest(120)!.running).toBe(true);
