@@ -102,6 +102,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Rest
       inPlace,
       replaces,
       rootOnly: closed,
+      ...(closed && !inPlace ? { owner: ownerText(version) } : {}),
     },
     guards: [
       archive
@@ -164,10 +165,10 @@ function keepsOf({ version, archive }: Restorable, closed: boolean): string {
   return archive?.keeps ?? 'Owner, mode, times, ACLs and links are restored too';
 }
 
-function rootOnly({ inPlace, rootOnly: closed }: RestoreIntent): readonly string[] {
+function rootOnly({ inPlace, owner, rootOnly: closed }: RestoreIntent): readonly string[] {
   if (!closed) return [];
   if (inPlace) return ['Only root can read the one that is kept. An undo gives it its owner and mode back.'];
-  return ['Only root can read the copy. Before it is used, give it its old owner and mode.'];
+  return [`Only root can read the copy. Before it is used, give it ${owner}.`];
 }
 
 function whereTo({ path, inPlace, replaces }: RestoreIntent): string {
@@ -205,7 +206,7 @@ function observed(
           : `${dateTime(taken * 1000, zone)}, ${span(clock.now() / 1000 - taken)} old`,
     },
     { label: 'Type', value: describe(version, weight) },
-    { label: 'Owner', value: `uid ${version.uid}, gid ${version.gid}, mode ${version.mode}` },
+    { label: 'Owner', value: ownerText(version) },
     {
       label: 'Current one',
       value: live ? `${describe(live)}, changed ${dateTime(live.mtime * 1000, zone)}` : 'none',
@@ -220,6 +221,8 @@ function observed(
     },
   ];
 }
+
+const ownerText = ({ uid, gid, mode }: FileVersion): string => `uid ${uid}, gid ${gid}, mode ${mode}`;
 
 function describe({ type, size }: Pick<FileVersion, 'type' | 'size'>, weight?: Restorable['weight']): string {
   if (type !== 'directory') return type === 'file' ? `file, ${fileSize(size)}` : type;

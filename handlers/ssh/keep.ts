@@ -6,6 +6,7 @@ import { previewCard, resultCard } from '../parts/cards.ts';
 import { person } from '../parts/options.ts';
 import { holderOf, surelySeen } from './parts/held-grants.ts';
 import { diffLines, isKept, keptOf, keptSchema, placesOf } from './parts/key-changes.ts';
+import { inSight } from './parts/revoke-plan.ts';
 
 type KeepIntent = {
   readonly diff: readonly string[];
@@ -45,6 +46,13 @@ async function plan(
       next: `nothing to do; ${root}ssh keys person:${holder.id} shows them`,
     });
   }
+  const { hidden } = await inSight({ grants: changes.map(({ grant }) => grant), queued: [] }, context);
+  if (hidden > 0)
+    fail('forbidden', {
+      what: WHAT,
+      why: `The old keys of ${holder.name} also open what you may not see`,
+      next: 'ask an admin to decide',
+    });
   const before = await kept.entry(KEPT, holder.id);
   const known = keptSchema.safeParse(before?.value);
   if (known.success && isKept(known.data, seen))

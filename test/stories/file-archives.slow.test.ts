@@ -54,7 +54,7 @@ test('a file that only a replica has is sent from its node, and taken back as an
   await world.oscar.reads(
     `restore ${CONF}`,
     `from ovh3:${GONE}`,
-    'Owner, mode, times, ACLs, attributes and links are restored too',
+    'Only root can read the copy. Before it is used, give it uid 0, gid 0, mode 0644',
   );
   await world.oscar.clicks('Run it', 'restore');
   const run = await over();
@@ -86,9 +86,9 @@ test('a folder comes out of a backup whole, and the plan says what Proxmox does 
   expect(statSync(place(CONF)).mode & 0o777).toBe(0o644);
 });
 
-test('a file out of a backup gets owner and mode from the one there now, and that is said', async () => {
+test('a file out of a backup is closed to others beside the current one, and that is said', async () => {
   await world.oscar.says(`file restore vmid:103 path:/srv/app/.env from:${backup}`);
-  await world.oscar.reads('restore /srv/app/.env', 'Owner and mode are uid 0, gid 0 and 0600, as in the current one');
+  await world.oscar.reads('restore /srv/app/.env', 'Only root can read the copy');
   await world.oscar.clicks('Run it', 'restore /srv/app/.env');
   expect((await over()).state).toBe('done');
   expect(statSync(place(join('/srv/app', restored('/srv/app')))).mode & 0o777).toBe(0o600);

@@ -34,6 +34,8 @@ export type RestoreIntent = {
   readonly replaces: boolean;
   /** Only root can read the one that lies beside afterwards. */
   readonly rootOnly?: boolean;
+  /** The owner and mode that such a copy would have had. */
+  readonly owner?: string;
 };
 
 /** Where to check when the result of a restore is unknown: what its node wrote down, and the folder itself. */

@@ -5,9 +5,10 @@ import { changesOf } from '../../../src/core/changes/of-step.ts';
 import type { ChangeCommand } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Plan } from '../../../src/core/plan.ts';
-import { commandNamed, parse, planContext, planOf } from '../../views/ask.ts';
+import { commandNamed, parse, planContext, planOf, refusalOf } from '../../views/ask.ts';
 import { access, accessGranted, around } from '../../views/fake-access.ts';
 import { fourNodes } from '../../views/fake-view.ts';
+import { normal } from '../../views/normal-cases.ts';
 
 const ask = { person: '@alice', vmid: '103' };
 const ways = (plan: Plan) => [...new Set(changesOf(plan).flatMap((one) => (one.kind === 'access' ? [one.how] : [])))];
@@ -32,4 +33,10 @@ test.each(['ssh revoke', 'person remove'])('%s ends the way in while the cluster
   const command = commandNamed(name) as ChangeCommand;
   const plan = await checkedPlan(command, parse(command, { person: '@alice' }), cutOff, checks);
   expect(changesOf(plan)).toContainEqual({ kind: 'jump-keys', node: 'ovh1' });
+});
+
+test('old keys are not kept for a container that the asker may not see', async () => {
+  const [options, , drifted] = normal['ssh keep']!;
+  const failure = await refusalOf('ssh keep', options, fourNodes(), { ...drifted, sees: (vmid) => vmid !== 110 });
+  expect(failure.why).toBe('The old keys of Alice also open what you may not see');
 });
