@@ -1,6 +1,7 @@
 import type { Guest } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { type FailureText, fail } from '../../src/core/failure.ts';
+import { hasRight } from './fit/rights.ts';
 import { attempt } from './guests.ts';
 
 /**
@@ -64,16 +65,15 @@ export async function holds(
   return 'value' in rights && among(rights.value, privilege, path, pool);
 }
 
-/** What stands lower down replaces what stands above; a pool adds to its guests. */
+/** A pool adds to the rights on its guests. */
 function among(
   rights: ReadonlyMap<string, ReadonlySet<string>>,
   privilege: string,
   path: string,
   pool: string | undefined,
 ): boolean {
-  const own = rights.get(path) ?? rights.get(kindOf(path)) ?? rights.get('/');
   const pooled = pool ? rights.get(`/pool/${pool}`) : undefined;
-  return Boolean(own?.has(privilege) || pooled?.has(privilege));
+  return hasRight(rights, path, privilege) || Boolean(pooled?.has(privilege));
 }
 
 /** `/vms` of `/vms/103`. */

@@ -120,6 +120,22 @@ test('what is wrong is named, each with a remedy, and no secret with it', async 
   for (const hidden of [slack.botToken, discord.token, 'another-secret', off.token]) expect(said).not.toContain(hidden);
 });
 
+test('a vnet in use that the token may not use is named, with the line that grants it', async ({ onTestFinished }) => {
+  const { config } = simulator.world.guest(200)!;
+  const before = config.net0!;
+  for (const id of ['vnet1', 'unused']) simulator.world.state.vnets.set(id, { id, zone: 'z1' });
+  config.net0 = String(before).replace('vmbr0', 'vnet1');
+  onTestFinished(() => {
+    simulator.world.state.vnets.clear();
+    config.net0 = before;
+  });
+  const { clusters, people } = site();
+  const { lines } = await examined({ clusters, people });
+  expect(lines.filter((line) => line.includes('off: token: '))).toEqual([
+    expect.stringMatching(/^WARN .*1 guest on the vnet vnet1 .* pveum acl modify \/sdn\/zones\/z1\/vnet1 /),
+  ]);
+});
+
 test('second factors that a policy asks for and nobody has are told before the night they are needed', async () => {
   const { clusters, people } = site();
   const strict = await examined({ clusters, people, policy: { preset: 'strict' } });

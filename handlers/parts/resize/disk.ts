@@ -58,6 +58,12 @@ export async function newDisk(
   { reader, previous }: PlanContext<ResizeIntent>,
   what: string,
 ): Promise<NewDisk> {
+  if (guest.type === 'lxc' && disk.owner !== undefined && disk.owner !== guest.vmid)
+    fail('conflict', {
+      what,
+      why: `Its ${disk.key} has another number in its name (${disk.volid}), and Proxmox resizes only a container’s own disks`,
+      next: `change its size on ${guest.node}, with the tools of its storage`,
+    });
   const [storages, from] = await Promise.all([reader.storages(guest.node), sizeOf(guest, disk, reader)]);
   const storage = storages.find(({ id }) => id === disk.storage);
   if (!storage?.active)

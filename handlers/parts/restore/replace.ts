@@ -2,28 +2,27 @@ import type { ArchivedGuest } from '../../../src/core/backups.ts';
 import type { Backup, Guest, GuestDetail, Storage } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { type Guard, MARKER, type PlannedStep, type Risk } from '../../../src/core/plan.ts';
-import { covers } from '../../../src/core/pve/backup-jobs.ts';
+import { type Guard, MARKER, type Risk } from '../../../src/core/plan.ts';
 import { guestLabel, startStep } from '../../../src/core/pve/operations.ts';
-import { replaceStep, restoreStep, safetyBackupStep } from '../../../src/core/pve/restore-operations.ts';
+import { replaceStep, restoreStep } from '../../../src/core/pve/restore-operations.ts';
 import { diskContent } from '../../../src/core/pve/volumes.ts';
 import { begun } from '../../../src/core/slices.ts';
 import { count, dayNear } from '../../../src/core/text/format.ts';
-import { idle, pickStorage, previous, roomFor as roomForBackup } from '../../backup/parts/place.ts';
 import { freeHostname, type TakenAddresses, takenAddresses } from '../../ct/parts/create-names.ts';
 import { bareIp } from '../address.ts';
-import { jobsIfSeen, newestGood, notBackedUp, takesBackups } from '../backups.ts';
 import { guestTarget } from '../cards.ts';
 import { knownNode, notReserved, online, reachable } from '../checks.ts';
+import { lookAheadAt } from '../fit/made.ts';
 import { haServiceOf } from '../risks.ts';
 import { mustBeIts, readArchive } from './archive.ts';
 import { damaged, type Wanted } from './beside.ts';
 import { diskText, ownDisks } from './copy.ts';
-import { type InPlaceIntent, isCopy, type Restored, type RestoreIntent } from './intent.ts';
+import type { InPlaceIntent, Restored, RestoreIntent } from './intent.ts';
 import { droppedLines, emptyDisks, newerLines, shownLines } from './left-out.ts';
 import { copiesIntent, keepOldCopies, stoppedJobs } from './old-copies.ts';
 import { nodeWithBackup, pickBackup } from './pick-backup.ts';
 import { roomFor } from './room.ts';
+import { readAheadForSafety, safetyBackup } from './safety-backup.ts';
 
 /** The plans of a restore under the old number: over the guest that has it, or back where that is gone. */
 
@@ -63,7 +62,9 @@ async function planOver(
   await reachable(guest, context, what);
   const present = reader.guestDetail(guest);
   const chosen = begun(chooseSource(guest, guest.node, present, wanted, context, what));
-  readAheadFor(guest, context);
+  readAheadForSafety(guest, context);
+  // For the list of losses and for the checks, while the backup is being found.
+  void Promise.allSettled([reader.snapshots(guest), context.everything.disksOf(guest)]);
   const detail = await present;
   const guards = await mayBeReplaced(detail, context, what);
   const source = await chosen;
@@ -99,21 +100,6 @@ async function planOver(
     reserves: [],
     locks: [`guest/${reader.name}/${guest.vmid}`, `backup/${reader.name}/${guest.node}`],
   };
-}
-
-/** What the backup that is made first and the list of losses come to ask, while the old backup is being found. */
-function readAheadFor(guest: Guest, { everything }: PlanContext): void {
-  const { node } = guest;
-  const stored = async () => {
-    const stores = (await everything.storages(node)).filter((storage) => storage.active && takesBackups(storage));
-    return Promise.all(stores.map(({ id }) => everything.storedBackups(node, id)));
-  };
-  void Promise.allSettled([
-    stored(),
-    everything.runningBackups(node),
-    everything.snapshots(guest),
-    everything.disksOf(guest),
-  ]);
 }
 
 /** Nothing has the number now, so nothing is destroyed: as after a replacement that failed. */
@@ -187,6 +173,7 @@ async function chooseSource(
   const up = online(node, nodes, what);
   // Only the backup of a container names addresses.
   const taken = guest.type === 'lxc' ? begun(takenAddresses(context)) : undefined;
+  lookAheadAt(node.name, everything);
   const backup = await pickBackup(guest, node.name, wanted.from, what, context);
   const archived = await readArchive(guest, backup, node.name, what, context);
   const detail = await present;
@@ -270,47 +257,6 @@ async function mayBeReplaced(detail: GuestDetail, context: PlanContext, what: st
   ];
 }
 
-interface Safety {
-  readonly storage?: string;
-  readonly guards: readonly Guard[];
-  readonly steps: readonly PlannedStep[];
-}
-
-/** All that Proxmox will delete is backed up right before. A guest without any disk has nothing to lose. */
-async function safetyBackup(detail: GuestDetail, usual: string, context: Context, what: string): Promise<Safety> {
-  const { everything } = context;
-  const { node } = detail;
-  // Proxmox deletes no path of the node. That the guest would lose it is a check's to say.
-  const volumes = detail.volumes.filter(({ volid }) => !volid.startsWith('/'));
-  if (volumes.length === 0) return { guards: [], steps: [] };
-  const left = [
-    ...notBackedUp(volumes),
-    ...volumes.filter(({ key }) => key.startsWith('unused')).map(({ key, volid }) => `${key} ${volid}`),
-  ];
-  if (left.length > 0)
-    fail('conflict', {
-      what,
-      why: `No backup holds ${[...new Set(left)].join(', ')}, and Proxmox may delete that`,
-      next: `in Proxmox, tick Backup for it or take it from ${detail.vmid}; or restore a copy: leave replace: out`,
-    });
-  const jobs = ((await jobsIfSeen(() => everything.backupJobs())) ?? []).filter((job) => covers(job, detail));
-  const approved = context.previous?.intent;
-  const before = approved && !isCopy(approved) ? approved.safety : undefined;
-  const asked = before ?? (jobs.some(({ storage }) => storage) ? undefined : usual);
-  const store = pickStorage(asked, jobs, await everything.storages(node), node, what);
-  const guard = await idle(node, context, what);
-  const last = newestGood(await previous(detail.vmid, node, store, context));
-  const compress = jobs.find((job) => job.storage === store.id)?.compress ?? 'zstd';
-  const disks = volumes
-    .filter(({ volid }) => !/:iso\/|cloudinit/.test(volid) && volid !== 'none')
-    .map(({ key }) => key);
-  return {
-    storage: store.id,
-    guards: [guard, ...roomForBackup(store, last, node, what)],
-    steps: [safetyBackupStep(detail, { storage: store.id, compress }, disks)],
-  };
-}
-
 async function lostWith(
   detail: GuestDetail,
   at: string,
@@ -318,7 +264,7 @@ async function lostWith(
   { reader }: PlanContext,
 ): Promise<readonly Risk[]> {
   const [snapshots, jobs] = await Promise.all([reader.snapshots(detail), reader.replicationJobs()]);
-  const targets = jobs.filter((job) => job.guest === detail.vmid).map(({ target }) => target);
+  const targets = jobs.filter((job) => job.guest === detail.vmid && !job.disabled).map(({ target }) => target);
   const { length } = snapshots.all;
   return [
     {

@@ -21,6 +21,7 @@ import { chatChecks } from './chats.ts';
 import { type Check, examine, fine, wrong } from './check.ts';
 import { kubernetesChecks } from './kubernetes.ts';
 import { keptChecks } from './store.ts';
+import { vnetFindings } from './vnets.ts';
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
@@ -141,6 +142,10 @@ async function withView(config: Config, look: (reader: ClusterReader) => Promise
 
 async function clusterFindings(name: string, entry: ClusterConfig, config: Config, reader: ClusterReader) {
   const [version, members, held] = await Promise.all([reader.version(), reader.membership(), reader.permissions()]);
+  const readonly = config.readonly || entry.readonly;
+  const vnets = readonly || held.size === 0 ? [] : await vnetFindings(`${name}: token`, entry.token, reader);
+  // With a vnet that it may not use, it is not true that the token has the rights for all commands.
+  const ofCommands = rights(name, entry, held, version.major, readonly).filter(({ state }) => state !== 'ok' || vnets.length === 0);
   return [
     members.quorate
       ? fine(`${name}: quorum`, `${members.present} of ${members.expected} votes, ${members.needed} needed`)
@@ -149,7 +154,8 @@ async function clusterFindings(name: string, entry: ClusterConfig, config: Confi
           'NO quorum: nothing can be changed',
           'type quorum in the chat to see which nodes are missing',
         ),
-    ...rights(name, entry, held, version.major, config.readonly || entry.readonly),
+    ...ofCommands,
+    ...vnets,
     ...(await examineClocks(reader)).map((found) => ({ ...found, about: `${name}: ${found.about}` })),
   ];
 }

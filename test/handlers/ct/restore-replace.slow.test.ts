@@ -83,6 +83,23 @@ describe('restore in place', () => {
     expect(card).not.toContain('not completely restored');
   });
 
+  test('a guest on a vnet that the token may not use is refused before any approval, with the line that grants it', async () => {
+    world = await openWorld();
+    const guest = Object.assign(world.guest(200)!, { running: false });
+    world.simulator.world.state.vnets.set('vnet1', { id: 'vnet1', zone: 'z1' });
+    guest.config.net0 = String(guest.config.net0).replace('vmbr0', 'vnet1');
+    await world.oscar.says('backup run vmid:200 storage:backups');
+    await world.oscar.clicks('Run it', '200 ');
+    await world.becomes('done', 'backup run');
+    const line = 'pveum acl modify /sdn/zones/z1/vnet1';
+    await world.oscar.says('backup test 200');
+    await world.oscar.reads('was not tested', line);
+    await world.oscar.says('vm restore 200');
+    await world.oscar.reads('was not restored', line);
+    await world.alice.says('vm restore 200 replace:yes');
+    await world.alice.reads('was not restored', line);
+  });
+
   test('a backup that fails replaces nothing', async () => {
     await asks({}, ({ simulator }) => simulator.onTask({ type: 'vzdump' }, { fail: 'No space left on device' }));
     await world.becomes('failed', 'ct restore');

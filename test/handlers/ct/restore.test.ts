@@ -126,7 +126,7 @@ describe('ct restore', () => {
     world.backups.push(backup(100, 900));
     world.backupJobs = [backupJob('nightly', [], { all: true }), backupJob('weekly', [103])];
     const plan = await restoring({}, world);
-    expect(plan.intent['vmid']).toBe(101);
+    expect(plan.intent).toMatchObject({ vmid: 101 });
     expect(plan.observations.at(-1)).toEqual({ label: 'Also backed up by', value: 'nightly' });
   });
 

@@ -39,7 +39,7 @@ describe('vm restore', () => {
     const { text, file } = goldenPlan('vm restore', plan);
     expect(plan.steps[0]?.call).toMatchObject({ params: { archive: VOLID, unique: 1 } });
     expect(Object.keys((plan.steps[0]!.call as { params: object }).params)).not.toContain('scsi0');
-    expect(plan.intent['empty']).toEqual(['scsi1']);
+    expect(plan.intent).toMatchObject({ empty: ['scsi1'] });
     await expect(text).toMatchFileSnapshot(file);
   });
 

@@ -1,0 +1,66 @@
+import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { Guard, PlannedStep } from '../../../src/core/plan.ts';
+import { covers } from '../../../src/core/pve/backup-jobs.ts';
+import { safetyBackupStep } from '../../../src/core/pve/restore-operations.ts';
+import { idle, pickStorage, previous, roomFor } from '../../backup/parts/place.ts';
+import { jobsIfSeen, newestGood, notBackedUp, takesBackups } from '../backups.ts';
+import { isCopy, type RestoreIntent } from './intent.ts';
+
+/** The backup that is made of a guest right before it is replaced. */
+
+interface Safety {
+  readonly storage?: string;
+  readonly guards: readonly Guard[];
+  readonly steps: readonly PlannedStep[];
+}
+
+/** All that Proxmox will delete is backed up right before. A guest without any disk has nothing to lose. */
+export async function safetyBackup(
+  detail: GuestDetail,
+  usual: string,
+  context: PlanContext<RestoreIntent>,
+  what: string,
+): Promise<Safety> {
+  const { everything } = context;
+  const { node } = detail;
+  // Proxmox deletes no path of the node. That the guest would lose it is a check's to say.
+  const volumes = detail.volumes.filter(({ volid }) => !volid.startsWith('/'));
+  if (volumes.length === 0) return { guards: [], steps: [] };
+  const left = [
+    ...notBackedUp(volumes),
+    ...volumes.filter(({ key }) => key.startsWith('unused')).map(({ key, volid }) => `${key} ${volid}`),
+  ];
+  if (left.length > 0)
+    fail('conflict', {
+      what,
+      why: `No backup holds ${[...new Set(left)].join(', ')}, and Proxmox may delete that`,
+      next: `in Proxmox, tick Backup for it or take it from ${detail.vmid}; or restore a copy: leave replace: out`,
+    });
+  const jobs = ((await jobsIfSeen(() => everything.backupJobs())) ?? []).filter((job) => covers(job, detail));
+  const approved = context.previous?.intent;
+  const before = approved && !isCopy(approved) ? approved.safety : undefined;
+  const asked = before ?? (jobs.some(({ storage }) => storage) ? undefined : usual);
+  const store = pickStorage(asked, jobs, await everything.storages(node), node, what);
+  const guard = await idle(node, context, what);
+  const last = newestGood(await previous(detail.vmid, node, store, context));
+  const compress = jobs.find((job) => job.storage === store.id)?.compress ?? 'zstd';
+  const disks = volumes
+    .filter(({ volid }) => !/:iso\/|cloudinit/.test(volid) && volid !== 'none')
+    .map(({ key }) => key);
+  return {
+    storage: store.id,
+    guards: [guard, ...roomFor(store, last, node, what)],
+    steps: [safetyBackupStep(detail, { storage: store.id, compress }, disks)],
+  };
+}
+
+/** Begins its questions, since it can be planned only once the backup to restore is found. */
+export function readAheadForSafety({ node }: Guest, { everything }: PlanContext): void {
+  const stored = async () => {
+    const stores = (await everything.storages(node)).filter((storage) => storage.active && takesBackups(storage));
+    return Promise.all(stores.map(({ id }) => everything.storedBackups(node, id)));
+  };
+  void Promise.allSettled([stored(), everything.runningBackups(node)]);
+}
