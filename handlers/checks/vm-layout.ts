@@ -74,6 +74,11 @@ function ofModules(layout: Layout, mib: number): Fault {
       why: 'It would not start: its memory hotplug needs NUMA switched on, without NUMA nodes set by hand',
       next: 'in Proxmox, correct Hardware → Processors → NUMA, or untick Options → Hotplug → Memory',
     };
+  if (mib > layout.most)
+    return {
+      why: `With ${mebibytes(mib)} memory it would not start: with memory hotplug its CPU type takes ${mebibytes(layout.most)} at most`,
+      next: 'choose less memory, or give it another CPU type in Proxmox first',
+    };
   const fitting = inModules(layout, mib);
   if (fitting === mib) return undefined;
   const needs = mib < builtIn(layout) ? `at least ${mebibytes(fitting)}` : 'a size of whole memory modules';

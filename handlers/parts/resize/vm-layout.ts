@@ -1,4 +1,5 @@
 import { type Settings, settingOf } from '../../../src/core/guest-settings.ts';
+import { parts } from '../../../src/core/pve/guest-config.ts';
 
 /** How Proxmox lays out the processors and the memory of a VM, which decides the sizes it can have (qemu-server 9.2, source). */
 
@@ -11,6 +12,8 @@ export interface Layout {
   /** MiB. */
   readonly memory: number;
   readonly hotplug: boolean;
+  /** MiB that it can have at most with hotplug. */
+  readonly most: number;
   readonly numa: boolean;
   /** The NUMA nodes that somebody has set by hand. */
   readonly numaNodes: readonly NumaNode[];
@@ -35,10 +38,20 @@ function layoutOf(setting: (key: string) => string | undefined): Layout {
     vcpus: Number(setting('vcpus') ?? 0),
     memory: Number(setting('memory') ?? 512),
     hotplug: /\bmemory\b/.test(setting('hotplug') ?? ''),
+    most: mostMemory(setting('cpu') ?? ''),
     numa: /^(1|on|yes|true)$/i.test(setting('numa') ?? ''),
     numaNodes: NUMA_KEYS.flatMap((key) => numaNode(key, setting(key))),
     page: PAGES[setting('hugepages') ?? ''] ?? 1,
   };
+}
+
+/** Half of what its processor can address, and never more than 4 TiB. The bits of the node's own are not known here. */
+function mostMemory(cpu: string): number {
+  const options = parts(cpu);
+  const [type, given] = [options['cputype'] ?? options[''], options['phys-bits']];
+  const isOfNode = given === 'host' || type === 'host' || type === 'max';
+  const bits = Number(given) || (isOfNode ? 64 : 40);
+  return Math.min(2 ** (bits - (bits % 2) - 21), 4 * 1024 ** 2);
 }
 
 /** `cpus=0-3;8-11,memory=4096` */

@@ -67,6 +67,7 @@ describe('vm resize', () => {
     [{ ...hotplug, hotplug: { now: 'memory', next: null } }, { memory: '700' }, 'it needs at least 1 GiB'],
     [{ ...hotplug, hugepages: { now: '1024' }, sockets: { now: '2' } }, { memory: '1536' }, 'at least 2 GiB'],
     [{ ...hotplug, memory: { now: '2048', next: '700' } }, { cores: '4' }, 'With 700 MiB memory it would not start'],
+    [{ ...hotplug, cpu: { now: 'kvm64,phys-bits=36' } }, { memory: '40G' }, 'its CPU type takes 32 GiB at most'],
     [{ hotplug: { next: 'memory' } }, { memory: '4G' }, 'needs NUMA switched on'],
     [{ numa: on, numa0: { now: 'cpus=0-1,memory=2048' } }, { memory: '4G' }, '(numa0) have 2048 MiB together'],
     [{ numa: on, numa0: { now: 'cpus=0-1,memory=2048' } }, { cores: '1' }, 'numa0 names CPU 1'],
