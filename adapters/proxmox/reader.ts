@@ -64,6 +64,7 @@ export class View extends StorageReader implements ClusterReader {
       this.haServices(),
       this.haHomes(),
       this.backupJobs(),
+      this.backupPlaces(),
       this.workers(),
     ]);
   }

@@ -3,6 +3,7 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import type { Plan, Risk } from '../../src/core/plan.ts';
 import { deleteReplicaStep, destroyStep, guestLabel } from '../../src/core/pve/operations.ts';
+import { begun } from '../../src/core/slices.ts';
 import { span } from '../../src/core/text/format.ts';
 import { newestGood, notBackedUp } from '../parts/backups.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
@@ -81,6 +82,8 @@ async function plan(
     });
   }
   await reachable(guest, context, what);
+  // The lists of its backups and disks begin with these.
+  begun(reader.storages(guest.node));
   const detail = await reader.guestDetail(guest);
   mayGo(detail, context, what);
   const [service, jobs, nodes, backups, disks] = await Promise.all([

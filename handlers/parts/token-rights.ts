@@ -1,6 +1,7 @@
 import type { Guest } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { type FailureText, fail } from '../../src/core/failure.ts';
+import { begun } from '../../src/core/slices.ts';
 import { hasRight } from './fit/rights.ts';
 import { attempt } from './guests.ts';
 
@@ -16,6 +17,7 @@ type May = (
 
 /** Proxmox VE 9 wants VM.Replicate on the guest, 8 wants Datastore.Allocate on exactly /storage. */
 export const mayReplicate: May = async (context, { vmid, pool }, what) => {
+  begun(context.everything.permissions());
   const { major } = await context.everything.version();
   const modern = major >= 9;
   const privilege = modern ? 'VM.Replicate' : 'Datastore.Allocate';

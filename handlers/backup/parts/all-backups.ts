@@ -28,7 +28,7 @@ interface Place {
 
 export async function lookAt({ reader }: Pick<ReadContext, 'reader'>): Promise<Look> {
   const unread: string[] = [];
-  const places = await placesOf(reader, unread);
+  const [places, jobs] = await Promise.all([placesOf(reader, unread), jobsIfSeen(() => reader.backupJobs())]);
   const lists = await Promise.all(
     [...places].map(async ([name, { node, storage }]) => {
       const list = storage.active
@@ -40,7 +40,6 @@ export async function lookAt({ reader }: Pick<ReadContext, 'reader'>): Promise<L
     }),
   );
   const backups = lists.flat();
-  const jobs = await jobsIfSeen(() => reader.backupJobs());
   return { backups, jobs, places, unread, blind: backups.length === 0 && (await lacksRight(reader)) };
 }
 

@@ -36,11 +36,13 @@ export async function missingCopies(
   const guests = only ? all.filter(({ vmid }) => only.has(vmid)) : all;
   const hosts = new Set(guests.map(({ node }) => node));
   const up = nodes.filter(({ name, online }) => online && hosts.has(name)).map(({ name }) => name);
-  const looks = await allInSlices(up, async (node) => ({
-    node,
-    storages: await attempt(() => reader.storages(node)),
-    states: await attempt(() => reader.replicationState(node)),
-  }));
+  const looks = await allInSlices(up, async (node) => {
+    const [storages, states] = await Promise.all([
+      attempt(() => reader.storages(node)),
+      attempt(() => reader.replicationState(node)),
+    ]);
+    return { node, storages, states };
+  });
   const lookAt = new Map(looks.map((look) => [look.node, look]));
   const jobsOf = Map.groupBy(jobs, ({ guest }) => guest);
   const rows = await allInSlices(guests, async (guest): Promise<readonly NoCopy[]> => {

@@ -1,5 +1,6 @@
 import type { ClusterReader, GuestDetail } from '../../../src/core/cluster.ts';
 import type { Defaults } from '../../../src/core/defaults.ts';
+import { begun } from '../../../src/core/slices.ts';
 import { attempt } from '../../parts/guests.ts';
 import { noOldDisks } from '../../parts/newer-data.ts';
 import { replicates, storagesToCopy, targetNode } from '../../parts/replication-targets.ts';
@@ -16,6 +17,7 @@ export async function obstacleToReplication(
   reader: ClusterReader,
 ): Promise<string | undefined> {
   const what = `${guest.vmid} cannot be replicated`;
+  const allowed = begun(mayReplicate({ everything: reader }, guest, what));
   const tried = await attempt(async () => {
     const there =
       target === undefined ? [] : [targetNode(await reader.nodes(), target, guest.node, what, 'target').name];
@@ -24,8 +26,8 @@ export async function obstacleToReplication(
     );
     const storages = storagesToCopy(guest, sides[0]!.storages, what);
     for (const storage of storages) replicates(storage, sides, what, '');
-    await mayReplicate({ everything: reader }, guest, what);
     for (const node of there) await noOldDisks({ vmid: guest.vmid, node }, storages, reader, what);
+    await allowed;
   });
   return 'failed' in tried ? tried.failed : undefined;
 }

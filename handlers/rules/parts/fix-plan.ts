@@ -1,9 +1,11 @@
+import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { GUEST_RULES, type GuestRule } from '../../../src/core/defaults.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { Target } from '../../../src/core/plan.ts';
 import { scheduleText } from '../../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { begun } from '../../../src/core/slices.ts';
 import { count, mebibytes } from '../../../src/core/text/format.ts';
 import { coverPlan, type JobChoice } from '../../backup/parts/cover-plan.ts';
 import { guestTarget } from '../../parts/cards.ts';
@@ -39,10 +41,9 @@ type Part = Pick<PlanBody, 'guards' | 'risks' | 'steps' | 'reserves' | 'locks'> 
 export async function fixPlan(wanted: WantedFix, context: PlanContext<FixIntent>): Promise<PlanBody<FixIntent>> {
   const { reader } = context;
   const what = await whatOf(wanted, context);
-  const look = await lookForFixes(
-    context,
-    wanted.vmid === undefined ? undefined : [await reader.findGuest(wanted.vmid)],
-  );
+  const named = wanted.vmid === undefined ? undefined : [await reader.findGuest(wanted.vmid)];
+  for (const guest of named ?? []) readAheadFor(guest, context);
+  const look = await lookForFixes(context, named);
   const broken = await chosen(wanted, look, context, what);
   const some = broken.slice(0, MOST);
   const { parts, refused } = await partsOf(some, context, what);
@@ -85,6 +86,11 @@ export async function fixPlan(wanted: WantedFix, context: PlanContext<FixIntent>
     reserves: parts.flatMap(({ reserves }) => reserves),
     locks: [...new Set(parts.flatMap(({ locks }) => locks))],
   };
+}
+
+/** The parts of the plan need these only once the breaches are known. */
+function readAheadFor(guest: Guest, { reader }: PlanContext): void {
+  begun(Promise.all([reader.settings(guest), reader.guestDetail(guest), reader.snapshots(guest)]));
 }
 
 const unique = <T>(all: readonly T[], key: (one: T) => string): readonly T[] => [
