@@ -71,7 +71,7 @@ function refuseMove(newer: NewerData, guest: Guest, context: CheckContext): neve
   return fail('conflict', {
     what: refusalFor(guest, context),
     why: `${whereItIs(newer, guest, context)}. A move there DELETES them`,
-    next: `copy what you need from ${newer.node}, then let its replication run: {root}replication list`,
+    next: `copy what you need from ${newer.node}, then enable or run its job: {root}replication list`,
   });
 }
 

@@ -31,7 +31,7 @@ test('joining a job that prunes takes an admin and a second person, and deletes 
   world = await openWorld({ ssh: true, automations: [] });
   addBackups(110, [400, 90, 30, 7, 1]);
   await world.oscar.says('backup cover 110');
-  await world.oscar.reads('NOT ALLOWED');
+  await world.oscar.reads('NOT ALLOWED', 'it counts as backup retention');
   await world.alice.says('backup cover 110');
   const card = await world.alice.reads('Approval needed', 'DELETES 5 backups of CT 110 metabase');
   expect(/With its next run: (.*)\. Over/.exec(card)?.[1]?.split(', ')).toHaveLength(3);

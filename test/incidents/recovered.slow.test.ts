@@ -44,7 +44,7 @@ test('the card of a failed node starts a guest elsewhere, and tells after its re
   await world.oscar.fills('Restore a file of 104…', { path: '/etc/hostname' });
   await world.oscar.reads('restore /etc/hostname of CT 104 mongodb from ovh2:live');
   await world.oscar.clicks('Enable 104-0');
-  await world.oscar.clicks('Run it', 'enable replication 104-0');
+  await world.nina.clicks('Approve', 'enable replication 104-0');
   await world.becomes('done', 'replication enable');
   await goesOn(10);
   const over = await world.oscar.reads('the lost changes of 104 can no longer be recovered');

@@ -38,5 +38,5 @@ async function obstacleToBackup(jobs: readonly BackupJob[], { nodes, reader }: A
   if (!job) return 'No enabled backup job takes guests of every node';
   const hasAccess = (await reader.nodes()).some(({ name, online }) => online && nodes.has(name));
   if (hasAccess || (await mayChange({ everything: reader }, job))) return undefined;
-  return 'The bot may not change backup jobs: add the guest in Proxmox, Datacenter → Backup';
+  return 'The bot may not change a backup job: add the guest in Proxmox, Datacenter → Backup';
 }

@@ -165,7 +165,7 @@ async function copyOf(guest: Guest, disks: Disks, look: Look): Promise<readonly 
   const isTwin = guest.status === 'running' && disks.all.every(isThere);
   const candidates = { some: disks.all, owner: guest.vmid };
   if (!isTwin) {
-    const what = `Not used by ${label}, which has its disks on ${guest.node}. Left by a failed move, or by a failover: then it may have newer data`;
+    const what = `Copy of ${label}. KEEP it after a failover or restore, when it may be newer. Otherwise a failed move left it: the guest uses its disks on ${guest.node}`;
     return unlessUsed({ ...candidates, what }, disks, look);
   }
   const why = `${label} runs on ${guest.node} from its own disks, and no job renews this copy`;

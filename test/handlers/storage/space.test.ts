@@ -59,7 +59,10 @@ describe('storage space', () => {
     expect(await look()).toEqual(kept);
     world.disksOn = { 117: ['ovh2', 'ovh3'] };
     world.guests[2] = { ...world.guests[2]!, status: 'stopped' };
-    expect(await look()).toEqual([expect.stringMatching(/has its disks on ovh2.*may have newer data/), undefined]);
+    expect(await look()).toEqual([
+      expect.stringMatching(/after a failover or restore, when it may be newer/),
+      undefined,
+    ]);
     world.guests[2] = { ...world.guests[2]!, status: 'running' };
     world.nodes[1] = { ...world.nodes[1]!, online: false };
     expect(await look()).toEqual(kept);
@@ -116,7 +119,7 @@ describe('storage space', () => {
     const world = fourNodes();
     world.contents = { 'ovh3/local-zfs': [disk(117, 50, 1)] };
     const look = () => answerOf('storage space', { node: 'ovh3', storage: 'local-zfs' }, world);
-    expect((await look()).table?.rows[0]?.[1]).toContain('has its disks on ovh2. Left by a failed move');
+    expect((await look()).table?.rows[0]?.[1]).toContain('a failed move left it: the guest uses its disks on ovh2');
     world.contents = { 'ovh3/local-zfs': [disk(117, 50)] };
     world.guests[2] = { ...world.guests[2]!, lock: 'migrate' };
     expect((await look()).table?.rows).toEqual([['up to 50 GiB', 'Copy of 117 wiki, which is being moved', '']]);
