@@ -83,7 +83,10 @@ export class SameGuest {
   #touches(n: number): readonly Touch[] {
     const { cluster, guests = [] } = this.#request.plan;
     const recovered = this.#changes.flat().filter(({ kind }) => kind === 'recover');
+    const toCome = this.#changes.slice(n + 1).flatMap((later) => later.filter(({ kind }) => kind === 'create'));
     return (this.#changes[n] ?? []).flatMap((change) => {
+      // The replication job of a destroyed guest is disabled before that guest is back.
+      if (toCome.some(({ vmid }) => vmid === change.vmid)) return [];
       const guest = guests.find((one) => one.vmid === change.vmid && one.cluster === (change.cluster ?? cluster));
       // Of a guest on a node that is off there is nothing to compare, and nobody to ask.
       const isOut = guest?.protected === 'unknown' || recovered.some(({ vmid }) => vmid === change.vmid);
