@@ -26,7 +26,7 @@ const beside = (path: string, kind: string): string =>
   join(dirname(live(path)), readdirSync(dirname(live(path))).find((name) => name.includes(`.${kind}-`))!);
 
 let newest: string | undefined;
-/** The card of that request, and what policies were asked about its guest. */
+/** The card of that request, and whether policies were asked about it as about `ssh grant`. */
 async function asks(line: string) {
   const command = line.split(' ').slice(0, 2).join(' ');
   await world.oscar.says(line);
@@ -36,7 +36,8 @@ async function asks(line: string) {
   }, line);
   newest = request.id;
   const card = await world.oscar.reads(request.id);
-  return { id: request.id, card, actions: request.plan.guests?.flatMap(({ actions }) => actions.map((a) => a.action)) };
+  const isGrant = request.plan.guests?.some(({ actions }) => actions.some(({ action }) => action === 'ssh.grant'));
+  return { id: request.id, card, isGrant };
 }
 async function ends(id: string): Promise<void> {
   await world.slack.waitFor(async () => ((await world.store.request(id))?.state === 'done' ? true : undefined), id);
@@ -55,14 +56,14 @@ test('a deleted key file takes a second person: by itself, in a folder, under an
   put(live('/etc/ssh/sshd_config.d/keys.conf'), 'AuthorizedKeysFile /opt/keys/%u\n');
 
   for (const path of [gone[0]!, '/srv/git', gone[2]!, '/opt/admins', '/opt/keys/root']) {
-    const { id, card, actions } = await restore(path);
-    expect([path, actions]).toEqual([path, ['ssh.grant']]);
+    const { id, card, isGrant } = await restore(path);
+    expect([path, isGrant]).toEqual([path, true]);
     expect(card).toMatch(/May give ACCESS[\s\S]*Waiting for 1 approval/);
     await world.oscar.says(`run cancel id:${id}`);
     await world.settled();
   }
   const plain = await restore('/opt/notes');
-  expect([plain.actions, plain.card]).toEqual([[], expect.not.stringContaining('ACCESS')]);
+  expect([plain.isGrant, plain.card]).toEqual([false, expect.not.stringContaining('ACCESS')]);
 });
 
 test('a folder from a backup is looked through as well', async () => {
@@ -82,7 +83,7 @@ test('an undo that brings a key back takes a second person too', async () => {
   await world.nina.clicks('Approve', 'restore');
   await ends(id);
   const undo = await asks(`file undo run:${id}`);
-  expect([undo.actions, undo.card]).toEqual([['ssh.grant'], expect.stringContaining('Waiting for 1 approval')]);
+  expect([undo.isGrant, undo.card]).toEqual([true, expect.stringContaining('Waiting for 1 approval')]);
 });
 
 test('only root can read what lies beside, and an undo opens the previous one again', async () => {

@@ -68,8 +68,11 @@ async function pickBackup(
       why: `${fitting.map(({ storage }) => storage).join(' and ')} both have a backup of that time`,
       next: `name one: ${fitting.map(({ volid }) => `from:${volid}`).join(' or ')}`,
     });
-  await mustBeOf(guest, backup, what, context);
-  const version = await backupVersion(guest, backup, path, context);
+  // Both are asked side by side, but whose backup it is counts first.
+  const [isIts, looked] = [mustBeOf(guest, backup, what, context), backupVersion(guest, backup, path, context)];
+  await Promise.allSettled([isIts, looked]);
+  await isIts;
+  const version = await looked;
   if (version) return { source: 'backup', version };
   return fail('not-found', {
     what,
