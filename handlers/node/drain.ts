@@ -13,12 +13,22 @@ import { besideOthers, meanwhile, secondsToMove } from '../parts/migration/time.
 import { node, optional, silenceFor, untilTime } from '../parts/options.ts';
 import { onGuests } from '../parts/privileges.ts';
 import { type DrainIntent, drainPreview, drainResult } from './parts/drain-cards.ts';
-import { copiesStop, down, type GuestsOn, guestsOn, nodesLock, noneUnclear } from './parts/guests-on.ts';
+import {
+  copiesStop,
+  down,
+  type GuestsOn,
+  guestsOn,
+  HIDDEN,
+  nodesLock,
+  noneUnclear,
+  ofEach,
+} from './parts/guests-on.ts';
 import { mustStayOn } from './parts/lapse.ts';
 import { maintenanceStep } from './parts/maintenance.ts';
 import { placed } from './parts/placed.ts';
 import type { Move, Stuck } from './parts/placement.ts';
 import { quietStep, quietTime } from './parts/quiet.ts';
+import { readAheadToLeave, readAheadToMove } from './parts/read-ahead.ts';
 
 export const nodeDrain = defineCommand({
   name: 'node drain',
@@ -57,6 +67,8 @@ async function plan(wanted: Wanted, context: PlanContext<DrainIntent>): Promise<
   const what = `${name} was not emptied`;
   const guards = [online(found, nodes, what)];
   const quiet = quietTime(wanted, context, what);
+  readAheadToLeave(name, everything);
+  readAheadToMove(name, everything);
   await noneUnclear(context, what);
   const here = await guestsOn(name, context);
   const { moves, stuck, off, stay } = await placed(name, here, context);
@@ -83,15 +95,15 @@ async function plan(wanted: Wanted, context: PlanContext<DrainIntent>): Promise<
         vmid: guest.vmid,
         to: place.node,
         pinned,
-        guest: here.named([guest]),
+        guest: here.sees(guest) ? here.named([guest]) : null,
       })),
       down: stuck.map(({ guest }) => guest.vmid),
       quiet: quiet?.says ?? null,
     },
     guards,
     observations: [
-      ...[...moves, ...off].map((move) => ({ label: here.named([move.guest]), value: moveText(move) })),
-      ...stay.map(({ guest, why }) => ({ label: here.named([guest]), value: `is off, and stays there: ${why}` })),
+      ...ofEach([...moves, ...off], here, moveText, 'move to other nodes'),
+      ...ofEach(stay, here, ({ why }) => `is off, and stays there: ${why}`, 'are off, and stay there'),
       ...copiesStop(here),
     ],
     risks: dangers(moves, stuck, here),
@@ -105,12 +117,14 @@ async function plan(wanted: Wanted, context: PlanContext<DrainIntent>): Promise<
   };
 }
 
-function mayShutDown(stuck: readonly Stuck[], { named }: GuestsOn, isAllowed: boolean, what: string): void {
+function mayShutDown(stuck: readonly Stuck[], { named, sees }: GuestsOn, isAllowed: boolean, what: string): void {
   const managed = stuck.find((one) => one.managed);
   if (isAllowed && !managed) return;
-  const whys = stuck.map(({ guest, why }) => `${named([guest])} cannot move. ${why}`);
+  const whys = new Set(
+    stuck.map(({ guest, why }) => (sees(guest) ? `${named([guest])} cannot move. ${why}` : `${HIDDEN} cannot move`)),
+  );
   const next = managed ? 'change that first' : 'change that, or add down:yes, and it is shut down instead';
-  fail('conflict', { what, why: whys.join('\n'), next });
+  fail('conflict', { what, why: [...whys].join('\n'), next });
 }
 
 /** What must have worked before the node counts as empty: guests that are off may stay. */

@@ -11,7 +11,7 @@ import { startStep } from '../../src/core/pve/operations.ts';
 import { isOnItsWay } from '../../src/core/pve/still-there.ts';
 import { DRAINS } from '../../src/core/records-kept.ts';
 import { fewAtOnce } from '../../src/core/slices.ts';
-import { count } from '../../src/core/text/format.ts';
+import { count, sentence } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
 import { knownNode, online } from '../parts/checks.ts';
 import { guestNames } from '../parts/guest-names.ts';
@@ -24,7 +24,7 @@ import { onGuests } from '../parts/privileges.ts';
 import { serviceOf } from '../parts/risks.ts';
 import { type Drained, drained, EMPTIED } from './parts/drained.ts';
 import { drawnHome } from './parts/drawn-home.ts';
-import { nodesLock, noneUnclear } from './parts/guests-on.ts';
+import { HIDDEN, nodesLock, noneUnclear } from './parts/guests-on.ts';
 import { haSparesData } from './parts/kept-data.ts';
 import { maintenanceStep } from './parts/maintenance.ts';
 
@@ -44,8 +44,8 @@ export const nodeReturn = defineCommand({
     const byHa = made.intent.byHa ?? [];
     if (moves + byHa.length === 0) return previewCard(made, ['No guest has to move.']);
     return previewCard(made, [
-      ...(moves > 0 ? paceOf(made, `Moves ${count(moves, 'guest')} home`) : []),
-      ...(byHa.length > 0 ? [`HA moves ${count(byHa.length, 'guest')} home by itself.`] : []),
+      ...(moves > 0 ? paceOf(made, 'Moves its guests home') : []),
+      ...(byHa.length > 0 ? ['HA moves its own guests home as soon as the maintenance ends.'] : []),
       `Containers are down meanwhile, VMs go on running.${moves > 0 ? ' You can stop it at any time.' : ''}`,
     ]);
   },
@@ -119,10 +119,10 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Retu
     title: `Return node ${name}`,
     intent: { node: name, drain: away.run ?? null, steps: steps.map((step) => step.name), byHa },
     guards,
-    observations: [
+    observations: withoutRepeats([
       ...homes.map(({ fact }) => fact),
-      ...byHa.map(({ guest }) => ({ label: guest, value: 'HA takes it home by itself' })),
-    ],
+      ...byHa.map(({ guest }) => ({ label: sentence(guest), value: 'HA takes it home by itself' })),
+    ]),
     risks: [],
     steps,
     reserves: [],
@@ -133,6 +133,10 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Retu
     ],
   };
 }
+
+const withoutRepeats = (facts: readonly Fact[]): readonly Fact[] => [
+  ...new Map(facts.map((fact) => [`${fact.label}: ${fact.value}`, fact])).values(),
+];
 
 /** How long HA may need is not known, since it may have to copy whole disks. */
 function readyWith(node: string, drawn: readonly Guest[]): NonNullable<PlannedStep['settle']> {
@@ -160,8 +164,8 @@ async function homeward(
 ): Promise<{ readonly fact: Fact; readonly step?: PlannedStep }> {
   const guest = guests.find((one) => one.vmid === vmid);
   const seen = (await context.reader.guests()).some((one) => one.vmid === vmid);
-  const label = seen ? `${vmid} ${guest?.name ?? ''}`.trim() : 'A guest that you may not see';
-  const says = (value: string) => ({ fact: { label, value } });
+  const label = seen ? `${vmid} ${guest?.name ?? ''}`.trim() : HIDDEN;
+  const says = (value: string) => ({ fact: { label, value: seen ? value : 'come home where they can' } });
   if (!guest) return says('is gone');
   if (isOnItsWay(guest, await context.everything.haServices()))
     return says('is being moved just now, and is left alone');

@@ -9,12 +9,12 @@ import { offer, returnOffer } from './drained.ts';
 
 export type DrainIntent = {
   readonly node: string;
-  /** `pinned`: it leaves with the maintenance mode. `guest`: its name, which plans of earlier versions lack. */
+  /** `pinned`: it leaves with the maintenance mode. `guest`: its name, or null where it is hidden; earlier versions left it out. */
   readonly moves: readonly {
     readonly vmid: number;
     readonly to: string;
     readonly pinned: boolean;
-    readonly guest?: string;
+    readonly guest?: string | null;
   }[];
   /** Guests that are shut down instead. */
   readonly down: readonly number[];
@@ -24,7 +24,8 @@ export type DrainIntent = {
 
 export function drainPreview(plan: Plan<DrainIntent>): Card {
   const { moves, node, quiet } = plan.intent;
-  const [how, ...why] = paceOf(plan, `Moves ${count(moves.length, 'guest')}`);
+  const which = moves.some(({ guest }) => guest === null) ? 'its guests' : count(moves.length, 'guest');
+  const [how, ...why] = paceOf(plan, `Moves ${which}`);
   return previewCard(plan, [
     ...(moves.length > 0 ? [`${how} You can stop it at any time.`, ...why] : ['No guest has to move.']),
     quiet === null
@@ -59,7 +60,7 @@ export function drainResult(plan: Plan<DrainIntent>, run: RunRecord): Answered {
 
 /** Where HA takes a guest when the maintenance begins, HA decides. Earlier plans name their moves as their first facts. */
 const whereTo = ({ intent, observations }: Plan<DrainIntent>): readonly Fact[] =>
-  intent.moves.map(({ guest, pinned, to }, at) => ({
-    label: guest ?? observations[at]?.label ?? '',
-    value: pinned ? 'moved by HA' : `now on ${to}`,
-  }));
+  intent.moves.flatMap(({ guest, pinned, to }, at) => {
+    if (guest === null) return [];
+    return [{ label: guest ?? observations[at]?.label ?? '', value: pinned ? 'moved by HA' : `now on ${to}` }];
+  });

@@ -34,17 +34,20 @@ export interface GuestsOn {
   /** HA's entries of the running ones; those that it is told to ignore are as if there were none. */
   readonly services: ReadonlyMap<number, HaService>;
   readonly named: Named;
+  readonly sees: (guest: Pick<Guest, 'vmid'>) => boolean;
 }
 
 export async function guestsOn(node: string, { everything, reader }: PlanContext): Promise<GuestsOn> {
-  const [all, here, named, services, jobs] = await Promise.all([
+  const [all, here, visible, named, services, jobs] = await Promise.all([
     everything.guests(),
     everything.guestsOf(node),
+    reader.guests(),
     guestNames(reader),
     everything.haServices(),
     everything.replicationJobs(),
   ]);
   const copied = new Set(jobs.filter(({ target, disabled }) => target === node && !disabled).map(({ guest }) => guest));
+  const seen = new Set(visible.map(({ vmid }) => vmid));
   return {
     running: here.filter(({ status }) => status !== 'stopped'),
     stopped: here.filter(({ status }) => status === 'stopped'),
@@ -56,7 +59,24 @@ export async function guestsOn(node: string, { everything, reader }: PlanContext
       }),
     ),
     named,
+    sees: ({ vmid }) => seen.has(vmid),
   };
+}
+
+export const HIDDEN = 'Guests that you may not see';
+
+/** A line for each guest. Those that the asker may not see share one, which says nothing of them but `ofHidden`. */
+export function ofEach<T extends { readonly guest: Guest }>(
+  all: readonly T[],
+  { named, sees }: GuestsOn,
+  say: (one: T) => string,
+  ofHidden: string,
+): readonly Fact[] {
+  const visible = all.filter(({ guest }) => sees(guest));
+  return [
+    ...visible.map((one) => ({ label: named([one.guest]), value: say(one) })),
+    ...(visible.length < all.length ? [{ label: HIDDEN, value: ofHidden }] : []),
+  ];
 }
 
 /** Their last copy grows old while the node is away. */

@@ -2,7 +2,6 @@ import type { Guest } from '../../../src/core/cluster.ts';
 import type { Lapse, LapseContext } from '../../../src/core/command.ts';
 import { needsOf } from '../../../src/core/pve/node-leaves.ts';
 import { stillThere, whyStillThere } from '../../../src/core/pve/still-there.ts';
-import { sentence } from '../../../src/core/text/format.ts';
 import { guestNames, type Named } from '../../parts/guest-names.ts';
 import { attempt } from '../../parts/guests.ts';
 import { returnOffer } from './drained.ts';
@@ -39,7 +38,10 @@ export async function mustStayOn(node: string, context: LapseContext): Promise<L
     card: {
       title: `Must NOT go off: ${node}, which was emptied before`,
       tone: 'bad',
-      lines: [...[...whyStillThere(node, there, named), ...needs.map(({ why }) => why)].map(sentence), `Next: ${next}`],
+      lines: [
+        ...[...whyStillThere(node, there, named), ...needs.map(({ why }) => why)].map((why) => `${why}.`),
+        `Next: ${next}`,
+      ],
       offers: [returnOffer(node)],
     },
     resolved: `Resolved: what kept ${node} from going off`,

@@ -21,6 +21,7 @@ import { node, optional } from '../../parts/options.ts';
 import { power } from '../../parts/privileges.ts';
 import { returnOffer } from './drained.ts';
 import { copiesStop, down, type GuestsOn, guestsOn, nodesLock, noneUnclear } from './guests-on.ts';
+import { readAheadToLeave } from './read-ahead.ts';
 
 /** Rebooting a node and switching it off, which differ in whether anybody comes back. */
 
@@ -76,6 +77,7 @@ async function plan(
   const { name, uptime } = found;
   const what = `${name} was not ${done}`;
   const guards = [online(found, nodes, what)];
+  readAheadToLeave(name, context.everything);
   await noneUnclear(context, what);
   const [here, membership] = await Promise.all([guestsOn(name, context), reader.membership()]);
   const sole = membership.members.length === 1;
@@ -186,7 +188,7 @@ function back(made: NodePowerPlan, run: RunRecord): Answered {
   const seconds = Math.ceil((endedAt - startedAt) / 1000);
   const card = resultCard(`Rebooted: ${name} is back after ${duration(seconds)}`, run, [
     ...surprises(made, run),
-    ...(guests > 0 ? [`All guests that ran there run again (${guests}).`] : []),
+    ...(guests > 0 ? ['All guests that ran there run again.'] : []),
     ...(guests === 0 && unnamedDown(run.steps[0]?.result) === 0 ? ['No guest was down.'] : []),
     ...(made.intent.emptied ? [`Next: bring its guests home: {root}node return ${name}`] : []),
   ]);

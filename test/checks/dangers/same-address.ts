@@ -12,7 +12,7 @@ export const danger: Danger = {
       world.guests.push({ ...twin, networks });
       return undefined;
     }
-    // The settings of a guest whose node is off come from another node: same-address.test.ts has that case.
+    // The settings of a guest whose node is off come from another node, and not from this world.
     if (!guest || isRecovery(plan)) return false;
     const networks = [card('10.1.0.240/24')];
     const isRestart = guest.status === 'running' && (change.kind === 'start' || change.kind === 'stop');

@@ -31,9 +31,7 @@ describe('rebooting and switching off a node', () => {
       'DOWN until it is back: 120 staging and 200 docker-staging.',
     );
     await world.nina.clicks('Approve', 'reboot node ovh4');
-    expect(await world.oscar.reads('Rebooted: ovh4 is back after')).toContain(
-      'All guests that ran there run again (2)',
-    );
+    expect(await world.oscar.reads('Rebooted: ovh4 is back after')).toContain('All guests that ran there run again');
     expect(world.simulator.world.node('ovh4').bootedAt).toBeGreaterThan(before);
     expect([world.guest(120)!.running, world.guest(200)!.running]).toEqual([true, true]);
   });
@@ -79,6 +77,13 @@ describe('a node is not switched off', () => {
       why: 'HA runs 117 wiki there',
       next: expect.stringContaining('node drain node:ovh2'),
     });
+  });
+
+  test('with guests on it, and nobody is told to empty the only node', async () => {
+    const world = fourNodes();
+    world.nodes = world.nodes.slice(0, 1);
+    const { next } = await refusalOf('node reboot', { node: 'ovh1' }, world);
+    expect(next).toBe('shut them down first; or add down:yes, and they go down with it');
   });
 
   test('while a backup or a move is under way there', async () => {

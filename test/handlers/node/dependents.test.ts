@@ -1,0 +1,104 @@
+import { describe, expect, test } from 'vitest';
+import { changesOf } from '../../../src/core/changes/of-step.ts';
+import type { NetworkCard } from '../../../src/core/cluster.ts';
+import type { Plan } from '../../../src/core/plan.ts';
+import { changeGuest } from '../../checks/danger.ts';
+import { BOT, defaults, goldenPlan, planOf } from '../../views/ask.ts';
+import { fakeNodes } from '../../views/fake-nodes.ts';
+import { anywhere, card, fourNodes } from '../../views/fake-view.ts';
+
+const said = ({ risks }: Plan, code: string) => risks.filter((risk) => risk.code === code).map(({ says }) => says);
+
+/** 117 wiki runs on ovh2, and 103 robotoff on ovh1. */
+function withWiki(more: Partial<NetworkCard>) {
+  const world = fourNodes();
+  changeGuest(world, 117, { networks: [card('10.1.0.117/24'), { name: 'eth1', bridge: 'vmbr1', ...more }] });
+  return world;
+}
+
+describe('a node that is a gateway', () => {
+  test('is not said to be spare, however its address is spelled', async () => {
+    const world = withWiki({ gateway6: 'FD00:0::0004' });
+    world.addresses = { ovh4: ['10.1.0.4', 'fd00::4/64'] };
+    const plan = await planOf('node drain', { node: 'ovh4' }, world);
+    const needed = 'ovh4 is the GATEWAY (fd00::4) of 117 wiki. Without it that guest reaches no other network.';
+    const { result } = JSON.parse(goldenPlan('node drain', plan).text);
+    expect(result.title).toBe('Empty, but STILL NEEDED: ovh4');
+    expect(result.lines).toContain(needed);
+    expect(said(await planOf('node reboot', { node: 'ovh4' }, world), 'gateway')).toEqual([needed]);
+  });
+
+  test('of its own guests is still needed by them once they have moved', async () => {
+    const world = withWiki({ gateway: '10.9.0.1' });
+    world.addresses = { ovh2: ['10.9.0.1'] };
+    expect(said(await planOf('node drain', { node: 'ovh2' }, world), 'gateway')[0]).toContain('of 117 wiki');
+    expect(said(await planOf('ct migrate', { vmid: '117' }, world), 'leaves-gateway')[0]).toContain('leaves ovh2');
+    expect(said(await planOf('node reboot', { node: 'ovh2', down: 'yes' }, world), 'gateway')).toEqual([]);
+  });
+
+  test('is none where each node has that address for its own guests', async () => {
+    const world = withWiki({ gateway: '10.9.0.1' });
+    world.addresses = Object.fromEntries(world.nodes.map(({ name }) => [name, ['10.9.0.1']]));
+    for (const node of ['ovh2', 'ovh4'])
+      expect(said(await planOf('node drain', { node }, world), 'gateway')).toEqual([]);
+    expect(said(await planOf('ct migrate', { vmid: '117' }, world), 'leaves-gateway')).toEqual([]);
+  });
+
+  test('perhaps, since its addresses cannot be read, says that nobody knows', async () => {
+    const world = fourNodes();
+    world.broken.nodeAddresses = 'no answer';
+    const { observations } = await planOf('node shutdown', { node: 'ovh4' }, world);
+    expect(observations.at(-1)?.value).toBe('not known for sure: the addresses of ovh4 were not read');
+  });
+});
+
+test('a guest is the gateway only of those on its own network, and hidden ones are not named', async () => {
+  const stop = async (more: Partial<NetworkCard>, sees?: (vmid: number) => boolean) => {
+    const world = withWiki({ gateway: '10.9.0.1', ...more });
+    changeGuest(world, 103, { networks: [{ name: 'eth0', bridge: 'vmbr1', ip: '10.9.0.1/24' }] });
+    return said(await planOf('ct stop', { vmid: '103' }, world, { sees }), 'gateway').join();
+  };
+  expect(await stop({})).toContain('CT 103 robotoff is the GATEWAY (10.9.0.1) of 117 wiki');
+  expect(await stop({}, (vmid) => vmid !== 117)).toContain('of guests that you may not see');
+  for (const apart of [{ tag: 20 }, { bridge: 'vmbr2' }, { linkDown: true as const }])
+    expect(await stop(apart)).toBe('');
+});
+
+test('the plan says when a guest is the proxy, or carries the bot, its database or its jump host', async () => {
+  const world = withWiki({ mac: 'BC:24:11:AA:BB:CC' });
+  const stop = async (around: Parameters<typeof planOf>[3]) =>
+    (await planOf('ct stop', { vmid: '117' }, world, around)).risks.map(({ says }) => says).join();
+  const proxy = { vmid: 117, template: { text: '', sha256: '', https: false }, addresses: [] };
+  expect(await stop({})).not.toMatch(/PROXY|BASCULE|JUMP/);
+  expect(await stop({ defaults: { ...defaults, proxy } })).toContain('CT 117 wiki is the REVERSE PROXY');
+  expect(await stop({ bot: { ...BOT, macs: ['BC:24:11:AA:BB:CC'] } })).toContain('seems to run BASCULE');
+  expect(await stop({ bot: { ...BOT, database: '10.1.0.117:5432/bascule' } })).toContain('the database of BASCULE');
+  expect(await stop({ defaults: { ...defaults, botJumpHost: 'Wiki.example.org' } })).toContain('JUMP HOST of Bascule');
+});
+
+describe('the moves that HA makes by itself', () => {
+  const nodes = fakeNodes(['ovh1', 'ovh3'], { dryRun: async () => ({}) as never });
+  const moves = (plan: Plan) => changesOf(plan).filter((change) => change.kind === 'move' && change.vmid === 103);
+  function underHa(...ranked: string[]) {
+    const world = fourNodes();
+    world.services = [{ sid: 'ct:103', node: 'ovh1', state: 'started', requested: 'started' }];
+    world.homes = [{ ...anywhere('ct:103'), nodes: ranked.map((name, at) => ({ name, priority: 9 - at })) }];
+    return world;
+  }
+
+  test('are changes of the drain whose maintenance causes them', async () => {
+    const plan = await planOf('node drain', { node: 'ovh1' }, underHa('ovh1', 'ovh3'), { nodes });
+    expect(moves(plan)).toEqual([{ kind: 'move', vmid: 103, target: 'ovh3', running: true }]);
+  });
+
+  test('are changes of a return, also after a maintenance that somebody began by hand', async () => {
+    const world = underHa();
+    world.nodes[2] = { ...world.nodes[2]!, hastate: 'maintenance' };
+    const comeHome = async () => moves(await planOf('node return', { node: 'ovh3' }, world, { nodes }));
+    expect(await comeHome()).toEqual([]);
+    world.takenFrom = { 'ct:103': 'ovh3' };
+    expect(await comeHome()).toEqual([{ kind: 'move', vmid: 103, target: 'ovh3', running: true }]);
+    world.homes = [{ ...anywhere('ct:103'), failback: false }];
+    expect(await comeHome()).toEqual([]);
+  });
+});

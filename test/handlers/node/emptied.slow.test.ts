@@ -1,0 +1,95 @@
+import { afterEach, expect, test } from 'vitest';
+import { OPS, openWorld, type World } from '../../fakes/bot-world.ts';
+
+let world: World;
+afterEach(() => world.close());
+
+const service = () => world.simulator.world.state.ha.manager.services['ct:103']!;
+
+async function askForDrain(command = 'node drain ovh2'): Promise<void> {
+  world = await openWorld({ ssh: true, simulator: { speed: 1000 } });
+  await world.oscar.says(command);
+  await world.oscar.reads('Approval needed: empty node ovh2');
+}
+
+/** The bot looks again every 15 s. */
+function looksAgain(...parts: string[]): Promise<string> {
+  world.clock.passes(20_000);
+  return world.oscar.reads(...parts);
+}
+
+test('a node is not called empty while HA still moves a container, and takes none until it has returned', async () => {
+  await askForDrain();
+  world.tasks.hold(() => service().state === 'relocate' && !world.guest(103)!.running);
+  await world.nina.clicks('Approve', 'empty node ovh2');
+  await world.slack.waitFor(() => service().state === 'relocate' && !world.guest(103)!.running, '103 to be shut down');
+  const looks = () => world.simulator.requests.filter(({ path }) => path.endsWith('/nodes/ovh2/lxc')).length;
+  const before = looks();
+  world.clock.passes(2000);
+  await world.slack.waitFor(() => looks() > before + 1, 'the bot to look twice');
+  expect((await world.request('node drain')).state).toBe('running');
+  await world.alice.says('ct start 103');
+  await world.alice.reads('was not started', 'HA is moving it');
+  world.tasks.release();
+  await world.oscar.reads('Empty, may go off: ovh2');
+  expect(world.guest(103)).toMatchObject({ node: 'ovh3', running: true });
+
+  await world.oscar.says('ct create hostname:late node:ovh2');
+  await world.oscar.reads('was not created', 'ovh2 was emptied, and may go off at any time');
+  await world.oscar.says('node return ovh2');
+  await world.nina.clicks('Approve', 'return node ovh2');
+  await world.oscar.reads('Returned: ovh2 takes guests again', 'HA moved home: 103 nutrition');
+  expect(world.guest(103)).toMatchObject({ node: 'ovh2', running: true });
+});
+
+test('a guest that is put there by hand during a drain ends it within minutes', async () => {
+  await askForDrain();
+  const isEmptying = () => world.simulator.effects.count('migrate', 104) > 0;
+  world.tasks.hold(isEmptying);
+  await world.nina.clicks('Approve', 'empty node ovh2');
+  await world.slack.waitFor(isEmptying, '104 to have moved');
+  await world.alice.says('ct create hostname:late node:ovh2');
+  await world.alice.reads('was not created', 'ovh2 is being emptied');
+  world.guest(110)!.node = 'ovh2';
+  world.tasks.release();
+  const { id } = await world.request('node drain');
+  const checks = async () => (await world.store.steps(id)).some(({ name }) => name === 'check');
+  await world.slack.waitFor(checks, 'the last check to begin');
+  world.clock.passes(70_000);
+  await world.oscar.reads('FAILED, partly done: empty node ovh2', '110 metabase still on ovh2');
+});
+
+test('the card stops saying that a node may go off when that stops being true, and a new message says so', async () => {
+  await askForDrain('node drain ovh2 for:4h');
+  await world.nina.clicks('Approve', 'empty node ovh2');
+  await world.oscar.reads('Empty, may go off: ovh2');
+  const showing = (title: string) => world.slack.messages(OPS).filter(({ text }) => text.includes(title)).length;
+  const mustStayOn = () => showing('Must NOT go off: ovh2');
+
+  await world.simulator.unplug('ovh4');
+  await looksAgain('Must NOT go off: ovh2', 'ovh4 is unreachable');
+  await world.slack.waitFor(() => mustStayOn() === 2, 'the card and a new message to say it');
+  expect(showing('Empty, may go off')).toBe(0);
+  await world.simulator.plug('ovh4');
+  await looksAgain('Resolved: what kept ovh2 from going off');
+  await world.oscar.reads('Empty, may go off: ovh2');
+
+  await world.restart();
+  world.guest(110)!.node = 'ovh2';
+  await looksAgain('Must NOT go off: ovh2', '110 metabase runs on ovh2');
+  await world.simulator.unplug('ovh2');
+  await looksAgain('Guests DOWN with ovh2', '110 metabase');
+});
+
+test('a copy with the address of its original takes a second person, at a start and at boot', async () => {
+  world = await openWorld();
+  const [copy, original] = [world.guest(115)!, world.guest(102)!];
+  copy.config['net0'] = String(copy.config['net0']).replace('10.1.0.115', '10.1.0.102');
+  await world.oscar.says('ct start 115');
+  await world.oscar.reads('Approval needed: start CT 115', 'shares the address 10.1.0.102 with CT 102 off-query');
+  expect(copy.running).toBe(false);
+  Object.assign(copy, { running: true, config: { ...copy.config, onboot: 0 } });
+  original.running = false;
+  await world.oscar.says('rules fix vmid:115 rule:onboot');
+  await world.oscar.reads('Approval needed', 'with CT 102 off-query, which starts at boot');
+});
