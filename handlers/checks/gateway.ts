@@ -9,7 +9,7 @@ import { INTERRUPTIONS, interruptedBy, mayInterrupt } from './parts/interrupted.
 import { addressesOfNode, hasAddress, readNeighbours } from './parts/neighbours.ts';
 
 /** So many guests are read at most. A gateway serves many, so a part of a large cluster mostly shows it. */
-const MOST_FOR_NODE = 500;
+const MOST_FOR_NODE = 300;
 const MOST_FOR_GUEST = 200;
 /** So many are named. */
 const SHOWN = 8;

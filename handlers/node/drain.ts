@@ -212,13 +212,16 @@ function moveText({ guest, place, why, pinned }: Move): string {
   return `to ${place.node}, ${meanwhile(guest, place)}: ${why}${pinned ? `, and takes it home when ${guest.node} returns` : ''}`;
 }
 
-function dangers(moves: readonly Move[], stuck: readonly Stuck[], { named }: GuestsOn): readonly Risk[] {
+function dangers(moves: readonly Move[], stuck: readonly Stuck[], { named, sees }: GuestsOn): readonly Risk[] {
   const full = [...new Set(moves.filter(({ tight }) => tight).map(({ place }) => place.node))];
-  const own = moves.flatMap(({ guest, place }) =>
-    place.risks
-      .filter(({ code }) => !/^(memory-tight|ha-failback)$/.test(code))
-      .map(({ code, says }) => ({ code: `${guest.vmid}:${code}`, says: `${named([guest])}: ${says}` })),
-  );
+  // The checks know the dangers of a move only where it is sure where the guest goes.
+  const own = moves
+    .filter(({ guest, unsure }) => unsure && sees(guest))
+    .flatMap(({ guest, place }) =>
+      place.risks
+        .filter(({ code }) => code !== 'memory-tight' && code !== 'ha-failback')
+        .map(({ code, says }) => ({ code, says: `${named([guest])}: ${says}`, vmid: guest.vmid })),
+    );
   return [
     ...(stuck.length > 0
       ? [{ code: 'guests-down', says: `DOWN until it returns: ${named(stuck.map(({ guest }) => guest))}.` }]

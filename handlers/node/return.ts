@@ -4,27 +4,22 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import { SILENCES, silencesOf } from '../../src/core/incident.ts';
 import type { Plan, PlannedStep } from '../../src/core/plan.ts';
-import { migrateStep } from '../../src/core/pve/migration.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
 import { stayedAway } from '../../src/core/pve/node-power.ts';
 import { startStep } from '../../src/core/pve/operations.ts';
-import { isOnItsWay } from '../../src/core/pve/still-there.ts';
 import { DRAINS } from '../../src/core/records-kept.ts';
 import { fewAtOnce } from '../../src/core/slices.ts';
 import { count, sentence } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
 import { knownNode, online } from '../parts/checks.ts';
 import { guestNames } from '../parts/guest-names.ts';
-import { keepsConnections } from '../parts/migration/plan.ts';
-import { asReturned, surroundingsOf } from '../parts/migration/read.ts';
-import { migrationTargets } from '../parts/migration/targets.ts';
-import { besideOthers, meanwhile, paceOf, secondsToMove } from '../parts/migration/time.ts';
+import { paceOf } from '../parts/migration/time.ts';
 import { node } from '../parts/options.ts';
 import { onGuests } from '../parts/privileges.ts';
-import { serviceOf } from '../parts/risks.ts';
-import { type Drained, drained, EMPTIED } from './parts/drained.ts';
+import { drained, EMPTIED } from './parts/drained.ts';
 import { drawnHome } from './parts/drawn-home.ts';
-import { HIDDEN, nodesLock, noneUnclear } from './parts/guests-on.ts';
+import { nodesLock, noneUnclear } from './parts/guests-on.ts';
+import { homeward } from './parts/homeward.ts';
 import { haSparesData } from './parts/kept-data.ts';
 import { maintenanceStep } from './parts/maintenance.ts';
 
@@ -153,38 +148,6 @@ function awaiting(step: PlannedStep, node: string, drawn: readonly Guest[]): Pla
     settle: readyWith(node, drawn),
     otherwise: 'see what HA does: {root}ha list',
   };
-}
-
-/** What somebody has moved since stays where they wanted it. */
-async function homeward(
-  { vmid, to }: Drained['moved'][number],
-  home: string,
-  { guests, up }: { readonly guests: readonly Guest[]; readonly up: ReadonlySet<string> },
-  context: PlanContext,
-): Promise<{ readonly fact: Fact; readonly step?: PlannedStep }> {
-  const guest = guests.find((one) => one.vmid === vmid);
-  const seen = (await context.reader.guests()).some((one) => one.vmid === vmid);
-  const label = seen ? `${vmid} ${guest?.name ?? ''}`.trim() : HIDDEN;
-  const says = (value: string) => ({ fact: { label, value: seen ? value : 'come home where they can' } });
-  if (!guest) return says('is gone');
-  if (isOnItsWay(guest, await context.everything.haServices()))
-    return says('is being moved just now, and is left alone');
-  if (guest.node === home) return says('is home already');
-  if (guest.node !== to) return says(`stays on ${guest.node}: somebody moved it since`);
-  if (!up.has(to)) return says(`stays on ${to}, which is unreachable`);
-  if (guest.lock) return says(`stays on ${to}: Proxmox is working on it (${guest.lock})`);
-  const detail = await context.everything.guestDetail(guest);
-  const around = await surroundingsOf(detail, context);
-  const place = migrationTargets(detail, asReturned(around, home)).find((one) => one.node === home);
-  if (!place || place.against[0]) return says(`stays on ${to}: ${place?.against[0]?.why ?? `${home} is not there`}`);
-  const managed = serviceOf(detail, around.services) !== undefined;
-  const seconds = secondsToMove(place, managed);
-  const running = detail.status !== 'stopped';
-  const connections = running && detail.type === 'qemu' && (await keepsConnections([detail.node, home], context));
-  const step = migrateStep(detail, { target: home, running, managed, connections, seconds });
-  const { fact } = says(`comes home from ${to}, ${meanwhile(detail, place)}`);
-  const beside = besideOthers(detail, place, await context.everything.workers());
-  return { fact, step: { ...step, name: `move-${vmid}`, beside } };
 }
 
 /** It counts as away no longer, and its next absence alarms. */

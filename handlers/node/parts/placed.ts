@@ -24,8 +24,7 @@ export async function placed(
   const { everything, previous } = context;
   const approved = new Map(previous?.intent.moves.map(({ vmid, to }) => [vmid, to]));
   const read = async (each: Guest): Promise<Leaving> => {
-    const guest = await everything.guestDetail(each);
-    const around = await surroundingsOf(guest, context);
+    const [guest, around] = await Promise.all([everything.guestDetail(each), surroundingsOf(each, context)]);
     return { guest, around, managed: services.has(guest.vmid), before: approved.get(guest.vmid) };
   };
   const [leaving, resting] = await Promise.all([fewAtOnce(running, read), fewAtOnce(stopped, read)]);

@@ -54,7 +54,7 @@ describe('a node that cannot count as empty', () => {
   }
 
   test('since HA cannot move a guest says which one, and why', async () => {
-    const fail = 'no space left on ovh3';
+    const fail = 'No space left on ovh3';
     world.simulator.onTask({ type: 'vzmigrate', id: '103', times: 1000 }, { fail, stage: 'copying' });
     await world.oscar.says('node drain ovh2');
     await world.nina.clicks('Approve', 'empty node ovh2');
