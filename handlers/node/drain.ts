@@ -202,7 +202,7 @@ async function lastStep(
     settle,
     otherwise: `leave ${name} on, fix that, and ask again: {root}node drain node:${name}`,
     // A guest that is off may have failed to move. Nobody keeps the card of such a run true, so it promises nothing.
-    stays: `No guest ran on ${name} when this ended. {root}node reboot and node shutdown check again whether it may go off. When it is back: {root}node return node:${name}`,
+    stays: `No guest ran on ${name} when this ended. Before a reboot or shutdown, Bascule checks again. When it is back: {root}node return node:${name}`,
     alone: true,
     needs,
   };
