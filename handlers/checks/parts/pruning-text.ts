@@ -8,8 +8,8 @@ import { comesBack } from '../../parts/used-numbers.ts';
 
 /** How people read which backups go. Somebody may need just one of them, so each is named with its day and size. */
 
-/** Up to so many backups are listed in the danger itself; more go into the facts below it. */
-const IN_THE_LINE = 10;
+/** Slack cuts a line after so many characters. A list that does not fit into the danger goes into the facts below it. */
+const LONGEST_LINE = 600;
 const HOW_TO_KEEP = 'To keep one, protect it in Proxmox first.';
 
 export const lostOf = ({ first, later }: Pruning): readonly Backup[] => [...first, ...later];
@@ -21,13 +21,12 @@ export function lossText(
   context: CheckContext,
 ): { readonly says: string; readonly facts: readonly Fact[] } {
   const all = losses.flatMap(lostOf);
-  if (all.length <= IN_THE_LINE) {
-    const lines = losses.map((loss) => {
-      const which = `${count(lostOf(loss).length, 'backup')} of ${ownerText(loss.guest, context)} on ${loss.storage}`;
-      return `Backup ${loss.rules.map(ruleText).join(' with ')} DELETES ${which}. ${listText(loss, context)}`;
-    });
-    return { says: [...lines, HOW_TO_KEEP].join(' '), facts: [] };
-  }
+  const lines = losses.map((loss) => {
+    const which = `${count(lostOf(loss).length, 'backup')} of ${ownerText(loss.guest, context)} on ${loss.storage}`;
+    return `Backup ${loss.rules.map(ruleText).join(' with ')} DELETES ${which}. ${listText(loss, context)}`;
+  });
+  const whole = [...lines, HOW_TO_KEEP].join(' ');
+  if (whole.length <= LONGEST_LINE) return { says: whole, facts: [] };
   const jobs = [...new Set(losses.flatMap(({ rules }) => rules.map(ruleText)))].join(' with ');
   const owners = new Map(losses.map(({ guest }) => [guest.vmid, guest]));
   const whose = owners.size === 1 ? ownerText(losses[0]!.guest, context) : count(owners.size, 'guest');
