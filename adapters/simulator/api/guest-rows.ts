@@ -99,7 +99,8 @@ export function resourceRow(call: Call, guest: Guest): Record<string, unknown> {
   let shown = guest.unreported ? { ...guest, running: false } : guest;
   if (!world.reaches(call.entry, guest.node)) {
     const lost = node.lost;
-    if (!lost || now - lost.at > staleAfterMs) return { ...id, status: 'unknown', ...extras };
+    // Lock and tags come from the configuration, and not from the statistics of its node (PVE 9.2, source).
+    if (!lost || now - lost.at > staleAfterMs) return { ...id, status: 'unknown', ...optionals(guest), ...extras };
     shown = { ...guest, running: lost.running.has(guest.vmid), startedAt: lost.running.get(guest.vmid) };
   }
   const load = loadOf(shown, now);
