@@ -25,6 +25,7 @@ export async function guestNow(client: Asker, expected: GuestSpot): Promise<Gues
     identity: identityOf(setup),
     description: setup.description,
     status: statusOf(status.status, status.qmpstatus),
+    lock: status.lock,
     pid: status.pid,
     uptime: status.uptime,
     settings,

@@ -4,7 +4,7 @@ import type { Guest } from './guests.ts';
 export type GuestSpot = Pick<Guest, 'node' | 'type' | 'vmid'>;
 
 /** Whichever guest has a number at this moment, as its node tells it. */
-export interface GuestNow extends GuestSpot, Pick<Guest, 'name' | 'status'> {
+export interface GuestNow extends GuestSpot, Pick<Guest, 'name' | 'status' | 'lock'> {
   /** As in the guests of a plan. */
   readonly identity: string | undefined;
   readonly description: string;

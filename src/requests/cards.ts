@@ -196,7 +196,10 @@ function failedCard(request: RequestRecord, scene: CardScene): Card {
     title: `${isClosed ? 'Closed' : isStopped ? 'Stopped' : 'FAILED'}${result}: ${planned(request.plan)}`,
     tone: isClosed ? 'plain' : 'bad',
     lines: [
-      ...request.note.split('\n').map(sentence),
+      ...request.note
+        .split('\n')
+        .filter((line) => !rest.some((left) => left.endsWith(`: ${line}`)))
+        .map(sentence),
       ...end,
       ...warningLines(request, scene.steps),
       ...(open.length > 0 ? [`Not begun: ${open.map(({ says }) => says).join('; ')}`] : []),

@@ -216,5 +216,8 @@ function downLines(found: GuestNow, change: GuestChange): readonly string[] {
   const down = `${guestLabel(found)} is DOWN on ${found.node}: it ran before, and does not run now.`;
   // Half rolled back, it must not be started.
   if (change.kind === 'rollback') return [down];
-  return [down, `Next: {root}${found.type === 'lxc' ? 'ct' : 'vm'} start vmid:${found.vmid}`];
+  const [noun, tool] = found.type === 'lxc' ? ['ct', 'pct'] : ['vm', 'qm'];
+  const start = `{root}${noun} start vmid:${found.vmid}`;
+  if (found.lock === undefined) return [down, `Next: ${start}`];
+  return [down, `Next: it is locked (${found.lock}). On ${found.node}: ${tool} unlock ${found.vmid}, then ${start}`];
 }

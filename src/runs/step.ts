@@ -405,7 +405,7 @@ class Step {
     if (seen.state === 'running')
       return this.#end('in-doubt', `${reason}. Checked since then: ${seen.evidence}`, false);
     const why = end && !end.ok ? whyFailed(end) : reason;
-    return this.#end('failed', `${why}. Checked since then: ${seen.evidence}`, false);
+    return this.#end('failed', `${why}\n${seen.evidence}`, false);
   }
 
   async #look(probe: Probe): Promise<ProbeAnswer> {

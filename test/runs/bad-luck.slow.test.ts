@@ -157,6 +157,13 @@ describe('the card', () => {
     expect(card).toContain('CT 102 off-query was interrupted: it was shut down, and runs again on ovh1.');
   });
 
+  test('of a killed move says that the container must be unlocked before it starts', async () => {
+    await open();
+    world.simulator.onTask({ type: 'vzmigrate' }, { stage: 'copying', kill: true });
+    const { card } = await ends(await begins('ct migrate 102 target:ovh3'));
+    expect(card).toContain('On ovh1: pct unlock 102, then /pve ct start vmid:102');
+  });
+
   test('of a failed move says that the container stays down, and nothing of one that was not touched', async () => {
     await open();
     world.simulator.onTask({ type: 'vzmigrate' }, { stage: 'checking', fail: 'no route' });
