@@ -1,4 +1,4 @@
-import type { ClusterReader, Guest, GuestDetail, Storage } from '../../../src/core/cluster.ts';
+import type { Guest, GuestDetail, Storage } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import { isRealTime, replicationHealth } from '../../../src/core/pve/replication.ts';
 import { allInSlices } from '../../../src/core/slices.ts';
@@ -36,21 +36,28 @@ export async function missingCopies(
   const guests = only ? all.filter(({ vmid }) => only.has(vmid)) : all;
   const hosts = new Set(guests.map(({ node }) => node));
   const up = nodes.filter(({ name, online }) => online && hosts.has(name)).map(({ name }) => name);
-  const looks = await allInSlices(up, async (node) => {
-    const [storages, states] = await Promise.all([
-      attempt(() => reader.storages(node)),
-      attempt(() => reader.replicationState(node)),
-    ]);
-    return { node, storages, states };
-  });
-  const lookAt = new Map(looks.map((look) => [look.node, look]));
-  const jobsOf = Map.groupBy(jobs, ({ guest }) => guest);
+  const jobsOf = Map.groupBy(
+    jobs.filter(({ removing }) => !removing),
+    ({ guest }) => guest,
+  );
+  const withoutJob = guests.filter(({ vmid, node }) => !jobsOf.has(vmid) && up.includes(node));
+  const [looks, details] = await Promise.all([
+    allInSlices(up, async (node) => {
+      const [storages, states] = await Promise.all([
+        attempt(() => reader.storages(node)),
+        attempt(() => reader.replicationState(node)),
+      ]);
+      return [node, { storages, states }] as const;
+    }),
+    allInSlices(withoutJob, async (guest) => [guest.vmid, await attempt(() => reader.guestConfigured(guest))] as const),
+  ]);
+  const [lookAt, detailOf] = [new Map(looks), new Map(details)];
   const rows = await allInSlices(guests, async (guest): Promise<readonly NoCopy[]> => {
     const isHa = serviceOf(guest, services) !== undefined;
     const row = (state: NoCopy['state'], says: string, canAdd = false) => [{ guest, isHa, state, says, canAdd }];
     const look = lookAt.get(guest.node);
     if (!look) return row('unknown', `unknown: ${guest.node} is unreachable`);
-    const own = jobsOf.get(guest.vmid)?.filter((job) => !job.removing) ?? [];
+    const own = jobsOf.get(guest.vmid) ?? [];
     if (own.length > 0) {
       if ('failed' in look.states) return row('unknown', `unknown: ${look.states.failed}`);
       const states = look.states.value;
@@ -64,7 +71,7 @@ export async function missingCopies(
       );
       return isCurrent ? [] : row('old', oldText(Math.max(...each.map(({ lastSync }) => lastSync)), now));
     }
-    const disks = await localDisks(guest, look.storages, reader);
+    const disks = localDisks(guest, detailOf.get(guest.vmid)!, look.storages);
     if ('unread' in disks) return row('unknown', `unknown: ${disks.unread}`);
     if (!disks.isLocal) return [];
     if (disks.why)
@@ -78,18 +85,15 @@ export async function missingCopies(
 const oldText = (lastSync: number, now: number): string =>
   isRealTime(lastSync) ? `copy is ${span(now - lastSync)} old` : 'not copied yet';
 
+type Read<T> = { readonly value: T } | { readonly failed: string };
+
 type LocalDisks =
   | { readonly unread: string }
   /** `why`: they cannot be replicated. */
   | { readonly detail: GuestDetail; readonly isLocal: boolean; readonly why?: string };
 
 /** Whether only its own node has its disks. */
-async function localDisks(
-  guest: Guest,
-  storages: { readonly value: readonly Storage[] } | { readonly failed: string },
-  reader: ClusterReader,
-): Promise<LocalDisks> {
-  const detail = await attempt(() => reader.guestConfigured(guest));
+function localDisks(guest: Guest, detail: Read<GuestDetail>, storages: Read<readonly Storage[]>): LocalDisks {
   if ('failed' in detail) return { unread: `its disks cannot be read: ${detail.failed}` };
   if ('failed' in storages) return { unread: `the storages of ${guest.node} cannot be read: ${storages.failed}` };
   const ids = new Set(
