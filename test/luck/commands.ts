@@ -1,0 +1,65 @@
+import type { Guest } from '../../adapters/simulator/cluster/state.ts';
+import type { Simulator } from '../../adapters/simulator/index.ts';
+import type { Dice } from './dice.ts';
+
+/** What somebody might type with the cluster as it is. Some of it is refused, and that is part of the story. */
+
+const nounOf = ({ kind }: Guest): string => (kind === 'lxc' ? 'ct' : 'vm');
+
+export function someCommand(simulator: Simulator, dice: Dice): string {
+  const pressing = whatPresses(simulator, dice);
+  if (pressing.length > 0 && dice.chance(0.55)) return dice.pick(pressing);
+  return dice.pick(dice.chance(0.35) ? forMany(simulator, dice) : forOne(simulator, dice));
+}
+
+/** The rare states, in which one command follows another: a node is off, was emptied, or has newer data. */
+function whatPresses({ nodes, world }: Simulator, dice: Dice): readonly string[] {
+  const { guests, ha, jobs } = world.state;
+  const afterFailure = [...jobs.values()].flatMap((job) => {
+    const guest = guests.get(job.guest);
+    if (!guest) return [];
+    const [noun, { vmid }] = [nounOf(guest), guest];
+    if (!world.node(guest.node).powered) return [`${noun} recover ${vmid} seen:"the panel shows it off"`];
+    if (!job.disable || !world.node(job.target).powered) return [];
+    const replication = `replication ${dice.pick(['enable', 'enable', 'remove', 'renew'])} ${job.id}`;
+    return [replication, dice.pick([`${noun} migrate ${vmid} target:${job.target}`, `rules fix vmid:${vmid}`])];
+  });
+  const emptied = nodes.filter((node) => ha.manager.nodeStatus[node] === 'maintenance');
+  return [...afterFailure, ...emptied.map((node) => `node ${dice.pick(['return', 'return', 'reboot'])} ${node}`)];
+}
+
+function forMany({ nodes, world }: Simulator, dice: Dice): readonly string[] {
+  const vmids = [...world.state.guests.keys()];
+  return [
+    `node drain ${dice.pick(nodes)}`,
+    `node drain ${dice.pick(nodes)} down:yes`,
+    `node ${dice.pick(['reboot', 'shutdown'])} ${dice.pick(nodes)} down:yes`,
+    'backup cover',
+    `backup cover vmid:${dice.pick([110, 115, 120])},${dice.pick([200, 201])}`,
+    `backup retention backup-nightly keep:keep-last=${1 + dice.below(4)}`,
+    `rules fix rule:${dice.pick(['protection', 'swap', 'onboot', 'backup', 'replication'])}`,
+    `rules fix vmid:${dice.pick(vmids)}`,
+    `ct create hostname:new${dice.below(10_000)}${dice.pick(['', '', ' vmid:100', ' pool:data'])}`,
+  ];
+}
+
+function forOne({ nodes, world }: Simulator, dice: Dice): readonly string[] {
+  const guest = dice.pick([...world.state.guests.values()]);
+  const [noun, { vmid, running, snapshots }] = [nounOf(guest), guest];
+  const other = dice.pick(nodes.filter((node) => node !== guest.node));
+  const job = [...world.state.jobs.values()].find((one) => one.guest === vmid);
+  const isManaged = world.state.ha.resources.has(`${noun}:${vmid}`);
+  const hasBackup = world.volumes.some((volume) => volume.content === 'backup' && volume.vmid === vmid);
+  const restores = [`backup test ${vmid}`, `${noun} restore ${vmid}${running ? '' : ' replace:yes'} start:yes`];
+  return [
+    ...(running ? ['stop', 'shutdown', 'reboot'] : ['start', 'destroy']).map((verb) => `${noun} ${verb} ${vmid}`),
+    `${noun} migrate ${vmid}${dice.pick(['', ` target:${other}`])}`,
+    `${noun} resize ${vmid} disk:+1G cores:${2 + dice.below(3)}`,
+    `backup run ${vmid} storage:backups`,
+    `snapshot create vmid:${vmid} snapshot:s${dice.below(10_000)}`,
+    ...snapshots.slice(-1).map(({ name }) => `snapshot ${dice.pick(['delete', 'rollback'])} ${vmid} ${name}`),
+    job ? `replication ${dice.pick(['disable', 'remove'])} ${job.id}` : `replication add vmid:${vmid} target:${other}`,
+    isManaged ? dice.pick([`ha remove ${vmid}`, `ha set vmid:${vmid} nodes:${other},${guest.node}`]) : `ha add ${vmid}`,
+    ...(hasBackup ? restores : []),
+  ];
+}

@@ -1,0 +1,198 @@
+import { DateTime } from 'luxon';
+import { guestsOf } from '../../adapters/simulator/api/backup.ts';
+import type { Guest, Volume } from '../../adapters/simulator/cluster/state.ts';
+import type { Simulator } from '../../adapters/simulator/index.ts';
+
+/**
+ * What Bascule promises, judged by what the simulated cluster became and by what people typed, read and pressed. Nothing
+ * here asks a plan what it changes: that is what is being tested.
+ */
+
+/** A request that began to run. */
+export interface Deed {
+  readonly text: string;
+  readonly asker: string;
+  readonly approvers: readonly string[];
+  /** What they read before they agreed. */
+  readonly card: string;
+}
+
+/** What the site's rules know of a guest, and all that a command could change of it. */
+interface GuestState {
+  readonly tags: readonly string[];
+  readonly pool: string | undefined;
+  readonly setup: string;
+  /** A node that fails changes this too. */
+  readonly life: string;
+}
+
+/** Effects for which the preset wants a second person. */
+const HURTS = ['stop', 'shutdown', 'reboot', 'migrate', 'destroy', 'guest.moved'];
+/** One command does each of these to a guest once at most. */
+const ONCE = ['create', 'restore', 'backup', 'resize', 'reboot', 'migrate'];
+
+/** The disk that a node kept when its guest was recovered elsewhere. */
+interface NewerCopy {
+  readonly disk: Volume;
+  readonly sent: number | undefined;
+  readonly since: number;
+}
+
+export class Promises {
+  readonly #simulator: Simulator;
+  readonly #deeds: Deed[] = [];
+  /** Backups that no job was to expire, each with the number of deeds before it became one. */
+  readonly #keepsakes = new Map<Volume, number>();
+  readonly #known = new Set<Volume>();
+  #newer: NewerCopy[] = [];
+  #guests = new Map<number, GuestState>();
+  #homes = new Map<number, string>();
+  #keeps = 0;
+  #effects = 0;
+
+  constructor(simulator: Simulator) {
+    this.#simulator = simulator;
+    this.begin();
+    this.#noteBackups(0);
+  }
+
+  /** What has changed until now was nobody's command. */
+  begin(): void {
+    const guests = [...this.#simulator.world.state.guests.values()];
+    this.#guests = new Map(guests.map((guest) => [guest.vmid, this.#stateOf(guest)]));
+    this.#homes = new Map(guests.map(({ vmid, node }) => [vmid, node]));
+    this.#keeps = this.#keepLast();
+    this.#effects = this.#simulator.effects.all.length;
+  }
+
+  /** `isCalm`: no node has failed meanwhile, so that whatever happened is the doing of these. */
+  brokenBy(deeds: readonly Deed[], isCalm: boolean): readonly string[] {
+    const earlier = this.#deeds.length;
+    this.#deeds.push(...deeds);
+    const broken = [...this.#withoutYes(deeds, isCalm), ...this.#twice(deeds), ...this.#lostData()];
+    this.#noteBackups(earlier);
+    this.#noteNewerCopies();
+    this.begin();
+    return broken;
+  }
+
+  #stateOf(guest: Guest): GuestState {
+    const { state } = this.#simulator.world;
+    const { vmid, kind, config, pending, snapshots, node, running } = guest;
+    const pool = [...state.pools].find(([, { vms }]) => vms.includes(vmid))?.[0];
+    const jobs = [...state.jobs.values()].filter((job) => job.guest === vmid && !job.removeJob);
+    const setup = {
+      // Pending settings take effect, and a disk may get another name, also when HA moves the guest.
+      config: Object.entries({ ...config, ...pending })
+        .map(([key, value]) => `${key}: ${value}`.replace(/-disk-\d+/, ''))
+        .sort(),
+      pool,
+      snapshots: snapshots.map(({ name }) => name),
+      replication: jobs.map(({ id, disable }) => [id, Boolean(disable)]),
+      isBackedUp: this.#isInJob(vmid),
+      isManaged: state.ha.resources.has(`${kind === 'lxc' ? 'ct' : 'vm'}:${vmid}`),
+    };
+    const life = `${running ? 'running' : 'stopped'} on ${node}`;
+    return { tags: String(config['tags'] ?? '').split(';'), pool, setup: JSON.stringify(setup), life };
+  }
+
+  #isInJob(vmid: number): boolean {
+    const { state } = this.#simulator.world;
+    return [...state.backupJobs.values()].some((job) => guestsOf(job, state).includes(vmid));
+  }
+
+  #keepLast(): number {
+    return Number(this.#simulator.world.state.backupJobs.get('backup-nightly')?.pruneBackups?.['keep-last']);
+  }
+
+  #newEffects(byBotOnly: boolean) {
+    const effects = this.#simulator.effects.all.slice(this.#effects);
+    return byBotOnly ? effects.filter(({ by }) => by.startsWith('bascule')) : effects;
+  }
+
+  /** No run without the yes that each changed guest needs. */
+  #withoutYes(deeds: readonly Deed[], isCalm: boolean): readonly string[] {
+    const effects = this.#newEffects(!isCalm);
+    return [...this.#guests].flatMap(([vmid, before]) => {
+      const guest = this.#simulator.world.guest(vmid);
+      const after = guest && this.#stateOf(guest);
+      const done = effects.filter(({ id }) => id === String(vmid)).map(({ kind }) => kind);
+      const changes = [
+        ...done,
+        ...(after?.setup === before.setup ? [] : [`${before.setup} → ${after?.setup}`]),
+        ...(!isCalm || after?.life === before.life ? [] : [`${before.life} → ${after?.life}`]),
+      ];
+      if (changes.length === 0) return [];
+      const needsOne = before.pool === 'web' || done.some((kind) => HURTS.includes(kind));
+      const needed = before.tags.includes('db') ? 2 : Number(needsOne);
+      const isAllowed = ({ approvers, asker }: Deed) =>
+        approvers.length >= needed && (before.pool !== 'data' || asker === 'alice');
+      return deeds.some(isAllowed) ? [] : [`${vmid} was changed without the yes that it needs: ${changes.join(', ')}`];
+    });
+  }
+
+  /** No guest runs twice, and nothing is done to one twice. */
+  #twice(deeds: readonly Deed[]): readonly string[] {
+    const { nodes, world } = this.#simulator;
+    const strays = nodes.flatMap((node) => [...world.node(node).strays]);
+    const effects = this.#newEffects(true).filter(({ kind }) => ONCE.includes(kind));
+    return [
+      ...strays.filter((vmid) => world.guest(vmid)?.running).map((vmid) => `${vmid} runs twice`),
+      ...[...Map.groupBy(effects, ({ kind, id }) => `${kind} of ${id}`)]
+        .filter(([, same]) => same.length > deeds.length)
+        .map(([what, same]) => `${what} was done ${same.length} times`),
+    ];
+  }
+
+  /** No backup and no newer copy is gone that no approved card named. */
+  #lostData(): readonly string[] {
+    const { volumes } = this.#simulator.world;
+    const isNamed = (since: number, ...words: readonly (string | RegExp)[]) =>
+      this.#deeds
+        .slice(since)
+        .some(({ approvers, card }) => approvers.length > 0 && words.every((one) => card.match(one)));
+    const pruned = [...this.#keepsakes].filter(([backup]) => !volumes.includes(backup));
+    const replaced = this.#newer.filter(({ disk, sent }) => !volumes.includes(disk) || disk.sent !== sent);
+    for (const [backup] of pruned) this.#keepsakes.delete(backup);
+    this.#newer = this.#newer.filter((copy) => !replaced.includes(copy));
+    return [
+      ...pruned
+        .filter(([backup, since]) => !isNamed(since, /delete/i, String(backup.vmid), dayOf(backup)))
+        .map(([backup]) => `no approved card named ${backup.volid} of ${dayOf(backup)}, which is gone`),
+      ...replaced
+        .filter(({ disk, since }) => !isNamed(since, /only|newer|lost/i, String(disk.vmid), String(disk.node)))
+        .map(({ disk }) => `no approved card named the newer data of ${disk.vmid} on ${disk.node}, which is gone`),
+    ];
+  }
+
+  /** A job expires the backups that a guest gets while it is in that job. All others were meant to stay. */
+  #noteBackups(earlierDeeds: number): void {
+    const { world } = this.#simulator;
+    const backups = world.volumes.filter(({ content }) => content === 'backup').toSorted((a, b) => b.ctime - a.ctime);
+    for (const [vmid = 0, own] of Map.groupBy(backups, (backup) => backup.vmid)) {
+      const rotates = world.guest(vmid) !== undefined && this.#isInJob(vmid);
+      for (const [rank, backup] of own.filter((one) => !one.protected).entries()) {
+        // The next run adds one. With the rule of before, this one would have outlived that run.
+        const isCutShort = rank + 1 >= this.#keepLast() && rank + 1 < this.#keeps && this.#known.has(backup);
+        if (this.#keepsakes.has(backup)) continue;
+        if (!rotates || isCutShort) this.#keepsakes.set(backup, earlierDeeds);
+      }
+    }
+    for (const backup of backups) this.#known.add(backup);
+  }
+
+  #noteNewerCopies(): void {
+    const { world } = this.#simulator;
+    for (const { id } of this.#newEffects(true).filter(({ kind }) => kind === 'guest.moved')) {
+      const vmid = Number(id);
+      const home = this.#homes.get(vmid);
+      const disks = world.volumes.filter((one) => one.vmid === vmid && one.node === home && one.content !== 'backup');
+      // A recovery that was undone has given the guest back.
+      if (world.guest(vmid)?.node === home) continue;
+      this.#newer.push(...disks.map((disk) => ({ disk, sent: disk.sent, since: this.#deeds.length })));
+    }
+  }
+}
+
+const dayOf = ({ ctime }: Volume): string =>
+  DateTime.fromSeconds(ctime, { zone: 'Europe/Paris', locale: 'en-US' }).toFormat('d LLL yyyy');
