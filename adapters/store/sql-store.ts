@@ -208,6 +208,10 @@ export class SqlStore implements Store {
     return journal.steps(this.#db, request);
   }
 
+  hasTask(upid: string) {
+    return journal.hasTask(this.#db, upid);
+  }
+
   async writeStep(step: StoredStep, audit: readonly NewAudit[]): Promise<void> {
     await this.#asLeader((tx) => journal.writeStep(tx, step), audit);
   }

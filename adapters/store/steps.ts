@@ -10,6 +10,10 @@ export async function steps(db: Kysely<Tables>, request: string): Promise<readon
   return (await rows.execute()).map(toStep);
 }
 
+export async function hasTask(db: Kysely<Tables>, upid: string): Promise<boolean> {
+  return (await db.selectFrom('steps').select('n').where('upid', '=', upid).limit(1).executeTakeFirst()) !== undefined;
+}
+
 export async function writeStep(tx: Transaction<Tables>, step: StoredStep): Promise<void> {
   const row = fromStep(step);
   await tx

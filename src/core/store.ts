@@ -81,6 +81,8 @@ export interface Store extends IncidentRows, MonitoringRows {
   lock(request: string, locks: readonly string[], from?: readonly string[]): Promise<string | undefined>;
   lostLocks(request: string): Promise<readonly string[]>;
   steps(request: string): Promise<readonly StoredStep[]>;
+  /** Whether that is the task of a step of any run. */
+  hasTask(upid: string): Promise<boolean>;
   /** (leader) Writes a step row whole. */
   writeStep(step: StoredStep, audit: readonly NewAudit[]): Promise<void>;
   /** False when the request is not running (any more): nothing is asked then. */

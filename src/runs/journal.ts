@@ -65,6 +65,7 @@ export class Journal {
       run: this.#request.id,
       signal: this.#scene.signal,
       write: (step, kind) => this.write(step, kind),
+      hasTask: (upid) => this.#parts.store.hasTask(upid),
       interruptions: (startedAt) => this.#scene.sameGuest.interruptions(n, startedAt),
       onLog: (line) => {
         log.push(line);

@@ -33,6 +33,8 @@ export interface StepTools {
   /** Commits the row and its audit entry in one transaction. */
   write(row: StoredStep, kind: string): Promise<void>;
   onLog(line: string): void;
+  /** Whether the journal knows that task as one of any step. */
+  hasTask?(upid: string): Promise<boolean>;
   /** What a step that began then, and failed, has done to running guests. */
   interruptions?(startedAt: number): Promise<readonly string[]>;
 }
@@ -361,7 +363,7 @@ class Step {
       if (seen.state === 'unknown') continue;
       if (!open) return this.#believe(seen, reason);
       if (absent < ABSENT_LOOKS) continue;
-      if (this.#row.upid !== undefined || seen.upid !== undefined) {
+      if (await this.#becameTask(seen)) {
         const ended = await this.#notSoAfterTask(seen);
         if (ended) return ended;
       } else if (this.#isRepeatable() && objection === undefined) {
@@ -371,6 +373,12 @@ class Step {
     }
     const unsent = objection === undefined ? '' : `. It was not sent again: ${objection}`;
     return this.#end('in-doubt', `${reason}. Checked since then: ${last}${unsent}. It may still take effect`, false);
+  }
+
+  /** A probe looks some seconds back, and may find the task of the run before. */
+  async #becameTask({ upid }: ProbeAnswer): Promise<boolean> {
+    if (this.#row.upid !== undefined) return true;
+    return upid !== undefined && !(await this.#tools.hasTask?.(upid));
   }
 
   /** Proxmox got the call, and it has not come true. Undefined: that does not settle it, and the looks go on. */
@@ -395,7 +403,8 @@ class Step {
   async #believe(seen: ProbeAnswer, reason: string): Promise<StoredStep> {
     // The task of a lost answer has its warnings and its cause too.
     const isOurs = seen.state === 'done' || seen.state === 'partial';
-    const end = isOurs ? await this.#endOfTask(seen) : undefined;
+    const end = isOurs && (await this.#becameTask(seen)) ? await this.#endOfTask(seen) : undefined;
+    if (end) this.#row = { ...this.#row, upid: this.#row.upid ?? seen.upid };
     if (seen.state === 'done') return this.#settle(seen.evidence);
     if (seen.state === 'running' && seen.upid) {
       await this.#save({ upid: seen.upid }, 'task');

@@ -136,6 +136,14 @@ describe('a move is not sent again', () => {
   });
 });
 
+test('a call that never arrived is sent again, although the run before has just left a task of its kind', async () => {
+  await open();
+  await ends(await begins('ct start 115'));
+  world.guest(115)!.running = false;
+  world.simulator.onRequest({ method: 'POST' }, { kind: 'drop' });
+  expect((await ends(await begins('ct start 115'))).state).toBe('done');
+});
+
 describe('the card', () => {
   test('shows the warnings of a task in its words, also when its answer was lost', async () => {
     await open();
