@@ -35,11 +35,5 @@ export function guestTarget(
   };
 }
 
-/** A plan's intent as text; empty for a value that is not there. */
-export function intentText(plan: Plan, key: string): string {
-  const value = plan.intent[key];
-  return value === undefined || value === null ? '' : String(value);
-}
-
 /** Of a change that leaves a guest as it finds it, running or not. */
 export const STAYS_AS_IT_IS = 'It is not stopped or started for this.';

@@ -64,7 +64,9 @@ export interface Plan<I extends Intent = AnyIntent> {
 
 /** What the type of a command's intent must be: plain JSON, since it is stored. */
 export type Intent = { readonly [key: string]: Json | undefined };
-export type AnyIntent = Intent;
+
+/** The intent of some command. It has no keys, so code that does not know the command cannot decide by it. */
+export type AnyIntent = Record<never, never>;
 
 /** `person` is whom it is about. */
 export interface OtherAction {

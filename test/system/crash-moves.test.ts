@@ -61,7 +61,7 @@ test('a container that moves there and back runs on one node at a time', LONG, a
     ask: () => `ct migrate 104 ${guest(104).node === 'ovh1' ? 'ovh2' : 'ovh1'}`,
     holds(_round, { plan }, effects) {
       expect(effects).toEqual(['migrate', 'start']);
-      expect(guest(104)).toEqual({ node: plan.intent['to'], running: true });
+      expect(guest(104)).toEqual({ node: (plan.intent as { to?: string }).to, running: true });
     },
   })).everywhere();
 });

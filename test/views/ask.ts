@@ -25,7 +25,7 @@ import type { Github } from '../../src/core/github.ts';
 import type { Alerts } from '../../src/core/incident.ts';
 import type { NodeReader } from '../../src/core/nodes.ts';
 import type { Person, RoleSource } from '../../src/core/person.ts';
-import type { Plan } from '../../src/core/plan.ts';
+import type { Intent, Plan } from '../../src/core/plan.ts';
 import type { KeptRecords } from '../../src/core/records-kept.ts';
 import type { Enrolment } from '../../src/core/second-factors.ts';
 import { fakeNodes } from './fake-nodes.ts';
@@ -198,7 +198,7 @@ export async function planOf(
   given: Readonly<Record<string, string>>,
   world: FakeWorld,
   around: Around = {},
-): Promise<Plan> {
+): Promise<Plan<Intent>> {
   const command = commandNamed(name) as ChangeCommand;
   return checkedPlan(command, parse(command, given), planContext(world, around), checks);
 }
