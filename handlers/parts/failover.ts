@@ -83,12 +83,12 @@ export function landings(guest: GuestDetail, holdings: Holdings): readonly Landi
 }
 
 function landing(guest: GuestDetail, starting: Arrival, node: Node, holdings: Holdings): Landing {
-  const { against, risks } = canRunOn(starting, node, holdings);
-  const [first] = against;
   const disks = starting.setup.volumes.filter(({ key }) => !key.startsWith('unused'));
   const uncopied = disks.map((disk) => lackOfCopy(disk, guest, node.name, holdings)).find((lack) => lack !== undefined);
-  // A copy helps nothing where the guest could not start with it.
-  return { node: node.name, lacks: first ? { ...first, kind: kindOf(first) } : uncopied, doubts: risks };
+  if (uncopied) return { node: node.name, lacks: uncopied, doubts: [] };
+  const { against, risks } = canRunOn(starting, node, holdings);
+  const [first] = against;
+  return { node: node.name, lacks: first && { ...first, kind: kindOf(first) }, doubts: risks };
 }
 
 function lackOfCopy(disk: Volume, guest: GuestDetail, node: string, holdings: Holdings): Lack | undefined {

@@ -17,9 +17,9 @@ interface File {
 }
 
 function filesOf({ snippets = [], volumes }: GuestSetup): readonly File[] {
-  const images = volumes.flatMap(({ key, volid, storage }): File[] =>
-    storage !== undefined && volid.includes(':iso/') ? [{ kind: 'medium', key, volid, storage }] : [],
-  );
+  const images = volumes
+    .filter(({ volid }) => volid.includes(':iso/'))
+    .map(({ key, volid, storage = '' }): File => ({ kind: 'medium', key, volid, storage }));
   return [...snippets.map((snippet): File => ({ kind: 'snippet', ...snippet })), ...images];
 }
 

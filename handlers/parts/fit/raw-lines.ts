@@ -5,8 +5,8 @@ import { doubt, type Verdict } from './verdict.ts';
 /** What the raw `lxc.*` lines of a container take from its node. No call of Proxmox tells whether another has the same. */
 
 export function byRawLines({ setup, from }: Arrival, node: string): readonly Verdict[] {
-  if (from === undefined) return [];
-  const lines = setup.rawLines ?? [];
+  const lines = setup.rawLines;
+  if (from === undefined || lines === undefined) return [];
   const ties = lines.flatMap((line) => tieOf(line) ?? []);
   const named = (isOptional: boolean) => [
     ...new Set(ties.filter(({ optional = false }) => optional === isOptional).map(({ name }) => name)),

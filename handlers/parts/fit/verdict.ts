@@ -30,9 +30,11 @@ export const kindOf = ({ code }: Obstacle): string => code.split(':', 1)[0]!;
 
 /** Of obstacles with one code the first stays. A plan has each risk once, so those with one code become one. */
 export function together(verdicts: readonly Verdict[]): Verdict {
-  const against = verdicts.flatMap((verdict) => verdict.against);
-  const risks = verdicts.flatMap((verdict) => verdict.risks);
-  if (against.length + risks.length <= 1) return { against, risks };
+  // Lists ask this for every guest and node, and mostly nothing speaks against either.
+  const found = verdicts.filter(({ against, risks }) => against.length + risks.length > 0);
+  if (found.length === 0) return FINE;
+  const against = found.flatMap((verdict) => verdict.against);
+  const risks = found.flatMap((verdict) => verdict.risks);
   return {
     against: [...Map.groupBy(against, ({ code }) => code).values()].map(([first]) => first!),
     risks: [...Map.groupBy(risks, ({ code }) => code)].map(([code, same]) => ({

@@ -1,6 +1,8 @@
 import type { Node } from '../../../src/core/cluster.ts';
 import type { Risk } from '../../../src/core/plan.ts';
 import { failover, type Holdings, type Landing, landings, takesGuests } from '../../parts/failover.ts';
+import { restarted } from '../../parts/fit/arrival.ts';
+import { canRunOn } from '../../parts/fit/can-run.ts';
 import { linesToRestore, linesToStart } from '../../parts/recovery/by-hand.ts';
 import type { Member, State } from './state.ts';
 
@@ -114,7 +116,7 @@ function fateOf(member: Member, holdings: Holdings, room: ReadonlyMap<string, nu
     return { kind: 'ha', member, to, astray: astray.map(({ node }) => node), better: best, doubts };
   }
   const { vmid, type, node: from } = detail;
-  if (best === undefined) return { kind: 'stuck', member, why, ...restoreOf(member, all, room, holdings) };
+  if (best === undefined) return { kind: 'stuck', member, why, ...restoreOf(member, room, holdings) };
   const copy = copies.get(best);
   const lines = linesToStart({ vmid, type, from, to: best, jobs });
   const doubts = all.find(({ node }) => node === best)?.doubts ?? [];
@@ -130,7 +132,6 @@ function whyNot(others: readonly Landing[]): string {
 /** On the node with the most room that sees its backups and has a storage like its own; if possible one where it starts. */
 function restoreOf(
   { detail, backup, jobs }: Member,
-  others: readonly Landing[],
   room: ReadonlyMap<string, number>,
   holdings: Holdings,
 ): Pick<Stuck, 'to' | 'lines'> {
@@ -138,12 +139,11 @@ function restoreOf(
   if (!backup || storage === undefined) return {};
   const has = (node: string, id: string) =>
     (holdings.storages.get(node) ?? []).some((each) => each.id === id && each.active);
-  const fit = others.filter(({ node }) => has(node, backup.storage) && has(node, storage));
-  const starts = fit.filter(({ lacks }) => lacks?.kind === 'disk');
-  const to = byRoom(
-    (starts.length > 0 ? starts : fit).map(({ node }) => node),
-    room,
-  )[0];
+  const others = holdings.nodes.filter((node) => takesGuests(node) && node.name !== detail.node);
+  const fit = others.filter(({ name }) => has(name, backup.storage) && has(name, storage));
+  const starting = restarted(detail, false);
+  const starts = fit.filter((node) => canRunOn(starting, node, holdings).against.length === 0);
+  const to = byRoom((starts.length > 0 ? starts : fit).map(nameOf), room)[0];
   if (to === undefined) return {};
   const { vmid, type, node: from } = detail;
   return { to, lines: linesToRestore({ vmid, type, from, to, jobs, backups: backup.storage, storage }) };

@@ -13,7 +13,8 @@ function cluster(size: number): State {
     Array.from({ length: 30 }, (_, k) => {
       const vmid = 1000 + n * 30 + k;
       const volumes = [{ key: 'rootfs', storage: 'local-zfs', volid: `local-zfs:${vmid}`, replicate: true }];
-      const detail = { vmid, type: 'lxc', name: `guest-${vmid}`, node, status: 'running', volumes };
+      const networks = [{ name: 'eth0', bridge: 'vmbr0' }];
+      const detail = { vmid, type: 'lxc', name: `guest-${vmid}`, node, status: 'running', volumes, networks };
       return {
         detail,
         jobs: [`${vmid}-0`],
