@@ -84,9 +84,7 @@ export function besideResult(plan: CopyPlan, run: RunRecord): Card {
         ? `It was made from a backup of ${guest}, which this cluster no longer has.`
         : `It is a copy of ${guest}, which was not touched.`,
       ...lacks(plan),
-      ...(others.length > 0
-        ? [`NOT restored: ${keysOf(others)}. To put them back, type the line below as root on ${node}.${shared}`]
-        : []),
+      ...(others.length > 0 ? [`NOT restored: ${keysOf(others)}. The line below puts them back.${shared}`] : []),
       ...(butIdMap
         ? ['NOT restored: lxc.idmap. Do not add it: files would get wrong owners. Only pct restore as root keeps it.']
         : []),
@@ -94,7 +92,7 @@ export function besideResult(plan: CopyPlan, run: RunRecord): Card {
       network
         ? 'It is CONNECTED to the network.'
         : 'It has no network. To connect it, in Proxmox: Network → edit → untick Disconnect.',
-      `Next: ${nextStep(plan)}`,
+      `Next: ${others.length > 0 ? `if it needs them, type that line as root on ${node}. Then: ` : ''}${nextStep(plan)}`,
     ]),
     ...(others.length > 0 ? { code: [putBackLine(vmid, backup, { butIdMap })] } : {}),
     details: [
