@@ -80,7 +80,7 @@ export function waitsForRun(request: Planned, holder: RequestRecord): string {
 
 /** Such a note for when the approval has run out meanwhile. */
 export const waitedInVain = (note: string): string =>
-  `it was approved too long ago, since it could not start\n${note.replace(/^waits/, 'it waited')}`;
+  `it was approved too long ago, and could not start within 5 min\n${note.replace(/^waits/, 'it waited')}`;
 
 const sharedLocks = (a: Planned, b: Planned): readonly string[] =>
   a.plan.locks.filter((lock) => b.plan.locks.includes(lock));

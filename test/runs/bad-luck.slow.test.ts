@@ -325,7 +325,7 @@ describe('the queue', () => {
     const ninth = await begins('snapshot create vmid:201 snapshot:slow');
     await world.oscar.reads(ninth, 'Approved, not started yet', 'Waits for one of 8 other long runs to end');
     world.clock.passes(6 * 60_000);
-    await world.oscar.reads(ninth, 'since it could not start', 'It waited for one of 8');
+    await world.oscar.reads(ninth, 'could not start within 5 min', 'It waited for one of 8');
     await ovh2Fails();
     expect((await ends(await begins(RECOVER))).state).toBe('done');
   });
