@@ -11,6 +11,7 @@ import {
   isSameHome,
   landings,
   readWithHoldings,
+  WITH_OLD_DATA,
 } from '../parts/failover.ts';
 import { haSid } from '../parts/risks.ts';
 import { risksOfGuest } from './parts/guests.ts';
@@ -77,6 +78,7 @@ function dangersOf(guest: GuestDetail, home: Home, holdings: Holdings): readonly
   const { astray, later, doubts } = failover(guest, home, holdings);
   const [lost] = [...astray, ...later];
   if (!lost?.lacks) return doubts;
-  const says = `HA may move it to ${lost.node} when a node fails, and there it does NOT start: ${lost.lacks.why}.`;
+  const outcome = lost.lacks.paused ? WITH_OLD_DATA : 'does NOT start';
+  const says = `HA may move it to ${lost.node} when a node fails, and there it ${outcome}: ${lost.lacks.why}.`;
   return [{ code: 'ha-no-disks', says }, ...doubts];
 }

@@ -5,7 +5,15 @@ import { atNextStart } from '../../src/core/guests.ts';
 import { allInSlices } from '../../src/core/slices.ts';
 import { count } from '../../src/core/text/format.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
-import { type Failover, failover, type Holdings, type Home, homeText, readHoldings } from '../parts/failover.ts';
+import {
+  type Failover,
+  failover,
+  type Holdings,
+  type Home,
+  homeText,
+  readHoldings,
+  WITH_OLD_DATA,
+} from '../parts/failover.ts';
 import { withFiles } from '../parts/fit/files.ts';
 import { attempt } from '../parts/guests.ts';
 import { haSid } from '../parts/risks.ts';
@@ -158,13 +166,13 @@ function outlook(guest: GuestDetail, { to, astray, later, doubts }: Failover, ro
           ? `${root}replication enable job:${lacking.paused}`
           : `${root}replication add vmid:${vmid} target:${to[0]}`
         : `make ${vmid} able to run elsewhere: ${lacking.why}`;
-    return { rank: 5, says: `does NOT start: ${lacking.why}`, next };
+    return { rank: 5, says: `${lacking.paused ? WITH_OLD_DATA : 'does NOT start'}: ${lacking.why}`, next };
   }
   const bad = new Set(astray.map(({ node }) => node));
   const good = to.filter((node) => !bad.has(node));
   if (lacking) {
     const next = `${root}ha set vmid:${vmid} nodes:${[guest.node, ...good].join(',')} strict:yes`;
-    return { rank: 6, says: `may NOT start: ${lacking.why}`, next };
+    return { rank: 6, says: `may ${lacking.paused ? 'start with OLD data' : 'NOT start'}: ${lacking.why}`, next };
   }
   const more = later.length > 0 ? `; not on ${later.map(({ node }) => node).join(', ')}` : '';
   const unsure = doubts.length > 0 ? ', if that has what it takes from its node' : '';

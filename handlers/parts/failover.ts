@@ -73,6 +73,9 @@ interface Lack extends Obstacle {
   readonly paused?: string;
 }
 
+/** HA does not ask how old the disks are that a disabled job has left. Where there are none, the guest stays down. */
+export const WITH_OLD_DATA = 'starts with OLD data, or not at all';
+
 /** Every node, its own first. */
 export function landings(guest: GuestDetail, holdings: Holdings): readonly Landing[] {
   const others = holdings.nodes.filter(({ name }) => name !== guest.node);

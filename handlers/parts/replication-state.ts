@@ -53,3 +53,7 @@ export function jobState(
       return { text: 'OK', well: true };
   }
 }
+
+/** The command that makes a job copy now. Proxmox runs no job that is disabled. */
+export const commandToCopy = ({ id, disabled }: Pick<ReplicationJob, 'id' | 'disabled'>): string =>
+  disabled ? `{root}replication enable job:${id}` : `{root}replication run job:${id}`;

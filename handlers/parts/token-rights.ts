@@ -1,8 +1,8 @@
 import type { Guest } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { type FailureText, fail } from '../../src/core/failure.ts';
+import { hasRight } from '../../src/core/pve/rights.ts';
 import { begun } from '../../src/core/slices.ts';
-import { hasRight } from './fit/rights.ts';
 import { attempt } from './guests.ts';
 
 /**

@@ -2,6 +2,7 @@ import type { Config } from '../config/schema.ts';
 import type { Actor, Chat, Platform } from '../core/chat.ts';
 import { Failed } from '../core/failure.ts';
 import type { Person, RoleSource } from '../core/person.ts';
+import type { Verdict } from '../core/policy.ts';
 import { SeenNames } from './seen-names.ts';
 
 /** Role every role includes whether the config says so or not. */
@@ -219,9 +220,11 @@ export class People {
   }
 
   /** Whom somebody asks who may not do it: who has the next role up. */
-  whomToAsk({ id, roles }: Pick<Person, 'id' | 'roles'>): string {
+  whomToAsk({ id, roles }: Pick<Person, 'id' | 'roles'>, { policies }: Pick<Verdict, 'policies'>): string {
     if (roles.includes('admin')) return '{root}whoami shows what you may do';
-    return `ask ${this.whoHas(roles.includes('operator') ? 'admin' : 'operator', [id])}`;
+    // A rule that forbids may bind them as well, so they are not asked to do it instead.
+    const about = policies.length > 0 ? ' about that rule' : '';
+    return `ask ${this.whoHas(roles.includes('operator') ? 'admin' : 'operator', [id])}${about}`;
   }
 
   /**

@@ -46,7 +46,9 @@ export function aspectsOf(plan: Judged, own: OwnAction, isSchedule: boolean): re
     });
     const effects = guest.actions.filter(({ action, risk }) => action !== own.action || isAbove(risk, own.risk));
     const joined = guest.joins === undefined ? [] : [{ ...itself, resource: { ...about.resource, pool: guest.joins } }];
-    return [itself, ...joined, ...effects.map(effect), ...raised(itself, highestRisk(own.risk, guest.actions))];
+    const all = [itself, ...effects.map(effect), ...raised(itself, highestRisk(own.risk, guest.actions))];
+    const inPool = (pool: string) => all.map((one) => ({ ...one, resource: { ...about.resource, pool } }));
+    return [...all, ...joined, ...(guest.mayBeIn ?? []).flatMap(inPool)];
   };
   return [
     whole,

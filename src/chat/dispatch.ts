@@ -91,7 +91,7 @@ export class Dispatch {
   async #sayNo({ ask, doubt, parsed: { command, options }, person }: Asked, verdict: Verdict): Promise<void> {
     const target = options[command.positional?.[0] ?? ''];
     const what = `${command.name} NOT ALLOWED${target === undefined ? '' : `: ${target}`}`;
-    const next = this.#parts.people.whomToAsk(person);
+    const next = this.#parts.people.whomToAsk(person, verdict);
     await ask.reply(failureCard(notAllowed(what, verdict, person, next, doubt), decidedBy(verdict)));
   }
 

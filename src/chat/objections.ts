@@ -235,7 +235,7 @@ function policyRefuses(pressed: Pressed, people: People): Objection | undefined 
       ? 'wait: the request stays open until it expires'
       : takesOthers
         ? `ask ${people.whoHas(role, cannotApprove(request))} to approve it`
-        : people.whomToAsk(person);
+        : people.whomToAsk(person, verdict);
   return {
     failure: notAllowed(`${NAMES[verb]} NOT ALLOWED: ${planned(request.plan)}`, verdict, person, next),
     record: verdict.why,

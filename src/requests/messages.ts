@@ -202,7 +202,7 @@ export class RequestMessages {
       command: command && 'plan' in command ? command : undefined,
       requester: request.requester,
       nameOf: (id) => people.nameOf(id),
-      approvers: (role) => approversOf(request, role, people),
+      approvers: (role) => approversOf(request, role, this.#parts),
       zone: config.clusters[request.cluster]?.zone ?? 'UTC',
       now: clock.now(),
       verdict,

@@ -40,6 +40,7 @@ import type { Store } from '../core/store.ts';
 import { noNodes } from '../runs/no-nodes.ts';
 import { outageOf } from './outages.ts';
 import { mayRunAgain } from './still-off.ts';
+import { withUnseenPools } from './unseen-pools.ts';
 
 export interface PlanningParts {
   readonly config: Config;
@@ -205,7 +206,8 @@ export class Planning {
         return other ? [{ name, reader: this.viewFor(who.person, who.place, other), nodes: this.nodes(name) }] : [];
       }),
     };
-    return checkedPlan(command, values, context, this.#parts.checks);
+    const plan = await checkedPlan(command, values, context, this.#parts.checks);
+    return withUnseenPools(plan, this.#parts.judge.pools, everything);
   }
 
   /** Second judgement: with the plan, and with the votes there are. */

@@ -8,7 +8,7 @@ import type { Need } from '../core/policy.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
 import { isDirect, onPlatform } from '../messages/places.ts';
-import { approversOf, cannotApprove } from './approvers.ts';
+import { approversOf, notToCall } from './approvers.ts';
 import type { RequestMessages } from './messages.ts';
 import type { Planning } from './planning.ts';
 import { waitsFor } from './waiting.ts';
@@ -85,7 +85,7 @@ export class Reminders {
     const { platform } = place;
     if (role === undefined) return request.actor.platform === platform ? [request.actor.id] : [];
     if (isDirect(place)) return [];
-    return this.#parts.people.holders(role, platform, cannotApprove(request));
+    return this.#parts.people.holders(role, platform, notToCall(request, role, this.#parts));
   }
 
   #reminder(request: RequestRecord, needs: readonly Need[], mentions: readonly string[]): Card {
@@ -93,7 +93,7 @@ export class Reminders {
     const missing = waitsFor(request, {
       verdict: { needs, why: '' },
       nameOf: (id) => people.nameOf(id),
-      approvers: (role) => approversOf(request, role, people),
+      approvers: (role) => approversOf(request, role, this.#parts),
     });
     return {
       title: `Still waiting, nobody answered: ${toDecide(request.plan)}`,

@@ -169,7 +169,7 @@ export class Runner {
       return moved;
     }
     if (check.failure) {
-      const note = `${check.failure.why}. Nothing was changed\nNext: ${check.failure.next}`;
+      const note = `${check.failure.why.replace(/\.$/, '')}. Nothing was changed\nNext: ${check.failure.next}`;
       await store.move(request.id, ['approved'], 'failed', { endedAt: at, note }, [
         entry('outcome', { state: 'failed', failure: check.failure }),
       ]);

@@ -50,7 +50,7 @@ describe('where a guest can go', () => {
       against: [
         {
           why: '103-0 has not run from ovh1 yet, so moving it there deletes what only ovh3 has',
-          next: 'if nobody needs that, replicate it first: {root}replication run job:103-0',
+          next: 'if nobody needs that, replicate it first: {root}replication enable job:103-0',
         },
       ],
     });

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
+import { demoWorld } from '../../adapters/simulator/index.ts';
 import { openWorld, PEOPLE, type World, type WorldOptions } from '../fakes/bot-world.ts';
 import { site } from '../fakes/policy-questions.ts';
 
@@ -51,15 +52,25 @@ describe('a command that changes several guests', () => {
     const head = 'principal in Role::"sre", action == Action::"approve", resource';
     const { alice, oscar, nina } = await open(hidden + forbid(head, 'unless { resource.pools == ["data"] }'));
     await alice.says('ct stop 120');
+    await alice.reads('CT 120', 'Waiting for 1 approval (oscar) until');
     await nina.clicks('Approve', 'CT 120');
     await nina.reads('Approve NOT ALLOWED', 'Not that one.');
     await alice.says('ct stop 110');
+    await alice.reads('CT 110', 'Waiting for 1 approval (nina) until');
     await oscar.clicks('Approve', 'CT 110');
     await oscar.reads('Approve NOT ALLOWED', 'you may not see');
     await nina.clicks('Approve', 'CT 110');
     expect((await world.becomes('done')).votes.map(({ person }) => person)).toEqual(['nina']);
     expect(world.guest(120)!.running).toBe(true);
   });
+});
+
+test('a guest whose pool the token cannot see is held to the rules of that pool', async () => {
+  const cluster = demoWorld('9.2');
+  const roles = cluster.roles?.map((role) => ({ ...role, privs: role.privs.filter((one) => one !== 'Pool.Audit') }));
+  const { oscar } = await open(forbid(CHANGES, IN_DATA), { simulator: { world: { ...cluster, roles } } });
+  await oscar.says('ct stop 110');
+  await oscar.reads('ct stop NOT ALLOWED', 'Not that one.', 'ask an admin (alice) about that rule');
 });
 
 describe('whether a guest is protected', () => {

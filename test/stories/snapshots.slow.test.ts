@@ -326,7 +326,7 @@ describe('traps', () => {
     await open();
     there(120, 'before', 5);
     world.guest(120)!.onDisk = [{ name: 'by-hand', at: Math.floor(Date.now() / 1000 - 3600) }];
-    await approved('snapshot rollback 120 before', 'with zfs, it fails and nothing changes');
+    await approved('snapshot rollback 120 before', 'with zfs: it fails and nothing changes');
     expect(await over('snapshot rollback')).toMatchObject({ state: 'failed', left: [] });
     await world.alice.reads("can't rollback, 'before' is not most recent snapshot", 'There is nothing to clean up');
     expect(world.guest(120)).toMatchObject({ running: true });

@@ -94,7 +94,8 @@ export function resourceRow(call: Call, guest: Guest): Record<string, unknown> {
   const now = world.clock.now();
   const pool = [...state.pools.values()].find((each) => each.vms.includes(guest.vmid));
   const service = state.ha.manager.services[sidOf(guest)];
-  const extras = { ...(pool && { pool: pool.id }), ...(service && { hastate: service.state }) };
+  const showsPool = pool !== undefined && may(call, `/pool/${pool.id}`, 'Pool.Audit');
+  const extras = { ...(showsPool && { pool: pool.id }), ...(service && { hastate: service.state }) };
   const id = { id: `${guest.kind}/${guest.vmid}`, type: guest.kind, vmid: guest.vmid, node: guest.node };
   let shown = guest.unreported ? { ...guest, running: false } : guest;
   if (!world.reaches(call.entry, guest.node)) {

@@ -13,6 +13,7 @@ import {
 } from '../../../src/core/pve/ha-operations.ts';
 import { knownNode } from '../../parts/checks.ts';
 import { ANYWHERE, type Holdings, type Home, isSameHome, landings, priorityOn } from '../../parts/failover.ts';
+import { commandToCopy } from '../../parts/replication-state.ts';
 import { haSid } from '../../parts/risks.ts';
 
 /** Where HA may run a guest: a rule of Proxmox VE 9, a group of 8, the same to people. */
@@ -129,7 +130,7 @@ export function sparesNewerData(
   fail('conflict', {
     what,
     why: `HA would move it to ${job.target}. ${job.id} has not run from ${guest.node} yet, so that deletes what only ${job.target} has`,
-    next: `put ${guest.node} first in nodes:, or, if nobody needs that data, replicate it first: {root}replication run job:${job.id}`,
+    next: `put ${guest.node} first in nodes:, or, if nobody needs that data, replicate it first: ${commandToCopy(job)}`,
   });
 }
 

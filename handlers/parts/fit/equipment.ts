@@ -1,7 +1,7 @@
 import type { ClusterReader, Node, Storage } from '../../../src/core/cluster.ts';
+import type { Rights } from '../../../src/core/pve/rights.ts';
 import { attempt } from '../guests.ts';
 import { perNode } from '../per-node.ts';
-import type { Rights } from './rights.ts';
 
 /** What nodes have to offer a guest. A node that is off, or does not answer, is missing in the maps. */
 export interface Equipment {

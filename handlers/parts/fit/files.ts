@@ -1,9 +1,9 @@
 import type { ClusterReader, GuestSetup } from '../../../src/core/cluster.ts';
+import { hasRight } from '../../../src/core/pve/rights.ts';
 import { fewAtOnce } from '../../../src/core/slices.ts';
 import { attempt } from '../guests.ts';
 import type { Arrival } from './arrival.ts';
 import type { Equipment } from './equipment.ts';
-import { hasRight } from './rights.ts';
 import { doubt, FINE, obstacle, type Verdict } from './verdict.ts';
 
 /** Files that a node reads when it starts a guest, and that nothing takes along: snippets and ISO images. */

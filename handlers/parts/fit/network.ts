@@ -1,8 +1,8 @@
 import type { NetworkCard } from '../../../src/core/cluster.ts';
 import { perObject } from '../../../src/core/per-object.ts';
+import { hasRight, type Rights } from '../../../src/core/pve/rights.ts';
 import type { Arrival } from './arrival.ts';
 import type { Equipment } from './equipment.ts';
-import { hasRight, type Rights } from './rights.ts';
 import { doubt, FINE, obstacle, type Verdict } from './verdict.ts';
 
 /** Bridges and vnets of SDN. A guest does not start without its own, even if the link is down. */

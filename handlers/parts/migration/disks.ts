@@ -3,6 +3,7 @@ import { isMedium } from '../../../src/core/pve/volumes.ts';
 import { size } from '../../../src/core/text/format.ts';
 import { byVolume } from '../fit/storages.ts';
 import { doubt, FINE, type Obstacle, obstacle, together, type Verdict } from '../fit/verdict.ts';
+import { commandToCopy } from '../replication-state.ts';
 import type { Surroundings as Around, Place } from './parts.ts';
 
 /** What becomes of the disks when a guest moves (pve-container 6.1 and qemu-server 9.2, source). */
@@ -97,14 +98,13 @@ function byKind({ key, storage, volid, base, owner }: Volume, guest: GuestDetail
  * A move to the target of a job runs that job, even a disabled one. Where it has not run from here yet, the target can have
  * changes that are nowhere else: after a failover those of the last minutes before it (Proxmox VE 9.2).
  */
-function byNewerData({ node }: GuestDetail, { id, target }: ReplicationJob, { states }: Around): readonly Obstacle[] {
+function byNewerData({ node }: GuestDetail, job: ReplicationJob, { states }: Around): readonly Obstacle[] {
+  const { id, target } = job;
   const why =
     states === undefined
       ? `${node} does not tell whether ${id} has run from there, so ${target} may have data that is nowhere else`
       : `${id} has not run from ${node} yet, so moving it there deletes what only ${target} has`;
-  return [
-    { code: 'newer-data', why, next: `if nobody needs that, replicate it first: {root}replication run job:${id}` },
-  ];
+  return [{ code: 'newer-data', why, next: `if nobody needs that, replicate it first: ${commandToCopy(job)}` }];
 }
 
 /** Proxmox moves a running VM that is replicated only to a replica, since its replication would fail from then on. */

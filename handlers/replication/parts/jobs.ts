@@ -74,7 +74,7 @@ export async function stateOf(
 
 export function ageOf(state: ReplicationState | undefined, context: PlanContext): string {
   if (!state) return 'unknown';
-  return state.lastSync > 0 ? `${span(context.clock.now() / 1000 - state.lastSync)} ago` : 'never';
+  return state.lastSync > 0 ? `${span(context.clock.now() / 1000 - state.lastSync)} ago` : 'never in this direction';
 }
 
 /** The job as a target: its id identifies it, the guest's tags and pool are for policy. */

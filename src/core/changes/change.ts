@@ -126,6 +126,8 @@ export interface ChangedGuest {
   readonly pool?: string;
   /** The pool that the plan puts it into. */
   readonly joins?: string;
+  /** Pools that policies name and our token cannot look at, where it shows none. Their rules hold for it too. */
+  readonly mayBeIn?: readonly string[];
   /** It is `unknown` where the configuration cannot be read, as on a node that is off. */
   readonly protected: boolean | 'unknown';
   /** Mostly the MAC address of net0 (`identityOf`): another guest under the same number has another one. */

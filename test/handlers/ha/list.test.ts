@@ -61,7 +61,7 @@ describe('ha list', () => {
       it.jobs = it.jobs.map((each) => ({ ...each, disabled: true }));
     });
     const card = await list(world);
-    expect(card.table?.rows[0]?.[1]).toBe('does NOT start: replication 103-0 to ovh3 is disabled');
+    expect(card.table?.rows[0]?.[1]).toBe('starts with OLD data, or not at all: replication 103-0 to ovh3 is disabled');
     expect(card.lines).toEqual(['Next: /pve replication enable job:103-0']);
   });
 
