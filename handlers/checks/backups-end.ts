@@ -1,8 +1,9 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
-import type { BackupJob, Guest, Storage } from '../../src/core/cluster.ts';
+import type { BackupJob, Guest } from '../../src/core/cluster.ts';
 import type { Risk } from '../../src/core/plan.ts';
 import { covers } from '../../src/core/pve/backup-jobs.ts';
+import { endedJobs, type Storages } from '../backup/parts/ended-jobs.ts';
 import { storageOf } from '../backup/parts/stores.ts';
 import { ANYWHERE, type Home } from '../parts/failover.ts';
 import { attempt } from '../parts/guests.ts';
@@ -17,8 +18,12 @@ interface Way {
   readonly isSure: boolean;
 }
 
-/** By node; one that does not answer is missing. */
-type Storages = ReadonlyMap<string, readonly Storage[]>;
+/** What a guest lacks on some nodes, and why. */
+interface End {
+  readonly way: Way;
+  readonly nodes: readonly string[];
+  readonly text: string;
+}
 
 /** A backup job may be bound to a node, and its storage to some. Elsewhere nothing backs the guest up, and nobody is told. */
 export const backupsEnd = defineCheck({
@@ -44,7 +49,12 @@ export const backupsEnd = defineCheck({
     const touched = new Set(ways.flatMap((way) => [way.guest.node, ...way.nodes]));
     const up = nodes.filter(({ name, online }) => online && touched.has(name)).map(({ name }) => name);
     const storages = await perNode(up, (node) => everything.storages(node));
-    return { risks: ways.flatMap((way) => riskOf(way, enabled, storages, context)) };
+    return {
+      risks: risksOf(
+        ways.flatMap((way) => endsOf(way, enabled, storages)),
+        context,
+      ),
+    };
   },
 });
 
@@ -73,24 +83,42 @@ async function waysOfHa(changes: readonly HaChange[], context: CheckContext): Pr
     .filter((way) => way.nodes.length > 0);
 }
 
-function riskOf(way: Way, jobs: readonly BackupJob[], storages: Storages, { label }: CheckContext): readonly Risk[] {
-  const { guest, isSure } = way;
-  const hasStorage = (job: BackupJob, node: string) =>
-    storages.get(node)?.some(({ id, active }) => id === storageOf(job) && active) ?? true;
-  const workingOn = (node: string) => jobs.filter((job) => covers(job, { ...guest, node }) && hasStorage(job, node));
-  const before = workingOn(guest.node);
+function endsOf(way: Way, jobs: readonly BackupJob[], storages: Storages): readonly End[] {
   const found = way.nodes.flatMap((node) => {
-    const after = workingOn(node);
-    const ended = before.filter((job) => !after.some((other) => storageOf(other) === storageOf(job)));
+    const { ended, working } = endedJobs(way.guest, node, jobs, storages);
     if (ended.length === 0) return [];
-    const lack = after.length > 0 ? `NO backup to ${ended.map(storageOf).join(' or ')}` : 'NO backup job';
+    const lack = working.length > 0 ? `NO backup to ${ended.map(storageOf).join(' or ')}` : 'NO backup job';
     return [{ node, text: `${lack}: ${ended.map(reasonOf).join(', and ')}` }];
   });
-  const lines = [...Map.groupBy(found, ({ text }) => text)].map(([text, same]) => {
-    const where = same.map(({ node }) => node).join(' or ');
-    return `${isSure ? `On ${where}` : `If HA takes it to ${where}`}, ${label(guest)} has ${text}.`;
+  return [...Map.groupBy(found, ({ text }) => text)].map(([text, same]) => ({
+    way,
+    text,
+    nodes: same.map(({ node }) => node),
+  }));
+}
+
+/** Each guest has a risk of its own. Those with the same reasons share its words, which a card shows once. */
+function risksOf(ends: readonly End[], context: CheckContext): readonly Risk[] {
+  const byGuest = [...Map.groupBy(ends, ({ way }) => way.guest.vmid).values()];
+  const kindOf = ({ way, text }: End) => `${way.isSure} ${context.sees(way.guest.vmid)} ${text}`;
+  return [...Map.groupBy(byGuest, (own) => own.map(kindOf).join()).values()].flatMap((alike) => {
+    const says = [...Map.groupBy(alike.flat(), kindOf).values()].map((same) => lineOf(same, context)).join(' ');
+    return alike.map((own) => ({ code: 'backups-end', vmid: own[0]!.way.guest.vmid, says }));
   });
-  return lines.length > 0 ? [{ code: 'backups-end', vmid: guest.vmid, says: lines.join(' ') }] : [];
+}
+
+/** More names than these would push the reason out of the line. */
+const MOST_NAMED = 12;
+
+function lineOf(same: readonly End[], { label }: CheckContext): string {
+  const { way, text } = same[0]!;
+  const where = [...new Set(same.flatMap(({ nodes }) => nodes))].sort().join(' or ');
+  const guests = same.map((end) => end.way.guest).sort((a, b) => a.vmid - b.vmid);
+  const names = [...new Set(guests.map(label))];
+  const isOne = names.length === 1;
+  const more = names.length > MOST_NAMED ? ` and ${names.length - MOST_NAMED} more` : '';
+  const when = way.isSure ? `On ${where}` : `If HA takes ${isOne ? 'it' : 'them'} to ${where}`;
+  return `${when}, ${names.slice(0, MOST_NAMED).join(', ')}${more} ${isOne ? 'has' : 'have'} ${text}.`;
 }
 
 const reasonOf = (job: BackupJob): string =>

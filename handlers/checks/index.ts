@@ -5,6 +5,7 @@ import { diskLimit } from './disk-limit.ts';
 import { disksOfOthers } from './disks-of-others.ts';
 import { disksThere } from './disks-there.ts';
 import { emptiedNode } from './emptied-node.ts';
+import { failoverPrunes } from './failover-prunes.ts';
 import { fileAccess } from './file-access.ts';
 import { fileCopies } from './file-copies.ts';
 import { gateway } from './gateway.ts';
@@ -70,6 +71,7 @@ export const checks: readonly Check[] = [
   disksOfOthers,
   usedNumber,
   prunedBackups,
+  failoverPrunes,
   backupsEnd,
 
   // What a restore leaves out, and which addresses meet.

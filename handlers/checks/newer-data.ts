@@ -55,14 +55,18 @@ async function riskOf(
     return risks('overwrites-target', there, 'If HA moves it there, that DELETES them');
   }
   // The guest's disks become others, and the next run of the job brings that to its target.
-  return risks('deletes-lost-changes', newer, 'The next replication DELETES them');
+  // A job that was paused to keep a lost disk stays so, and a restore must be able to go on from there.
+  const afterFailover = newer.filter(({ sign }) => sign !== 'lost-disk');
+  return risks('deletes-lost-changes', afterFailover, 'The next replication DELETES them');
 }
 
-function whereItIs({ job, node, hasNotRun }: NewerData, guest: Guest, { label, plan }: CheckContext): string {
+function whereItIs({ job, node, sign }: NewerData, guest: Guest, { label, plan }: CheckContext): string {
   const replication = plan.target.vmid === guest.vmid ? `replication ${job.id}` : 'its replication';
-  const since = hasNotRun
-    ? `${replication} has not run from ${guest.node} yet, as after a failover`
-    : `${guest.node} does not tell whether ${replication} has run since a failover`;
+  const since = {
+    'not-run': `${replication} has not run from ${guest.node} yet, as after a failover`,
+    untold: `${guest.node} does not tell whether ${replication} has run since a failover`,
+    'lost-disk': `${replication} is paused, and ${node} has a disk of it that ${guest.node} lacks`,
+  }[sign];
   return `${node} may have the ONLY copy of the last changes of ${label(guest)}: ${since}`;
 }
 

@@ -9,6 +9,7 @@ import { count } from '../../src/core/text/format.ts';
 import {
   type JobsOfGuest,
   lostBackups,
+  lostOf,
   type Pruning,
   type UnknownPruning,
   withNewRule,
@@ -16,7 +17,7 @@ import {
 import { attempt } from '../parts/guests.ts';
 import { comesBack } from '../parts/used-numbers.ts';
 import { destinations } from './parts/destinations.ts';
-import { listText, lossText, lostOf, ownerText, ruleText } from './parts/pruning-text.ts';
+import { briefText, listFacts, lossText, ownerText, ruleText } from './parts/pruning-text.ts';
 
 type OfGuest = ChangeOf<'join-backup-job' | 'create' | 'move' | 'recover'>;
 
@@ -93,26 +94,40 @@ function findings(
   const losing = known.filter((one) => lostOf(one).length > 0);
   const usual = losing.filter((one) => goesOnAsBefore(one, context));
   const losses = losing.filter((one) => !usual.includes(one));
+  const graver = new Set(losses.filter(({ onlyRotates }) => !onlyRotates).map(({ guest }) => guest.vmid));
+  const isGrave = ({ guest }: Pruning) => graver.has(guest.vmid) || ofChangedJob.length > 0;
+  const grave = losses.filter(isGrave);
+  const named = [grave, losses.filter((one) => !isGrave(one))].map((some) => deletions(some, context));
+  // Neither a new guest nor an emergency waits for an admin just because a storage does not answer.
+  const inDoubt = unknown.filter(({ guest }) => !isMadeOrRecovered(guest, context));
+  const guests = [...ofChangedJob, ...[...grave, ...inDoubt].map(({ guest }) => guest)];
+  return {
+    risks: [
+      ...named.flatMap(({ risks }) => risks),
+      ...unknown.map((one) => unknownRisk(one, context)),
+      ...otherJobs(known.filter(({ guest }) => context.sees(guest.vmid))),
+    ],
+    observations: [
+      ...named.flatMap(({ facts }) => facts),
+      ...usual.flatMap((one) => listFacts('Expire as usual', one, context)),
+    ],
+    actions: guests.map((guest) => ({ guest, action: 'backup.retention', risk: 'destructive' })),
+  };
+}
+
+/** The risks of these guests share one text, which a card shows once. */
+function deletions(losses: readonly Pruning[], context: CheckContext) {
   const { says, facts } = lossText(
     losses.filter(({ guest }) => context.sees(guest.vmid)),
     context,
   );
-  const deletes = [...Map.groupBy(losses, ({ guest }) => guest.vmid)].map(([vmid, own]) => {
+  const risks = [...Map.groupBy(losses, ({ guest }) => guest.vmid)].map(([vmid, own]): Risk => {
     const items = own.flatMap((loss) => toApprove(loss, context).map(itemOf));
-    return { code: 'deletes-backups', vmid, says: context.sees(vmid) ? says : OF_HIDDEN, items };
+    const risk = { code: 'deletes-backups', vmid, items };
+    if (!context.sees(vmid)) return { ...risk, says: OF_HIDDEN };
+    return { ...risk, says, brief: own.map((loss) => briefText(loss, context)).join(' ') };
   });
-  // Neither a new guest nor an emergency waits for an admin just because a storage does not answer.
-  const inDoubt = unknown.filter(({ guest }) => !isMadeOrRecovered(guest, context));
-  const guests = [...ofChangedJob, ...[...losses, ...inDoubt].map(({ guest }) => guest)];
-  return {
-    risks: [
-      ...deletes,
-      ...unknown.map((one) => unknownRisk(one, context)),
-      ...otherJobs(known.filter(({ guest }) => context.sees(guest.vmid))),
-    ],
-    observations: [...facts, ...usual.map((one) => ({ label: 'Expire as usual', value: listText(one, context) }))],
-    actions: guests.map((guest) => ({ guest, action: 'backup.retention', risk: 'destructive' })),
-  };
+  return { risks, facts };
 }
 
 /** A destroyed guest comes back, and each run of its job replaces one backup by a new one, as it did before. */

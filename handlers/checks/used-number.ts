@@ -15,7 +15,8 @@ export const usedNumber = defineCheck({
       if (!traces) return [];
       const left = [...Map.groupBy(traces, placeOf).values()].map((same) => textOf(same, context.zone));
       const says = `The number ${vmid} was another guest's, and the new one inherits what is left: ${left.join('; ')}.`;
-      return [{ code: 'used-number', vmid, says }];
+      const brief = `The number ${vmid} was another guest's. Ask without it, and an unused one is chosen.`;
+      return [{ code: 'used-number', vmid, says, brief }];
     });
     return { risks };
   },

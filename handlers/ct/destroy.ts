@@ -28,6 +28,8 @@ type DestroyIntent = {
   readonly purges: readonly string[];
   /** The nodes on which a replica stays. */
   readonly leaves?: readonly string[];
+  /** It has backups, or they cannot be listed. */
+  readonly backupsStay?: true;
 };
 
 export const ctDestroy = defineCommand({
@@ -45,7 +47,9 @@ export const ctDestroy = defineCommand({
   preview: (plan) => previewCard(plan, ['Deletes its disks. Only a backup can bring it back.']),
   result: (plan: Plan<DestroyIntent>, run) =>
     resultCard(`CT ${plan.target.id} ${plan.target.name} is destroyed`, run, [
-      `The number ${plan.target.id} is free again.`,
+      plan.intent.backupsStay
+        ? `Its backups stay. As long as there are any, new guests pass over the number ${plan.target.id}.`
+        : `The number ${plan.target.id} is free again.`,
       ...leftovers(plan),
     ]),
 });
@@ -68,7 +72,7 @@ interface Wanted {
 
 async function plan(
   { vmid, confirm: typed, replicas }: Wanted,
-  context: PlanContext,
+  context: PlanContext<DestroyIntent>,
 ): Promise<PlanBody<DestroyIntent>> {
   const { reader } = context;
   const guest = await reader.findGuest(vmid, 'lxc');
@@ -99,6 +103,10 @@ async function plan(
   if (!leaves) replicasReachable(own, nodes, what, leave);
   const now = context.clock.now() / 1000;
   const identity = detail.mac ?? '';
+  // Only the result tells of it, so a first backup meanwhile asks for no new approval.
+  const backupsStay = context.previous
+    ? context.previous.intent.backupsStay
+    : 'failed' in backups || backups.value.length > 0;
   return {
     refusal: what,
     target: guestTarget(guest, { identity, protected: detail.protection }),
@@ -109,6 +117,7 @@ async function plan(
       volumes: [...detail.volumes.map((volume) => volume.volid), ...disks.deleted].sort(),
       purges: own.map((job) => job.id),
       leaves: leaves ? own.map((job) => job.target) : [],
+      ...(backupsStay ? { backupsStay: true } : {}),
     },
     guards: [
       { code: 'guest:stopped', says: 'it is stopped' },

@@ -10,20 +10,27 @@ export interface NewerData {
   readonly job: ReplicationJob;
   /** The node that may have it. */
   readonly node: string;
-  /** False where the guest's node does not tell whether the job has run. */
-  readonly hasNotRun: boolean;
+  /**
+   * `not-run`: the job has no last run. `untold`: the guest's node does not tell. `lost-disk`: the job is paused, and that
+   * node has a disk that the guest's own has not, as after a restore in place that failed.
+   */
+  readonly sign: 'not-run' | 'untold' | 'lost-disk';
 }
 
 /** A job that has never run has nothing to delete where its target is seen to have no disk of the guest. */
 export async function newerData(guest: Guest, everything: ClusterReader): Promise<readonly NewerData[]> {
   const jobs = (await everything.replicationJobs()).filter((job) => job.guest === guest.vmid);
   if (jobs.length === 0) return [];
-  const states = await attempt(() => everything.replicationState(guest.node));
-  const found = jobs.map(async (job) => {
+  const [states, lostDisk] = await Promise.all([
+    attempt(() => everything.replicationState(guest.node)),
+    Promise.all(jobs.map((job) => job.disabled && hasLostDisk(guest, otherEnd(job, guest), everything))),
+  ]);
+  const found = jobs.map(async (job, index): Promise<readonly NewerData[]> => {
     const state = 'value' in states ? states.value.find(({ id }) => id === job.id) : undefined;
     const node = otherEnd(job, guest);
-    if ((state && state.lastSync > 0) || (await hasNoDisk(guest, node, everything))) return [];
-    return [{ job, node, hasNotRun: state !== undefined }];
+    if (state && state.lastSync > 0) return lostDisk[index] ? [{ job, node, sign: 'lost-disk' }] : [];
+    if (await hasNoDisk(guest, node, everything)) return [];
+    return [{ job, node, sign: state ? 'not-run' : 'untold' }];
   });
   return (await Promise.all(found)).flat();
 }
@@ -31,6 +38,17 @@ export async function newerData(guest: Guest, everything: ClusterReader): Promis
 /** Until the guest's new node has looked at the job, it is written down as if it copied to that node. */
 export const otherEnd = ({ source, target }: ReplicationJob, { node }: Pick<Guest, 'node'>): string =>
   target === node ? (source ?? target) : target;
+
+/** A run deletes on its target each disk of the guest that it does not copy (pve-guest-common 6.0, source). */
+async function hasLostDisk(guest: Guest, node: string, everything: ClusterReader): Promise<boolean> {
+  if (!(await everything.nodes()).some(({ name, online }) => online && name === node)) return false;
+  const [here, there] = await Promise.all([
+    attempt(() => everything.disksOf(guest)),
+    attempt(() => everything.disksOf({ ...guest, node })),
+  ]);
+  const seenHere = 'value' in here ? here.value : [];
+  return 'value' in there && there.value.some((volid) => !seenHere.includes(volid));
+}
 
 /** An empty list says so only if our token sees the guest's own disks, and their storages are active on that node. */
 async function hasNoDisk(guest: Guest, node: string, everything: ClusterReader): Promise<boolean> {

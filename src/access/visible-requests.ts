@@ -91,6 +91,7 @@ function requestToShow(request: RequestRecord, sight: Sight): RequestRecord {
     ...risk,
     code: withoutHidden(risk.code, sight),
     says: withoutHidden(risk.says, sight),
+    ...(risk.brief === undefined ? {} : { brief: withoutHidden(risk.brief, sight) }),
   }));
   return {
     ...request,

@@ -58,6 +58,8 @@ export interface Plan<I extends Intent = AnyIntent> {
    * are part of the plan.
    */
   readonly also?: readonly OtherAction[];
+  /** The command that does the same for only some of its guests, up to their numbers: `backup cover vmid:`. Not hashed. */
+  readonly forSome?: string;
   /** Every guest that it changes. Hashed. Plans that an earlier version has stored have no such list. */
   readonly guests?: readonly ChangedGuest[];
 }
@@ -112,6 +114,8 @@ export interface Risk {
   readonly code: string;
   /** The consequence, spelled out. */
   readonly says: string;
+  /** The same for this guest alone and without lists, where a refusal tells it. Not hashed. */
+  readonly brief?: string;
   /** The guest that it is a danger for. Without one it is a danger of the whole plan. */
   readonly vmid?: number;
   /** What exactly is at stake, such as each backup that goes. One more needs a new approval; one fewer does not. */

@@ -122,10 +122,18 @@ export interface Verdict {
   readonly policies: readonly string[];
   /** One line for people, for denied. */
   readonly why: string;
-  /** Which part of a plan was refused, as a sentence; `why` then begins with it. */
-  readonly part?: string;
+  /** Which part of a plan was refused. `why` then begins with these lines. */
+  readonly part?: RefusedPart;
   /** Nothing forbids it, but no policy permits it for the roles of this person. */
   readonly unpermitted?: true;
+}
+
+export interface RefusedPart {
+  readonly lines: readonly string[];
+  /** What the policy itself said. */
+  readonly why: string;
+  /** The command for the guests that this is not about. */
+  readonly instead?: string;
 }
 
 /** Why a rule about this very guest keeps a schedule from doing that to it by itself, if one does. */

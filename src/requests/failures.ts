@@ -37,8 +37,10 @@ export function notAllowed(
   next: string,
   doubt?: string,
 ): Failure {
-  const reason = unpermitted ? [part, rolesInWords(roles)].filter(Boolean).join(' ') : why;
-  return { kind: 'forbidden', what, why: doubt ? `${reason}\n${doubt}` : reason, next };
+  const reason = unpermitted ? rolesInWords(roles) : (part?.why ?? why);
+  const lines = [...(part?.lines ?? []), reason, ...(doubt ? [doubt] : [])];
+  const others = part?.instead === undefined ? '' : `. For the other guests alone: ${part.instead}`;
+  return { kind: 'forbidden', what, why: lines.join('\n'), next: `${next}${others}` };
 }
 
 function rolesInWords(roles: readonly string[]): string {
@@ -48,9 +50,9 @@ function rolesInWords(roles: readonly string[]): string {
   return `You are ${/^[aeiou]/i.test(role) ? 'an' : 'a'} ${role}.`;
 }
 
-/** What a policy said, for those who write policies. */
-export const decidedBy = ({ part = '', policies, unpermitted, why }: Verdict): readonly string[] => [
-  ...(unpermitted ? [why.slice(part.length).trim()] : []),
+/** What a policy said, for those who write policies. A refused part names its action already. */
+export const decidedBy = ({ part, policies, unpermitted, why }: Verdict): readonly string[] => [
+  ...(unpermitted && !part ? [why] : []),
   ...(policies.length > 0 ? [`Decided by ${policies.join(', ')}`] : []),
 ];
 

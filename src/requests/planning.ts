@@ -1,7 +1,7 @@
 import { everybody, finder, recordsOf } from '../access/github-links.ts';
 import { mayRestoreGone } from '../access/gone-guests.ts';
 import { type People, roleTable } from '../access/people.ts';
-import { aspectsOf, decisionAspects, isTarget, type OwnAction, type PlanAspect } from '../access/plan-questions.ts';
+import { aspectsOf, decisionAspects, type OwnAction } from '../access/plan-questions.ts';
 import { withProtection } from '../access/protection.ts';
 import {
   changedResource,
@@ -39,6 +39,7 @@ import { type RequestRecord, reasonOf, type Vote } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
 import { noNodes } from '../runs/no-nodes.ts';
 import { outageOf } from './outages.ts';
+import { refusedPart } from './refused-part.ts';
 import { mayRunAgain } from './still-off.ts';
 import { withUnseenPools } from './unseen-pools.ts';
 
@@ -230,30 +231,22 @@ export class Planning {
         reason: reasonOf({ options, requester, votes: counted }),
       };
       const { verdict, refused } = judge.decideAll({ ...asked, context }, aspects);
-      const because = refused && this.#refusedPart(request, refused, scene);
-      return because ? { ...verdict, part: because, why: `${because} ${verdict.why}` } : verdict;
+      if (!refused) return verdict;
+      const part = refusedPart({
+        plan,
+        action: request.action,
+        refused,
+        isRaised: isAbove(refused.context.risk, judge.riskOf(request.action) ?? ''),
+        label: (guest) => this.label(guest, person, place),
+      });
+      if (!part) return verdict;
+      return { ...verdict, part: { ...part, why: verdict.why }, why: [...part.lines, verdict.why].join(' ') };
     };
     const all = decide(votes);
     // Where each yes takes a second factor, one without is none: what is missing is asked for as if it were not there.
     const counted = votes.filter((vote) => vote.factor || !takesFactor(vote.kind, all.needs));
     const verdict = counted.length < votes.length ? decide(counted) : all;
     return provable(request) ? verdict : { ...verdict, needs: verdict.needs.map(withoutProof) };
-  }
-
-  /** Which guest and which effect a refusal is about, where that is not what was asked for in so many words. */
-  #refusedPart(
-    { action, plan }: Pick<RequestRecord, 'action' | 'plan'>,
-    { action: refused, context, guest }: PlanAspect,
-    scene: Scene,
-  ): string | undefined {
-    if (!guest) return undefined;
-    const label = this.label(guest, scene.person, scene.place);
-    if (refused === action) return isTarget(plan, guest) ? undefined : `It also changes ${label}.`;
-    const countsAs = `For ${label} it counts as ${refused.replace('.', ' ')} (${context.risk}).`;
-    if (!isAbove(context.risk, this.#parts.judge.riskOf(action) ?? '')) return countsAs;
-    // Nobody expects that of this command, and no card is there to say why.
-    const dangers = plan.risks.filter(({ vmid }) => vmid === guest.vmid).map(({ says }) => says);
-    return dangers.length > 0 ? `${countsAs} If it ran: ${dangers.join(' ')}` : countsAs;
   }
 
   /** A request has the risk of its effects, which may be above that of its action. */

@@ -42,6 +42,28 @@ test('joining a job that prunes takes an admin and a second person, and deletes 
   expect(backupsOf(110).filter(({ ctime }) => ctime < Date.now() / 1000 - DAY / 2)).toHaveLength(2);
 });
 
+test('an operator is told for which guests a job deletes backups, and how to add the others', async () => {
+  world = await openWorld({ ssh: true, automations: [] });
+  addBackups(110, [400, 90, 30]);
+  addBackups(120, [90]);
+  await world.oscar.says('backup cover vmid:110,115,120');
+  const card = await world.oscar.reads('NOT ALLOWED', 'For 2 guests it counts as backup retention');
+  expect(card).toMatch(/^Backup job .* DELETES 3 backups of CT 110 metabase on backups\.$/m);
+  expect(card).toContain('backup cover job:backup-nightly vmid:115');
+  expect(card.match(/operator/g)).toHaveLength(1);
+});
+
+test('an operator backs a guest up, and then adds it to the job alone', async () => {
+  world = await openWorld({ ssh: true, automations: [] });
+  await world.oscar.says('backup run 110 storage:backups');
+  await world.oscar.clicks('Run it');
+  await world.becomes('done', 'backup run');
+  await world.oscar.says('backup cover vmid:110');
+  await world.oscar.reads('in time deletes 1 backup of CT 110 metabase');
+  await world.oscar.clicks('Run it', 'in time deletes');
+  await world.becomes('done', 'backup cover');
+});
+
 test('one more backup than was approved asks again, and one fewer does not', async () => {
   world = await openWorld({ ssh: true, automations: [] });
   addBackups(110, [90, 30]);
@@ -84,10 +106,8 @@ test('a drain names the guests whose only backup job is bound to that node', asy
   world = await openWorld({ ssh: true, automations: [] });
   Object.assign(world.simulator.world.state.backupJobs.get('backup-nightly')!, { vmid: 'all', node: 'ovh2' });
   await world.oscar.says('node drain ovh2');
-  const card = await world.oscar.reads(
-    'CT 104 mongodb has NO backup job: job backup-nightly only takes guests on ovh2',
-  );
-  expect(card).toContain('CT 103 nutrition has NO backup job');
+  const card = await world.oscar.reads('CT 103 nutrition, CT 104 mongodb', 'have NO backup job');
+  expect(card.match(/job backup-nightly only takes guests on ovh2/g)).toHaveLength(1);
 });
 
 test('a disk with a free number that a running guest uses is not offered for deleting', async () => {

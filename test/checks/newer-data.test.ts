@@ -30,3 +30,14 @@ test('the node that failed is named also before the job has turned round', async
   const { risks } = await planOf('replication remove', { job: '103-0' }, world);
   expect(risks.find(({ code }) => code === 'deletes-lost-changes')?.says).toMatch(/^ovh3 may have the ONLY copy/);
 });
+
+test('a paused job is not enabled as routine once only its target has the disks', async () => {
+  const world = fourNodes();
+  world.jobs = [{ ...world.jobs[0]!, disabled: true }];
+  const enable = (nodes: string[]) =>
+    planOf('replication enable', { job: '103-0' }, { ...world, disksOn: { 103: nodes } });
+  expect(actionsOf(await enable(['ovh1', 'ovh3']))).toEqual(['replication.enable']);
+  const plan = await enable(['ovh3']);
+  expect(actionsOf(plan)).toContain('replication.remove');
+  expect(plan.risks[0]?.says).toContain('ovh3 has a disk of it that ovh1 lacks');
+});

@@ -1,8 +1,10 @@
 import { describe, expect, test } from 'vitest';
+import { changesOf } from '../../src/core/changes/of-step.ts';
 import type { BackupJob } from '../../src/core/cluster.ts';
 import { type Plan, riskKeys } from '../../src/core/plan.ts';
 import { planOf } from '../views/ask.ts';
-import { backupJob, fourNodes, NOW, prunable } from '../views/fake-view.ts';
+import { fakeNodes, zfsOf, zfsSnapshot } from '../views/fake-nodes.ts';
+import { backupJob, fourNodes, job, NOW, prunable } from '../views/fake-view.ts';
 
 /** 110 metabase on ovh1 has no job, and backups of so many days ago. */
 function withBackups(days: readonly number[], ...jobs: readonly BackupJob[]) {
@@ -17,8 +19,8 @@ const nightly = (more: Partial<BackupJob> = {}) => backupJob('nightly', [103], {
 const said = ({ risks }: Plan) => risks.map(({ says }) => says).join('\n');
 const losers = ({ guests = [] }: Plan) =>
   guests.filter(({ actions }) => actions.some(({ action }) => action === 'backup.retention')).map(({ vmid }) => vmid);
-const cover = (world: ReturnType<typeof fourNodes>, job = 'nightly') =>
-  planOf('backup cover', { vmid: '110', job }, world);
+const cover = (world: ReturnType<typeof fourNodes>, id = 'nightly') =>
+  planOf('backup cover', { vmid: '110', job: id }, world);
 
 describe('joining a backup job', () => {
   test('lists what its first run deletes and what the later ones do, for that guest alone', async () => {
@@ -65,15 +67,43 @@ describe('joining a backup job', () => {
     expect([said(plan), losers(plan)]).toEqual([expect.stringMatching(/may DELETE.*timeout/), [110]]);
   });
 
-  test('names each of many backups below the danger', async () => {
-    const plan = await cover(
-      withBackups(
-        [...Array(14).keys()].map((day) => day + 1),
-        nightly(),
-      ),
+  test('names young backups that only rotate out, and stays routine', async () => {
+    const plan = await cover(withBackups([1, 0.01], nightly({ keep: { daily: 3 } })));
+    expect(said(plan)).toContain(
+      'in time deletes 2 backups of CT 110 metabase on backups, as it does its own. Not with its next run, but with later ones: Sat 14 Nov 2026 (2 GiB), Sun 15 Nov 2026 (2 GiB).',
     );
-    expect(said(plan)).toContain('DELETES 14 backups of CT 110 metabase, 13 of them with its next run');
-    expect(plan.observations.at(-1)?.value.match(/2026/g)).toHaveLength(14);
+    expect([plan.risks[0]?.items?.length, losers(plan)]).toEqual([2, []]);
+  });
+
+  test('is no rotation with a backup that is older, goes at once, or is of an earlier guest', async () => {
+    const inherited = withBackups([1], nightly());
+    inherited.archived = { [inherited.backups[0]!.volid]: { mac: 'BC:24:11:00:09:99' } };
+    const worlds = [
+      withBackups([3, 0.01], nightly({ keep: { last: 3 } })),
+      withBackups([40], nightly({ keep: { daily: 7, monthly: 12 } })),
+      withBackups([1], nightly({ keep: { last: 12 }, schedule: 'hourly' })),
+      withBackups([0.01], nightly({ keep: { last: 1 } })),
+      inherited,
+    ];
+    for (const world of worlds) expect(losers(await cover(world))).toEqual([110]);
+  });
+
+  const everyDay = (days: number) => [...Array(days).keys()].map((day) => day + 1);
+
+  test('tells many backups in stretches, which end at one that stays', async () => {
+    const world = withBackups(everyDay(40), nightly());
+    world.backups[9] = { ...world.backups[9]!, protected: true };
+    expect(said(await cover(world))).toMatch(
+      /With its next run: all 30 from Tue 6 Oct 2026 [\d:]+ to Wed 4 Nov 2026 [\d:]+ \(60 GiB\), all 8 from Fri 6 Nov/,
+    );
+  });
+
+  test('goes on in further facts where one would be cut', async () => {
+    const world = withBackups(everyDay(80), nightly());
+    world.backups = world.backups.map((backup, index) => ({ ...backup, protected: index % 2 === 1 }));
+    const lists = (await cover(world)).observations.filter(({ label }) => label.startsWith('Deleted of'));
+    expect(lists.flatMap(({ value }) => value.match(/2026/g))).toHaveLength(40);
+    expect(lists.filter(({ value }) => value.length > 500)).toEqual([]);
   });
 });
 
@@ -114,6 +144,36 @@ describe('a move', () => {
     ]);
   });
 
+  test('goes by itself to a node where no backup is deleted, and rather to one where a job takes the guest', async () => {
+    const chosen = async (...jobs: readonly BackupJob[]) => {
+      const world = withBackups([30, 20], ...jobs);
+      const plans = [planOf('ct migrate', { vmid: '110' }, world), planOf('node drain', { node: 'ovh1' }, world)];
+      const moves = (await Promise.all(plans)).flatMap((plan) => changesOf(plan).filter((one) => one.kind === 'move'));
+      return moves.filter(({ vmid }) => vmid === 110).map(({ target }) => target);
+    };
+    const short = { keep: { last: 1 } };
+    expect(await chosen(bound('ovh2', short), bound('ovh4', short))).toEqual(['ovh3', 'ovh3']);
+    expect(await chosen(bound('ovh1'), bound('ovh2'))).toEqual(['ovh2', 'ovh2']);
+    expect(await chosen(bound('ovh1'), bound('ovh4'))).toEqual(['ovh4', 'ovh4']);
+  });
+
+  test.each([
+    ['ovh2', 'ovh4'],
+    ['ovh4', 'ovh2'],
+  ])('after a failure avoids the job of %s where %s has an equal copy', async (pruning, other) => {
+    const world = withBackups([30, 20], bound(pruning, { keep: { last: 1 } }));
+    world.nodes = world.nodes.map((node) => ({ ...node, online: node.name !== 'ovh1' }));
+    world.jobs = [job('110-0', 'ovh1', 'ovh2'), job('110-1', 'ovh1', 'ovh4')];
+    const config = { hostname: 'metabase', rootfs: 'local-zfs:subvol-110-disk-0,size=8G' };
+    const nodes = fakeNodes(['ovh2', 'ovh4'], {
+      lostGuest: async () => ({ quorate: true, member: false, config }),
+      zfsSnapshots: async () => zfsOf([zfsSnapshot('__replicate_110-0_1__', 1, { volume: 'subvol-110-disk-0' })], 110),
+      dryRun: async () => ({ would: [] }),
+    });
+    const plan = await planOf('ct recover', { vmid: '110' }, world, { nodes, outage: { fencedAt: NOW / 1000 - 600 } });
+    expect(changesOf(plan).find((change) => change.kind === 'recover')?.target).toBe(other);
+  });
+
   test('to a node without the storage of its job says that its backups end', async () => {
     const world = withBackups([], backupJob('own', [110]));
     world.storages['ovh4'] = world.storages['ovh4']!.filter(({ id }) => id !== 'backups');
@@ -124,6 +184,13 @@ describe('a move', () => {
 });
 
 describe('the number of a destroyed guest', () => {
+  test('is not called free while it has backups', async () => {
+    const world = withBackups([3]);
+    const plan = await planOf('ct destroy', { vmid: '110' }, world);
+    const without = await planOf('ct destroy', { vmid: '110' }, withBackups([]));
+    expect([plan.intent['backupsStay'], without.intent['backupsStay']]).toEqual([true, undefined]);
+  });
+
   test('is passed over for its backups on any node, its disks, and its place in a job', async () => {
     const world = withBackups([], backupJob('all', [], { all: true, exclude: [102] }), backupJob('list', [104]));
     world.backups = [{ ...prunable(100, 48, 'qemu', { storage: 'local' }), node: 'ovh4' }];

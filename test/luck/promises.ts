@@ -151,12 +151,19 @@ export class Promises {
       this.#deeds
         .slice(since)
         .some(({ approvers, card }) => approvers.length > 0 && words.every((one) => card.match(one)));
+    // Who asks is enough for a backup that is of the last day, and only rotates out.
+    const rotatesOut = (backup: (typeof volumes)[number], since: number) =>
+      Date.now() / 1000 - backup.ctime < 86_400 &&
+      this.#deeds
+        .slice(since)
+        .some(({ card }) => ['in time deletes', String(backup.vmid), dayOf(backup)].every((one) => card.match(one)));
     const pruned = [...this.#keepsakes].filter(([backup]) => !volumes.includes(backup));
     const replaced = this.#newer.filter(({ disk, sent }) => !volumes.includes(disk) || disk.sent !== sent);
     for (const [backup] of pruned) this.#keepsakes.delete(backup);
     this.#newer = this.#newer.filter((copy) => !replaced.includes(copy));
     return [
       ...pruned
+        .filter(([backup, since]) => !rotatesOut(backup, since))
         .filter(([backup, since]) => !isNamed(since, /delete/i, String(backup.vmid), dayOf(backup)))
         .map(([backup]) => `no approved card named ${backup.volid} of ${dayOf(backup)}, which is gone`),
       ...replaced

@@ -32,7 +32,7 @@ describe('a command that changes several guests', () => {
   test('is refused for the rule of one of them, and says which', async () => {
     const { oscar } = await open(forbid(CHANGES, IN_DATA), { ssh: true });
     await oscar.says('backup cover vmid:120,110');
-    await oscar.reads('backup cover NOT ALLOWED', 'It also changes CT 110 metabase. Not that one.', 'site.rule');
+    await oscar.reads('backup cover NOT ALLOWED', 'It also changes CT 110 metabase.', 'Not that one.', 'site.rule');
     await oscar.says('node shutdown ovh3 down:yes');
     await oscar.reads('node shutdown NOT ALLOWED', 'CT 110 metabase');
     expect(await world.store.requests({ limit: 5 })).toEqual([]);

@@ -8,6 +8,7 @@ export interface Pruner {
   readonly keep: Keep;
 }
 
+const DAY = 86_400;
 const DAYS_AHEAD = 400;
 /** It goes some day, but not within the days that are looked at. */
 export const FAR_OFF = Number.MAX_SAFE_INTEGER;
@@ -43,6 +44,23 @@ export class Expiry {
     ].join('|');
     if (!this.#played.has(key)) this.#played.set(key, this.#play(backups, pruners));
     return this.#played.get(key)!;
+  }
+
+  /** Whether these jobs would still have all of them, had each been their own backup of that day. The oldest comes first. */
+  wouldKeep(backups: readonly Backup[], pruners: readonly Pruner[]): boolean {
+    const since = backups[0]?.at ?? this.#now;
+    const days = Math.ceil((this.#now - since) / DAY);
+    if (days > DAYS_AHEAD) return false;
+    const runs = pruners.flatMap(({ schedule }) => runsWithin(schedule, since - DAY, days + 1, this.#zone));
+    const past = new Set(runs.filter((at) => at <= this.#now).map((at) => ({ at, protected: false })));
+    for (const { at } of backups) {
+      const sameDay = [...past].filter((run) => this.#periods(run.at, 'daily') === this.#periods(at, 'daily'));
+      const [nearest] = sameDay.sort((a, b) => Math.abs(a.at - at) - Math.abs(b.at - at));
+      if (nearest) past.delete(nearest);
+    }
+    return pruners.every(({ keep }) =>
+      pruned([...past, ...backups], keep, this.#periods).every((gone) => past.has(gone)),
+    );
   }
 
   #play(backups: readonly Backup[], pruners: readonly Pruner[]): readonly number[] {

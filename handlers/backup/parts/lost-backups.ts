@@ -31,10 +31,14 @@ export interface Pruning {
   readonly rules: readonly Rule[];
   /** Other jobs that prune the same backups. */
   readonly others: readonly Rule[];
+  /** All its backups there, also those that stay. */
+  readonly all: readonly Backup[];
   /** The next run deletes these. Here and below, the oldest comes first. */
   readonly first: readonly Backup[];
   /** The runs after it delete these, sooner than they would go without the change. */
   readonly later: readonly Backup[];
+  /** It joins a job that would still have these backups had it made them itself. They only make way for newer ones. */
+  readonly onlyRotates: boolean;
   /** Proxmox counts damaged backups like others, and after the next run only such would be left of these. */
   readonly leavesOnlyDamaged: boolean;
 }
@@ -83,7 +87,17 @@ async function pruningOn(storage: string, jobs: JobsOfGuest, stores: Stores, exp
   const [before, rules, kept] = await Promise.all([rulesOf(earlier), rulesOf(newJobs(jobs)), rulesOf(staying)]);
   const after = [...rules, ...kept];
   const others = kept.filter(prunes);
-  const nothing = { guest, storage, rules, others, first: [], later: [], leavesOnlyDamaged: false };
+  const nothing = {
+    guest,
+    storage,
+    rules,
+    others,
+    all: [],
+    first: [],
+    later: [],
+    onlyRotates: false,
+    leavesOnlyDamaged: false,
+  };
   if (!after.some(prunes) || habitOf(before) === habitOf(after)) return nothing;
   const own = await stores.backupsOf(guest, storage);
   const atStake = own.filter((backup) => !backup.protected);
@@ -96,12 +110,25 @@ async function pruningOn(storage: string, jobs: JobsOfGuest, stores: Stores, exp
   const lost = atStake.filter(isLost);
   const first = lost.filter((backup) => atOnce.has(backup));
   const left = own.filter((backup) => !atOnce.has(backup));
+  const areYoung =
+    lost.length > 0 && atOnce.size === 0 && !isSameJob(rules, before) && expiry.wouldKeep(atStake, after);
   return {
     ...nothing,
+    all: own,
+    onlyRotates: areYoung && (await stores.isOf(atStake[0]!, guest)),
     first,
     later: lost.filter((backup) => !atOnce.has(backup)),
     leavesOnlyDamaged: first.some(isGood) && left.length > 0 && !left.some(isGood),
   };
+}
+
+export const lostOf = ({ first, later }: Pruning): readonly Backup[] => [...first, ...later];
+
+/** Of a guest that comes to this node and stays what it is otherwise. */
+export function jobsOn(node: string, guest: Guest, jobs: readonly BackupJob[]): JobsOfGuest {
+  const there = { ...guest, node };
+  const taking = (one: Guest) => jobs.filter((job) => job.enabled && covers(job, one));
+  return { guest: there, from: guest.node, before: taking(guest), after: taking(there) };
 }
 
 const prunes = ({ keep }: Rule): boolean => keep !== 'all';
@@ -113,10 +140,12 @@ const habitOf = (rules: readonly Rule[]): string =>
     .sort()
     .join('|');
 
+const isSameJob = (rules: readonly Rule[], before: readonly Rule[]): boolean =>
+  rules.every(({ job }) => before.some((old) => old.job === job));
+
 /** Seconds. Another job runs at another hour or on another day, and that alone loses nothing. */
 function noticeably(rules: readonly Rule[], before: readonly Rule[]): number {
-  const isSameJob = rules.every(({ job }) => before.some((old) => old.job === job));
-  return isSameJob ? 1 : Math.min(...rules.map(({ schedule }) => longestGap(schedule)));
+  return isSameJob(rules, before) ? 1 : Math.min(...rules.map(({ schedule }) => longestGap(schedule)));
 }
 
 /** Every guest of a job whose rule changes, templates included. A disabled job counts as if it ran again. */

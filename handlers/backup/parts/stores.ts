@@ -50,6 +50,19 @@ export class Stores {
     return all.filter(({ volid }) => USUAL_NAME[type].test(volid)).sort((a, b) => a.at - b.at);
   }
 
+  /** A destroyed guest may have had the number before. Its backups name another network card, or else another name. */
+  async isOf({ volid }: Backup, guest: Guest): Promise<boolean> {
+    const reader = this.#reader;
+    const living = (await reader.guests()).find(({ vmid }) => vmid === guest.vmid);
+    if (!living || !this.#online.has(living.node)) return false;
+    const read = await attempt(() =>
+      Promise.all([reader.backupGuest(this.#answering(guest.node), volid), reader.guestDetail(living)]),
+    );
+    if ('failed' in read) return false;
+    const [then, now] = read.value;
+    return now.mac ? then.mac?.toLowerCase() === now.mac.toLowerCase() : !then.mac && then.name === now.name;
+  }
+
   async #list(storage: string, node: string): Promise<ReadonlyMap<number, readonly Backup[]>> {
     const what = `The backups on ${storage} were not listed`;
     if (!this.#online.has(node))

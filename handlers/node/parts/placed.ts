@@ -1,6 +1,7 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fewAtOnce } from '../../../src/core/slices.ts';
+import { backupHarm } from '../../backup/parts/harm.ts';
 import { surroundingsOf } from '../../parts/migration/read.ts';
 import type { DrainIntent } from './drain-cards.ts';
 import type { GuestsOn } from './guests-on.ts';
@@ -27,11 +28,19 @@ export async function placed(
     const [guest, around] = await Promise.all([everything.guestDetail(each), surroundingsOf(each, context)]);
     return { guest, around, managed: services.has(guest.vmid), before: approved.get(guest.vmid) };
   };
-  const [leaving, resting] = await Promise.all([fewAtOnce(running, read), fewAtOnce(stopped, read)]);
+  const [leaving, resting, harm] = await Promise.all([
+    fewAtOnce(running, read),
+    fewAtOnce(stopped, read),
+    backupHarm([...running, ...stopped], context),
+  ]);
+  const withHarm = (one: Leaving): Leaving => ({
+    ...one,
+    around: { ...one.around, backupHarm: harm.get(one.guest.vmid) },
+  });
   const uses = new Map<string, number>();
   for (const { node: on, status, memoryTotal = 0 } of await everything.guests())
     if (status !== 'stopped') uses.set(on, (uses.get(on) ?? 0) + memoryTotal);
-  const { moves, stuck } = placeAll(name, leaving, uses);
-  const off = placeStopped(name, resting, moves);
+  const { moves, stuck } = placeAll(name, leaving.map(withHarm), uses);
+  const off = placeStopped(name, resting.map(withHarm), moves);
   return { moves, stuck, off: off.moves, stay: off.stuck };
 }

@@ -2,7 +2,7 @@ import type { GuestDetail } from '../../../src/core/cluster.ts';
 import { duration, size } from '../../../src/core/text/format.ts';
 import type { Place, Surroundings } from '../../parts/migration/parts.ts';
 import { asEmptied } from '../../parts/migration/read.ts';
-import { migrationTargets } from '../../parts/migration/targets.ts';
+import { migrationTargets, sparesBackups } from '../../parts/migration/targets.ts';
 import { copySeconds, toCopy } from '../../parts/migration/time.ts';
 import { reasons } from '../../parts/reasons.ts';
 import { haSid } from '../../parts/risks.ts';
@@ -63,15 +63,17 @@ function place(node: string, leaving: readonly Leaving[], room: Room, spread: bo
     const fits = ({ node: to }: Place) => room.spare(to, guest, around) >= 0;
     const others = besides(one, leaving);
     const sent = moves.find((move) => others.some(({ guest: other }) => other.vmid === move.guest.vmid));
-    const possible = places.filter(
+    const allowed = places.filter(
       ({ node: to, against }) =>
         against.length === 0 &&
         others.every((other) => able.get(other)!.has(to)) &&
         (sent === undefined || sent.place.node === to),
     );
+    // Spare memory is no reason to harm backups.
+    const possible = allowed.filter(({ backupHarm }) => backupHarm <= allowed[0]!.backupHarm);
     if (spread) possible.sort((a, b) => room.spare(b.node, guest, around) - room.spare(a.node, guest, around));
     const pinned = [one, ...others].some((each) => isPinned(each, node));
-    const free = pinned ? undefined : (possible.find(({ node: to }) => to === before) ?? possible.find(fits));
+    const free = pinned ? undefined : (allowed.find(({ node: to }) => to === before) ?? possible.find(fits));
     const found = free ?? possible[0];
     const wrong = pinned ? places.find((each) => isBest(one, each.node, places) && each.against.length > 0) : undefined;
     if (!found || wrong) {
@@ -81,7 +83,7 @@ function place(node: string, leaving: readonly Leaving[], room: Room, spread: bo
       continue;
     }
     const unsure = pinned && places.filter((each) => isBest(one, each.node, places)).length > 1;
-    moves.push({ ...one, place: found, pinned, unsure, why: whyThere(found, pinned), tight: !fits(found) });
+    moves.push({ ...one, place: found, pinned, unsure, why: whyThere(found, places, pinned), tight: !fits(found) });
     room.take(found, guest);
   }
   return { moves, stuck };
@@ -113,7 +115,7 @@ export function placeStopped(node: string, guests: readonly Leaving[], after: re
       continue;
     }
     const { copies, replica } = found;
-    const why = replica ? whyThere(found, false) : copies > 0 ? 'its disks are copied' : 'sees its disks';
+    const why = replica ? whyThere(found, places, false) : copies > 0 ? 'its disks are copied' : 'sees its disks';
     moves.push({ ...one, place: found, pinned: false, why, tight: false });
     room.take(found, guest);
   }
@@ -138,9 +140,11 @@ function reasonOf(places: readonly Place[]): string {
   return reasons(refusals).join('; ') || 'there is no other node';
 }
 
-function whyThere({ replica, copies, free }: Place, pinned: boolean): string {
+function whyThere(place: Place, places: readonly Place[], pinned: boolean): string {
+  const { replica, copies, free } = place;
   if (pinned) return 'HA prefers it next';
   if (replica) return `its replica is there (${replica.id})`;
+  if (sparesBackups(place, places)) return `best for its backups, ${size(free)} of memory free`;
   return `${copies > 0 ? 'no replica elsewhere' : 'sees its disks'}, ${size(free)} of memory free`;
 }
 

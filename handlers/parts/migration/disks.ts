@@ -8,7 +8,7 @@ import type { Surroundings as Around, Place } from './parts.ts';
 
 /** What becomes of the disks when a guest moves (pve-container 6.1 and qemu-server 9.2, source). */
 
-type Disks = Omit<Place, 'node' | 'free'>;
+type Disks = Omit<Place, 'node' | 'free' | 'backupHarm'>;
 
 export const NO_DISKS: Disks = { ...FINE, copies: 0, into: new Map(), isOpenEnded: false, untold: [] };
 

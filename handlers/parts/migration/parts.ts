@@ -6,6 +6,7 @@ import type {
   ReplicationState,
   Volume,
 } from '../../../src/core/cluster.ts';
+import type { BackupHarm } from '../../backup/parts/harm.ts';
 import type { EmptiedNode } from '../emptied-nodes.ts';
 import type { Equipment } from '../fit/equipment.ts';
 import type { Verdict } from '../fit/verdict.ts';
@@ -29,6 +30,8 @@ export interface Surroundings extends Equipment {
   readonly listedSizes: ReadonlyMap<string, number>;
   /** Undefined when Proxmox did not tell. */
   readonly objections: MoveObjections | undefined;
+  /** It is read only where a node is to be chosen. */
+  readonly backupHarm?: BackupHarm;
 }
 
 export interface Place extends Verdict {
@@ -43,6 +46,8 @@ export interface Place extends Verdict {
   readonly isOpenEnded: boolean;
   /** Keys of the disks that are copied, and of which nobody can tell how much they hold. */
   readonly untold: readonly string[];
+  /** How bad the node is for its backups; 0 is best. */
+  readonly backupHarm: number;
   /** Bytes of memory that are free there. */
   readonly free: number;
 }

@@ -5,6 +5,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { migrateStep } from '../../../src/core/pve/migration.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { size, span } from '../../../src/core/text/format.ts';
+import { backupHarm } from '../../backup/parts/harm.ts';
 import { guestTarget } from '../cards.ts';
 import { knownNode, reachable } from '../checks.ts';
 import { attempt } from '../guests.ts';
@@ -12,7 +13,7 @@ import { reasons } from '../reasons.ts';
 import { serviceOf } from '../risks.ts';
 import type { Place, Surroundings } from './parts.ts';
 import { surroundingsOf } from './read.ts';
-import { migrationTargets } from './targets.ts';
+import { migrationTargets, sparesBackups } from './targets.ts';
 import { awayText, secondsToMove, speedBetween, toCopy } from './time.ts';
 
 /** Moving one guest to another node, in the way that interrupts it least. */
@@ -44,7 +45,12 @@ export async function planMigration(
   const label = guestLabel(found);
   const what = `${label} was not moved`;
   await reachable(found, context, what);
-  const [guest, around] = await Promise.all([reader.guestDetail(found), surroundingsOf(found, context)]);
+  const [guest, surroundings, harm] = await Promise.all([
+    reader.guestDetail(found),
+    surroundingsOf(found, context),
+    wanted.target === undefined ? backupHarm([found], context) : undefined,
+  ]);
+  const around = { ...surroundings, backupHarm: harm?.get(found.vmid) };
   if (guest.status === 'unknown') {
     fail('unavailable', { what, why: `${guest.node} does not report whether it runs`, next: 'try again in a minute' });
   }
@@ -72,7 +78,9 @@ export async function planMigration(
     ],
     observations: [
       { label: 'While it moves', value: awayText(guest, place, speed) },
-      ...(wanted.target === undefined ? [{ label: `Why ${target}`, value: whyThere(place) }] : []),
+      ...(wanted.target === undefined
+        ? [{ label: `Why ${target}`, value: whyThere(place, migrationTargets(guest, around)) }]
+        : []),
       ...shorterWay(guest, place, around),
       ...afterwards(guest, place, managed, around.jobs),
     ],
@@ -150,8 +158,10 @@ function nowhere(places: readonly Place[], what: string): never {
   });
 }
 
-function whyThere({ replica, copies, free }: Place): string {
+function whyThere(place: Place, places: readonly Place[]): string {
+  const { replica, copies, free } = place;
   if (replica) return `its replica is there (${replica.id})`;
+  if (sparesBackups(place, places)) return `other nodes are worse for its backups; ${size(free)} of memory free`;
   return `${copies > 0 ? 'no node has a replica, and this one' : 'of those that see its disks, this one'} has the most memory free: ${size(free)}`;
 }
 

@@ -15,14 +15,15 @@ import type { Place, Surroundings } from './parts.ts';
  */
 
 /**
- * Every other node, the best first: where it can go, what HA prefers, the replica, where it surely starts, the least to
- * copy, the most memory.
+ * Every other node, the best first: where it can go, what HA prefers, the replica, where its backups are
+ * safe, where it surely starts, the least to copy, the most memory.
  */
 export function migrationTargets(guest: GuestDetail, around: Surroundings): readonly Place[] {
   const rank = (place: Place) => [
     place.against.length === 0 ? 0 : 1,
     -preference(guest, place.node, around),
     place.replica ? 0 : 1,
+    place.backupHarm,
     place.risks.filter(({ code }) => START_IN_DOUBT.has(code)).length,
     place.copies,
     -place.free,
@@ -35,6 +36,10 @@ export function migrationTargets(guest: GuestDetail, around: Surroundings): read
     .map(({ place }) => place);
 }
 
+/** Whether another node that could take the guest is worse for its backups. */
+export const sparesBackups = ({ backupHarm }: Place, places: readonly Place[]): boolean =>
+  places.some((other) => other.against.length === 0 && other.backupHarm > backupHarm);
+
 const START_IN_DOUBT = new Set(['bridge-unknown', 'snippet', 'next-start', 'processor-unknown']);
 
 function compare(one: readonly number[], other: readonly number[]): number {
@@ -44,7 +49,7 @@ function compare(one: readonly number[], other: readonly number[]): number {
 
 export function placeOn(node: Node, guest: GuestDetail, around: Surroundings): Place {
   const { name } = node;
-  const where = { node: name, free: freeMemory(node) };
+  const where = { node: name, free: freeMemory(node), backupHarm: around.backupHarm?.get(name) ?? 0 };
   if (!node.online)
     return { ...where, ...NO_DISKS, ...obstacle('offline', `${name} is offline`, 'wait until it is back') };
   const disks = disksToMove(guest, name, around);

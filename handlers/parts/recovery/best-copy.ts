@@ -1,12 +1,14 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { backupHarm } from '../../backup/parts/harm.ts';
 import { emptiedNodes } from '../emptied-nodes.ts';
 import type { Copy } from './copies.ts';
 import { canBeRecoveredOn } from './lost-guest.ts';
 
 /**
- * Of the `candidates`, one where the guest can run and may stay, and of those the newest. What speaks against a node
+ * Of the `candidates`, one where the guest can run and may stay, and of those the newest; of equal copies, the one where
+ * its backups are safest. What speaks against a node
  * refuses it only where another one has the same data, or newer, and can run the guest. `copies`: all that were read.
  */
 export async function bestCopy(
@@ -19,16 +21,19 @@ export async function bestCopy(
   const { everything, nodes } = context;
   if (!candidates[0]) return undefined;
   const up = (await everything.nodes()).filter(({ name, online }) => online && nodes.has(name)).map(({ name }) => name);
-  const [verdicts, emptied] = await Promise.all([
+  const [verdicts, emptied, harm] = await Promise.all([
     canBeRecoveredOn(up, guest, candidates[0].guest, everything),
     emptiedNodes(context),
+    candidates.length > 1 ? backupHarm([guest], context) : undefined,
   ]);
+  const harmOn = (node: string) => harm?.get(guest.vmid)?.get(node) ?? 0;
   const against = (node: string) => verdicts.get(node)?.against ?? [];
   const best = candidates.toSorted(
     (a, b) =>
       against(a.node).length - against(b.node).length ||
       Number(emptied.has(a.node)) - Number(emptied.has(b.node)) ||
-      (b.taken ?? 0) - (a.taken ?? 0),
+      (b.taken ?? 0) - (a.taken ?? 0) ||
+      harmOn(a.node) - harmOn(b.node),
   )[0]!;
   const { taken } = best;
   const hasSameData = (node: string) =>

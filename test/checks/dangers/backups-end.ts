@@ -16,5 +16,5 @@ export const danger: Danger = {
     }
     world.backupJobs = [backupJob('bound', [], { all: true, node })];
   },
-  said: /has NO backup job: job bound only takes guests on/,
+  said: /(?:has|have) NO backup job: job bound only takes guests on/,
 };
