@@ -54,6 +54,10 @@ export class View extends StorageReader implements ClusterReader {
     this.#names = names;
   }
 
+  get tokenId(): string {
+    return this.client.tokenId;
+  }
+
   readAhead(): void {
     // Whoever needs one of these asks again, and meets its failure there.
     void Promise.allSettled([

@@ -51,6 +51,10 @@ const PACKING = 2400;
 /** Looks at the nodes of one cluster. Without a shell, or for a node that it does not reach, every look throws. */
 export function nodeReader(shell: Ssh | undefined, cluster: string, clock: Clock): NodeReader {
   const reach = (node: string, gain: string): Ssh => (shell?.has(node) ? shell : noAccess(cluster, node, gain));
+  async function isVersion13OrLater(node: string): Promise<boolean> {
+    const { version } = await reach(node, 'which program is there').hello(node);
+    return !/^1\.[0-2]\./.test(version);
+  }
   async function look<S extends z.ZodType>(node: string, verb: string, args: Json, schema: S): Promise<z.output<S>> {
     const there = reach(node, gains[verb] ?? verb);
     const request = { verb, mode: 'run', id: madeUp('look'), args } as const;
@@ -83,10 +87,8 @@ export function nodeReader(shell: Ssh | undefined, cluster: string, clock: Clock
       const args = { ...at(vmid, path, volume), from, list: true };
       return (await look(node, 'file.stat', args, folderContents)).below ?? undefined;
     },
-    async closesCopies(node) {
-      const { version } = await reach(node, 'which program is there').hello(node);
-      return !/^1\.[0-2]\./.test(version);
-    },
+    closesCopies: isVersion13OrLater,
+    tellsTies: isVersion13OrLater,
     packed: (node, of) => look(node, 'file.pack', of, packed),
     async *pack(node, args) {
       const there = reach(node, 'what a replica holds');

@@ -52,5 +52,5 @@ function nodeOf(change: Landing, context: CheckContext): string | undefined {
 
 function nextFor({ kind }: Landing, { next }: EmptiedNode): string {
   const instead = kind === 'create' || kind === 'move' ? 'choose another node' : 'move it to another node first';
-  return `${instead}; or, ${next}`;
+  return `${instead}, or ${next}`;
 }

@@ -5,7 +5,7 @@ import type { Risk } from '../../src/core/plan.ts';
 import { count, sentence } from '../../src/core/text/format.ts';
 import { guestNames, type Named } from '../parts/guest-names.ts';
 import { addressesOn, connected, gatewaysOn, onOneNetwork } from './parts/cards.ts';
-import { INTERRUPTIONS, interruptedBy, mayInterrupt } from './parts/interrupted.ts';
+import { INTERRUPTIONS, interruptedBy, mayInterrupt, onlyMoves } from './parts/interrupted.ts';
 import { addressesOfNode, hasAddress, readNeighbours } from './parts/neighbours.ts';
 
 /** So many guests are read at most. A gateway serves many, so a part of a large cluster mostly shows it. */
@@ -31,17 +31,20 @@ export const gateway = defineCheck({
       guestNames(context.reader),
       Promise.all(nodes.map((node) => addressesOfNode(node, context))),
     ]);
-    const ofNodes = nodes.map(async (node) => riskOf(node, await usersOfNode(node, read, context), named));
+    const words = { named, sees: context.sees };
+    const ofNodes = nodes.map(async (node) => riskOf(node, await usersOfNode(node, read, context), false, words));
     const ofGuests = routers.flatMap((router) =>
-      riskOf(sentence(context.label(router)), usersOfGuest(router, read), named).map((risk) => ({
-        ...risk,
-        vmid: router.vmid,
-      })),
+      riskOf(sentence(context.label(router)), usersOfGuest(router, read), onlyMoves(router.vmid, changes), words).map(
+        (risk) => ({
+          ...risk,
+          vmid: router.vmid,
+        }),
+      ),
     );
     const unread = nodes.filter((_, at) => !known[at]?.whole);
     return {
       risks: [...(await Promise.all(ofNodes)).flat(), ...ofGuests],
-      observations: notChecked(unreadable.length + skipped, unread),
+      observations: await notChecked(unreadable, skipped, unread, context),
     };
   },
 });
@@ -95,20 +98,38 @@ async function usersOfNode(
   return uses.filter((_, at) => !hasItsOwn[at]);
 }
 
-function riskOf(label: string, uses: readonly Use[], named: Named): readonly Risk[] {
+function riskOf(
+  label: string,
+  uses: readonly Use[],
+  moves: boolean,
+  { named, sees }: Pick<CheckContext, 'sees'> & { readonly named: Named },
+): readonly Risk[] {
   if (uses.length === 0) return [];
   const guests = [...new Set(uses.map(({ guest }) => guest))].toSorted((a, b) => a.vmid - b.vmid);
   const addresses = [...new Set(uses.map(({ address }) => address))].join(', ');
-  const who = guests.length === 1 ? 'that guest reaches' : 'they reach';
-  const says = `${label} is the GATEWAY (${addresses}) of ${named(guests, SHOWN)}. Without it ${who} no other network.`;
+  // Hidden guests are not counted.
+  const who = guests.length === 1 && sees(guests[0]!.vmid) ? 'that guest reaches' : 'they reach';
+  const says = `${label} is the GATEWAY (${addresses}) of ${named(guests, SHOWN)}. ${moves ? 'While it moves,' : 'Without it'} ${who} no other network.`;
   return [{ code: 'gateway', says }];
 }
 
-function notChecked(guests: number, nodes: readonly string[]): readonly Fact[] {
+async function notChecked(
+  unreadable: readonly Guest[],
+  skipped: number,
+  nodes: readonly string[],
+  { reader }: CheckContext,
+): Promise<readonly Fact[]> {
+  const down = (await reader.nodes()).filter(({ online }) => !online).map(({ name }) => name);
+  const byNode = Map.groupBy(unreadable, ({ node }) => (down.includes(node) ? node : undefined));
   const unknown = [
-    ...(guests > 0 ? [`the settings of ${count(guests, 'guest')}`] : []),
-    ...nodes.map((node) => `the addresses of ${node}`),
+    ...[...byNode].map(([node, { length }]) =>
+      node
+        ? `${count(length, 'guest')} on ${node}, which is unreachable`
+        : `${count(length, 'guest')} that cannot be read`,
+    ),
+    ...(skipped > 0 ? [`${count(skipped, 'guest')} beyond those that were read`] : []),
+    ...nodes.map((node) => `others, since the addresses of ${node} cannot be read`),
   ];
   if (unknown.length === 0) return [];
-  return [{ label: 'Gateway of others', value: `not known for sure: ${unknown.join(' and ')} were not read` }];
+  return [{ label: 'Not checked', value: `whether it is the gateway of ${unknown.join(', or of ')}` }];
 }

@@ -38,7 +38,8 @@ export const sameAddress = defineCheck({
     const others = read.map((guest) => ({ ...guest, guest }));
     const found = await fewAtOnce(coming, async (one) => {
       const dangers = [...(await clashes(one, others, coming, context)), ...withLostOriginal(one, unreadable, context)];
-      return dangers.length > 0 ? [{ guest: one.guest, says: `${dangers.join(' ')} ${HARM}` }] : [];
+      if (dangers.length === 0) return [];
+      return [{ guest: one.guest, says: [...dangers, ...startedByReboot(one, context), HARM].join(' ') }];
     });
     return {
       risks: found.flat().map(({ guest, says }) => ({ code: 'same-address', says, vmid: guest.vmid })),
@@ -84,7 +85,7 @@ async function clashes(
     const state = coming.includes(other) ? 'is part of this plan too' : await whyItRuns(other, context);
     if (!state) return [];
     const [own, theirs] = [sentence(context.label(one.guest)), context.label(other.guest)];
-    return [`SAME ADDRESS: ${own} shares ${shared} with ${theirs}, which ${state}.`];
+    return [`SAME ADDRESS: ${own} ${shared} ${theirs}, which ${state}.`];
   });
   return (await Promise.all(sentences)).flat();
 }
@@ -111,6 +112,12 @@ function withLostOriginal(one: ComingUp, unreadable: readonly Guest[], { label }
   return [
     `${sentence(label(one.guest))} may have the SAME ADDRESS as its original, ${label(original)}, which cannot be read.`,
   ];
+}
+
+/** Nobody asked for its start, so people would not know why it is named. */
+function startedByReboot({ guest }: ComingUp, { changes, label }: CheckContext): readonly string[] {
+  const boots = changes.some((change) => change.kind === 'node-off' && change.reboot && change.node === guest.node);
+  return boots ? [`${guest.node} starts ${label(guest)} when it boots.`] : [];
 }
 
 const notCompared = (guests: number): readonly Fact[] =>

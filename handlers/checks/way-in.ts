@@ -4,7 +4,7 @@ import type { Risk } from '../../src/core/plan.ts';
 import { sentence } from '../../src/core/text/format.ts';
 import { carriesBot, isSameHost } from '../parts/carries-bot.ts';
 import { addressesOn, plainAddress } from './parts/cards.ts';
-import { INTERRUPTIONS, interruptedBy, mayInterrupt } from './parts/interrupted.ts';
+import { INTERRUPTIONS, interruptedBy, mayInterrupt, onlyMoves } from './parts/interrupted.ts';
 import { addressesOfNode } from './parts/neighbours.ts';
 
 /** People reach the cluster through the bot, the jump host and the reverse proxy. Each runs on some node or guest. */
@@ -15,7 +15,12 @@ export const wayIn = defineCheck({
   async look(changes, context) {
     const { guests, nodes } = interruptedBy(changes, context);
     const ofNodes = await Promise.all(nodes.map((node) => risksOfNode(node, context)));
-    return { risks: [...ofNodes.flat(), ...guests.flatMap((guest) => risksOfGuest(guest, context))] };
+    return {
+      risks: [
+        ...ofNodes.flat(),
+        ...guests.flatMap((guest) => risksOfGuest(guest, onlyMoves(guest.vmid, changes), context)),
+      ],
+    };
   },
 });
 
@@ -30,12 +35,12 @@ async function risksOfNode(node: string, context: CheckContext): Promise<readonl
   ];
 }
 
-function risksOfGuest(guest: Guest, context: CheckContext): readonly Risk[] {
+function risksOfGuest(guest: Guest, moves: boolean, context: CheckContext): readonly Risk[] {
   const { name, vmid } = guest;
   const cards = context.configured(vmid)?.networks ?? [];
   const label = sentence(context.label(guest));
   const machine = { label, name, addresses: cards.flatMap(addressesOn), runsBot: carriesBot(context.bot, name, cards) };
-  const proxy = `${label} is the REVERSE PROXY. Without it all web sites that it serves are down.`;
+  const proxy = `${label} is the REVERSE PROXY. ${moves ? 'While it moves,' : 'Without it'} all web sites that it serves are down.`;
   const risks = [
     ...(context.defaults.proxy?.vmid === vmid ? [{ code: 'reverse-proxy', says: proxy }] : []),
     ...ofTheBot(machine, context),

@@ -14,7 +14,7 @@ import { asked, isProtected, shownPath, split, typedPath } from '../parts/paths.
 import { seeBackups } from '../parts/privileges.ts';
 import { prodTag } from '../parts/risks.ts';
 import { outsideBindMounts } from './parts/bind-mounts.ts';
-import { whyCopyStaysOpen } from './parts/copy-beside.ts';
+import { copyMayBeLoaded, whyCopyStaysOpen } from './parts/copy-beside.ts';
 import { containerOf } from './parts/find-versions.ts';
 import { lookByHand, type Restorable, type RestoreIntent, restorable, restoredNames } from './parts/restorable.ts';
 
@@ -51,6 +51,7 @@ export const fileRestore = defineCommand({
   result: (plan, run) =>
     resultCard(`Restored: ${plan.intent.path} in ${plan.intent.guest}, from ${plan.intent.from}`, run, [
       ...resultLines(plan, run),
+      ...copyMayBeLoaded(plan),
       ...(plan.intent.replaces ? [RESTART] : []),
     ]),
 });
@@ -102,7 +103,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Rest
       inPlace,
       replaces,
       rootOnly: closed,
-      ...(closed && !inPlace ? { owner: ownerText(version) } : {}),
+      ...(closed && !inPlace ? { owner: takenFrom(version) } : {}),
     },
     guards: [
       archive
@@ -223,6 +224,10 @@ function observed(
 }
 
 const ownerText = ({ uid, gid, mode }: FileVersion): string => `uid ${uid}, gid ${gid}, mode ${mode}`;
+
+/** What a copy loses by being left to root alone. */
+const takenFrom = (version: FileVersion): string =>
+  version.uid === 0 && version.gid === 0 ? `mode ${version.mode}` : ownerText(version);
 
 function describe({ type, size }: Pick<FileVersion, 'type' | 'size'>, weight?: Restorable['weight']): string {
   if (type !== 'directory') return type === 'file' ? `file, ${fileSize(size)}` : type;

@@ -12,6 +12,7 @@ import { reachable } from '../parts/checks.ts';
 import { refusedAs } from '../parts/guests.ts';
 import { option } from '../parts/options.ts';
 import { stateText } from '../parts/requests.ts';
+import { copyMayBeLoaded } from './parts/copy-beside.ts';
 import { lookByHand, type Restored, type RestoreIntent, restoredNames } from './parts/restorable.ts';
 
 const run = option<string>({
@@ -50,7 +51,10 @@ export const fileUndo = defineCommand({
       'Nothing is deleted. If the restored one has changed since then, nothing is done.',
     ]),
   result: (plan, done) =>
-    resultCard(`The restore of ${plan.intent.path} in ${plan.intent.guest} is undone`, done, moved(done)),
+    resultCard(`The restore of ${plan.intent.path} in ${plan.intent.guest} is undone`, done, [
+      ...moved(done),
+      ...copyMayBeLoaded(plan),
+    ]),
 });
 
 async function plan({ run: wanted }: { readonly run: string }, context: PlanContext): Promise<PlanBody<UndoIntent>> {

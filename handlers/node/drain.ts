@@ -117,14 +117,22 @@ async function plan(wanted: Wanted, context: PlanContext<DrainIntent>): Promise<
   };
 }
 
-function mayShutDown(stuck: readonly Stuck[], { named, sees }: GuestsOn, isAllowed: boolean, what: string): void {
+/** One line for each reason. */
+function whyStuck(stuck: readonly Stuck[], { named, sees }: GuestsOn): readonly string[] {
+  const visible = stuck.filter(({ guest }) => sees(guest));
+  return [
+    ...[...Map.groupBy(visible, ({ why }) => why)].map(
+      ([why, same]) => `${named(same.map(({ guest }) => guest))} cannot move. ${why}`,
+    ),
+    ...(visible.length < stuck.length ? [`${HIDDEN} cannot move`] : []),
+  ];
+}
+
+function mayShutDown(stuck: readonly Stuck[], here: GuestsOn, isAllowed: boolean, what: string): void {
   const managed = stuck.find((one) => one.managed);
   if (isAllowed && !managed) return;
-  const whys = new Set(
-    stuck.map(({ guest, why }) => (sees(guest) ? `${named([guest])} cannot move. ${why}` : `${HIDDEN} cannot move`)),
-  );
   const next = managed ? 'change that first' : 'change that, or add down:yes, and it is shut down instead';
-  fail('conflict', { what, why: [...whys].join('\n'), next });
+  fail('conflict', { what, why: whyStuck(stuck, here).join('\n'), next });
 }
 
 /** What must have worked before the node counts as empty: guests that are off may stay. */
@@ -212,7 +220,8 @@ function moveText({ guest, place, why, pinned }: Move): string {
   return `to ${place.node}, ${meanwhile(guest, place)}: ${why}${pinned ? `, and takes it home when ${guest.node} returns` : ''}`;
 }
 
-function dangers(moves: readonly Move[], stuck: readonly Stuck[], { named, sees }: GuestsOn): readonly Risk[] {
+function dangers(moves: readonly Move[], stuck: readonly Stuck[], here: GuestsOn): readonly Risk[] {
+  const { named, sees } = here;
   const full = [...new Set(moves.filter(({ tight }) => tight).map(({ place }) => place.node))];
   // The checks know the dangers of a move only where it is sure where the guest goes.
   const own = moves
@@ -224,7 +233,12 @@ function dangers(moves: readonly Move[], stuck: readonly Stuck[], { named, sees 
     );
   return [
     ...(stuck.length > 0
-      ? [{ code: 'guests-down', says: `DOWN until it returns: ${named(stuck.map(({ guest }) => guest))}.` }]
+      ? [
+          {
+            code: 'guests-down',
+            says: `DOWN until it returns: ${named(stuck.map(({ guest }) => guest))}. ${whyStuck(stuck, here).join('. ')}.`,
+          },
+        ]
       : []),
     ...full.map((to) => ({
       code: `memory:${to}`,

@@ -1,7 +1,7 @@
 import type { Guest } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { type FailureText, fail } from '../../src/core/failure.ts';
-import { hasRight } from '../../src/core/pve/rights.ts';
+import { grantedTo, hasRight } from '../../src/core/pve/rights.ts';
 import { begun } from '../../src/core/slices.ts';
 import { attempt } from './guests.ts';
 
@@ -25,7 +25,7 @@ export const mayReplicate: May = async (context, { vmid, pool }, what) => {
   return mustHold(context, privilege, path, modern ? pool : undefined, {
     what,
     why: `The bot's token lacks ${privilege} on ${path} (PVE ${major})`,
-    next: `an admin runs on a node: ${grant('BasculeReplicate', `${modern ? 'VM' : 'Datastore'}.Audit,${privilege}`, path)}`,
+    next: `an admin runs on a node: ${grant('BasculeReplicate', `${modern ? 'VM' : 'Datastore'}.Audit,${privilege}`, path, context.everything.tokenId)}`,
   });
 };
 
@@ -39,7 +39,7 @@ export const mayRollBack: May = async (context, { vmid, pool }, what) => {
   return mustHold(context, privilege, path, pool, {
     what,
     why: `Rollbacks are off: the bot's token lacks ${privilege} on ${path}`,
-    next: `if they are wanted, an admin runs on a node: ${grant('BasculeRollback', `VM.Audit,${privilege}`, path)}`,
+    next: `if they are wanted, an admin runs on a node: ${grant('BasculeRollback', `VM.Audit,${privilege}`, path, context.everything.tokenId)}`,
   });
 };
 
@@ -82,5 +82,5 @@ function among(
 const kindOf = (path: string): string => `/${path.split('/')[1]}`;
 
 /** Beside the other roles: on the guest alone it would take their place there. */
-const grant = (role: string, privileges: string, path: string): string =>
-  `pveum role add ${role} --privs ${privileges}; pveum acl modify ${kindOf(path)} --roles ${role} --users USER@REALM --tokens 'USER@REALM!TOKEN'`;
+const grant = (role: string, privileges: string, path: string, tokenId: string | undefined): string =>
+  `pveum role add ${role} --privs ${privileges}; pveum acl modify ${kindOf(path)} --roles ${role} ${grantedTo(tokenId)}`;

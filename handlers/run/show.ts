@@ -32,7 +32,7 @@ export const runShow = defineCommand({
             : 'plain',
       lines: [
         ...(run.steps.length === 0 ? ['No step was started.'] : []),
-        ...left.map((line) => `Still there: ${line}`),
+        ...left.map((line) => (line.startsWith('Next: ') ? line : `Still there: ${line}`)),
       ],
       facts: requestFacts(found, zone, clock.now()),
       ...(run.steps.length > 0

@@ -42,6 +42,7 @@ export function scopedView(
   const backupsVisible = async (vmid: number) => gone.has(vmid) || (await visible(vmid));
   return {
     name: reader.name,
+    tokenId: reader.tokenId,
     version: () => reader.version(),
     membership: () => reader.membership(),
     nodes,

@@ -45,6 +45,8 @@ export type { ProbeAnswer, Trace } from './probe.ts';
 export interface ClusterReader {
   /** Our name of the cluster, as in the config. */
   readonly name: string;
+  /** The token that it reads with, without its secret: `bascule@pve!operate`. */
+  readonly tokenId?: string | undefined;
   /** Begins the questions about the whole cluster that most plans and checks come to ask, so that they take one round trip. */
   readAhead?(): void;
   version(): Promise<PveVersion>;

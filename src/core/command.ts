@@ -141,6 +141,8 @@ export interface ChangeCommand<O extends Options = Options, I extends Intent = A
   preview(plan: Plan<I>): Card;
   /** What people see when the run ended well; failures and undos are shown by the pipeline. */
   result(plan: Plan<I>, run: RunRecord): Answered;
+  /** Whether `result` says in its own words what this line of a warning says, so that the card leaves the line out. */
+  tellsItself?(plan: Plan<I>, warning: string): boolean;
   /** The command that ends what `result` says, on the same target: then `result` is asked again, with `run.over`. */
   readonly until?: string;
   /** For a result that may stop being true before that: `look` is asked for as long as the run's record is on `shelf`. */

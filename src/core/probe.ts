@@ -180,6 +180,8 @@ export interface ProbeAnswer {
   readonly state: 'done' | 'already' | 'absent' | 'running' | 'partial' | 'unknown';
   /** What was looked at and seen, one short line for people. */
   readonly evidence: string;
+  /** What a person does about what is left half done. It may name a command as `{root}ct list`. */
+  readonly next?: string;
   readonly upid?: string;
   /** Of a call that changes nothing when it is repeated: asking again makes sure, or brings it to its end. */
   readonly again?: boolean;

@@ -129,7 +129,11 @@ function doneCard(request: RequestRecord, scene: CardScene): Answered {
     title: `Done: ${planned(request.plan)}`,
     tone: 'good' as const,
   };
-  const warnings = warningLines(request, scene.steps);
+  const warnings = warningLines(
+    request,
+    scene.steps,
+    (line) => scene.command?.tellsItself?.(request.plan, line) ?? false,
+  );
   if (warnings.length === 0) return { ...card, footer: footer(request, scene) };
   return {
     ...card,
@@ -143,11 +147,15 @@ function doneCard(request: RequestRecord, scene: CardScene): Answered {
 const MOST_WARNINGS = 12;
 
 /** Of the steps that were done and stay. Where a run has several, each warning says of which it is. */
-function warningLines({ plan }: RequestRecord, steps: readonly StepRecord[]): readonly string[] {
+function warningLines(
+  { plan }: RequestRecord,
+  steps: readonly StepRecord[],
+  isTold: (line: string) => boolean = () => false,
+): readonly string[] {
   const lines = steps
     .filter(({ state }) => state === 'done')
     .flatMap((step) => {
-      const [first, ...others] = warningsOf(step);
+      const [first, ...others] = warningsOf(step).filter((line) => !isTold(line));
       const heading = plan.steps.length > 1 ? `Warning (${step.says})` : 'Warning';
       return first === undefined ? [] : [`${heading}: ${first}`, ...others];
     });

@@ -77,23 +77,23 @@ export class Run {
     // What has begun is followed to its end, also after a cancel and a restart.
     if (!this.#journal.begun(n) && (await this.#parts.store.stopAsked(this.#request.id)))
       return () => this.#startUndo(STOPPED_ON_REQUEST);
-    const lacks = planned.needs?.find((name) => !this.#journal.worked(name) && !this.#undecided.has(name));
-    if (lacks !== undefined) {
-      this.#failed.push(`${planned.says}: not tried, since ${lacks} did not work`);
+    const lacks = planned.needs?.some((name) => !this.#journal.worked(name) && !this.#undecided.has(name));
+    if (lacks) {
+      this.#failed.push(`${planned.says}: not tried, since an earlier step did not work`);
       return undefined;
     }
     const cutOff = this.#cutOff;
     if (cutOff && !this.#journal.begun(n)) return () => this.#tooLate(cutOff);
     const stranger = planned.own && !this.#journal.begun(n) ? await this.#undoing.notOurs(planned) : undefined;
-    if (stranger) return () => this.#startUndo(`${planned.name} was not done: ${stranger.why}`);
+    if (stranger) return () => this.#startUndo(`${planned.says}: not done, ${stranger.why}`);
     const successor = n > 0 && !this.#journal.begun(n) ? await this.#successor(planned, n) : undefined;
     // Nothing is undone: what was done before was for a guest that is gone, and would now be done to another one.
     if (successor) {
       const left = [...(await this.#undoing.unclear()), ...madeBefore(this.#request.plan.steps, this.#journal.rows)];
-      return () => this.#end('failed', `${planned.name} was not done: ${successor}`, left);
+      return () => this.#end('failed', `${planned.says}: not done, ${successor}`, left);
     }
     const danger = await this.#mayRunTwice(n, planned);
-    if (danger && !this.#journal.begun(n)) return () => this.#startUndo(`${planned.name} was not done: ${danger}`);
+    if (danger && !this.#journal.begun(n)) return () => this.#startUndo(`${planned.says}: not done, ${danger}`);
     if (!this.#journal.begun(n)) {
       const objection = await this.#sameGuest.againstStep(n);
       stopHere(this.#signal);
@@ -109,7 +109,7 @@ export class Run {
     if (row.state === 'done') return undefined;
     // Whoever answers in riddles, such as root of one container, must not keep a leaver in all the others.
     if (row.state === 'in-doubt') this.#doubts.push([planned, row]);
-    else if (!planned.alone) return () => this.#startUndo(`${planned.name} failed: ${row.note}`);
+    else if (!planned.alone) return () => this.#startUndo(`${planned.says} failed: ${row.note}`);
     else this.#failed.push(`${planned.says}: ${row.note}`);
     return undefined;
   }
@@ -157,7 +157,7 @@ export class Run {
 
   #failedNote(): string {
     const failed = this.#journal.rows.find((row) => row.n < UNDO_FROM && row.state === 'failed');
-    return failed ? `${failed.name} failed: ${failed.note}` : this.#request.note || STOPPED_ON_REQUEST;
+    return failed ? `${failed.says} failed: ${failed.note}` : this.#request.note || STOPPED_ON_REQUEST;
   }
 
   async #startUndo(note: string): Promise<void> {

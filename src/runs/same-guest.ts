@@ -149,7 +149,7 @@ export class SameGuest {
   /** `steps`: how many of the run's steps may have changed what the guest is known by. */
   async #stranger(found: GuestNow, guest: ChangedGuest, steps: number): Promise<string | undefined> {
     const { id, createdAt } = this.#request;
-    const other = `somebody else's guest now has this vmid: ${guest.vmid} is no longer the ${guest.name} that was approved`;
+    const other = `another guest now has this number: ${guest.vmid} is no longer the ${guest.name} that was approved`;
     if (found.type !== guest.type) return other;
     if (guest.isNew) return hasMarker(found.description, fillHoles(MARKER, { run: id })) ? undefined : other;
     const own = this.#changes

@@ -17,6 +17,7 @@ const REVERT = 9;
 interface There {
   readonly state: 'yes' | 'no' | 'unclear';
   readonly evidence: string;
+  readonly next?: string | undefined;
 }
 
 /** Why a guest or snapshot is not touched; `theirs`: it is known to be somebody else's. */
@@ -52,7 +53,7 @@ export class Undoing {
       const there = await this.#isThere(planned, row);
       if (there.state === 'no') continue;
       if (there.state === 'unclear') {
-        left.push(`${planned.name}: ${there.evidence}`, ...linesByHand(planned, this.#request.id));
+        left.push(...this.#linesOf(planned, there));
         continue;
       }
       const remains = await this.#takeBack(n, planned, planned.undo ?? []);
@@ -90,10 +91,14 @@ export class Undoing {
       // A record was written or not; what did not come true afterwards is in the note.
       if (planned.probe.kind === 'book' && planned.settle) continue;
       const there = await this.#isThere(planned, row);
-      if (there.state !== 'no')
-        left.push(`${planned.name}: ${there.evidence}`, ...linesByHand(planned, this.#request.id));
+      if (there.state !== 'no') left.push(...this.#linesOf(planned, there));
     }
     return [...left, ...this.staying()];
+  }
+
+  #linesOf(planned: PlannedStep, { evidence, next }: There): readonly string[] {
+    const byHand = linesByHand(planned, this.#request.id);
+    return [`${planned.says}: ${evidence}`, ...(next === undefined ? [] : [`Next: ${next}`]), ...byHand];
   }
 
   staying(): readonly string[] {
@@ -125,7 +130,7 @@ export class Undoing {
       return { state: 'yes', evidence: seen.evidence };
     // What is there was there before, or belongs to somebody else.
     if (seen.state === 'already') return { state: 'no', evidence: seen.evidence };
-    return { state: 'unclear', evidence: seen.evidence };
+    return { state: 'unclear', evidence: seen.evidence, next: seen.next };
   }
 
   /** A refused call may have set some of its values, and an accepted one others than those that were asked for. */

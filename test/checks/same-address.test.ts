@@ -63,8 +63,10 @@ function withCopy(runs: 200 | 210, more: Partial<NetworkCard> = {}): FakeWorld {
 }
 
 test('a connected copy of a VM meets its original, whichever is started first', async () => {
-  expect(await dangerOf('vm start', 210, withCopy(200))).toContain('the address that was restored with its disks');
-  expect(await dangerOf('vm start', 200, withCopy(210))).toContain('with VM 210 copy, which runs');
+  expect(await dangerOf('vm start', 210, withCopy(200))).toContain(
+    'has the same address inside as its original, VM 200',
+  );
+  expect(await dangerOf('vm start', 200, withCopy(210))).toContain('as its copy, VM 210 copy, which runs');
   expect(await dangerOf('vm start', 210, withCopy(200, { linkDown: true }))).toBe('');
 });
 

@@ -40,7 +40,7 @@ describe('a bridge', () => {
     const world = withBridge(having(103, ON_7), 'ovh1', 'ovh4');
     expect((await planOf('ct migrate', { vmid: '103' }, world)).title).toContain('to ovh4');
     expect(await refusalOf('ct migrate', CT, world)).toMatchObject({
-      why: 'ovh2 has no bridge vmbr7, which its eth1 needs',
+      why: "ovh2 has no bridge vmbr7, which the guest's eth1 needs",
       next: expect.stringContaining('choose target:ovh4'),
     });
   });
@@ -74,7 +74,9 @@ describe('a snippet', () => {
   test('must be on the other node', async () => {
     const world = having(103, { hookscript: volid });
     world.contents = { 'ovh1/local': listed, 'ovh4/local': listed };
-    expect((await refusalOf('ct migrate', CT, world)).why).toBe(`ovh2 lacks ${volid}, which its hookscript names`);
+    expect((await refusalOf('ct migrate', CT, world)).why).toBe(
+      `ovh2 lacks ${volid}, which the guest's hookscript names`,
+    );
     expect(says(await planOf('ct migrate', { ...CT, target: 'ovh4' }, world))).toBe('');
   });
 
@@ -149,6 +151,15 @@ describe('a recovery', () => {
 
   test('goes to its one replica although that lacks the bridge, and says so', async () => {
     expect(says(await recovered(having(103, ON_7)))).toContain('It may NOT start on ovh3. ovh3 has no bridge vmbr7');
+  });
+
+  test('says what the program of an earlier release cannot tell', async () => {
+    const world = fourNodes();
+    expect(says(await recovered(world))).not.toContain('could NOT be checked');
+    const around = { nodes: { ...nodes, tellsTies: async () => false }, outage: { fencedAt: NOW / 1000 - 600 } };
+    expect(says(await planOf('ct recover', { vmid: '103' }, world, around))).toContain(
+      'raw mounts (lxc.mount.entry) and id map could NOT be checked',
+    );
   });
 
   test('prefers a replica where it starts, and names the newer one', async () => {

@@ -100,6 +100,8 @@ describe('a move is not sent again', () => {
     const { state, card } = await ends(id);
     expect([state, sends(MOVE)]).toEqual(['failed', 1]);
     expect(card).toContain('Half a copy of its disks may be left on ovh3');
+    expect(card).toMatch(/Next: [^\n]*\/pve storage space node:ovh3/);
+    expect(card.match(/unexpected status|Half a copy|UPID/g)).toEqual(['unexpected status', 'Half a copy']);
     expect(card).not.toMatch(/nothing to clean up|vm start/);
   });
 
@@ -235,7 +237,7 @@ test('a container without a network card that was destroyed and made again is no
   delete world.guest(120)!.config['net0'];
   const id = await asks('ct stop 120');
   world.simulator.tasks.start({ node: 'ovh4', type: 'vzdestroy', id: '120' }, async () => undefined);
-  expect((await ends(await approves(id))).card).toContain("somebody else's guest now has this vmid");
+  expect((await ends(await approves(id))).card).toContain('another guest now has this number');
   expect(world.guest(120)!.running).toBe(true);
 });
 

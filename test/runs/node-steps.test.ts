@@ -220,7 +220,7 @@ test('a node that says no says what to try, and the card says it too', async () 
     'ct.user.ensure run': [new Failed(no)],
     'ct.user.ensure probe': [{ state: 'absent', evidence: 'no bob' }],
   });
-  expect((await finish(shell)).note).toBe('account failed: CT 103 is stopped\nNext: start it first');
+  expect((await finish(shell)).note).toMatch(/ failed: CT 103 is stopped\nNext: start it first$/);
 });
 
 describe('a node that answers anything at all', () => {

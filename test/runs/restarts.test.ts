@@ -189,7 +189,7 @@ test('resumed in the middle of an undo, somebody else’s guest keeps its protec
   expect(died).toBe(true);
   expect(world.writes()).not.toContain(UNPROTECT);
   expect(world.guest(100)).toMatchObject({ config: { hostname: 'theirs', protection: 1 } });
-  expect(request.left.join('\n')).toContain("somebody else's guest now has this vmid");
+  expect(request.left.join('\n')).toContain('another guest now has this number');
 });
 
 test('a request that is over by the time it would start is left alone', async () => {

@@ -203,7 +203,7 @@ describe('what is not ours is never touched', () => {
     });
     world.tasks.release();
     expect(await over()).toMatchObject({ state: 'failed' });
-    await world.oscar.reads('FAILED, partly done', 'Still there:', "somebody else's guest now has this vmid");
+    await world.oscar.reads('FAILED, partly done', 'Still there:', 'another guest now has this number');
     expect(world.guest(100)).toMatchObject({ config: { hostname: 'theirs' } });
     expect(world.writes()).toEqual([CREATE, START]);
   });

@@ -54,7 +54,7 @@ test('a file that only a replica has is sent from its node, and taken back as an
   await world.oscar.reads(
     `restore ${CONF}`,
     `from ovh3:${GONE}`,
-    'Only root can read the copy. Before it is used, give it uid 0, gid 0, mode 0644',
+    'Only root can read the copy. Before it is used, give it mode 0644',
   );
   await world.oscar.clicks('Run it', 'restore');
   const run = await over();

@@ -49,13 +49,14 @@ const restore = (path: string, more = '', from = OLD) =>
 test('a deleted key file takes a second person: by itself, in a folder, under an odd name or behind a link', async () => {
   await open();
   const gone = ['/root/.ssh/authorized_keys', '/srv/git/.ssh/authorized_keys2', '/srv/{a}/.htpasswd'];
-  for (const path of [...gone, '/opt/admins', '/opt/keys/root', '/opt/notes/today']) put(then(path));
+  const ofDatabases = ['/opt/pg_hba.conf', '/opt/redis.conf'];
+  for (const path of [...gone, ...ofDatabases, '/opt/admins', '/opt/keys/root', '/opt/notes/today']) put(then(path));
   for (const folder of ['/root/.ssh', '/srv/{a}', '/opt/keys']) mkdirSync(live(folder), { recursive: true });
   rmSync(live(gone[0]!), { force: true });
   symlinkSync('../../opt/admins', live('/etc/sudoers.d/admins'));
   put(live('/etc/ssh/sshd_config.d/keys.conf'), 'AuthorizedKeysFile /opt/keys/%u\n');
 
-  for (const path of [gone[0]!, '/srv/git', gone[2]!, '/opt/admins', '/opt/keys/root']) {
+  for (const path of [gone[0]!, '/srv/git', gone[2]!, ...ofDatabases, '/opt/admins', '/opt/keys/root']) {
     const { id, card, isGrant } = await restore(path);
     expect([path, isGrant]).toEqual([path, true]);
     expect(card).toMatch(/May give ACCESS[\s\S]*Waiting for 1 approval/);

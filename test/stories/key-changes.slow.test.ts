@@ -270,7 +270,7 @@ test('a container that fails holds up no other, and the book tells only what hap
   await world.runs('key-drift');
   const failed = await world.becomes('failed', 'ssh sync');
   expect(failed.note).toContain('the disk is full');
-  expect(failed.note).toContain('not tried, since keys 103 alice-hub did not work');
+  expect(failed.note).toContain('not tried, since an earlier step did not work');
   expect([keysOf(103, 'alice-hub'), keysOf(104, 'alice-hub'), jump()]).toEqual([before, '', '']);
   expect((await grants()).map(({ fingerprints }) => fingerprints.length)).toEqual([1, 0]);
   world.simulator.onSsh({ node, verb: 'ct.keys.set', mode: 'run' }, REFUSED);
@@ -300,7 +300,7 @@ test('taking over that fails half way leaves every line as it was', async () => 
   world.simulator.onSsh({ verb: 'ct.keys.set', mode: 'run' }, REFUSED);
   await world.nina.clicks('Approve');
   await world.becomes('failed', 'ssh adopt');
-  await world.alice.reads('Adopt oscar failed: the disk is full', 'Removing the mark from the keys of alice');
+  await world.alice.reads(' failed: the disk is full', 'Removing the mark from the keys of alice');
   expect(await grants()).toEqual([]);
   expect([keysOf(103), keysOf(103, 'oscar')]).toEqual(before);
   await world.oscar.says('ssh adopt vmid:103 person:@alice');

@@ -20,7 +20,7 @@ export async function backupMade(
   const task = await ourTask(client, wanted, ['vzdump'], trace);
   if (task?.running) return answer('running', `task ${task.upid} still runs`, task.upid);
   const guest = guestWord(wanted.type, wanted.vmid);
-  const also = task ? `; task ${task.upid} ended: ${task.exit}` : '';
+  const also = task ? `; its task ended: ${task.exit}` : '';
   const made = await marked(client, wanted, fillHoles(MARKER, trace));
   if (made !== undefined && wanted.holds) return holding(client, wanted.node, made, wanted.holds);
   if (made !== undefined) return answer('done', `${made} carries our mark`, task?.upid);

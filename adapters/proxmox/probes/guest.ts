@@ -22,7 +22,7 @@ import {
 type Asked<K extends Probe['kind']> = Extract<Probe, { readonly kind: K }>;
 
 const label = (spot: Spot) => `${guestWord(spot.type, spot.vmid)} on ${spot.node}`;
-const ended = (task: OurTask) => `task ${task.upid} ended: ${task.exit}`;
+const ended = (task: OurTask) => `its task ended: ${task.exit}`;
 
 /**
  * Done only with marker and a task that ended OK: a create killed late looks finished (PVE 8.4). The marker is
@@ -166,7 +166,7 @@ export async function guestGone(client: Asker, wanted: Asked<'guest-gone'>, trac
     );
   return answer(
     'already',
-    `somebody else's guest now has this vmid: ${label(spot)} ${config['hostname'] ?? config['name'] ?? ''}`.trim(),
+    `another guest now has this number: ${label(spot)} ${config['hostname'] ?? config['name'] ?? ''}`.trim(),
     task?.upid,
   );
 }

@@ -84,8 +84,8 @@ function judge({ target, running }: Asked, { spot, seen }: Found, task: OurTask 
   const state = statusOf(seen.status, seen.qmpstatus);
   const ha = seen.ha?.managed ? (seen.ha.state ?? 'unknown') : undefined;
   const lock = seen.lock === 'migrate' ? ', locked (migrate)' : '';
-  const failed = task && !succeeded(task.exit) ? `; task ${task.upid} ended: ${task.exit}` : '';
-  const evidence = `${guestWord(spot.type, spot.vmid)} is ${state} on ${spot.node}${lock}${ha ? `, HA state ${ha}` : ''}${failed}`;
+  const failed = task !== undefined && !succeeded(task.exit);
+  const evidence = `${guestWord(spot.type, spot.vmid)} is ${state} on ${spot.node}${lock}${ha ? `, HA state ${ha}` : ''}`;
   if (state === 'unknown') return { ...answer('unknown', evidence, task?.upid), silent: true };
   const down = running && state === 'stopped';
   const there = spot.node === target;
@@ -95,7 +95,11 @@ function judge({ target, running }: Asked, { spot, seen }: Found, task: OurTask 
     return { ...answer('absent', evidence, task?.upid), underWay: true };
   // Proxmox kills a task that takes more than 5 s to stop, and then nobody removes what it has copied (PVE 9.2).
   if (task && wasKilled(task.exit) && !there)
-    return answer('partial', `${evidence}. Half a copy of its disks may be left on ${target}`, task.upid);
+    return {
+      ...answer('partial', `${evidence}. Half a copy of its disks may be left on ${target}`, task.upid),
+      next: `before it moves again, look for that copy: {root}storage space node:${target}`,
+    };
   // A restart that failed on either side, or a node that died with its work half done.
-  return answer(there || down || lock ? 'partial' : 'absent', evidence, task?.upid);
+  if (there || down || lock) return answer('partial', evidence, task?.upid);
+  return answer('absent', failed ? `${evidence}; its task ended: ${task.exit}` : evidence, task?.upid);
 }

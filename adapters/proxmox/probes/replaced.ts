@@ -20,11 +20,10 @@ export async function guestReplaced(
   if (task?.running) return answer('running', `task ${task.upid} still runs`, task.upid);
   const name = guestWord(wanted.type, wanted.vmid);
   if (!task) return answer('absent', `no task of ours has restored ${name}`);
-  if (succeeded(task.exit))
-    return answer('done', `${name} was restored; task ${task.upid} ended: ${task.exit}`, task.upid);
+  if (succeeded(task.exit)) return answer('done', `${name} was restored; its task ended: ${task.exit}`, task.upid);
   const config = await configOf(client, wanted);
   const killed = wasKilled(task.exit) || config?.['lock'] === 'create';
-  if (killed) return answer('partial', `${name} is half restored: task ${task.upid} was killed`, task.upid);
+  if (killed) return answer('partial', `${name} is half restored: its task was killed`, task.upid);
   const deleted = 'Proxmox deleted its old disks, and then the restore failed';
   if (!config) return answer('absent', `${name} is GONE: ${deleted}`, task.upid);
   if (!fromConfig(config).volumes.some(({ storage }) => storage !== undefined))

@@ -36,7 +36,7 @@ export async function diskSize(client: Asker, wanted: Asked<'disk-size'>, trace:
   });
   const has = found?.seen.row?.size;
   if (has === undefined) return answer('unknown', `${volid} is not to be seen`, task?.upid);
-  const evidence = `${volid} has ${has === 0 ? 'no limit' : size(has)}${task ? `; task ${task.upid} ended: ${task.exit}` : ''}`;
+  const evidence = `${volid} has ${has === 0 ? 'no limit' : size(has)}${task ? `; its task ended: ${task.exit}` : ''}`;
   if (has < bytes) return answer('absent', evidence, task?.upid);
   return answer(task ? 'done' : 'already', evidence, task?.upid);
 }

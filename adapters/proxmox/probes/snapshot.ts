@@ -27,7 +27,7 @@ async function lookAt(client: Asker, spot: Spot, snapshot: string): Promise<Seen
   return { row: rows.find((row) => row.name === snapshot && row.name !== 'current'), lock: config?.['lock'] };
 }
 
-const ended = (task: OurTask) => `task ${task.upid} ended: ${task.exit}`;
+const ended = (task: OurTask) => `its task ended: ${task.exit}`;
 const taskOf = (type: Spot['type'], verb: string) => `${type === 'lxc' ? 'vz' : 'qm'}${verb}`;
 
 /**

@@ -141,7 +141,7 @@ export class Disks {
   /** Volumes of a guest number on a node, replicas too, in the order of their names. */
   on(node: string, vmid: number): Disk[] {
     return this.#world.volumes
-      .filter((volume) => volume.vmid === vmid && volume.content === 'rootdir' && (volume.node ?? node) === node)
+      .filter((volume) => volume.vmid === vmid && isDisk(volume) && (volume.node ?? node) === node)
       .map((volume) => this.#disk(volume, node))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
   }
@@ -286,6 +286,8 @@ export class Disks {
     this.#folder = undefined;
   }
 }
+
+const isDisk = ({ content }: Volume): boolean => content === 'rootdir' || content === 'images';
 
 /** Snapshots that are on a guest's disks now. One that is being made or deleted is there already, or still. */
 function known(guest: Guest): { name: string; at: number; by: 'api' | 'zfs' }[] {

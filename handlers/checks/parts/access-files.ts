@@ -25,6 +25,10 @@ const WELL_KNOWN: readonly RegExp[] = [
   // Passwords of web sites, databases and other services.
   /(?:ht(?:passwd|digest|access|groups?)[^/]*|[/._-]passwd)$/i,
   /\/(?:pg_(?:hba|ident)\.conf|userlist\.txt|users\.acl|tomcat-users\.xml|smbpasswd|passdb\.tdb|(?:chap|pap)-secrets)$/,
+  /\/(?:pool_hba\.conf|(?:redis|valkey)\.conf|mongod(?:b)?\.conf|mongo[^/]*key(?:file)?|[^/]+\.acl|aclfile)$/,
+  /\/mysql\/(?:mysql\.ibd|(?:user|db|global_priv)\.(?:MA[DI]|MY[DI]))$/,
+  /^\/etc\/(?:exports|exports\.d|samba\/smb\.conf|dovecot\/users|clickhouse-server\/users\.(?:xml|d))(?:\/|$)/,
+  /^\/etc\/(?:mosquitto\/(?:acl|pwfile)|elasticsearch\/users(?:_roles)?|freeradius\/.*\/(?:users|authorize|clients\.conf))$/,
 ];
 
 export const isAccessFile = (path: string): boolean => WELL_KNOWN.some((pattern) => pattern.test(path));

@@ -71,7 +71,20 @@ export async function recoveredThere(change: ChangeOf<'recover'>, context: Check
       against.filter((one) => !tied.includes(one)),
       target,
     ),
+    await untoldBy(target, guest.type, context),
   ]);
+}
+
+const UNTOLD = {
+  lxc: 'raw mounts (lxc.mount.entry) and id map',
+  qemu: 'cloud-init snippets and shared folders',
+} as const;
+
+async function untoldBy(node: string, type: keyof typeof UNTOLD, { nodes }: CheckContext): Promise<Verdict> {
+  const tells = await attempt(() => nodes.tellsTies(node));
+  if ('failed' in tells || tells.value) return FINE;
+  const says = `Its ${UNTOLD[type]} could NOT be checked, since the program on ${node} is of an earlier release. If it has any, it may not start there.`;
+  return doubt('ties-unread', says);
 }
 
 export async function madeThere(change: ChangeOf<'create' | 'replace'>, context: CheckContext): Promise<Verdict> {

@@ -3,7 +3,7 @@ import { originalOf } from '../../parts/restore/copy-mark.ts';
 import { addressesOn, connected, onOneNetwork } from './cards.ts';
 import type { ComingUp } from './coming-up.ts';
 
-/** What two guests have in common on one network, in words: `the address 10.1.0.102`. */
+/** What two guests have in common on one network, as the words between their names: `shares the address 10.1.0.102 with`. */
 export function clashOf(one: ComingUp, other: ComingUp): string | undefined {
   const pairs = connected(one).flatMap((card) =>
     connected(other)
@@ -12,11 +12,17 @@ export function clashOf(one: ComingUp, other: ComingUp): string | undefined {
   );
   for (const [card, theirs] of pairs) {
     const address = addressesOn(card).find((own) => addressesOn(theirs).includes(own));
-    if (address) return `the address ${address}`;
-    if (card.mac !== undefined && card.mac === theirs.mac) return `the MAC address ${card.mac}`;
+    if (address) return `shares the address ${address} with`;
+    if (card.mac !== undefined && card.mac === theirs.mac) return `shares the MAC address ${card.mac} with`;
   }
   const isInside = pairs.some(([card, theirs]) => keepsAddressInside(one.guest, card, theirs));
-  return isInside && areCopies(one, other) ? 'the address that was restored with its disks' : undefined;
+  return isInside && areCopies(one, other) ? `has the same address inside as ${kinOf(one, other)},` : undefined;
+}
+
+/** What the other is to the one. */
+function kinOf(one: ComingUp, other: ComingUp): string {
+  if (originalOf(one.description)?.vmid === other.guest.vmid) return 'its original';
+  return originalOf(other.description)?.vmid === one.guest.vmid ? 'its copy' : 'another copy of its original';
 }
 
 /** Proxmox knows the address of a VM only where cloud-init sets it. Two such that differ were set apart on purpose. */

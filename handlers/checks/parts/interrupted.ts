@@ -40,3 +40,7 @@ export function interruptedBy(changes: readonly Change[], context: CheckContext)
     ),
   };
 }
+
+/** Such a guest is back as soon as it has arrived. */
+export const onlyMoves = (vmid: number, interruptions: readonly Change[]): boolean =>
+  interruptions.every((change) => !isGuestChange(change) || change.vmid !== vmid || change.kind === 'move');

@@ -1,4 +1,5 @@
 import type { FileVersion, NodeReader } from '../../../src/core/nodes.ts';
+import type { Plan } from '../../../src/core/plan.ts';
 
 /** Why a version that is left beside another keeps its owner and mode. It is undefined where only root can read it. */
 export async function whyCopyStaysOpen(
@@ -11,3 +12,7 @@ export async function whyCopyStaysOpen(
   if (await nodes.closesCopies(node)) return undefined;
   return `the program on ${node} is of an earlier release (bascule setup node updates it)`;
 }
+
+/** The result says it again, since only then is there a copy to move away. */
+export const copyMayBeLoaded = ({ risks }: Pick<Plan, 'risks'>): readonly string[] =>
+  risks.filter(({ code }) => code === 'copy-loaded').map(({ says }) => says);

@@ -5,6 +5,7 @@ import type { FilePath, FileVersions } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { attempt } from '../../parts/guests.ts';
 import { type OnVolume, onVolume, shownPath, typedPath } from '../../parts/paths.ts';
+import { withNode } from '../../parts/reasons.ts';
 import { madeBy } from '../../parts/snapshots.ts';
 import { type InBackups, inBackups } from './backups.ts';
 import { inOrder, onlyThere, type Replica, type Version, versionOf } from './group-versions.ts';
@@ -84,7 +85,7 @@ async function ownVersions(guest: Guest, path: FilePath, context: Reader): Promi
       return { told: await nodes.versions(guest.node, guest.vmid, path), unread: [], missing: [] };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return { unread: [], missing: [`${guest.node}: ${error.failure.why}`], failure: error.failure };
+    return { unread: [], missing: [withNode({ node: guest.node, why: error.failure.why })], failure: error.failure };
   }
   const list = await attempt(() => reader.snapshots(guest));
   if ('failed' in list) return { unread: [], missing: [noAccess(guest.node), `snapshots: ${list.failed}`] };

@@ -87,6 +87,7 @@ async function plan(
   const reboots = verb === 'reboot';
   const booting = reboots ? await startingBySelf(here, context) : [];
   const woken = booting.filter(({ status }) => status === 'stopped');
+  const staysOff = stopped.filter(({ vmid }) => !woken.some((guest) => guest.vmid === vmid));
   const emptied = (await context.kept.entry(DRAINS, `${reader.name}/${name}`)) !== undefined;
   return {
     refusal: what,
@@ -102,7 +103,7 @@ async function plan(
     ],
     observations: [
       ...(uptime === undefined ? [] : [{ label: 'Up', value: `for ${span(uptime)}` }]),
-      ...(stopped.length > 0 ? [{ label: 'Already off', value: named(stopped) }] : []),
+      ...(staysOff.length > 0 ? [{ label: 'Already off', value: named(staysOff) }] : []),
       ...(woken.length > 0 ? [{ label: 'Off now, but started at boot', value: named(woken) }] : []),
       ...copiesStop(here),
     ],

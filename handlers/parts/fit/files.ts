@@ -55,7 +55,7 @@ function byFile(file: File, node: string, equipment: Equipment): Verdict {
   if (!lacksStorage && !(listed && wouldBeListed(file, equipment)))
     return doubt(kind, `Without ${volid} on ${node} it does not start, and the bot cannot see whether it is there.`);
   const next = kind === 'medium' ? `set ${key} to "no media" in Proxmox` : `copy that file to ${node} first`;
-  return obstacle(`${kind}:${volid}`, `${node} lacks ${volid}, which its ${key} names`, next);
+  return obstacle(`${kind}:${volid}`, `${node} lacks ${volid}, which the guest's ${key} names`, next);
 }
 
 /** Proxmox lists snippets only for those who may manage the storage (pve-storage 9, source). */

@@ -25,7 +25,11 @@ export function byDevices({ type, setup, from, mappedOn }: Arrival, node: string
     if (isMapped === undefined)
       return doubt('devices', `It uses the mapped device ${mapping}. If ${node} lacks it, it does not start there.`);
     const next = `map ${mapping} on ${node} in Proxmox: Datacenter → Resource Mappings`;
-    return obstacle(`device:${key}`, `${node} lacks the mapped device ${mapping}, which its ${key} needs`, next);
+    return obstacle(
+      `device:${key}`,
+      `${node} lacks the mapped device ${mapping}, which the guest's ${key} needs`,
+      next,
+    );
   });
 }
 

@@ -8,7 +8,7 @@ import { type Arrival, arrival } from './arrival.ts';
 import { canRunOn } from './can-run.ts';
 import { type Equipment, readEquipment } from './equipment.ts';
 import { withFiles } from './files.ts';
-import { byRightToUse } from './network.ts';
+import { byRightToUse, type NetworkRights } from './network.ts';
 import { FINE, obstacle, together, type Verdict } from './verdict.ts';
 
 /** "Can it run there?" for a guest that is made or restored. */
@@ -43,7 +43,11 @@ export async function canBeMadeOn(
     attempt(() => reader.vnetZones()),
   ]);
   const asked = equipment.nodes.filter(({ name, online }) => online && nodes.includes(name));
-  const known = { ...equipment, zones: 'value' in zones ? zones.value : new Map<string, string>() };
+  const known = {
+    ...equipment,
+    tokenId: reader.tokenId,
+    zones: 'value' in zones ? zones.value : new Map<string, string>(),
+  };
   return new Map(asked.map((node) => [node.name, verdictOn(node, guest, making, known)]));
 }
 
@@ -51,7 +55,7 @@ function verdictOn(
   node: Node,
   guest: Arrival,
   { archived }: Making,
-  known: Equipment & { readonly zones: ReadonlyMap<string, string> },
+  known: Equipment & Pick<NetworkRights, 'tokenId' | 'zones'>,
 ): Verdict {
   const { networks, volumes } = guest.setup;
   const runs = canRunOn(guest, node, known);

@@ -1,6 +1,6 @@
 import type { NetworkCard } from '../../../src/core/cluster.ts';
 import { perObject } from '../../../src/core/per-object.ts';
-import { hasRight, type Rights } from '../../../src/core/pve/rights.ts';
+import { grantedTo, hasRight, type Rights } from '../../../src/core/pve/rights.ts';
 import type { Arrival } from './arrival.ts';
 import type { Equipment } from './equipment.ts';
 import { doubt, FINE, obstacle, type Verdict } from './verdict.ts';
@@ -15,7 +15,7 @@ export function byBridges({ setup, from }: Arrival, node: string, equipment: Equ
     if (bridge === undefined || there?.includes(bridge)) return FINE;
     if (there && wouldBeListed(bridge, from, equipment)) {
       const next = `add ${bridge} on ${node} in Proxmox, under Network or SDN`;
-      return obstacle(`bridge:${bridge}`, `${node} has no bridge ${bridge}, which its ${name} needs`, next);
+      return obstacle(`bridge:${bridge}`, `${node} has no bridge ${bridge}, which the guest's ${name} needs`, next);
     }
     const reason = there ? 'the bot cannot see it on any node' : `${node} does not tell`;
     return doubt('bridge-unknown', `Without the bridge ${bridge} on ${node} it does not start, and ${reason}.`);
@@ -38,6 +38,7 @@ function wouldBeListed(bridge: string, from: string | undefined, { bridges, righ
 /** What is known of our token's rights on networks. */
 export interface NetworkRights {
   readonly rights: Rights;
+  readonly tokenId?: string | undefined;
   /** The zone of each vnet. */
   readonly zones: ReadonlyMap<string, string>;
   /** Bridges and vnets that Proxmox lists for our token. */
@@ -61,7 +62,7 @@ export function byRightToUse(cards: readonly NetworkCard[], known: NetworkRights
     return obstacle(
       `right:${bridge}`,
       `The bot's token may not connect guests to ${bridge}: it lacks SDN.Use on ${lacking}`,
-      `an admin runs on a node: pveum acl modify ${whole} --roles PVESDNUser --users USER@REALM --tokens 'USER@REALM!TOKEN'`,
+      `an admin runs on a node: pveum acl modify ${whole} --roles PVESDNUser ${grantedTo(known.tokenId)}`,
     );
   });
 }

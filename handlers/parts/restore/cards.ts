@@ -28,9 +28,7 @@ export function besidePreview(plan: CopyPlan): Card {
       gone
         ? `This cluster has no ${guest} now. Its backup becomes a new ${isVm(plan) ? 'VM' : 'container'}.`
         : `The copy is made from its backup. ${guest} itself is not touched.`,
-      start
-        ? `The copy is started, ${network ? 'connected to the' : 'without'} network.`
-        : `The copy is not started${network ? ', but connected to the' : ' and has no'} network.`,
+      startLine(start, network),
       ...lacks(plan),
       ...tiedLines(plan),
     ]),
@@ -41,6 +39,12 @@ export function besidePreview(plan: CopyPlan): Card {
       addressLine(plan),
     ],
   };
+}
+
+/** That it is connected stands among the dangers. */
+function startLine(start: boolean, network: boolean | undefined): string {
+  if (network) return `The copy is ${start ? 'started' : 'not started'}.`;
+  return start ? 'The copy is started, without network.' : 'The copy is not started and has no network.';
 }
 
 /** What the backup does not hold, and what the run takes away. */
@@ -68,7 +72,7 @@ function addressLine(plan: CopyPlan): string {
   const { address, gone, network } = plan.intent;
   const before = `before you ${network ? 'start' : 'connect'} it`;
   if (isVm(plan) && gone) return `Inside, it has its old address: check that nothing else uses that ${before}`;
-  if (isVm(plan)) return `Inside, it still has the address of the original: change that ${before}`;
+  if (isVm(plan)) return `Inside, it may still have the address of the original: change that ${before}`;
   if (address) return `Its address is ${address}, with a new MAC`;
   return 'It has a new MAC and no fixed address from Proxmox. One that is set inside it is still the old one';
 }
@@ -112,5 +116,5 @@ function nextStep(plan: CopyPlan): string {
   if (!isVm(plan)) return start ? `look into it, on ${node}: pct enter ${vmid}` : `{root}ct start vmid:${vmid}`;
   if (start) return `look into it, on ${node}: Console of ${vmid} in Proxmox`;
   if (!network || gone) return `{root}vm start vmid:${vmid}`;
-  return `start it only while ${guest} is off, since inside both have one address. Or tick Disconnect in Proxmox first.`;
+  return `start it only while ${guest} is off, since inside both may have one address. Or tick Disconnect in Proxmox first.`;
 }

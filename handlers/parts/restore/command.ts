@@ -31,6 +31,9 @@ const KINDS = {
   qemu: { noun: 'vm', label: 'VM', vmid: options.vm, example: '200' },
 } as const;
 
+/** Proxmox warns of the raw lines that it leaves out, and lists them. */
+const SKIPPED_LINES = /^(?:skipping custom lxc options|lxc\.)/;
+
 export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeCommand['aliases']>) {
   const { noun, label, vmid, example } = KINDS[type];
   return defineCommand({
@@ -64,5 +67,6 @@ export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeComma
       isCopy(intent) ? besidePreview({ ...plan, intent }) : replacePreview({ ...plan, intent }),
     result: ({ intent, ...plan }, run) =>
       isCopy(intent) ? besideResult({ ...plan, intent }, run) : replaceResult({ ...plan, intent }, run),
+    tellsItself: ({ intent }, warning) => intent.rawLines !== undefined && SKIPPED_LINES.test(warning),
   });
 }

@@ -47,7 +47,7 @@ export function mustBeFree(name: string, { seen, label }: WebProxy, guests: read
     fail('conflict', {
       what,
       why: 'It is published already, for a guest that is gone or that you may not see',
-      next: `choose another domain; or, if that guest is gone: {root}proxy remove domain:${name}`,
+      next: `choose another domain, or if that guest is gone: {root}proxy remove domain:${name}`,
     });
   if (ours)
     fail('conflict', {

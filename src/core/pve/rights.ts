@@ -7,3 +7,7 @@ export function hasRight(rights: Rights, path: string, privilege: string): boole
   if (granted || path === '/') return granted?.has(privilege) ?? false;
   return hasRight(rights, path.slice(0, path.lastIndexOf('/')) || '/', privilege);
 }
+
+/** The end of a `pveum acl modify` line. A token has only the rights that its user has too, so both are named. */
+export const grantedTo = (tokenId = 'USER@REALM!TOKEN'): string =>
+  `--users ${tokenId.split('!', 1)[0]} --tokens '${tokenId}'`;

@@ -138,7 +138,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
     expect(await probe(gone(mac!.toLowerCase()))).toMatchObject({ state: 'absent' });
     const other = await probe(gone('BC:24:11:00:00:01'));
     expect(other).toMatchObject({ state: 'already' });
-    expect(other.evidence).toBe("somebody else's guest now has this vmid: CT 120 on ovh4 staging");
+    expect(other.evidence).toBe('another guest now has this number: CT 120 on ovh4 staging');
   });
 
   test('a guest that was there before is started by us or was already so', async () => {

@@ -91,7 +91,7 @@ describe('backup test', () => {
       };
     });
     const { left, note } = await world.becomes('failed', 'backup test');
-    expect(note).toContain("somebody else's guest now has this vmid: CT 100 on ovh3 payroll");
+    expect(note).toContain('another guest now has this number: CT 100 on ovh3 payroll');
     expect(left.join()).toContain('Destroying CT 100');
     expect(left.join()).not.toContain('pct destroy');
     expect(world.guest(100)).toMatchObject({ running: true, config: { hostname: 'payroll' } });

@@ -129,7 +129,7 @@ describe('destroying a replicated container', () => {
     const net0 = 'name=eth0,bridge=vmbr0,hwaddr=BC:24:11:99:99:99,type=veth';
     Object.assign(world.guest(115)!.config, { hostname: 'payroll', net0 });
     const { note } = await withRounds(world.simulator, world.becomes('failed', 'ct destroy'));
-    expect(note).toMatch(/destroy was not done: somebody else's guest now has this vmid: CT 115 on \w+ payroll/);
+    expect(note).toMatch(/not done, another guest now has this number: CT 115 on \w+ payroll/);
     expect(world.guest(115)).toMatchObject({ config: { hostname: 'payroll' } });
     expect(world.writes().filter((call) => /DELETE .*lxc|POST .*replication/.test(call))).toEqual([]);
   });

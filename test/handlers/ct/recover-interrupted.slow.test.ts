@@ -52,7 +52,7 @@ test('its node, only cut off, is there again while the bot waits for a lost answ
   };
   await asked();
   await world.becomes('failed', 'ct recover');
-  await world.oscar.reads('start was not done: ovh2 STILL RUNS');
+  await world.oscar.reads('not done, ovh2 STILL RUNS');
   expect(starts()).toEqual([]);
   expect(world.guest(104)!.node).toBe('ovh2');
 });
@@ -60,7 +60,7 @@ test('its node, only cut off, is there again while the bot waits for a lost answ
 test('its node is back before a restarted bot goes on: the guest is given back, with its newest data', async () => {
   await diesBeforeTheStart(() => world.simulator.plug('ovh2'));
   await world.becomes('failed', 'ct recover');
-  await world.oscar.reads('start was not done: ovh2 is back', 'Replication 104-0 stays disabled');
+  await world.oscar.reads('not done, ovh2 is back', 'Replication 104-0 stays disabled');
   expect(starts()).toEqual([]);
   expect(world.guest(104)!.node).toBe('ovh2');
 });
@@ -71,14 +71,14 @@ test('its node answers before a restarted bot goes on: nothing is started', asyn
     await world.simulator.plug('ovh2');
   });
   await world.becomes('failed', 'ct recover');
-  await world.oscar.reads('start was not done: ovh2 STILL RUNS');
+  await world.oscar.reads('not done, ovh2 STILL RUNS');
   expect(starts()).toEqual([]);
 });
 
 test('nobody knows what its node did while the bot was away: it is not started', async () => {
   await diesBeforeTheStart(() => world.clock.passes(10 * 60_000));
   await world.becomes('failed', 'ct recover');
-  await world.oscar.reads('start was not done: the bot was away for 10 min', 'ovh2 may have been on meanwhile');
+  await world.oscar.reads('not done, the bot was away for 10 min', 'ovh2 may have been on meanwhile');
   expect(starts()).toEqual([]);
 });
 

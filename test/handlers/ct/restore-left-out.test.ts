@@ -139,7 +139,7 @@ describe('a VM', () => {
 
   test('whose copy is connected is said to be so, and nobody is told to just start it', async () => {
     const { asked, done } = await cardsOf('vm restore', { vmid: '200', network: 'yes' }, worldWith(''));
-    expect(asked).toContain('not started, but connected to the network');
+    expect(asked.match(/connected/gi)).toHaveLength(1);
     expect(asked).not.toContain('before you connect it');
     expect(done).toContain('It is CONNECTED to the network.\nNext: start it only while VM 200 win is off');
   });

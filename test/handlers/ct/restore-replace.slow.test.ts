@@ -70,6 +70,7 @@ describe('restore in place', () => {
     await world.oscar.clicks('Approve', 'replace CT 110');
     const card = await world.alice.reads('Restored: 110 metabase');
     expect(card).toContain(`pvesm extractconfig ${backups(110)[0]!.volid} | grep`);
+    expect(card.match(/lxc\.cgroup2|skipping/g)).toEqual(['lxc.cgroup2']);
     expect(world.guest(110)!.config.lxc).toBeUndefined();
     expect(world.simulator.tasks.of('ovh3').find(({ type }) => type === 'vzrestore')?.exitstatus).toBe('WARNINGS: 1');
     expect(world.alice.sees().join()).not.toContain('hunter2');

@@ -210,7 +210,7 @@ describe('file versions', () => {
       'pbs:2026-11-14T01:00:01Z',
       'ovh3:gone',
     ]);
-    expect(text(card)).toContain('Not checked: ovh1: ovh1 cannot be reached');
+    expect(text(card)).toContain('Not checked: ovh1 cannot be reached');
     expect(text(card)).not.toContain('There is no current version.');
     expect((await show({ from: 'ovh3:gone' }, { nodes }, world)).code?.at(-1)).toBe('timeout 30;');
     const two = {

@@ -48,7 +48,9 @@ describe('a node that is a gateway', () => {
     const world = fourNodes();
     world.broken.nodeAddresses = 'no answer';
     const { observations } = await planOf('node shutdown', { node: 'ovh4' }, world);
-    expect(observations.at(-1)?.value).toBe('not known for sure: the addresses of ovh4 were not read');
+    expect(observations.at(-1)?.value).toBe(
+      'whether it is the gateway of others, since the addresses of ovh4 cannot be read',
+    );
   });
 });
 

@@ -16,7 +16,7 @@ describe('emptying a node that does not come to its end', () => {
     await world.nina.clicks('Approve', 'empty node ovh2');
     const card = await world.oscar.reads('FAILED in part: empty node ovh2');
     expect(card).toContain('no space left');
-    expect(card).toContain('not tried, since move-104 did not work');
+    expect(card).toContain('not tried, since an earlier step did not work');
     expect([world.guest(103)!.node, nodeStatus()]).toEqual(['ovh2', 'online']);
   });
 
