@@ -98,6 +98,7 @@ type PowerIntent = {
   readonly node: string;
   /** How long it may take to shut down. */
   readonly seconds: number | null;
+  /** Of a start that HA carries out. For the other verbs that is a danger, which may go away without a new approval. */
   readonly managed?: true;
 };
 
@@ -157,7 +158,7 @@ async function planPower(
     intent: {
       node: guest.node,
       seconds: verb === 'shutdown' || verb === 'reboot' ? seconds : null,
-      ...(service ? { managed: true } : {}),
+      ...(service && verb === 'start' ? { managed: true } : {}),
     },
     guards: [{ code: `guest:${row.needs}`, says: `it is ${row.needs}` }],
     observations: [
