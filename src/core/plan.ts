@@ -58,7 +58,7 @@ export interface Plan<I extends Intent = AnyIntent> {
    * are part of the plan.
    */
   readonly also?: readonly OtherAction[];
-  /** The command that does the same for only some of its guests, up to their numbers: `backup cover vmid:`. Not hashed. */
+  /** The command that does the same for only some of its guests, up to their numbers. Not hashed. */
   readonly forSome?: string;
   /** Every guest that it changes. Hashed. Plans that an earlier version has stored have no such list. */
   readonly guests?: readonly ChangedGuest[];

@@ -41,6 +41,6 @@ export function refusedPart({ plan, action, refused, isRaised, label }: Refusal)
       ...dangers.slice(0, MOST_DANGERS),
       ...(dangers.length > MOST_DANGERS ? [`… and ${dangers.length - MOST_DANGERS} more.`] : []),
     ],
-    ...(forSome !== undefined && rest.length > 0 ? { instead: `{root}${forSome}${rest.join(',')}` } : {}),
+    ...(forSome !== undefined && rest.length > 0 ? { instead: `${forSome}${rest.join(',')}` } : {}),
   };
 }

@@ -64,7 +64,7 @@ export async function coverPlan(wanted: WantedCover, context: PlanContext<JobCho
       ...otherJobs(jobs, job),
     ],
     risks: risksOf(job, joining),
-    ...(others.length > 0 ? { forSome: `backup cover job:${job.id} vmid:` } : {}),
+    ...(others.length > 0 ? { forSome: `{root}backup cover job:${job.id} vmid:` } : {}),
     steps: [step],
     reserves: [],
     locks: [`backup-job/${reader.name}/${job.id}`],
