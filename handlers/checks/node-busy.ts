@@ -27,12 +27,17 @@ async function assertIdle(node: string, context: CheckContext): Promise<void> {
   ]);
   const moving = all.filter((guest) => guest.node !== node && isOnItsWay(guest, services));
   if (moving[0])
-    fail('conflict', { what, why: `Proxmox is moving ${named(moving)}, perhaps to this node`, next: ends(moving[0]) });
+    fail('conflict', {
+      what,
+      why: `Proxmox is moving ${named(moving)}, perhaps to this node`,
+      next: ends(moving[0], context),
+    });
   const silent = here.filter(({ status }) => status === 'unknown');
   if (silent.length > 0)
     fail('unavailable', { what, why: `Nobody knows whether ${named(silent)} runs`, next: 'try again in a minute' });
   const busy = stillThere(here, services).filter(({ because }) => because !== 'runs');
-  if (busy[0]) fail('conflict', { what, why: whyStillThere(node, busy, named).join('\n'), next: ends(busy[0].guest) });
+  if (busy[0])
+    fail('conflict', { what, why: whyStillThere(node, busy, named).join('\n'), next: ends(busy[0].guest, context) });
   // A reboot starts its own guests again, and whoever comes next waits for its lock.
   const others = plans.map(changesOf).filter((changes) => !changes.some(({ kind }) => kind === 'node-off'));
   if (others.flat().some((change) => bringsGuest(change, node)))
@@ -48,7 +53,8 @@ function bringsGuest(change: Change, node: string): boolean {
   return (change.kind === 'create' || change.kind === 'replace' || change.kind === 'start') && change.node === node;
 }
 
-function ends({ lock, node, type }: Guest): string {
+function ends({ lock, node, type, vmid }: Guest, { sees }: CheckContext): string {
   if (lock === undefined) return 'try again when HA is done: {root}ha list';
-  return `try again when that has ended; if no task does it any more, on ${node}: ${type === 'lxc' ? 'pct' : 'qm'} unlock`;
+  if (!sees(vmid)) return 'try again when that has ended';
+  return `try again when that has ended; if no task does it any more, on ${node}: ${type === 'lxc' ? 'pct' : 'qm'} unlock ${vmid}`;
 }
