@@ -10,7 +10,11 @@ const locked = (vmid: number, status: 'running' | 'stopped', lock: string) => {
 
 test('a hibernated VM can be started, which wakes it up', async () => {
   expect((await planOf('vm start', { vmid: '200' }, locked(200, 'stopped', 'suspended'))).steps).toHaveLength(1);
-  const { next } = await refusalOf('backup run', { vmid: '200', storage: 'backups' }, locked(200, 'stopped', 'suspended'));
+  const { next } = await refusalOf(
+    'backup run',
+    { vmid: '200', storage: 'backups' },
+    locked(200, 'stopped', 'suspended'),
+  );
   expect(next).toContain('start it first: {root}vm start vmid:200');
 });
 

@@ -65,7 +65,7 @@ const table: readonly Row[] = [
   ['an inactive storage', 'ct create', create, storage('ovh1', { active: false }), 'unavailable', /not active on ovh1/],
   ['a storage without containers', 'ct create', { ...create, storage: 'local' }, nothing, 'bad-input', /takes no containers/],
   ['a missing template', 'ct create', { ...create, template: 'alpine' }, nothing, 'not-found', /no template that begins with alpine/],
-  ['a missing bridge', 'ct create', create, (world) => (world.bridges['ovh1'] = ['vmbr7']), 'not-found', /no bridge vmbr0 \(it has vmbr7\)/],
+  ['a missing bridge', 'ct create', create, (world) => { world.bridges['ovh1'] = ['vmbr7']; world.permissions['/']!.push('SDN.Use'); }, 'not-found', /ovh1 has no bridge vmbr0/],
   ['a replica on the same node', 'ct create', { ...create, replicate: 'ovh1' }, nothing, 'bad-input', /on ovh1 itself/],
   ['a replica on a dead node', 'ct create', create, down('ovh3'), 'unavailable', /ovh3 is offline/],
   ['a replica where the storage is no ZFS', 'ct create', create, storage('ovh3', { type: 'lvmthin' }), 'conflict', /Storage local-zfs of ovh3 is lvmthin; only ZFS/],

@@ -20,7 +20,7 @@ const plan = (person: string): Plan => ({
   cluster: 'off',
   target: { kind: 'person', id: person, name: person },
   title: `Link ${person} to GitHub`,
-  intent: {},
+  intent: { user: person, keys: [] },
   guards: [],
   observations: [],
   risks: [],

@@ -24,7 +24,7 @@ function told(posted: Posted | undefined, step: Partial<StoredStep>, log: readon
     ours: true,
     ...step,
   };
-  return new RequestMessages(parts).stepEnded({ id: 'r1' } as RequestRecord, whole, log).then(() => shown);
+  return new RequestMessages(parts).stepEnded({ id: 'r1', plan: {} } as RequestRecord, whole, log).then(() => shown);
 }
 const posted: Posted = { platform: 'slack', channel: 'C1', message: '1.1' };
 

@@ -338,7 +338,10 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       .filter((guest) => sees(guest.vmid) && !guest.template)
       .map(detailed)
       .sort((a, b) => a.vmid - b.vmid);
-  const known = (vmid: number) => guests().find((guest) => guest.vmid === vmid);
+  const known = (vmid: number) => {
+    const found = world.guests.find((guest) => guest.vmid === vmid && sees(vmid) && !guest.template);
+    return found && detailed(found);
+  };
   const nodeUp = (name: string) => {
     if (world.nodes.find((candidate) => candidate.name === name)?.online) return;
     fail('unavailable', {

@@ -145,7 +145,9 @@ async function clusterFindings(name: string, entry: ClusterConfig, config: Confi
   const readonly = config.readonly || entry.readonly;
   const vnets = readonly || held.size === 0 ? [] : await vnetFindings(`${name}: token`, entry.token, reader);
   // With a vnet that it may not use, it is not true that the token has the rights for all commands.
-  const ofCommands = rights(name, entry, held, version.major, readonly).filter(({ state }) => state !== 'ok' || vnets.length === 0);
+  const ofCommands = rights(name, entry, held, version.major, readonly).filter(
+    ({ state }) => state !== 'ok' || vnets.length === 0,
+  );
   return [
     members.quorate
       ? fine(`${name}: quorum`, `${members.present} of ${members.expected} votes, ${members.needed} needed`)

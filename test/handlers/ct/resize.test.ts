@@ -129,7 +129,9 @@ describe('ct resize', () => {
     const { why } = await refusalOf('ct resize', { vmid: '103', disk: '+1G', volume: 'mp0' }, world);
     expect(why).toBe('Its mp0 is a bind mount (/tank/photos on ovh1), and Proxmox does not manage its size');
     world.guests[0] = { ...world.guests[0], volumes: [{ ...data, volid: 'local-zfs:subvol-999-disk-0', owner: 999 }] };
-    expect((await refusalOf('ct resize', { vmid: '103', disk: '+1G' }, world)).why).toContain('another number in its name');
+    expect((await refusalOf('ct resize', { vmid: '103', disk: '+1G' }, world)).why).toContain(
+      'another number in its name',
+    );
   });
 
   test('refuses what would harm it, what does not fit, and what changes nothing', async () => {
