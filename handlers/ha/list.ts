@@ -2,18 +2,10 @@ import type { Fact } from '../../src/core/card.ts';
 import type { GuestDetail, HaHome, HaManager, HaService } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { atNextStart } from '../../src/core/guests.ts';
-import { allInSlices } from '../../src/core/slices.ts';
+import { allInSlices, inSlices } from '../../src/core/slices.ts';
 import { count } from '../../src/core/text/format.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
-import {
-  type Failover,
-  failover,
-  type Holdings,
-  type Home,
-  homeText,
-  readHoldings,
-  WITH_OLD_DATA,
-} from '../parts/failover.ts';
+import { type Failover, failover, type Holdings, homeText, readHoldings, WITH_OLD_DATA } from '../parts/failover.ts';
 import { withFiles } from '../parts/fit/files.ts';
 import { attempt } from '../parts/guests.ts';
 import { haSid } from '../parts/risks.ts';
@@ -115,21 +107,23 @@ async function rowsOf(
     allInSlices(managed, async (guest) => [guest, await attempt(() => reader.guestDetail(guest))] as const),
   ]);
   const details = new Map(read);
-  const outlookOf = async (guest: GuestDetail, home: Home) =>
-    outlook(guest, failover(guest, home, await withFiles(holdings, [atNextStart(guest)], reader)), root);
-  const rows = await allInSlices(services, async (service): Promise<Row> => {
+  const readable = read.flatMap(([, detail]) => ('value' in detail ? [atNextStart(detail.value)] : []));
+  const equipped = await withFiles(holdings, readable, reader);
+  const rowOf = (service: HaService): Row => {
     const guest = guests.get(service.sid)?.[0];
     if (!guest) return { rank: 0, cells: [service.sid, 'its guest is gone', '', service.node, ''] };
     const home = homes.find(({ sid }) => sid === service.sid) ?? { nodes: [], strict: false };
     const detail = details.get(guest)!;
-    const seen = 'value' in detail ? await outlookOf(detail.value, home) : UNKNOWN;
+    const seen = 'value' in detail ? outlook(detail.value, failover(detail.value, home, equipped), root) : UNKNOWN;
     const state = stateOf(service, holdings);
     return {
       rank: Math.min(state.rank, seen.rank),
       cells: [`${guest.vmid} ${guest.name}`, seen.says, state.says, service.node, homeText(home)],
       ...((state.next ?? seen.next) ? { next: state.next ?? seen.next! } : {}),
     };
-  });
+  };
+  // Each guest is held against every node, which takes a millisecond among hundreds of them.
+  const rows = await inSlices(services, (some) => some.map(rowOf), 10);
   return rows.toSorted((a, b) => a.rank - b.rank || naturalOrder(a.cells[0]!, b.cells[0]!));
 }
 
