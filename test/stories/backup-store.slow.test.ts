@@ -27,7 +27,10 @@ async function busy(): Promise<World> {
   await world.oscar.reads('waiting', 'Waiting for 1 approval');
   world.tasks.hold();
   await world.alice.clicks('Approve', 'stop CT 120');
-  await world.becomes('running', 'ct stop');
+  const { id } = await world.becomes('running', 'ct stop');
+  const { slack, store } = world;
+  // A run looks at its guest before it calls, so it is running a moment before its step has begun.
+  await slack.waitFor(async () => (await store.steps(id)).some(({ upid }) => upid !== undefined), 'its task');
   return world;
 }
 
