@@ -81,6 +81,7 @@ describe('stopping a run', () => {
     world.tasks.hold();
     await world.alice.clicks('Approve');
     const { id } = await world.becomes('running');
+    await world.slack.waitFor(() => world.writes().length > 0, 'the call');
     await world.oscar.says(`run cancel id:${id}`);
     await world.oscar.reads('Stopping:');
     world.tasks.release();
