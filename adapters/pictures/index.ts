@@ -1,6 +1,7 @@
 import { Worker } from 'node:worker_threads';
 import type { Draw, Picture } from '../../src/core/picture.ts';
 import { drawCalendar } from './calendar.ts';
+import { drawCurves } from './curves.ts';
 import { svg } from './svg.ts';
 import { drawTimeline } from './timeline.ts';
 
@@ -33,8 +34,16 @@ export function openPictures(): Draw {
   };
 }
 
-export const sourceOf = (picture: Picture): string =>
-  svg(picture.kind === 'backup-calendar' ? drawCalendar(picture) : drawTimeline(picture));
+export function sourceOf(picture: Picture): string {
+  switch (picture.kind) {
+    case 'backup-calendar':
+      return svg(drawCalendar(picture));
+    case 'failover-timeline':
+      return svg(drawTimeline(picture));
+    case 'curves':
+      return svg(drawCurves(picture));
+  }
+}
 
 /** One worker, there only while it is needed. */
 class Drawer {

@@ -1,9 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import type { z } from 'zod';
 import type { Clock } from '../../src/core/clock.ts';
-import { fail } from '../../src/core/failure.ts';
+import { Failed, fail } from '../../src/core/failure.ts';
 import type { FilePath, NodeReader, Ssh } from '../../src/core/nodes.ts';
 import { fillHoles, type Json } from '../../src/core/plan.ts';
+import type { NodeAnswer, NodeQuestions } from '../../src/core/systems.ts';
 import {
   fileFacts,
   fileShown,
@@ -40,6 +41,8 @@ const gains: Readonly<Record<string, string>> = {
   'file.pack':     'what a replica holds',
 };
 
+const TOO_OLD = 'the program on the node is too old: update it with bascule setup node --script';
+
 const MiB = 1024 * 1024;
 /** Bytes of an answer: thousands of snapshots or keys. */
 const bytes = 16 * MiB;
@@ -68,6 +71,18 @@ export function nodeReader(shell: Ssh | undefined, cluster: string, clock: Clock
       sent: 'refused',
     });
   }
+  /** An older program refuses the whole call for one question that it does not know, so the others are asked again. */
+  async function askQuestions(node: string, ask: NodeQuestions): Promise<Readonly<Record<string, NodeAnswer>>> {
+    try {
+      return (await look(node, 'system.facts', { ask }, systemFacts)).answers;
+    } catch (error) {
+      const unknown = error instanceof Failed ? /there is no question (\w+)/.exec(error.failure.why)?.[1] : undefined;
+      if (unknown === undefined || !Object.hasOwn(ask, unknown)) throw error;
+      const { [unknown]: _, ...others } = ask;
+      const answers = Object.keys(others).length > 0 ? await askQuestions(node, others) : {};
+      return { ...answers, [unknown]: { state: 'refused', why: TOO_OLD } };
+    }
+  }
   return {
     has: (node) => shell?.has(node) ?? false,
     zfsSnapshots: (node, vmid) => look(node, 'zfs.snapshots', { vmid }, zfsSnapshots),
@@ -76,7 +91,7 @@ export function nodeReader(shell: Ssh | undefined, cluster: string, clock: Clock
     quorumFacts: (node) => look(node, 'quorum.facts', {}, quorumFacts),
     ports: async (node, vmid) => (await look(node, 'ct.ports', { vmid }, openPorts)).ports,
     logins: (node) => look(node, 'node.logins', {}, nodeLogins),
-    systemFacts: async (node, ask) => (await look(node, 'system.facts', { ask }, systemFacts)).answers,
+    systemFacts: askQuestions,
     lostGuest: (node, guest) => look(node, 'guest.lost', { ...guest }, lostGuest),
     webSites: (node, vmid) => look(node, 'proxy.sites', { vmid }, webSites),
     reached: (node, asked) => look(node, 'proxy.reach', { ...asked }, reached),

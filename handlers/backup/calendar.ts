@@ -1,11 +1,11 @@
 import { calendarPicture, type GuestNights, lastNights } from '../../src/core/backup-calendar.ts';
 import { nightOf, withResults } from '../../src/core/backup-nights.ts';
 import type { Backup, BackupJob } from '../../src/core/backups.ts';
+import type { Offer } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { giveWay } from '../../src/core/give-way.ts';
 import type { Guest } from '../../src/core/guests.ts';
 import { covers } from '../../src/core/pve/backup-jobs.ts';
-import type { Offer } from '../../src/core/schedule.ts';
 import { count } from '../../src/core/text/format.ts';
 import { isGood } from '../parts/backups.ts';
 import { seeBackups } from '../parts/privileges.ts';

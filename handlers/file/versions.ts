@@ -1,8 +1,8 @@
+import type { Offer } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { type Answered, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { FilePath } from '../../src/core/nodes.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
-import type { Offer } from '../../src/core/schedule.ts';
 import { count, dateTime, dayNear, fileSize } from '../../src/core/text/format.ts';
 import { askedMoment } from '../parts/moment.ts';
 import { ct, moment, optional, path } from '../parts/options.ts';

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { Offer } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
 import type { JumpKey } from '../../src/core/nodes.ts';
@@ -6,7 +7,7 @@ import { stamp } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { GRANTS, type Grant, grantSchema, QUEUE, readRecords } from '../../src/core/records-kept.ts';
 import type { RequestState } from '../../src/core/request.ts';
-import { defineSchedule, type Offer, type ScheduleContext } from '../../src/core/schedule.ts';
+import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
 import { count } from '../../src/core/text/format.ts';
 import { more } from '../../src/core/text/untrusted.ts';
 import { type Finding, type FindingKind, finding, insideOf } from '../ssh/parts/compare-grants.ts';

@@ -1,8 +1,9 @@
 import { DateTime } from 'luxon';
 import { z } from 'zod';
+import type { Offer } from '../../src/core/card.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
-import { defineSchedule, type Notice, type Offer, type ScheduleContext } from '../../src/core/schedule.ts';
+import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
 import { count } from '../../src/core/text/format.ts';
 import { missingCopies, type NoCopy } from '../replication/parts/missing.ts';
 import { usualTarget } from '../replication/parts/obstacle.ts';

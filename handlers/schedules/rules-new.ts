@@ -1,7 +1,8 @@
 import { z } from 'zod';
+import type { Offer } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { giveWay } from '../../src/core/give-way.ts';
-import { defineSchedule, type Offer, type ScheduleContext } from '../../src/core/schedule.ts';
+import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
 import { count } from '../../src/core/text/format.ts';
 import { openText } from '../rules/parts/cards.ts';
 import { lookAtGuests, lookForFixes } from '../rules/parts/look.ts';

@@ -90,6 +90,15 @@ export interface Action {
   readonly style?: 'primary' | 'danger';
 }
 
+/** A button that starts a command. */
+export interface Offer {
+  readonly label: string;
+  readonly style?: 'primary' | 'danger';
+  readonly command: string;
+  /** An empty value is asked for in a form before the press counts. */
+  readonly options: Readonly<Record<string, string>>;
+}
+
 /** What a button asks for before its click counts; what was typed arrives as {@link Click.answers}. */
 export interface Prompt {
   /** Title of the form, at most 24 characters. */

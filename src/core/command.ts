@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import type { AuditFilter } from './audit-chain.ts';
-import type { Card } from './card.ts';
+import type { Card, Offer } from './card.ts';
 import type { MenuEntry } from './chat.ts';
 import type { Clock } from './clock.ts';
 import type { ClusterReader, Guest, GuestDetail, VisibleCluster } from './cluster.ts';
@@ -14,7 +14,6 @@ import type { AnyIntent, Intent, Plan, PlanBody } from './plan.ts';
 import type { HeldBack, Verdict } from './policy.ts';
 import type { KeptRecords } from './records-kept.ts';
 import type { AuditEntry, RequestRecord, RunRecord } from './request.ts';
-import type { Offer } from './schedule.ts';
 import type { Enrolment } from './second-factors.ts';
 import type { SystemName } from './systems.ts';
 import type { BotHome, Site } from './where.ts';

@@ -1,3 +1,5 @@
+import type { Offer } from './card.ts';
+import type { Curves } from './picture.ts';
 import type { Json } from './plan.ts';
 import type { Severity } from './severity.ts';
 import type { SystemReport, SystemSettings } from './systems.ts';
@@ -87,6 +89,10 @@ export const NEWS_KINDS = [
   'storage-full',
   'storage-offline',
   'storage-ok',
+  'disk-full',
+  'disk-ok',
+  'drive-trouble',
+  'drive-ok',
   'zfs-degraded',
   'zfs-ok',
   'ceph-health',
@@ -106,6 +112,10 @@ export const NEWS_KINDS = [
   'host-back',
   'system-backup-missing',
   'system-backup-ok',
+  'site-down',
+  'site-ok',
+  'copy-stale',
+  'copy-ok',
   'certificate-expiring',
   'certificate-ok',
   'updates-available',
@@ -117,6 +127,9 @@ export const NEWS_KINDS = [
   'guest-restarted',
   'guest-locked',
   'guest-runs-twice',
+  'guest-service-failed',
+  'guest-service-ok',
+  'guest-out-of-memory',
   'cluster-blind',
   'cluster-seen',
   'unparseable-notification',
@@ -158,6 +171,12 @@ export interface News {
    * of its own.
    */
   readonly phase: 'opens' | 'goes-on' | 'ends' | 'note';
+  /** It ends without proof that the thing is well: that was removed, switched off or went out of sight. */
+  readonly unseen?: true;
+  /** The things that are wrong, by names that do not change: `osd.3`. People are notified of one that is new. */
+  readonly parts?: readonly string[];
+  /** What has the same cause shares a card and notifies once: `pool/ovh1/rpool`. */
+  readonly cause?: string;
   readonly guest?: GuestName;
   readonly guests?: readonly (GuestName & {
     readonly result?: string;
@@ -171,6 +190,8 @@ export interface News {
   readonly from?: string;
   readonly to?: string;
   readonly node?: string;
+  /** Every node that it concerns, where those are more than `node`. */
+  readonly nodes?: readonly string[];
   /** Epoch seconds, as true as can be known. */
   readonly at?: number;
   readonly startedAt?: number;
@@ -179,6 +200,9 @@ export interface News {
   readonly jobId?: string | null;
   /** One or a few short lines for people, the decisive fact first. */
   readonly text: string;
+  /** Buttons that help. */
+  readonly offers?: readonly Offer[];
+  readonly picture?: Curves;
   /** Whatever else is known: `cause`, `failCount`, `fencedAt`, `reason`, `percent` …; top level in `replay --json`. */
   readonly facts?: { readonly [name: string]: Json };
 }

@@ -1,4 +1,4 @@
-import type { Card } from './card.ts';
+import type { Card, Offer } from './card.ts';
 import type { Clock } from './clock.ts';
 import type { VisibleCluster } from './cluster.ts';
 import type { Defaults } from './defaults.ts';
@@ -73,14 +73,6 @@ export interface Notice {
   readonly offers?: readonly Offer[];
   /** Names guests of every pool and tag: nothing for channels that are told of some only. */
   readonly whole?: true;
-}
-
-export interface Offer {
-  readonly label: string;
-  readonly style?: 'primary' | 'danger';
-  readonly command: string;
-  /** An empty value is asked for in a form before the press counts. */
-  readonly options: Readonly<Record<string, string>>;
 }
 
 export function defineSchedule(schedule: Schedule): Schedule {

@@ -26,5 +26,9 @@ export function slowestPaces(pace: Pace): Record<SystemName, number> {
     kubernetes: pace.systems,
     nodes: slow,
     backups: Math.max(slow, BACKUPS_PACE),
+    space: slow,
+    web: slow,
+    services: slow,
+    copies: slow,
   };
 }

@@ -5,10 +5,23 @@ import type { Severity } from './severity.ts';
 /** What the guests stand on, besides Proxmox: how it is, as monitoring last saw it. Times: epoch seconds. */
 
 /** As people type them after `system show`, in the order of `system list`. */
-export const SYSTEM_NAMES = ['ceph', 'san', 'network', 'vpn', 'storage', 'kubernetes', 'nodes', 'backups'] as const;
+export const SYSTEM_NAMES = [
+  'ceph',
+  'san',
+  'network',
+  'vpn',
+  'storage',
+  'kubernetes',
+  'nodes',
+  'backups',
+  'space',
+  'web',
+  'services',
+  'copies',
+] as const;
 export type SystemName = (typeof SYSTEM_NAMES)[number];
 
-/** One thing that is wrong. Its texts name no guest: who may see which is decided where it is shown. */
+/** One thing that is wrong. Its texts name no guest but `guest`: who may see which is decided where it is shown. */
 export interface SystemTrouble {
   /** Of its incident, the same for as long as it is the same matter: `network/ovh1/bond0`. */
   readonly key: string;
@@ -22,6 +35,8 @@ export interface SystemTrouble {
   /** Lines to type on a node. */
   readonly commands?: readonly string[];
   readonly nodes?: readonly string[];
+  /** The one guest that it is about. Only those who may see that guest hear of it. */
+  readonly guest?: { readonly vmid: number; readonly name?: string; readonly type?: 'lxc' | 'qemu' };
   /** Those that suffer, and the words before their names: `Disks on it`. */
   readonly guests?: {
     readonly says: string;
@@ -83,10 +98,10 @@ export interface SystemSettings {
 /** A setting of the store: when `bascule backup` last saved it, epoch milliseconds. */
 export const STORE_BACKED_UP = 'backed-up';
 
-/** Of one question to a node. absent: it has no such program or device. */
+/** Of one question to a node. absent: it has no such program or device. refused: its program is too old for the question. */
 export type NodeAnswer =
   | { readonly state: 'ok'; readonly facts: unknown }
-  | { readonly state: 'absent' | 'hangs' | 'failed'; readonly why: string };
+  | { readonly state: 'absent' | 'hangs' | 'failed' | 'refused'; readonly why: string };
 
 /** By question, its fields. */
 export type NodeQuestions = Readonly<Record<string, { readonly [field: string]: Json }>>;

@@ -1,8 +1,7 @@
 import { z } from 'zod';
-import type { Card, Text, Tone } from '../core/card.ts';
+import type { Card, Offer, Text, Tone } from '../core/card.ts';
 import { ACKNOWLEDGE, type Incident } from '../core/incident.ts';
 import type { News, Severity } from '../core/news.ts';
-import type { Offer } from '../core/schedule.ts';
 import { dayNear } from '../core/text/format.ts';
 import { endMoment, momentNear, said, wordsOf } from '../core/text/said.ts';
 import { guestName, someOf } from '../monitoring/detectors/guest-names.ts';
@@ -111,6 +110,7 @@ function openBody(incident: Incident, news: News, scene: CardScene): Body {
     ...(commands.length > 0 ? { code: [commands.join('\n')] } : {}),
     details: [...(news.jobId ? [`Job: ${news.jobId}`] : []), ...earlier(incident, news)],
     ...(unsaid.length > 0 ? { table: guestTable(unsaid) } : {}),
+    ...(news.picture ? { picture: { ...news.picture, zone: scene.zone } } : {}),
   };
 }
 
@@ -209,6 +209,7 @@ export function offersFor(
   if (incident.state === 'resolved') return returnOffers(incident, scene).filter(({ command }) => known(command));
   const { id, acknowledged, snoozed } = incident;
   return [
+    ...ownOffers(openMembers(incident)),
     ...systemOffers(openMembers(incident)),
     ...helpful(incident, scene),
     ...(acknowledged ? [] : [{ label: ACKNOWLEDGE, command: 'alert ack', options: { id } }]),
@@ -219,6 +220,12 @@ export function offersFor(
           { label: 'Snooze until morning…', command: 'alert snooze', options: { id, for: 'morning', reason: '' } },
         ]),
   ].filter(({ command }) => known(command));
+}
+
+/** The buttons that the news bring along. They are three at most, so that acknowledging stays in sight. */
+function ownOffers(open: readonly News[]): readonly Offer[] {
+  const byLabel = new Map(open.flatMap(({ offers = [] }) => offers).map((offer) => [offer.label, offer]));
+  return [...byLabel.values()].slice(0, 3);
 }
 
 /** A storage that is switched off on purpose is silenced by itself, with all else of its node and backups still posted. */

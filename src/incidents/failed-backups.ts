@@ -1,5 +1,5 @@
+import type { Offer } from '../core/card.ts';
 import type { News } from '../core/news.ts';
-import type { Offer } from '../core/schedule.ts';
 import { guestName, guestNames } from '../monitoring/detectors/guest-names.ts';
 import { badGuests, isFailedBackup } from './kinds.ts';
 

@@ -1,8 +1,7 @@
 import { z } from 'zod';
-import type { Card } from '../core/card.ts';
+import type { Card, Offer } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
-import type { Offer } from '../core/schedule.ts';
 import { clock, duration, size, zoneName } from '../core/text/format.ts';
 import { guestName, guestNames } from '../monitoring/detectors/guest-names.ts';
 import { lossText } from '../monitoring/detectors/ha/data-loss.ts';

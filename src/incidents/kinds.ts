@@ -37,6 +37,10 @@ const GROUPS: readonly (readonly [RegExp, string])[] = [
   [/^datastore-/, 'datastore'],
   [/^replication-/, 'replication'],
   [/^(storage|zfs|share|san)-/, 'storage'],
+  [/^disk-/, 'disk'],
+  [/^drive-/, 'drive'],
+  [/^site-/, 'site'],
+  [/^copy-/, 'copy'],
   [/^(network|vpn)-/, 'network'],
   [/^kubernetes-/, 'kubernetes'],
   [/^host-/, 'host'],
@@ -55,9 +59,9 @@ export const isFailedBackup = (kind: NewsKind): boolean => /^backup-(partial|fai
 
 /** What stands until somebody mends it, however long it has: on the first look it is no change. */
 const STANDING =
-  /^(backup-(not-covered|too-old)|storage-|zfs-|ceph-|(san|network|vpn|share|kubernetes|host)-|system-backup-|certificate-|updates-|replication-|votes-|qdevice-|link-|ha-disarmed|node-maintenance|guest-(down|locked))/;
+  /^(backup-(not-covered|too-old)|storage-|disk-|drive-|site-|copy-|zfs-|ceph-|(san|network|vpn|share|kubernetes|host)-|system-backup-|certificate-|updates-|replication-|votes-|qdevice-|link-|ha-disarmed|node-maintenance|guest-(down|locked|service-))/;
 /** Of these the first look sees all, so that what is first seen later has begun later. */
-const SEEN_AT_ONCE = /^(storage-|zfs-|ceph-|\w+-trouble|certificate-|qdevice-|link-)/;
+const SEEN_AT_ONCE = /^(storage-|disk-|site-|guest-service-|zfs-|ceph-|\w+-trouble|certificate-|qdevice-|link-)/;
 /** Milliseconds: answers over SSH are not waited for. */
 const MARGIN = 5000;
 
@@ -90,6 +94,7 @@ function beganLater({ kind, incident, phase, startedAt, at }: News, { looked }: 
 const MOMENTS: ReadonlySet<NewsKind> = new Set([
   'service-relocated-after-start-failure',
   'guest-restarted',
+  'guest-out-of-memory',
   'system-mail',
   'test',
   'unparseable-notification',

@@ -1,6 +1,6 @@
+import type { Offer } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
-import type { Offer } from '../core/schedule.ts';
 import { clock, zoneName } from '../core/text/format.ts';
 import { someOf } from '../monitoring/detectors/guest-names.ts';
 

@@ -1,7 +1,6 @@
 import { z } from 'zod';
-import type { Card } from '../core/card.ts';
+import type { Card, Offer } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
-import type { Offer } from '../core/schedule.ts';
 import { clock, zoneName } from '../core/text/format.ts';
 import { guestName } from '../monitoring/detectors/guest-names.ts';
 import { lossText } from '../monitoring/detectors/ha/data-loss.ts';

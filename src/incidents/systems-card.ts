@@ -1,7 +1,6 @@
 import { z } from 'zod';
-import type { Card } from '../core/card.ts';
+import type { Card, Offer } from '../core/card.ts';
 import type { News } from '../core/news.ts';
-import type { Offer } from '../core/schedule.ts';
 import { weight } from '../core/severity.ts';
 import { SITE_LINK_CUT, SYSTEM_NAMES, type SystemName } from '../core/systems.ts';
 import { count } from '../core/text/format.ts';

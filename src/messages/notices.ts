@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { Config } from '../config/schema.ts';
-import type { Card } from '../core/card.ts';
+import type { Card, Offer } from '../core/card.ts';
 import type { Clock } from '../core/clock.ts';
 import { canonical } from '../core/plan.ts';
-import type { Notice, Offer } from '../core/schedule.ts';
+import type { Notice } from '../core/schedule.ts';
 import type { Store, StoredOffer } from '../core/store.ts';
 import type { Outbox } from './outbox.ts';
 import { places, tellsOfAll } from './places.ts';

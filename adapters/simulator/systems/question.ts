@@ -4,6 +4,8 @@ import type { Checks } from '../node-agent/fields.ts';
 
 /** One question of the verb `system.facts`, answered as the real program would. */
 export interface Question {
+  /** The first version of the program that knows it. A node that plays an earlier one refuses the call. */
+  readonly since?: string;
   readonly needs?: Checks;
   readonly may?: Checks;
   answer(agent: AgentState, fields: Readonly<Record<string, unknown>>): NodeAnswer;

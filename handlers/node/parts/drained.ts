@@ -1,7 +1,7 @@
+import type { Offer } from '../../../src/core/card.ts';
 import { changesOfStep } from '../../../src/core/changes/of-step.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { RequestRecord, StepRecord } from '../../../src/core/request.ts';
-import type { Offer } from '../../../src/core/schedule.ts';
 
 /** Reason of the silence while a node is away; by it the return finds that silence again. */
 export const EMPTIED = 'it was emptied before';

@@ -1,9 +1,9 @@
+import type { Offer } from '../../../src/core/card.ts';
 import { changesOf } from '../../../src/core/changes/of-step.ts';
 import type { Guest, ReplicationJob, Storage } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { Plan, PlannedStep } from '../../../src/core/plan.ts';
 import { switchReplicationStep } from '../../../src/core/pve/operations.ts';
-import type { Offer } from '../../../src/core/schedule.ts';
 import { attempt } from '../guests.ts';
 import type { InPlaceIntent, OldCopiesIntent } from './intent.ts';
 

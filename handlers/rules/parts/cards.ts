@@ -1,6 +1,5 @@
-import type { Table } from '../../../src/core/card.ts';
+import type { Offer, Table } from '../../../src/core/card.ts';
 import { GUEST_RULES } from '../../../src/core/defaults.ts';
-import type { Offer } from '../../../src/core/schedule.ts';
 import { type Breach, type Checked, canFix } from './breaches.ts';
 
 /** How breaches are shown, to one person or in a channel. */

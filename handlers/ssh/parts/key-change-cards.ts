@@ -1,5 +1,6 @@
+import type { Offer } from '../../../src/core/card.ts';
 import type { Grant } from '../../../src/core/records-kept.ts';
-import type { Notice, Offer } from '../../../src/core/schedule.ts';
+import type { Notice } from '../../../src/core/schedule.ts';
 import { count, dateTimeWithZone, sentence } from '../../../src/core/text/format.ts';
 import { type Change, diffLines, keysOf, type Look, placesOf } from './key-changes.ts';
 

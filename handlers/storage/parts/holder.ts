@@ -1,7 +1,7 @@
+import type { Offer } from '../../../src/core/card.ts';
 import type { Guest, ReplicationJob, Storage } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import type { StorageUse, StoredVolume } from '../../../src/core/guest-settings.ts';
-import type { Offer } from '../../../src/core/schedule.ts';
 
 /** One row of `storage space`. */
 export interface Holder {

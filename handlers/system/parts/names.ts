@@ -52,6 +52,26 @@ export const SYSTEMS: Readonly<Record<SystemName, Known>> = {
     words: 'backup',
     foundBy: 'These are the backups that Proxmox does not make. Those of guests: {root}backup list',
   },
+  space: {
+    title: 'Space',
+    words: 'df full fill',
+    foundBy: 'It is read through Proxmox.',
+  },
+  web: {
+    title: 'Web sites',
+    words: 'site sites ports certificates',
+    foundBy: 'They are those of the reverse proxy, and the addresses that the config names.',
+  },
+  services: {
+    title: 'Services',
+    words: 'service units',
+    foundBy: `They are those that the config names. ${BY_SSH}`,
+  },
+  copies: {
+    title: 'Copies',
+    words: 'copy syncoid sanoid',
+    foundBy: `They are found by the snapshots that two nodes share. ${BY_SSH}`,
+  },
 };
 
 const MEANT = new Map(

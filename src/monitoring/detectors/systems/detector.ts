@@ -19,8 +19,14 @@ export interface SystemMemory {
 interface Open {
   readonly since: number;
   excusedUntil?: number;
-  told?: Pick<Trouble, 'title' | 'severity' | 'over' | 'subject'> & { readonly node?: string };
+  told?: Told;
 }
+
+/** Earlier versions kept neither the next step nor the parts. */
+type Told = Pick<Trouble, 'title' | 'severity' | 'over' | 'subject' | 'parts' | 'guest' | 'kinds'> & {
+  readonly next?: string;
+  readonly node?: string;
+};
 
 type Untold = Omit<News, 'cluster'>;
 
@@ -59,25 +65,10 @@ function judged(system: System, memory: SystemMemory, scene: Scene): Untold[] {
     .sort((a, b) => weight(b.severity) - weight(a.severity));
   const news = troubles.flatMap((trouble) => ripened(system, memory, hurried(trouble, scene), scene.at));
   const standing = new Set(troubles.map(({ key }) => key));
-  for (const [key, { told, since }] of Object.entries(memory.open)) {
+  for (const [key, open] of Object.entries(memory.open)) {
     if (standing.has(key)) continue;
     delete memory.open[key];
-    if (!told) continue;
-    const { subject, node, over } = told;
-    const why = found ? (found.ended?.[key] ?? over) : `${subject} is no longer there`;
-    const text = isOff || isIgnored(key, scene) ? `${subject} is ignored in the config` : why;
-    const times = { at: scene.at, startedAt: since, endedAt: scene.at };
-    const facts = { system: system.system, subject };
-    news.push({
-      kind: system.kinds.ok,
-      severity: 'info',
-      phase: 'ends',
-      incident: key,
-      ...(node ? { node } : {}),
-      ...times,
-      text,
-      facts,
-    });
+    if (open.told) news.push(endOf(system, key, open.told, open.since, found, scene));
   }
   memory.report =
     found &&
@@ -89,6 +80,41 @@ function judged(system: System, memory: SystemMemory, scene: Scene): Untold[] {
     );
   return [...news, ...(found?.news ?? [])];
 }
+
+/** An end without proof of health says so, and is never shown as resolved. */
+function endOf(
+  system: System,
+  key: string,
+  told: Told,
+  since: number,
+  found: Judged | undefined,
+  scene: Scene,
+): Untold {
+  const { subject, node, guest, over, kinds = system.kinds } = told;
+  const isOff = isIgnored(system.system, scene) || isIgnored(key, scene);
+  const isWell = !isOff && found !== undefined && (found.isWell?.(key) ?? true);
+  const words = found?.ended?.[key] ?? (isWell ? over : subject);
+  return {
+    kind: kinds.ok,
+    severity: 'info',
+    phase: 'ends',
+    incident: key,
+    ...(isWell ? {} : { unseen: true }),
+    ...(node ? { node } : {}),
+    ...(guest ? { guest } : {}),
+    at: scene.at,
+    startedAt: since,
+    endedAt: scene.at,
+    text: isOff ? `${subject} is ignored in the config` : words,
+    facts: { system: system.system, subject },
+  };
+}
+
+const isAsTold = (told: Told, { title, severity, next, parts = [] }: Trouble): boolean =>
+  told.title === title &&
+  told.severity === severity &&
+  (told.next ?? next) === next &&
+  (told.parts ?? parts).join() === parts.join();
 
 /** Seconds. What waits for longer has a reason of its own, such as a night that must pass. */
 const PASSING = 300;
@@ -110,19 +136,22 @@ function ripened(system: System, memory: SystemMemory, trouble: Trouble, at: num
   if (trouble.excusedFor) open.excusedUntil = Math.min(at + STARTING, since + trouble.excusedFor);
   if (after === 'shown') return [];
   const waits = seenAt - since < after || (after >= PASSING && seenAt < (open.excusedUntil ?? 0));
-  if (told ? told.title === title && told.severity === severity : waits) return [];
+  if (told ? isAsTold(told, trouble) : waits) return [];
   const where = nodes.length === 1 && !trouble.isWider ? { node: nodes[0]! } : {};
-  open.told = { title, severity, over, subject, ...where };
+  const { next, parts, cause, offers, picture, guest, kinds } = trouble;
+  open.told = { title, severity, over, subject, next, parts, guest, kinds, ...where };
   const suffering = guests?.all.length ? [`${guests.says}: ${guestNames(guests.all, 8)}`] : [];
-  const lines = [title, ...trouble.means, ...suffering, `Next: ${trouble.next}`, ...commands];
+  const lines = [title, ...trouble.means, ...suffering, `Next: ${next}`, ...commands];
   return [
     {
-      kind: system.kinds.bad,
+      kind: (kinds ?? system.kinds).bad,
       severity,
       phase: told ? 'goes-on' : 'opens',
       incident: key,
       ...where,
       ...(guests?.all.length ? { guests: guests.all.map(named) } : {}),
+      ...(nodes.length > 0 && !('node' in where) ? { nodes } : {}),
+      ...withoutUndefined({ guest, parts, cause, offers, picture }),
       at,
       startedAt: since,
       // A name with a line break must not become a line of ours.
@@ -138,10 +167,13 @@ function ripened(system: System, memory: SystemMemory, trouble: Trouble, at: num
   ];
 }
 
+const withoutUndefined = <T extends object>(all: T): Partial<T> =>
+  Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined)) as Partial<T>;
+
 const named = ({ vmid, name }: NonNullable<News['guest']>) => ({ vmid, ...(name ? { name } : {}) });
 
 function shown(
-  { key, severity, title, means, next, commands, nodes, guests }: Trouble,
+  { key, severity, title, means, next, commands, nodes, guest, guests }: Trouble,
   { since }: Open,
 ): SystemTrouble {
   return {
@@ -153,12 +185,13 @@ function shown(
     commands,
     nodes,
     since,
+    guest,
     guests: guests && { ...guests, all: guests.all.map(named) },
   };
 }
 
 function reportOf({ system, title }: System, found: Judged, troubles: SystemTrouble[], scene: Scene): SystemReport {
-  const { news: _, ended: __, table, advice = [], ...rest } = found;
+  const { news: _, ended: __, isWell: ___, table, advice = [], ...rest } = found;
   const left = (table?.rows.length ?? 0) - MOST;
   const more = table && left > 0 ? [table.columns.map((_, column) => (column === 0 ? `… ${left} more` : ''))] : [];
   return {

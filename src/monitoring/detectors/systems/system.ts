@@ -34,15 +34,22 @@ export interface Ask {
 }
 
 export interface Judged extends Omit<SystemReport, 'system' | 'title' | 'troubles'> {
-  /** One that is no longer among them is over. Told again only when its title or severity changes. */
+  /** One that is no longer among them ends. It is told again when its title, severity, next step or parts change. */
   readonly troubles: readonly Trouble[];
-  /** By key, where a trouble is over for another reason than its `over` says: it was removed, or became a worse one. */
+  /**
+   * Whether an answer shows that the very thing of this key is there and well. Only then is its alert resolved.
+   * Otherwise it ends as no longer seen. To keep an alert open while answers fail, keep it among `troubles`.
+   */
+  isWell?(key: string): boolean;
+  /** By key, other words for the end than `over` or "no longer seen": the thing was removed, or mended in part. */
   readonly ended?: Readonly<Record<string, string>>;
   /** What only happens, and is posted as it is. */
   readonly news?: readonly Omit<News, 'cluster'>[];
 }
 
-export interface Trouble extends Omit<SystemTrouble, 'since'> {
+export interface Trouble extends Omit<SystemTrouble, 'since'>, Pick<News, 'parts' | 'cause' | 'offers' | 'picture'> {
+  /** It is given where they are not those of the system. */
+  readonly kinds?: System['kinds'];
   /** Where the system itself knows it; else it is when it was first seen. */
   readonly since?: number;
   /** Of the answer that shows it: one that only grows old ripens no alert. */
