@@ -1,4 +1,5 @@
 import { type Answered, defineCommand, type ReadContext } from '../../src/core/command.ts';
+import type { SystemReport } from '../../src/core/systems.ts';
 import { count } from '../../src/core/text/format.ts';
 import { addressLines } from './parts/address-lines.ts';
 import { type Checked, canFix } from './parts/breaches.ts';
@@ -20,15 +21,21 @@ export const rulesCheck = defineCommand({
     // Who can log in where is not for everybody who sees the cluster.
     const seesLogins = context.may('ssh.who');
     const [look, nodes] = await Promise.all([lookForFixes(context), seesLogins ? lookAtNodes(context) : NOTHING]);
-    return cardOf(look, nodes, await addressLines(look, context), context);
+    const systems = context.may('system.show') ? advised(await context.alerts.systems(context.reader.name)) : [];
+    return cardOf(look, nodes, await addressLines(look, context), systems, context);
   },
 });
 
 const NOTHING: NodeLook = { checked: [], gaps: [] };
 
-function cardOf(look: Look, nodes: NodeLook, addresses: readonly string[], context: ReadContext): Answered {
-  const { alerts, may, mayRun, reader, root } = context;
-  const systems = may('system.show') ? advised(alerts.systems(reader.name)) : [];
+function cardOf(
+  look: Look,
+  nodes: NodeLook,
+  addresses: readonly string[],
+  systems: readonly SystemReport[],
+  context: ReadContext,
+): Answered {
+  const { mayRun, reader, root } = context;
   const advice = adviceOf(systems, root);
   const { checked, gaps } = look;
   const broken = checked.filter(isBroken);

@@ -17,7 +17,7 @@ export const systemList = defineCommand({
   everyCluster: true,
   async answer(_options, context) {
     const { mayRun, monitoring, reader, root } = context;
-    const all = standings(context);
+    const all = await standings(context);
     if (!all) return notLooked(context, 'Systems');
     const unwell = all.filter(({ grade }) => grade !== 'well');
     const toShow = mayRun('system show') ? [...Map.groupBy(unwell, ({ report }) => report.system)] : [];

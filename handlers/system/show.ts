@@ -26,7 +26,7 @@ export const systemShow = defineCommand({
   private: true,
   risk: 'read',
   async answer({ system: name }, context) {
-    const found = standings(context)?.filter(({ report }) => report.system === name);
+    const found = (await standings(context))?.filter(({ report }) => report.system === name);
     if (!found) return notLooked(context, SYSTEMS[name].title);
     if (found.length === 0) return notFound(name, context);
     const hasGuests = found.some(({ report }) => report.troubles.some(({ guests }) => guests?.all.length));

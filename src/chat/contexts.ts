@@ -16,6 +16,7 @@ import type { Resource } from '../core/policy.ts';
 import { jsonWithoutHidden } from '../core/sight.ts';
 import { inSlices } from '../core/slices.ts';
 import { isAlsoOfOthers, visibleIncident } from '../incidents/visible-incident.ts';
+import { visibleReport } from '../incidents/visible-report.ts';
 import { rootOf } from '../requests/planning.ts';
 import { monitored } from './monitored.ts';
 import type { ChatParts } from './parts.ts';
@@ -89,7 +90,10 @@ export class Contexts {
         const all = await incidents.silences(cluster);
         return all.length === 0 ? all : jsonWithoutHidden(all, await viewer.sight(cluster));
       },
-      systems: (cluster) => incidents.systems(cluster),
+      async systems(cluster) {
+        const sight = await viewer.sight(cluster);
+        return incidents.systems(cluster)?.map((report) => visibleReport(report, sight));
+      },
       backupNights: (cluster) => incidents.backupNights(cluster),
     };
   }

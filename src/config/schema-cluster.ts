@@ -208,6 +208,9 @@ const monitoringRules = z
     storageFull: counted('%', z.int().min(50).max(99))
       .prefault(90)
       .describe('From this percentage on, a storage counts as full.'),
+    diskFull: counted('%', z.int().min(50).max(99))
+      .prefault(90)
+      .describe('From this percentage on, the disk of a guest or the root disk of a node counts as full.'),
     backupTooOld: longDuration('The bot posts when the last successful backup of a guest is older than this.').prefault(
       '26h',
     ),

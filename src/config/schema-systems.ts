@@ -1,5 +1,7 @@
 import { isIP } from 'node:net';
 import { z } from 'zod';
+import { GUEST_CHECKS } from '../core/systems.ts';
+import { counted } from './counted.ts';
 import { secret } from './schema-secret.ts';
 
 const word = z.string().trim().min(1);
@@ -48,6 +50,11 @@ const backups = z
   })
   .describe('Backups of what Proxmox does not back up.');
 
+const tagSettings = z.strictObject({
+  ignore: z.array(z.enum(GUEST_CHECKS)).default([]).describe('What is not checked for guests with this tag.'),
+  diskFull: counted('%', z.int().min(50).max(99)).optional().describe('Instead of watch.diskFull.'),
+});
+
 /** `systems:` of a cluster: only what the bot cannot find by itself. */
 export const systems = z
   .strictObject({
@@ -57,6 +64,10 @@ export const systems = z
       .describe(
         'What is gone or wanted so: a system such as vpn, or a key that its card names, such as network/ovh1/bond0.',
       ),
+    byTag: z
+      .record(z.string().regex(/^[a-z0-9_][a-z0-9_+.-]*$/, 'must be a tag of Proxmox, in lower case'), tagSettings)
+      .default({})
+      .describe('Exceptions for guests, by tag. A tag such as ignore-space needs no entry.'),
     peers: z
       .record(word, word)
       .default({})

@@ -124,8 +124,8 @@ export interface Alerts {
   silences(cluster: string): Promise<readonly Silence[]>;
   /** How the backups of each guest went, as far as monitoring saw it. */
   backupNights(cluster: string): Promise<BackupNights>;
-  /** Those that monitoring has found; undefined: it has not looked. */
-  systems(cluster: string): readonly SystemReport[] | undefined;
+  /** Those that monitoring has found, without what they say of hidden guests; undefined: it has not looked. */
+  systems(cluster: string): Promise<readonly SystemReport[] | undefined>;
 }
 
 /** Acting on the one incident a command was judged for. */

@@ -284,6 +284,8 @@ export interface DetectorWorld {
 export interface MonitoringLimits {
   /** Fractions; news at `storageFull`, over only below `storageFull - hysteresis`. */
   readonly storageFull: number;
+  /** As `storageFull`, for the disks of guests and the root disks of nodes. */
+  readonly diskFull: number;
   readonly hysteresis: number;
   /** Seconds. */
   readonly backupTooOld: number;

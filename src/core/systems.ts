@@ -54,7 +54,12 @@ export interface SystemAdvice {
   readonly key: string;
   readonly says: string;
   readonly next: string;
+  /** The one guest that it is about. */
+  readonly vmid?: number;
 }
+
+/** For each entry of a list, the guest that it is about. It is null where the entry is everybody's. */
+export type GuestMarks = readonly (number | null)[];
 
 export interface SystemReport {
   readonly system: SystemName;
@@ -77,12 +82,27 @@ export interface SystemReport {
   readonly advice?: readonly SystemAdvice[];
   /** For `recovery plan`: how it is built, what it bears, what comes first after an outage. Nothing that changes by itself. */
   readonly recovery?: readonly string[];
+  /** Only who may see a guest gets the entries that are marked as its own. */
+  readonly marks?: { readonly [list in 'lines' | 'unknown' | 'recovery' | 'rows']?: GuestMarks };
+}
+
+/** What a tag can switch off for one guest. `memory` is about processes that were killed for lack of it. */
+export const GUEST_CHECKS = ['space', 'web', 'services', 'memory', 'copies'] as const;
+export type GuestCheck = (typeof GUEST_CHECKS)[number];
+
+/** What holds for the guests with one tag. */
+export interface TagSettings {
+  readonly ignore?: readonly GuestCheck[];
+  /** Percent. */
+  readonly diskFull?: number;
 }
 
 /** What the config says of them, without secrets. */
 export interface SystemSettings {
   /** Systems, or keys of troubles and advice or their first parts, that are gone or wanted so. */
   readonly ignore: readonly string[];
+  /** By tag, in lower case. */
+  readonly byTag?: Readonly<Record<string, TagSettings>>;
   /** By WireGuard's public key or OpenVPN's common name: what people call that peer. */
   readonly peers: Readonly<Record<string, string>>;
   /** By name: an IP address that every node must reach. */

@@ -30,7 +30,7 @@ export interface KnownGuest extends GuestMarks {
  * News in, threads out. Everything that must hold is a row: what is open, who acknowledged, what was reminded, when the
  * next daily report is due. Each cluster's work is done one after the other, by the leader alone.
  */
-export class Incidents implements Alerts {
+export class Incidents implements Omit<Alerts, 'systems'> {
   readonly #parts: IncidentParts;
   readonly #messages: IncidentMessages;
   /** By cluster: one change after the other. */

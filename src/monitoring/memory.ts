@@ -172,6 +172,7 @@ const limitsOf = ({ watch, sites, shell }: Config['clusters'][string], systems: 
   sites: Object.entries(sites).map(([name, nodes]) => ({ name, nodes })),
   withAgent: Object.keys(shell?.nodes ?? {}),
   storageFull: watch.storageFull / 100,
+  diskFull: watch.diskFull / 100,
   backupTooOld: watch.backupTooOld,
   certificate: watch.certificate,
   blind: watch.blind,

@@ -143,7 +143,7 @@ export const noAlerts: Alerts = {
   get: async (id) => Promise.reject(new Error(`no incident ${id}`)),
   card: async ({ id }) => ({ title: id, tone: 'plain' }),
   silences: async () => [],
-  systems: () => [],
+  systems: async () => [],
   backupNights: async () => ({ last: '', guests: {} }),
 };
 const noBooks: KeptRecords = { entries: async () => [], entry: async () => undefined };

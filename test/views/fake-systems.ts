@@ -17,6 +17,6 @@ export const trouble = (more: Partial<SystemTrouble> = {}): SystemTrouble => ({
 });
 
 export const seeing = (reports: readonly SystemReport[] | undefined, ignored: readonly string[] = []): Around => ({
-  alerts: { ...noAlerts, systems: () => reports },
+  alerts: { ...noAlerts, systems: async () => reports },
   monitoring: { ignored, every: Object.fromEntries(SYSTEM_NAMES.map((name) => [name, 60])) as Monitored['every'] },
 });

@@ -23,10 +23,11 @@ export interface Standing {
 }
 
 /** The worst first. Undefined: monitoring has not looked. */
-export function standings({ alerts, clock, monitoring, reader }: ReadContext): readonly Standing[] | undefined {
+export async function standings(context: ReadContext): Promise<readonly Standing[] | undefined> {
+  const { alerts, clock, monitoring, reader } = context;
   if (!monitoring) return undefined;
-  return alerts
-    .systems(reader.name)
+  const reports = await alerts.systems(reader.name);
+  return reports
     ?.map((report) => {
       const age = Math.max(0, clock.now() / 1000 - report.seenAt);
       const isOld = age > Math.max(300, 3 * monitoring.every[report.system]);

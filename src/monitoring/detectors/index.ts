@@ -36,6 +36,7 @@ const detectors: readonly Detector[] = [
 
 export const DEFAULT_LIMITS: MonitoringLimits = {
   storageFull: 0.9,
+  diskFull: 0.9,
   hysteresis: 0.03,
   backupTooOld: 26 * 3600,
   certificate: 14 * 86_400,

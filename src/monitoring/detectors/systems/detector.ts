@@ -3,6 +3,7 @@ import { weight } from '../../../core/severity.ts';
 import type { SystemReport, SystemTrouble } from '../../../core/systems.ts';
 import { guestNames } from '../guest-names.ts';
 import { stepped } from '../step.ts';
+import { reportParts } from './of-guest.ts';
 import type { Judged, Scene, System, Trouble } from './system.ts';
 
 /** What a system finds wrong becomes news: after it has lasted, once, and again when it is over. */
@@ -29,9 +30,6 @@ type Told = Pick<Trouble, 'title' | 'severity' | 'over' | 'subject' | 'parts' | 
 };
 
 type Untold = Omit<News, 'cluster'>;
-
-/** Rows of a report’s table. */
-const MOST = 40;
 
 export const memoryName = ({ title }: System): string => `system ${title}`;
 
@@ -191,15 +189,15 @@ function shown(
 }
 
 function reportOf({ system, title }: System, found: Judged, troubles: SystemTrouble[], scene: Scene): SystemReport {
-  const { news: _, ended: __, isWell: ___, table, advice = [], ...rest } = found;
-  const left = (table?.rows.length ?? 0) - MOST;
-  const more = table && left > 0 ? [table.columns.map((_, column) => (column === 0 ? `… ${left} more` : ''))] : [];
+  const { state, seenAt, commands, advice = [] } = found;
   return {
-    ...rest,
+    ...reportParts(found),
+    ...(commands ? { commands } : {}),
+    state,
+    seenAt,
     system,
     title,
     troubles,
     advice: advice.filter(({ key }) => !isIgnored(key, scene)),
-    table: table && { ...table, rows: [...table.rows.slice(0, MOST), ...more] },
   };
 }

@@ -1,5 +1,6 @@
 import type { DetectorWorld, News, NewsKind, Observation } from '../../../core/news.ts';
 import type { NodeQuestions, SystemName, SystemReport, SystemTrouble } from '../../../core/systems.ts';
+import type { MarkedParts } from './of-guest.ts';
 
 /** One of the systems that guests stand on: what to ask, what to keep of the answers, and what they mean. No clock, no wire. */
 export interface System<M extends object = object> {
@@ -33,7 +34,9 @@ export interface Ask {
   readonly fields?: NodeQuestions[string];
 }
 
-export interface Judged extends Omit<SystemReport, 'system' | 'title' | 'troubles'> {
+export interface Judged
+  extends Omit<SystemReport, 'system' | 'title' | 'troubles' | 'marks' | keyof MarkedParts>,
+    MarkedParts {
   /** One that is no longer among them ends. It is told again when its title, severity, next step or parts change. */
   readonly troubles: readonly Trouble[];
   /**
