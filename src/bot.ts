@@ -137,7 +137,14 @@ export class Bot {
       });
     const incidents = this.#makeIncidents(side, spread?.summaries.seen ?? seenBy(this.poller));
     this.incidents = incidents;
-    this.pagers = new Pagers({ config, store, notices, clock, log, card: (incident) => incidents.card(incident) });
+    this.pagers = new Pagers({
+      config,
+      store,
+      notices,
+      clock,
+      log,
+      card: (incident, escalation) => incidents.card(incident, escalation),
+    });
     incidents.pagers = this.pagers;
     const leading = () => this.#leading && !spread?.stalled.length;
     const looks = () => this.#looks();

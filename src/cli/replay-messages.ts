@@ -10,6 +10,7 @@ import { makeLog } from '../core/log.ts';
 import type { News } from '../core/news.ts';
 import type { Store } from '../core/store.ts';
 import { dateTime } from '../core/text/format.ts';
+import { wordsOf } from '../core/text/said.ts';
 import { withoutAge } from '../incidents/card.ts';
 import { Incidents } from '../incidents/incidents.ts';
 import { isDigest, isNote } from '../incidents/kinds.ts';
@@ -156,13 +157,15 @@ function worthShowing(shown: readonly Shown[]): readonly (Shown & { readonly edi
 }
 
 function textOf({ at, place, card, edit }: Shown & { readonly edit: boolean }, zone: string): string {
-  const { title, lines = [], table, details = [], actions = [] } = card;
+  const { title, lines = [], table, code = [], picture, details = [], actions = [] } = card;
   const how = [...(place.thread ? ['in the thread'] : []), ...(edit ? ['edited'] : [])].join(', ');
   const below = [
-    ...lines,
+    ...lines.map(wordsOf),
+    ...code.flatMap((block) => block.split('\n')),
+    ...(picture ? [`Picture: ${picture.alt}`] : []),
     ...(table ? [table.columns, ...table.rows].map((row) => row.join(' | ')) : []),
     ...(actions.length > 0 ? [actions.map(({ label }) => `[${label}]`).join(' ')] : []),
-    ...details.map((line) => `▸ ${line}`),
+    ...details.map((line) => `▸ ${wordsOf(line)}`),
   ];
   const head = `${dateTime(at, zone).slice('2026-'.length)}  ${placeKey(place)}${how ? ` (${how})` : ''}`;
   return withRoot([head, `    ${title}`, ...below.map((line) => `      ${line}`)].join('\n'), '/pve ');

@@ -34,6 +34,26 @@ export interface Incident {
   readonly remindedAt?: number;
   /** How often it was resolved and opened again within the flapping time. */
   readonly flaps: number;
+  /** The latest times that it notified again, oldest first. */
+  readonly escalations?: readonly Escalation[];
+}
+
+/** A change of an open incident that is a message of its own, since nobody hears an edit. */
+export interface Escalation {
+  /** It counts from 1 in each incident. */
+  readonly number: number;
+  /** When it is told. That lies ahead while it waits for the pause after the one before. */
+  readonly at: number;
+  readonly why: 'new' | 'worse' | 'asks';
+  readonly severity: Severity;
+  /** The {@link News.incident} of what has changed. */
+  readonly members: readonly string[];
+  /** What it tells, in names that stay the same. */
+  readonly points: readonly string[];
+  /** The keys of the places where the card stood already. Elsewhere the card itself notifies. */
+  readonly places: readonly string[];
+  /** How many reminders there had been. They begin anew after a critical escalation. */
+  readonly reminders: number;
 }
 
 /** Nothing is posted of what it covers. Key among the silences the bot keeps: its id. */

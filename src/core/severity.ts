@@ -1,5 +1,5 @@
 /** By rising gravity. */
-const SEVERITIES = ['info', 'notice', 'warning', 'error', 'critical'] as const;
+export const SEVERITIES = ['info', 'notice', 'warning', 'error', 'critical'] as const;
 export type Severity = (typeof SEVERITIES)[number];
 
 export const weight = (severity: Severity): number => SEVERITIES.indexOf(severity);

@@ -5,6 +5,7 @@ import type { News, Severity } from '../core/news.ts';
 import { dayNear } from '../core/text/format.ts';
 import { endMoment, momentNear, said, wordsOf } from '../core/text/said.ts';
 import { guestName, someOf } from '../monitoring/detectors/guest-names.ts';
+import { ENDING_WORDS, endingOf, headline, isUnseen } from './ending.ts';
 import { backupOffers, withoutBackedUp } from './failed-backups.ts';
 import { disableOffers, downNames, failoverCard, failoversOf, wasDownLines } from './failover-card.ts';
 import { failoverPicture } from './failover-picture.ts';
@@ -55,7 +56,10 @@ const TONES: Readonly<Record<Severity, Tone>> = {
   critical: 'bad',
 };
 
-export const toneOf = ({ state, severity }: Incident): Tone => (state === 'resolved' ? 'good' : TONES[severity]);
+export function toneOf(incident: Pick<Incident, 'state' | 'severity' | 'news'>): Tone {
+  if (incident.state === 'open') return TONES[incident.severity];
+  return isUnseen(incident) ? 'plain' : 'good';
+}
 
 type Body = Pick<Card, 'title' | 'lines' | 'table' | 'code' | 'details' | 'picture'>;
 
@@ -69,7 +73,11 @@ function bodyOf(incident: Incident, scene: CardScene): Body {
   const members = withoutBackedUp(headlines(incident), incident.news);
   if (members.length > 1) return members.some(isOfSystem) ? systemsCard(members) : groupCard(incident, members);
   const news = members[0] ?? incident.news[0]!;
-  return incident.state === 'resolved' ? resolvedBody(incident, news) : openBody(incident, news, scene);
+  if (incident.state === 'resolved') return resolvedBody(incident, news);
+  // What comes and goes is known by its trouble, also while it is well for a moment.
+  const trouble = news.phase === 'ends' && isFlapping(incident) ? badBefore(incident, news) : undefined;
+  if (trouble) return { title: `Comes and goes: ${headline(trouble)}`, lines: [`Just now: ${headline(news)}`] };
+  return openBody(incident, news, scene);
 }
 
 /** What only follows from something else: a replication that waits for a lost node, a backup that failed and grows old. */
@@ -128,9 +136,11 @@ const hasNumber = (text: string, vmid: number): boolean => new RegExp(`\\b${vmid
 function resolvedBody(incident: Incident, news: News): Body {
   const [title = news.kind, ...lines] = news.text.split('\n');
   const before = badBefore(incident, news);
+  const ending = endingOf(incident) ?? 'resolved';
+  const unproven = ending === 'unseen' && before ? [`Nothing shows that it is well. It was: ${headline(before)}`] : [];
   return {
-    title: `Resolved: ${title}`,
-    lines: [...lines, ...wasDownLines(incident)],
+    title: `${ENDING_WORDS[ending]}: ${title}`,
+    lines: [...lines, ...unproven, ...wasDownLines(incident)],
     details: [
       ...earlier(incident, news),
       ...badGuests(before ?? news).flatMap((guest) => (guest.error ? [`${guestName(guest)}: ${guest.error}`] : [])),
@@ -140,10 +150,9 @@ function resolvedBody(incident: Incident, news: News): Body {
 
 /** What was said before, one line each; of lines that differ only in their age, the last. */
 function earlier({ news: all }: Incident, news: News): readonly string[] {
-  const titleOf = ({ text }: News) => text.split('\n')[0]!;
-  const titles = all.filter((one) => one !== news && one.phase !== 'note').map(titleOf);
+  const titles = all.filter((one) => one !== news && one.phase !== 'note').map(headline);
   const byAge = new Map(titles.map((title) => [withoutAge(title), title]));
-  byAge.delete(withoutAge(titleOf(news)));
+  byAge.delete(withoutAge(headline(news)));
   return [...byAge.values()].slice(-5);
 }
 
@@ -196,8 +205,12 @@ function stateLines(incident: Incident, { zone, nameOf, now }: CardScene): reado
   ];
 }
 
-const footerOf = ({ id, cluster, severity, openedAt, state }: Incident, { now, zone }: CardScene): string =>
-  `Alert ${id} · cluster ${cluster} · ${severity} · ${state === 'open' ? `since ${dayNear(openedAt, now, zone)}` : 'resolved'}`;
+function footerOf(incident: Incident, { now, zone }: CardScene): string {
+  const { id, cluster, severity, openedAt } = incident;
+  const ending = endingOf(incident);
+  const state = ending ? ENDING_WORDS[ending].toLowerCase() : `since ${dayNear(openedAt, now, zone)}`;
+  return `Alert ${id} · cluster ${cluster} · ${severity} · ${state}`;
+}
 
 /** The commands that help, and acknowledge and snooze; only those there are. */
 export function offersFor(

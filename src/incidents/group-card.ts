@@ -3,6 +3,7 @@ import type { Incident } from '../core/incident.ts';
 import type { News, NewsKind } from '../core/news.ts';
 import { sentence } from '../core/text/format.ts';
 import { guestName, someOf } from '../monitoring/detectors/guest-names.ts';
+import { ENDING_WORDS, endingOf } from './ending.ts';
 import { badGuests, isFailedBackup } from './kinds.ts';
 import { isOfSystem } from './system-groups.ts';
 
@@ -23,7 +24,7 @@ export function groupCard(
   const step = stepOf(bad);
   const isOver = state === 'resolved' || bad.length === 0;
   return {
-    title: isOver ? `Resolved: ${someOf(members.map(subject), 2)} are OK again` : titleOf(bad, over.length),
+    title: isOver ? endTitle(members) : titleOf(bad, over.filter(({ unseen }) => !unseen).length),
     lines: isOver
       ? []
       : [
@@ -33,8 +34,18 @@ export function groupCard(
               causes.flatMap(([cause, count]) => (count > 1 ? [`${count} × ${cause}`] : [])).slice(0, 3)),
           ...(step ? [step] : []),
         ],
-    table: tableOf([...rows, ...over.map((news) => [rowName(news), 'OK again'])]),
+    table: tableOf([...rows, ...over.map((news) => [rowName(news), news.unseen ? 'no longer seen' : 'OK again'])]),
   };
+}
+
+/** Only those are called OK that an answer has shown so. */
+export function endTitle(members: readonly News[]): string {
+  const names = (some: readonly News[]) => someOf([...new Set(some.map(subject))], 2);
+  const ending = endingOf({ state: 'resolved', news: members }) ?? 'resolved';
+  if (ending === 'resolved') return `Resolved: ${names(members)} are OK again`;
+  const well = members.filter(({ phase, unseen }) => phase === 'ends' && !unseen);
+  const title = `${ENDING_WORDS[ending]}: ${names(members.filter((one) => !well.includes(one)))}`;
+  return well.length > 0 ? `${title}; OK again: ${names(well)}` : title;
 }
 
 export const tableOf = (rows: Table['rows']): Table => ({
@@ -70,6 +81,10 @@ const TITLES: Partial<Record<NewsKind, string>> = {
   'replication-never-run': 'Replication has NEVER run',
   'storage-full': 'Storage almost full',
   'storage-offline': 'Storage NOT AVAILABLE',
+  'disk-full': 'Disk almost full',
+  'site-down': 'Site DOWN',
+  'guest-service-failed': 'Service FAILED',
+  'guest-out-of-memory': 'Out of memory',
   'zfs-degraded': 'ZFS pool NOT OK',
   'certificate-expiring': 'Certificate expires',
   'node-lost': 'Node UNREACHABLE',

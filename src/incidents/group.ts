@@ -4,7 +4,8 @@ import type { News } from '../core/news.ts';
 import { canonical } from '../core/plan.ts';
 import { weight } from '../core/severity.ts';
 import { eachInSlices } from '../core/slices.ts';
-import { badGuests, groupOf, isDigest, isFailedBackup, isMoment, isNote } from './kinds.ts';
+import { followsFromFailures, haveOneCause } from './causes.ts';
+import { groupOf, isDigest, isFailedBackup, isMoment, isNote } from './kinds.ts';
 import { haveOneWire, isDamage, isOfSystem, isOnWire, outgrows, saysWire, wouldHide } from './system-groups.ts';
 
 /** News become incidents: pure, and the same news twice change nothing. Times: epoch milliseconds. */
@@ -14,8 +15,10 @@ export const FLAPPING = 30 * 60_000;
 const HELD_DOWN = 2;
 const CALM = 30 * 60_000;
 /** A group takes in what opens within this time of the last one, and for so long at most. */
-const GROUPED = 15 * 60_000;
+export const GROUPED = 15 * 60_000;
 const GROUP_LASTS = 6 * 3_600_000;
+/** With so many new cards of one group it is a storm, whatever its cause: what follows joins the newest. */
+const STORM = 3;
 /** What only happened, and never ends by itself. */
 const MOMENT_LASTS = 24 * 3_600_000;
 
@@ -78,15 +81,9 @@ function parted(known: readonly Incident[], news: News, at: number): readonly [I
   return [left, appended({ ...to, news: [...to.news, ...own] }, news, at)];
 }
 
-/** Who took up a warning has not taken up what became of it. */
-function roused(incident: Incident, news: News, at: number): Incident {
-  const { acknowledged: _, snoozed: __, ...loud } = incident;
-  return outgrows(incident, news, at) && incident.severity !== 'critical' ? loud : incident;
-}
-
 function take(known: readonly Incident[], news: News, at: number): Incident | 'note' | 'known' {
   const open = known.find(({ state, key, news: told }) => state === 'open' && isOf(key, told, news.incident));
-  if (open) return repeats(open, news) ? 'known' : appended(roused(open, news, at), news, at);
+  if (open) return repeats(open, news) ? 'known' : appended(open, news, at);
   if (news.phase === 'ends' || isNote(news)) {
     const said = known.some((one) => one.news.some((other) => alike(other, news)));
     return said ? 'known' : 'note';
@@ -146,15 +143,20 @@ export function latest(news: readonly News[]): readonly News[] {
   return [...members.values()].flatMap((parts) => [...parts.values()]);
 }
 
+/** A trouble with another cause gets a card of its own, which notifies and is acknowledged by itself. */
 function groupFor(known: readonly Incident[], news: News, at: number): Incident | undefined {
   const group = groupOf(news.kind);
   if (group === undefined || isDamage(news)) return undefined;
-  return known.find((incident) => {
-    const { kind, changedAt, openedAt, news: told } = incident;
-    if (at - changedAt > GROUPED || at - openedAt > GROUP_LASTS || !takesIn(incident, news, at)) return false;
-    const isAlike = groupOf(kind) === group && !saysWire(news) && !told.some(saysWire);
-    return isAlike || told.some((one) => haveOneStorage(one, news));
-  });
+  const recent = known.filter(
+    (one) => at - one.changedAt <= GROUPED && at - one.openedAt <= GROUP_LASTS && takesIn(one, news, at),
+  );
+  const alike = recent.filter((one) => groupOf(one.kind) === group && !saysWire(news) && !one.news.some(saysWire));
+  const withItsCause = recent.find(
+    (one) => groupOf(one.kind) !== undefined && openMembers(one).some((member) => haveOneCause(member, news)),
+  );
+  const unposted = alike.find(({ openedAt }) => openedAt === at);
+  const newest = alike.length >= STORM ? alike.toSorted((a, b) => b.openedAt - a.openedAt)[0] : undefined;
+  return withItsCause ?? unposted ?? newest;
 }
 
 const takesIn = (incident: Incident, news: News, at: number): boolean =>
@@ -172,25 +174,12 @@ function sameWire(known: readonly Incident[], news: News, at: number): Incident 
   });
 }
 
-/** A guest whose backup failed soon has none that is recent: that is told already, with the last good one. */
 function failedFor(known: readonly Incident[], news: News): Incident | undefined {
-  const old = badGuests(news).map(({ vmid }) => vmid);
-  if (news.kind !== 'backup-too-old' || old.length === 0) return undefined;
-  return known.find((incident) => {
-    if (incident.state !== 'open' || incident.held !== undefined) return false;
-    const failed = openMembers(incident).filter(({ kind }) => isFailedBackup(kind));
-    const vmids = new Set(failed.flatMap(badGuests).map(({ vmid }) => vmid));
-    return old.every((vmid) => vmids.has(vmid));
-  });
+  if (news.kind !== 'backup-too-old') return undefined;
+  return known.find(
+    (one) => one.state === 'open' && one.held === undefined && followsFromFailures(news, openMembers(one)),
+  );
 }
-
-/** A dead storage and the backups that fail for it are one matter, whichever is told first. */
-function haveOneStorage(one: News, other: News): boolean {
-  const storage = one.facts?.['storage'];
-  const groups = [groupOf(one.kind), groupOf(other.kind)];
-  return storage !== undefined && storage === other.facts?.['storage'] && groups.every((each) => BOTH.test(each ?? ''));
-}
-const BOTH = /^(storage|backup)$/;
 
 /** The same matter: a later word about it takes the place of the earlier one. */
 const about = ({ incident, kind, phase, guest, node, jobId, from }: News): string =>

@@ -1,5 +1,12 @@
 import { fail } from '../core/failure.ts';
-import { type Alerts, type Incident, type Silence, silencesOf, type TestSent } from '../core/incident.ts';
+import {
+  type Alerts,
+  type Escalation,
+  type Incident,
+  type Silence,
+  silencesOf,
+  type TestSent,
+} from '../core/incident.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { News, Severity } from '../core/news.ts';
 import { eachInSlices } from '../core/slices.ts';
@@ -9,6 +16,7 @@ import { placeKey } from '../messages/places.ts';
 import { postAllBack } from './all-back.ts';
 import { KeptNights } from './backup-nights.ts';
 import { DailyReport } from './daily-report.ts';
+import { changeOf, escalated, withoutWaiting } from './escalation.ts';
 import { FLAPPING, fold, foldGivingWay, settle } from './group.ts';
 import { badGuests } from './kinds.ts';
 import { replicasAtRisk } from './lost-changes.ts';
@@ -70,8 +78,13 @@ export class Incidents implements Omit<Alerts, 'systems'> {
         const silences = changed.length > 0 ? await this.silences(cluster) : [];
         for await (const incident of eachInSlices(changed)) {
           const before = [...open, ...over].find(({ id }) => id === incident.id);
-          const held = heldSinceStart(incident, before, baseline, at) ?? silencedBy(incident, silences);
-          await this.#save(withHeld(incident, held));
+          const change = before && changeOf(before, incident, at);
+          const isNews = change !== undefined && at >= baseline.until;
+          const existed = isNews ? undefined : heldSinceStart(incident, before, baseline, at);
+          const next = withHeld(incident, existed ?? silencedBy(incident, silences));
+          await this.#save(
+            change ? escalated(before, next, change, await this.#messages.placesOf(incident), at) : next,
+          );
         }
         await this.#dailyReport.note(cluster, notes, at);
         await this.#nights.note(cluster, news, at);
@@ -169,7 +182,8 @@ export class Incidents implements Omit<Alerts, 'systems'> {
     return this.#turns.run(cluster, async () => {
       const incident = await this.get(id);
       if (incident.state === 'resolved') refuse(what, 'it is resolved');
-      const next = change(incident, this.#parts.clock.now());
+      const at = this.#parts.clock.now();
+      const next = change(withoutWaiting(incident, at), at);
       await this.#save(next);
       await this.#messages.show(next);
       return next;
@@ -230,8 +244,9 @@ export class Incidents implements Omit<Alerts, 'systems'> {
     return (guests?.(cluster) ?? []).map(({ vmid, name }) => ({ tags: [], ...marks?.(cluster, vmid), vmid, name }));
   }
 
-  card(incident: Incident) {
-    return this.#messages.card(incident);
+  /** With an escalation, it is the card of that change alone. */
+  card(incident: Incident, escalation?: Escalation) {
+    return this.#messages.card(incident, escalation);
   }
 
   silences(cluster: string) {

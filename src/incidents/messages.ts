@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Card } from '../core/card.ts';
 import { changesOf } from '../core/changes/of-step.ts';
 import type { Place } from '../core/chat.ts';
-import type { Incident } from '../core/incident.ts';
+import type { Escalation, Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { canonical } from '../core/plan.ts';
 import type { StoredOffer } from '../core/store.ts';
@@ -12,7 +12,10 @@ import { messageKey, noticeOf } from '../messages/keys.ts';
 import { storedOffer } from '../messages/notices.ts';
 import { placeKey } from '../messages/places.ts';
 import { type CardScene, incidentCard, offersFor, toneOf, withoutAge } from './card.ts';
-import { groupOf } from './kinds.ts';
+import { endingOf, headline } from './ending.ts';
+import { isAnswered } from './escalation.ts';
+import { escalationCard, outdatedCard, stillHolds } from './escalation-card.ts';
+import { atLeast, groupOf } from './kinds.ts';
 import { replicasAtRisk, type Since } from './lost-changes.ts';
 import type { IncidentMessagesParts } from './parts.ts';
 import { READABLE, remindersLeft } from './reminders.ts';
@@ -92,6 +95,7 @@ export class IncidentMessages {
       this.#shows.set(key, text);
       for (let n = 1; n <= incident.reminders; n += 1) await this.#reminder(incident, route, n, true);
     }
+    await this.#showEscalations(incident, scene);
     if (incident.state !== 'resolved') return;
     if (offersFor(incident, scene, this.#parts.known).length > 0) this.#waiting.add(incident.id);
     else {
@@ -100,13 +104,64 @@ export class IncidentMessages {
     }
   }
 
+  /** The keys of the places whose platform has its card, so that a change of it is only an edit there. */
+  async placesOf({ id, cluster }: Incident): Promise<readonly string[]> {
+    const places: string[] = [];
+    for (const { place } of this.#all(cluster)) {
+      const message = await this.#parts.store.message(messageKey(id, place));
+      if (message?.posted || message?.perhaps) places.push(placeKey(place));
+    }
+    return places;
+  }
+
+  /** At each place the newest one says it all, and has the buttons. */
+  async #showEscalations(incident: Incident, scene: CardScene): Promise<void> {
+    const due = (incident.escalations ?? []).filter(({ at }) => at <= scene.now);
+    if (due.length === 0) return;
+    for (const route of this.routes(incident)) {
+      const here = due.filter(
+        ({ places, severity }) => places.includes(placeKey(route.place)) && atLeast(severity, route.severity),
+      );
+      for (const escalation of here) {
+        const isOutdated = here.some((later) => later.number > escalation.number && covers(later, escalation));
+        await this.#showEscalation(incident, escalation, route, scene, isOutdated);
+      }
+    }
+  }
+
+  async #showEscalation(
+    incident: Incident,
+    escalation: Escalation,
+    route: Route,
+    scene: CardScene,
+    isOutdated: boolean,
+  ): Promise<void> {
+    const { outbox, store } = this.#parts;
+    const key = `${messageKey(incident.id, route.place)}/escalation/${escalation.number}`;
+    const isCurrent = !isOutdated && stillHolds(incident, escalation);
+    const plain = isOutdated ? outdatedCard(incident) : escalationCard(incident, escalation, scene);
+    const { card, offers } = isCurrent
+      ? this.#withOffers(incident, scene, { ...plain, ...mentioned(route) })
+      : { card: plain, offers: [] };
+    const text = JSON.stringify(card);
+    if (this.#shows.get(key) === text) return;
+    const isQuiet = heldThere(route, escalation.severity, scene.zone, scene.now) !== undefined;
+    const mayPost =
+      isCurrent && incident.held === undefined && !isQuiet && !isAnswered(incident, escalation, scene.now);
+    if (!mayPost && !(await store.message(key))) return;
+    await store.saveOffers(offers);
+    await outbox.show(key, route.place, card);
+    this.#shows.set(key, text);
+  }
+
   /** Ids of those whose card changes once somebody has done what it asks for, although they are resolved. */
   get waiting(): readonly string[] {
     return [...this.#waiting];
   }
 
-  async card(incident: Incident): Promise<Card> {
-    return incidentCard(incident, await this.scene(incident));
+  async card(incident: Incident, escalation?: Escalation): Promise<Card> {
+    const scene = await this.scene(incident);
+    return escalation ? escalationCard(incident, escalation, scene) : incidentCard(incident, scene);
   }
 
   /** Where it belongs, quiet or not. */
@@ -146,7 +201,7 @@ export class IncidentMessages {
         await this.#parts.outbox.show(
           `${messageKey(incident.id, place)}/${printOf(one)}`,
           below,
-          this.#line(incident, one, isSafe),
+          this.#line(one, isSafe),
         );
     }
     if (late) this.#behind.set(incident.id, all);
@@ -158,11 +213,11 @@ export class IncidentMessages {
   }
 
   /** `isSafe`: somebody has done already what would keep the lost changes. */
-  #line(incident: Incident, news: News, isSafe: boolean): Card {
-    const [title = '', ...said] = news.text.split('\n');
+  #line(news: News, isSafe: boolean): Card {
+    const [, ...said] = news.text.split('\n');
     const lines = isSafe ? said.filter((line) => !line.startsWith('Next: disable replication ')) : said;
-    const tone = news.phase === 'ends' ? 'good' : toneOf({ ...incident, state: 'open', severity: news.severity });
-    return { title, tone, ...(lines.length > 0 ? { lines } : {}) };
+    const tone = toneOf({ state: news.phase === 'ends' ? 'resolved' : 'open', severity: news.severity, news: [news] });
+    return { title: headline(news), tone, ...(lines.length > 0 ? { lines } : {}) };
   }
 
   /**
@@ -192,7 +247,7 @@ export class IncidentMessages {
     const left = remindersLeft(incident);
     const lines =
       state === 'resolved'
-        ? ['It is resolved']
+        ? [endingOf(incident) === 'unseen' ? 'It is no longer seen' : 'It is resolved']
         : acknowledged
           ? [`Acknowledged by ${nameOf(acknowledged.by)}`]
           : [
@@ -250,6 +305,9 @@ export class IncidentMessages {
     for (const key of this.#shows.keys()) if (key.startsWith(`${noticeOf(id)}/`)) this.#shows.delete(key);
   }
 }
+
+const covers = (later: Escalation, earlier: Escalation): boolean =>
+  earlier.members.every((member) => later.members.includes(member));
 
 const mentioned = ({ mentions }: Route): Pick<Card, 'mentions'> => (mentions.length > 0 ? { mentions } : {});
 

@@ -9,6 +9,10 @@ export type Pager = Config['pagers'][string];
 export interface Page {
   readonly id: string;
   readonly state: 'alerting' | 'acknowledged' | 'ok';
+  /** The number of the escalation that last woke somebody, or 0. */
+  readonly round: number;
+  /** The round that the service still has open. */
+  readonly replaces?: number;
   readonly title: string;
   readonly message: string;
   readonly severity: Severity;
@@ -25,12 +29,19 @@ export async function callPager(
   page: Page,
   signal?: AbortSignal,
 ): Promise<string | undefined> {
+  if (!('routing_key' in fields)) return post(url, plain(fields, page), signal);
+  const failed = await post(url, pagerDuty(fields, page), signal);
+  if (failed !== undefined || page.replaces === undefined) return failed;
+  return post(url, pagerDuty(fields, { ...page, state: 'ok', round: page.replaces }), signal);
+}
+
+async function post(url: string, json: object, signal: AbortSignal | undefined): Promise<string | undefined> {
   const ends = [AbortSignal.timeout(TIMEOUT), ...(signal ? [signal] : [])];
   try {
     const { statusCode, body } = await request(url, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
-      body: JSON.stringify('routing_key' in fields ? pagerDuty(fields, page) : plain(fields, page)),
+      body: JSON.stringify(json),
       signal: AbortSignal.any(ends),
     });
     await body.dump();
@@ -42,19 +53,22 @@ export async function callPager(
 }
 
 /** Only a new alert has a `priority`: that something is over must wake nobody. */
-function plain({ priority, ...fields }: Pager['fields'], page: Page): object {
+function plain({ priority, ...fields }: Pager['fields'], { round: _, replaces: __, ...page }: Page): object {
   const loud = page.state === 'alerting' && priority !== undefined ? { priority } : {};
   return { ...page, message: visibleBlock(page.message), at: new Date(page.at).toISOString(), ...fields, ...loud };
 }
 
 const ACTIONS = { alerting: 'trigger', acknowledged: 'acknowledge', ok: 'resolve' } as const;
 
-/** An event of PagerDuty's Events API v2, which other on-call services take as well. */
-function pagerDuty(fields: Pager['fields'], { id, state, title, message, severity, cluster, at }: Page): object {
+/**
+ * An event of PagerDuty's Events API v2, which other on-call services take as well. A second trigger with the
+ * same key wakes nobody there, so each round has its own.
+ */
+function pagerDuty(fields: Pager['fields'], { id, state, round, title, message, severity, cluster, at }: Page): object {
   return {
     ...fields,
     event_action: ACTIONS[state],
-    dedup_key: `bascule/${cluster}/${id}`,
+    dedup_key: `bascule/${cluster}/${id}${round === 0 ? '' : `/${round}`}`,
     payload: {
       summary: cut(title, 1024),
       source: cluster,

@@ -1,11 +1,13 @@
 import type { Config } from '../config/schema.ts';
 import type { Card } from '../core/card.ts';
 import type { Clock } from '../core/clock.ts';
-import type { Incident, TestSent } from '../core/incident.ts';
+import type { Escalation, Incident, TestSent } from '../core/incident.ts';
 import type { Log } from '../core/log.ts';
 import type { Store } from '../core/store.ts';
+import { wordsOf } from '../core/text/said.ts';
 import { withRoot } from '../messages/command-prefix.ts';
 import type { Notices } from '../messages/notices.ts';
+import { isAnswered, lastEscalation } from './escalation.ts';
 import { atLeast } from './kinds.ts';
 import { callPager, type Page, type Pager } from './pager-call.ts';
 
@@ -15,7 +17,7 @@ export interface PagersParts {
   readonly notices: Pick<Notices, 'post'>;
   readonly clock: Clock;
   readonly log: Log;
-  readonly card: (incident: Incident) => Promise<Card>;
+  readonly card: (incident: Incident, escalation?: Escalation) => Promise<Card>;
 }
 
 const EVERY = 5000;
@@ -28,14 +30,14 @@ const WORTH_A_NOTICE = 3;
 const LATE = 24 * 3_600_000;
 
 /**
- * Wakes somebody: a service hears of each critical alert once, again when it is acknowledged, and when it is over. What it
- * has heard is in the store, so a restart neither repeats nor forgets a call.
+ * Wakes somebody: a service hears of each critical alert once, again when something critical is added to it, when it is
+ * acknowledged, and when it is over. What it has heard is in the store, so a restart neither repeats nor forgets a call.
  */
 export class Pagers {
   readonly #parts: PagersParts;
   readonly #stop = new AbortController();
-  /** By service and alert: the state it has heard of. */
-  readonly #heard = new Map<string, string | undefined>();
+  /** By service and alert: what it has heard. */
+  readonly #heard = new Map<string, Call | undefined>();
   /** By service: failures in a row, and when to try again. */
   readonly #failing = new Map<string, { readonly times: number; readonly next: number; readonly notice?: string }>();
   #loop: Promise<void> = Promise.resolve();
@@ -75,7 +77,7 @@ export class Pagers {
     if (!incident) return [];
     const concerned = this.#all().filter(([, { severity }]) => atLeast(incident.severity, severity));
     return concerned.map(async ([name, pager]) => {
-      const page = await this.#page(incident, 'alerting');
+      const page = await this.#page(incident, { state: 'alerting', round: 0 });
       const failed = await callPager(pager, page, this.#stop.signal);
       if (failed === undefined) await callPager(pager, { ...page, state: 'ok' }, this.#stop.signal);
       return { place: `pager ${name}`, failed };
@@ -100,23 +102,31 @@ export class Pagers {
     for (const incident of incidents) {
       if (!atLeast(incident.severity, pager.severity)) continue;
       const key = `paged/${name}/${incident.id}`;
-      if (!this.#heard.has(key)) this.#heard.set(key, await store.setting(key));
+      if (!this.#heard.has(key)) this.#heard.set(key, readCall(await store.setting(key)));
       const heard = this.#heard.get(key);
-      const state = stateOf(incident, clock.now());
-      if (state === undefined || state === heard || (heard === undefined && state !== 'alerting')) continue;
+      const escalation = lastEscalation(incident, pager.severity, clock.now());
+      const call = nextCall(incident, escalation, heard, clock.now());
+      if (!call) continue;
       if ((this.#failing.get(name)?.next ?? 0) > clock.now() || this.#stop.signal.aborted) return;
-      const failed = await callPager(pager, await this.#page(incident, state), this.#stop.signal);
+      const isChange = heard !== undefined && call.round > heard.round;
+      const page = await this.#page(incident, call, isChange ? escalation : undefined);
+      const failed = await callPager(
+        pager,
+        { ...page, ...(isChange ? { replaces: heard.round } : {}) },
+        this.#stop.signal,
+      );
       if (failed !== undefined) return this.#fails(name, incident.cluster, failed);
-      await store.saveSetting(key, state);
-      this.#heard.set(key, state);
+      await store.saveSetting(key, writeCall(call));
+      this.#heard.set(key, call);
       await this.#works(name, incident.cluster);
     }
   }
 
-  async #page(incident: Incident, state: Page['state']): Promise<Page> {
-    const { id, severity, cluster, openedAt: at } = incident;
-    const { title, lines = [] } = await this.#parts.card(incident);
-    return { id, state, title, message: withRoot(lines.join('\n'), ''), severity, cluster, at };
+  async #page(incident: Incident, call: Call, escalation?: Escalation): Promise<Page> {
+    const { id, severity, cluster, openedAt } = incident;
+    const { title, lines = [] } = await this.#parts.card(incident, escalation);
+    const message = withRoot(lines.map(wordsOf).join('\n'), '');
+    return { id, ...call, title: withRoot(title, ''), message, severity, cluster, at: escalation?.at ?? openedAt };
   }
 
   async #fails(name: string, cluster: string, why: string): Promise<void> {
@@ -145,9 +155,29 @@ export class Pagers {
   }
 }
 
-/** What a service should know of it now; undefined: nothing new, since it is silenced or snoozed. */
-function stateOf({ state, acknowledged, held, snoozed }: Incident, now: number): Page['state'] | undefined {
-  if (state === 'resolved') return 'ok';
-  if (acknowledged) return 'acknowledged';
-  return held === undefined && !(snoozed && snoozed.until > now) ? 'alerting' : undefined;
+/** What a service was last told of an alert. */
+type Call = Pick<Page, 'state' | 'round'>;
+
+/** In the store it is `alerting`, and after an escalation `alerting/2`. */
+const writeCall = ({ state, round }: Call): string => (round === 0 ? state : `${state}/${round}`);
+
+function readCall(stored: string | undefined): Call | undefined {
+  if (stored === undefined) return undefined;
+  const [state, round = '0'] = stored.split('/');
+  return { state: state as Call['state'], round: Number(round) };
+}
+
+/** It is undefined where the service knows all, or the alert is silenced or snoozed. */
+function nextCall(
+  incident: Incident,
+  escalation: Escalation | undefined,
+  heard: Call | undefined,
+  now: number,
+): Call | undefined {
+  const tell = (state: Call['state']) => (heard && heard.state !== state ? { state, round: heard.round } : undefined);
+  if (incident.state === 'resolved') return tell('ok');
+  if (isAnswered(incident, escalation, now)) return incident.acknowledged ? tell('acknowledged') : undefined;
+  if (incident.held !== undefined) return undefined;
+  const round = escalation?.number ?? 0;
+  return !heard || round > heard.round ? { state: 'alerting', round } : tell('alerting');
 }

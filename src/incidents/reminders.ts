@@ -7,11 +7,17 @@ export const READABLE = AFTER[0] * 60_000;
 
 /** Whether somebody must be reminded now: critical, open, not held back, and nobody has taken it up. */
 export function isReminderDue(incident: Incident, now: number): boolean {
-  const { state, severity, acknowledged, snoozed, held, reminders, remindedAt, openedAt } = incident;
+  const { state, severity, acknowledged, snoozed, held, remindedAt, openedAt } = incident;
   if (state !== 'open' || severity !== 'critical' || acknowledged || held !== undefined) return false;
   if (snoozed && snoozed.until > now) return false;
-  const wait = AFTER[reminders];
-  return wait !== undefined && now - Math.max(openedAt, remindedAt ?? 0, snoozed?.until ?? 0) >= wait * 60_000;
+  const wait = AFTER[AFTER.length - remindersLeft(incident)];
+  const toldAt = Math.max(openedAt, remindedAt ?? 0, snoozed?.until ?? 0, newestCritical(incident)?.at ?? 0);
+  return wait !== undefined && now - toldAt >= wait * 60_000;
 }
 
-export const remindersLeft = ({ reminders }: Incident): number => AFTER.length - reminders;
+/** Each critical change has its own reminders. */
+export const remindersLeft = (incident: Incident): number =>
+  AFTER.length - (incident.reminders - (newestCritical(incident)?.reminders ?? 0));
+
+const newestCritical = ({ escalations = [] }: Incident) =>
+  escalations.findLast(({ severity }) => severity === 'critical');

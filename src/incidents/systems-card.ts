@@ -5,7 +5,8 @@ import { weight } from '../core/severity.ts';
 import { SITE_LINK_CUT, SYSTEM_NAMES, type SystemName } from '../core/systems.ts';
 import { count } from '../core/text/format.ts';
 import { someOf } from '../monitoring/detectors/guest-names.ts';
-import { subject, tableOf } from './group-card.ts';
+import { headline } from './ending.ts';
+import { endTitle, subject, tableOf } from './group-card.ts';
 import { isEverywhere, isOnWire } from './system-groups.ts';
 
 /** The card of several troubles of the systems under the guests: their likely cause, what they mean, what to do. */
@@ -16,7 +17,8 @@ const WHOLE = 3;
 export function systemsCard(members: readonly News[]): Pick<Card, 'title' | 'lines' | 'table' | 'code'> {
   const bad = inOrder(members.filter(({ phase }) => phase !== 'ends'));
   const over = members.filter(({ phase }) => phase === 'ends');
-  const table = tableOf([...bad, ...over].map((news) => [subject(news), partsOf(news).title]));
+  const table = tableOf([...bad, ...over].map((news) => [subject(news), headline(news)]));
+  if (bad.length === 0 && over.some(({ unseen }) => unseen)) return { title: endTitle(inOrder(over)), table };
   if (bad.length === 0) return { title: `Resolved: ${someOf([...new Set(inOrder(over).map(subject))], 2)}`, table };
   const isFew = bad.length <= WHOLE;
   const sorts = isFew ? bad.map((news) => [news]) : [...Map.groupBy(bad, ({ kind }) => kind).values()];

@@ -17,8 +17,10 @@ export function visibleIncident(incident: Incident, sight: Sight): Incident | un
   if (!first) return undefined;
   const isOverForThem = openMembers({ news }).length === 0 && openMembers(incident).length > 0;
   const { held, snoozed } = incident;
+  // Escalations name every member, and only messages to channels need them.
+  const { escalations: _, ...shown } = incident;
   return {
-    ...incident,
+    ...shown,
     ...gravest(news, first),
     ...jsonWithoutHidden({ held, snoozed }, sight),
     ...(isOverForThem ? { state: 'resolved', resolvedAt: incident.changedAt } : {}),

@@ -159,7 +159,7 @@ describe('one incident is one message', () => {
 });
 
 describe('the failover thread', () => {
-  test('unfolds in one message, and ends with who moved where and how much was lost', async () => {
+  test('unfolds in one card, notifies when it is worse and of the order, and ends with who moved where and how much was lost', async () => {
     await open();
     const down = [{ vmid: 117, name: 'wiki' }];
     await take(lost({ severity: 'warning', text: 'Node UNREACHABLE: ovh2, for 45 s' }));
@@ -185,7 +185,10 @@ describe('the failover thread', () => {
       'fenced',
     );
     const top = world.slack.messages(OPS).filter(({ threadTs }) => threadTs === undefined);
-    expect(top).toHaveLength(2);
+    expect(top.slice(2).map((one) => world.slack.visibleText(one))).toEqual([
+      expect.stringContaining('has changed again'),
+      expect.stringContaining('Keep ovh2 OFF. Failover from ovh2'),
+    ]);
     const below = world.slack.messages(OPS).filter(({ threadTs }) => threadTs === top[1]!.ts);
     expect(below.map((one) => world.slack.visibleText(one)).join('\n')).toContain('110 metabase runs on ovh3');
 

@@ -64,7 +64,7 @@ describe('when and where', () => {
     await take(lost({ severity: 'warning' }));
     world.clock.passes(MINUTE);
     await take(lost({ phase: 'goes-on', text: 'Node UNREACHABLE: ovh2, for 1 min' }));
-    world.clock.passes(14 * MINUTE);
+    world.clock.passes(15 * MINUTE);
     await tick();
     const calls = world.slack.messages('C000CRIT').map((one) => world.slack.visibleText(one));
     expect(calls.filter((text) => text.includes('STILL OPEN'))).toHaveLength(1);

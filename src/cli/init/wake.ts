@@ -79,6 +79,7 @@ async function tryPager(pager: Called): Promise<string | undefined> {
     message: 'If this wakes you, critical alerts will too.',
     severity: 'critical',
     cluster: 'test',
+    round: 0,
     at: Date.now(),
   } as const;
   const failed = await callPager(pager, { ...page, state: 'alerting' });

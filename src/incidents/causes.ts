@@ -1,0 +1,55 @@
+import type { News } from '../core/news.ts';
+import { badGuests, groupOf, isFailedBackup } from './kinds.ts';
+import { haveOneWire } from './system-groups.ts';
+
+/** Which troubles have one cause, as far as can be seen. They share a card, and people are notified once. */
+
+/** Seconds: what begins within this time was found by the same look. */
+const ONE_LOOK = 20;
+
+export function haveOneCause(one: News, other: News): boolean {
+  if (haveOneWire(one, other) || haveOneStorage(one, other)) return true;
+  if (one.cause !== undefined && other.cause !== undefined) return one.cause === other.cause;
+  return failAlike(one, other) || beganTogether(one, other);
+}
+
+/** A guest whose backup failed soon has none that is recent. That is told already, with the last good one. */
+export function followsFromFailures(news: News, open: readonly News[]): boolean {
+  const old = badGuests(news);
+  if (news.kind !== 'backup-too-old' || old.length === 0) return false;
+  const failed = new Set(open.filter(({ kind }) => isFailedBackup(kind)).flatMap(vmidsOf));
+  return old.every(({ vmid }) => failed.has(vmid));
+}
+
+const vmidsOf = (news: News): number[] => badGuests(news).map(({ vmid }) => vmid);
+
+/** A dead storage and the backups that fail for it are one matter, whichever is told first. */
+function haveOneStorage(one: News, other: News): boolean {
+  const storage = one.facts?.['storage'];
+  if (storage === undefined || storage !== other.facts?.['storage']) return false;
+  const groups = [groupOf(one.kind), groupOf(other.kind)].sort().join();
+  if (groups === 'backup,storage') return true;
+  // Each node has a `local` of its own, and those fill one by one.
+  const isOfTwoNodes = one.node !== undefined && other.node !== undefined && one.node !== other.node;
+  return groups === 'storage,storage' && !(isOfTwoNodes && [one.kind, other.kind].includes('storage-full'));
+}
+
+/** Jobs fail one after the other, each with the same words about another guest. */
+function failAlike(one: News, other: News): boolean {
+  const group = groupOf(one.kind);
+  const isJob = group === 'backup' || group === 'replication';
+  return isJob && group === groupOf(other.kind) && reasonOf(one) === reasonOf(other);
+}
+
+function reasonOf(news: News): string {
+  const { facts = {}, text } = news;
+  const ofGuest = badGuests(news).find(({ error }) => error !== undefined)?.error;
+  const reasons = [facts['rootCause'], ofGuest, facts['error'], facts['reason']];
+  const reason = reasons.find((one) => typeof one === 'string') ?? text.replace(/\n.*/s, '');
+  return reason.replace(/\d+/g, '');
+}
+
+function beganTogether(one: News, other: News): boolean {
+  const [first, second] = [one.startedAt ?? one.at, other.startedAt ?? other.at];
+  return one.kind === other.kind && first !== undefined && second !== undefined && Math.abs(first - second) < ONE_LOOK;
+}

@@ -1,0 +1,51 @@
+import type { Card } from '../core/card.ts';
+import type { Escalation, Incident } from '../core/incident.ts';
+import { sentence } from '../core/text/format.ts';
+import { said, wordsOf } from '../core/text/said.ts';
+import { type CardScene, incidentCard } from './card.ts';
+import { gravest, openMembers } from './group.ts';
+
+/** The message that tells of a change of an open alert. Its title is what a phone shows. */
+
+/** A longer step would push what happened out of the notification. */
+const SHORT_STEP = 60;
+
+const WORDS: Readonly<Record<Escalation['why'], string>> = { new: 'NEW', worse: 'WORSE', asks: 'NEW STEP' };
+
+/** Whether what it tells of is still so. */
+export function stillHolds(incident: Incident, { members }: Escalation): boolean {
+  return incident.state === 'open' && openMembers(incident).some((news) => members.includes(news.incident));
+}
+
+/** It says what is true now, and not what was true when it was posted: an old order must not stand in the channel. */
+export function escalationCard(incident: Incident, escalation: Escalation, scene: CardScene): Card {
+  const { title, tone, lines = [], table, code, footer } = incidentCard(partOf(incident, escalation), scene);
+  const details = said`Details: ${{ says: `alert ${incident.id}`, to: { alert: incident.id } }}`;
+  if (!stillHolds(incident, escalation)) return { title, tone, lines: [details] };
+  const step = lines.map(wordsOf).find((line) => line.startsWith('Next: '));
+  const order = step?.slice('Next: '.length).replace(/\.( .*)?$/, '');
+  const isOrder = escalation.why === 'asks' && order !== undefined && order.length <= SHORT_STEP;
+  return {
+    title: isOrder ? `${sentence(order)}. ${title}` : `${WORDS[escalation.why]}: ${title}`,
+    tone,
+    lines: [...lines, details],
+    ...(table ? { table } : {}),
+    ...(code ? { code } : {}),
+    ...(footer ? { footer } : {}),
+  };
+}
+
+/** Once a later message says it all, this one only leads to the card. */
+export function outdatedCard(incident: Incident): Card {
+  const alert = { says: `alert ${incident.id}`, to: { alert: incident.id } };
+  return { title: `Alert ${incident.id} has changed again`, tone: 'plain', lines: [said`How it is now: ${alert}`] };
+}
+
+/** The alert as if it had only those members. */
+function partOf(incident: Incident, { members }: Escalation): Incident {
+  const news = incident.news.filter((one) => members.includes(one.incident));
+  const [first] = news;
+  if (!first || members.includes(incident.key)) return incident;
+  const state = openMembers({ news }).length > 0 ? incident.state : 'resolved';
+  return { ...incident, ...gravest(news, first), state, news };
+}
