@@ -46,6 +46,8 @@ export interface Escalation {
   readonly at: number;
   readonly why: 'new' | 'worse' | 'asks';
   readonly severity: Severity;
+  /** The first line of the news that brought it. */
+  readonly title: string;
   /** The {@link News.incident} of what has changed. */
   readonly members: readonly string[];
   /** What it tells, in names that stay the same. */

@@ -7,10 +7,10 @@ import { gravest, openMembers } from './group.ts';
 
 /** The message that tells of a change of an open alert. Its title is what a phone shows. */
 
-/** A longer step would push what happened out of the notification. */
-const SHORT_STEP = 60;
+/** A step that saves data says so in capitals, and stands before the title: `keep ovh2 OFF`, `disable 103-0 NOW`. */
+const ORDER = /\b(OFF|NOW)\b/;
 
-const WORDS: Readonly<Record<Escalation['why'], string>> = { new: 'NEW', worse: 'WORSE', asks: 'NEW STEP' };
+const WORDS: Readonly<Record<Escalation['why'], string>> = { new: 'NEW', worse: 'WORSE', asks: 'CHANGED' };
 
 /** Whether what it tells of is still so. */
 export function stillHolds(incident: Incident, { members }: Escalation): boolean {
@@ -24,7 +24,7 @@ export function escalationCard(incident: Incident, escalation: Escalation, scene
   if (!stillHolds(incident, escalation)) return { title, tone, lines: [details] };
   const step = lines.map(wordsOf).find((line) => line.startsWith('Next: '));
   const order = step?.slice('Next: '.length).replace(/\.( .*)?$/, '');
-  const isOrder = escalation.why === 'asks' && order !== undefined && order.length <= SHORT_STEP;
+  const isOrder = escalation.why === 'asks' && order !== undefined && ORDER.test(order);
   return {
     title: isOrder ? `${sentence(order)}. ${title}` : `${WORDS[escalation.why]}: ${title}`,
     tone,
@@ -36,9 +36,9 @@ export function escalationCard(incident: Incident, escalation: Escalation, scene
 }
 
 /** Once a later message says it all, this one only leads to the card. */
-export function outdatedCard(incident: Incident): Card {
+export function outdatedCard(incident: Incident, { why, title }: Escalation): Card {
   const alert = { says: `alert ${incident.id}`, to: { alert: incident.id } };
-  return { title: `Alert ${incident.id} has changed again`, tone: 'plain', lines: [said`How it is now: ${alert}`] };
+  return { title: `${WORDS[why]}: ${title}`, tone: 'plain', lines: [said`It has changed since: ${alert}`] };
 }
 
 /** The alert as if it had only those members. */

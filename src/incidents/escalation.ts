@@ -2,6 +2,7 @@ import type { Escalation, Incident } from '../core/incident.ts';
 import type { News, NewsKind, Severity } from '../core/news.ts';
 import { SEVERITIES, weight } from '../core/severity.ts';
 import { followsFromFailures, haveOneCause } from './causes.ts';
+import { headline } from './ending.ts';
 import { FLAPPING, GROUPED, isFlapping, openMembers } from './group.ts';
 import { atLeast, badGuests } from './kinds.ts';
 import { replicasAtRisk } from './lost-changes.ts';
@@ -18,6 +19,7 @@ const LONGEST_CRITICAL_PAUSE = MINUTE;
 /** So many of a day are told without a pause. */
 const AT_ONCE = 2;
 const DAY = 24 * 60 * MINUTE;
+const SAME_MOMENT = 15_000;
 const KEPT = 10;
 const MOST_POINTS = 200;
 
@@ -32,7 +34,7 @@ const COURSE: ReadonlySet<NewsKind> = new Set([
 ]);
 
 /** What an alert had not told before. */
-export type Change = Pick<Escalation, 'why' | 'severity' | 'members' | 'points'>;
+export type Change = Pick<Escalation, 'why' | 'severity' | 'title' | 'members' | 'points'>;
 
 /** One thing that a news tells. */
 interface Point {
@@ -52,10 +54,12 @@ export function changeOf(before: Incident, now: Incident, at: number): Change | 
     .filter(({ name }) => !told.has(name));
   const explained = explainedBy(before, [...new Set(untold.map(({ news }) => news))], at);
   const points = untold.filter((point) => isKeepOff(point) || !explained.has(point.news));
-  if (points.length === 0) return undefined;
+  const last = points.at(-1);
+  if (!last || isAfterthought(points, before, at)) return undefined;
   return {
     why: mainReason(points, before),
     severity: points.map(({ news }) => news.severity).reduce(graver),
+    title: headline(last.news),
     members: [...new Set(points.map(({ news }) => news.incident))],
     points: points.slice(0, MOST_POINTS).map(({ name }) => name),
   };
@@ -66,6 +70,12 @@ const KEEP_OFF = 'keep off';
 const isKeepOff = ({ name }: Point): boolean => name.endsWith(KEEP_OFF);
 
 const graver = (one: Severity, other: Severity): Severity => (weight(other) > weight(one) ? other : one);
+
+/** The log that names the cause is read a moment after the failure. Whoever opens the notification sees both. */
+function isAfterthought(points: readonly Point[], before: Incident, at: number): boolean {
+  const isBetterAdvice = (point: Point) => point.why === 'asks' && point.news.severity !== 'critical' && !isKeepOff(point);
+  return at - before.openedAt < SAME_MOMENT && !isPutAside(before, at) && points.every(isBetterAdvice);
+}
 
 function mainReason(points: readonly Point[], before: Incident): Escalation['why'] {
   const known = new Set(openMembers(before).map(({ incident }) => incident));
@@ -195,6 +205,7 @@ export function escalated(
 
 const together = (waiting: Change, change: Change): Change => ({
   why: waiting.why,
+  title: waiting.title,
   severity: graver(waiting.severity, change.severity),
   members: [...new Set([...waiting.members, ...change.members])],
   points: [...waiting.points, ...change.points].slice(0, MOST_POINTS),

@@ -139,7 +139,7 @@ export class IncidentMessages {
     const { outbox, store } = this.#parts;
     const key = `${messageKey(incident.id, route.place)}/escalation/${escalation.number}`;
     const isCurrent = !isOutdated && stillHolds(incident, escalation);
-    const plain = isOutdated ? outdatedCard(incident) : escalationCard(incident, escalation, scene);
+    const plain = isOutdated ? outdatedCard(incident, escalation) : escalationCard(incident, escalation, scene);
     const { card, offers } = isCurrent
       ? this.#withOffers(incident, scene, { ...plain, ...mentioned(route) })
       : { card: plain, offers: [] };

@@ -186,7 +186,7 @@ describe('the failover thread', () => {
     );
     const top = world.slack.messages(OPS).filter(({ threadTs }) => threadTs === undefined);
     expect(top.slice(2).map((one) => world.slack.visibleText(one))).toEqual([
-      expect.stringContaining('has changed again'),
+      expect.stringContaining('WORSE: Node UNREACHABLE: ovh2, for 2 min'),
       expect.stringContaining('Keep ovh2 OFF. Failover from ovh2'),
     ]);
     const below = world.slack.messages(OPS).filter(({ threadTs }) => threadTs === top[1]!.ts);
