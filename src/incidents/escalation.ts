@@ -73,7 +73,8 @@ const graver = (one: Severity, other: Severity): Severity => (weight(other) > we
 
 /** The log that names the cause is read a moment after the failure. Whoever opens the notification sees both. */
 function isAfterthought(points: readonly Point[], before: Incident, at: number): boolean {
-  const isBetterAdvice = (point: Point) => point.why === 'asks' && point.news.severity !== 'critical' && !isKeepOff(point);
+  const isBetterAdvice = (point: Point) =>
+    point.why === 'asks' && point.news.severity !== 'critical' && !isKeepOff(point);
   return at - before.openedAt < SAME_MOMENT && !isPutAside(before, at) && points.every(isBetterAdvice);
 }
 
@@ -111,7 +112,7 @@ function pointsOf(news: News): Point[] {
 /** Guests that merely suffer from a pool or a node are not troubles of their own. */
 function thingsOf(news: News): string[] {
   const { kind, guest, parts = [] } = news;
-  if (COURSE.has(kind)) return [];
+  if (COURSE.has(kind)) return [...parts];
   const isOfGuests = guest !== undefined || /^(backup|guest)-/.test(kind);
   const guests = isOfGuests ? badGuests(news).map(({ vmid }) => `${kind} ${vmid}`) : [];
   return [kind, ...guests, ...parts];

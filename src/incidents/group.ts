@@ -10,17 +10,18 @@ import { haveOneWire, isDamage, isOfSystem, isOnWire, outgrows, saysWire, wouldH
 
 /** News become incidents: pure, and the same news twice change nothing. Times: epoch milliseconds. */
 
+const HOUR = 3_600_000;
 /** Opened again within this time it is the same trouble; from the third time on it is held down until it is calm. */
 export const FLAPPING = 30 * 60_000;
 const HELD_DOWN = 2;
 const CALM = 30 * 60_000;
 /** A group takes in what opens within this time of the last one, and for so long at most. */
 export const GROUPED = 15 * 60_000;
-const GROUP_LASTS = 6 * 3_600_000;
-/** With so many new cards of one group it is a storm, whatever its cause: what follows joins the newest. */
+const GROUP_LASTS = 6 * HOUR;
+/** With so many cards of one group within an hour it is a storm, whatever its cause: what follows joins the newest. */
 const STORM = 3;
 /** What only happened, and never ends by itself. */
-const MOMENT_LASTS = 24 * 3_600_000;
+const MOMENT_LASTS = 24 * HOUR;
 
 const FIRST = 20;
 const LAST = 80;
@@ -155,7 +156,10 @@ function groupFor(known: readonly Incident[], news: News, at: number): Incident 
     (one) => groupOf(one.kind) !== undefined && openMembers(one).some((member) => haveOneCause(member, news)),
   );
   const unposted = alike.find(({ openedAt }) => openedAt === at);
-  const newest = alike.length >= STORM ? alike.toSorted((a, b) => b.openedAt - a.openedAt)[0] : undefined;
+  const ofTheHour = known.filter(
+    (one) => one.state === 'open' && groupOf(one.kind) === group && at - one.openedAt < HOUR,
+  );
+  const newest = ofTheHour.length >= STORM ? alike.toSorted((a, b) => b.openedAt - a.openedAt)[0] : undefined;
   return withItsCause ?? unposted ?? newest;
 }
 
