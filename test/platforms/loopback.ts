@@ -1,5 +1,6 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
+import { noteBody } from './garbled.ts';
 
 /** One request as the stand-ins see it: the whole body is read before a handler runs. */
 export interface Received {
@@ -36,6 +37,7 @@ export async function listen(handle: (request: Received) => Promise<Answer> | An
   const server = createServer((request, response) => {
     read(request)
       .then(async (received) => {
+        noteBody(received.headers['content-type'] ?? '', received.body);
         if (LATE > 0) await new Promise((resolve) => setTimeout(resolve, Math.random() * LATE));
         return handle(received);
       })

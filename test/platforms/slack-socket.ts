@@ -1,4 +1,5 @@
 import { type WebSocket, WebSocketServer } from 'ws';
+import { noteText } from './garbled.ts';
 import type { Loopback } from './loopback.ts';
 import type { Delivery, Pending, Transport } from './slack-delivery.ts';
 import { refused } from './slack-posting.ts';
@@ -100,6 +101,7 @@ export function slackSockets(world: SlackWorld, loopback: () => Loopback, delive
   };
 
   const take = (connection: Connection, raw: string) => {
+    noteText(raw);
     const message = parse(raw);
     const known = envelopes.get(String(message?.envelope_id));
     if (!message || !known) return void world.violations.push(`socket: unknown message ${raw.slice(0, 200)}`);
