@@ -1,3 +1,4 @@
+import type { Period } from '../../src/core/history.ts';
 import type { GuestType } from '../../src/core/plan.ts';
 import { apiPath } from '../../src/core/pve/operations.ts';
 
@@ -51,6 +52,10 @@ export const reads = {
   replicationJobs: () => read('the replication jobs', ['cluster', 'replication']),
   replicationJob: (id: string) => read(`replication job ${id}`, ['cluster', 'replication', id]),
   nodeStatus: (node: string) => read(`the status of ${node}`, ['nodes', node, 'status']),
+  nodeHistory: (node: string, timeframe: Period) =>
+    read(`the history of ${node}`, ['nodes', node, 'rrddata'], { timeframe }),
+  guestHistory: (node: string, type: GuestType, vmid: number, timeframe: Period) =>
+    read(`the history of ${guestWord(type, vmid)}`, ['nodes', node, type, vmid, 'rrddata'], { timeframe }),
   migrationAbilities: (node: string): Read => ({
     ...read(`what VMs of ${node} can take along`, ['nodes', node, 'capabilities', 'qemu', 'migration']),
     only: 9,

@@ -22,6 +22,7 @@ import type {
 import { Failed } from '../../src/core/failure.ts';
 import type { Settings } from '../../src/core/guest-settings.ts';
 import type { GuestSetup } from '../../src/core/guests.ts';
+import type { Period, Sample } from '../../src/core/history.ts';
 import { perObject } from '../../src/core/per-object.ts';
 import { fromConfig, tagsOf } from '../../src/core/pve/guest-config.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
@@ -31,6 +32,7 @@ import type { Asker } from './client.ts';
 import { reads } from './endpoints.ts';
 import { detailFrom, guestsFrom, guestTemplatesFrom, objectionsFrom } from './guests.ts';
 import { homesFrom, managerFrom, setupFrom } from './ha-homes.ts';
+import { samplesFrom } from './history.ts';
 import { membership } from './membership.ts';
 import { unlessMissing } from './probes/lookups.ts';
 import { jobFrom, stateFrom } from './replication.ts';
@@ -100,6 +102,18 @@ export class View extends StorageReader implements ClusterReader {
       rootTotal: status.rootfs?.total,
       ...(status.cpuinfo?.model ? { cpuModel: status.cpuinfo.model } : {}),
     };
+  }
+
+  async nodeHistory(name: string, period: Period): Promise<readonly Sample[]> {
+    const node = await this.named(name);
+    return samplesFrom(await this.get(reads.nodeHistory(node.name, period), schema.History));
+  }
+
+  async guestHistory(
+    { node, type, vmid }: Pick<Guest, 'vmid' | 'node' | 'type'>,
+    period: Period,
+  ): Promise<readonly Sample[]> {
+    return samplesFrom(await this.get(reads.guestHistory(node, type, vmid, period), schema.History));
   }
 
   async movesConnections(node: string): Promise<boolean> {

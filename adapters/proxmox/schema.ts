@@ -40,6 +40,27 @@ const vmid = needNumber.refine((value) => Number.isInteger(value) && value > 0, 
 
 export const Version = z.object({ version: needText });
 
+/** The rows of `rrddata`, of a guest or of a node. */
+export const History = z.array(
+  z.object({
+    time: needNumber,
+    cpu: number,
+    maxcpu: number,
+    mem: number,
+    maxmem: number,
+    memused: number,
+    memtotal: number,
+    disk: number,
+    maxdisk: number,
+    rootused: number,
+    roottotal: number,
+    diskread: number,
+    diskwrite: number,
+    netin: number,
+    netout: number,
+  }),
+);
+
 export const ClusterStatus = z.array(
   z.object({ type: needText, name: text, quorate: flag, online: flag, local: flag, ip: text }),
 );

@@ -8,6 +8,7 @@ import { fileRestoreRoutes } from './api/file-restore.ts';
 import { guestRoutes } from './api/guest.ts';
 import { haRoutes } from './api/ha.ts';
 import { healthRoutes } from './api/health.ts';
+import { historyRoutes } from './api/history.ts';
 import { createRoutes } from './api/lxc-restore.ts';
 import { migrateRoutes } from './api/migrate.ts';
 import { nodeRoutes } from './api/node.ts';
@@ -112,6 +113,7 @@ export const routes = (certificates?: Certificates): Route[] => [
   ...poolRoutes,
   ...backupRoutes,
   ...snapshotRoutes,
+  ...historyRoutes,
   ...vzdumpRoutes,
   ...qemuRoutes,
   ...resizeRoutes,

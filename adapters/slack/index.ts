@@ -104,7 +104,7 @@ export function createSlack(options: SlackOptions): SlackChat {
       app.error(async (error) =>
         log({ level: 'error', says: 'a delivery of Slack was not handled', reason: reasonOf(error) }),
       );
-      const answers = replies({ api, post, log, name: () => me?.user ?? 'bascule' });
+      const answers = replies({ api, post, log, pictures, name: () => me?.user ?? 'bascule' });
       listen(app, { desk: channels.desk(desk), api, replies: answers, root, log, channels });
       await receiver.start().catch(cannotStart);
       running = true;

@@ -5,7 +5,7 @@ export const MESSAGE_BUDGET = 10_000;
 /** Fallback text beside blocks, after escaping; longer is allowed but not recommended. */
 export const FALLBACK_MAX = 4_000;
 /** What an image says to whoever cannot see it. */
-export const ALT_MAX = 2_000;
+export const ALT_MAX = 1_000;
 export const HEADER_MAX = 150;
 export const BUTTON_LABEL_MAX = 75;
 export const BUTTONS_MAX = 25;

@@ -3,10 +3,12 @@ import type { Card } from '../../src/core/card.ts';
 import type { Posted } from '../../src/core/chat.ts';
 import { type Draw, type Picture, pictureName } from '../../src/core/picture.ts';
 import { cut, visible } from '../../src/core/text/untrusted.ts';
-import type { SlackApi } from './api.ts';
+import { refusalOf, type SlackApi } from './api.ts';
 import { upload } from './files.ts';
 import { ALT_MAX } from './limits.ts';
 import { type Log, reasonOf } from './log.ts';
+import { refusal } from './refusals.ts';
+import { type Rendered, renderCard } from './render.ts';
 
 /** A file can be shown only some seconds after its upload: until then Slack refuses the message (`invalid slack file`). */
 const PAUSES_MS = [500, 1_000, 2_000, 4_000, 8_000];
@@ -64,8 +66,37 @@ export class SlackPictures {
       }
       this.#log({ level: 'warn', says: 'Slack does not show a picture, its words are shown' });
     } catch (error) {
-      this.#log({ level: 'warn', says: 'a picture was not shown, its words are', reason: reasonOf(error) });
+      this.#giveUp(error);
     }
+  }
+
+  /**
+   * A private answer cannot be edited, so it waits for its picture. It is false where nothing was sent, and the card is
+   * then sent with its words.
+   */
+  async sendWithPicture(card: Card, send: (message: Rendered) => Promise<unknown>): Promise<boolean> {
+    const { picture } = card;
+    if (!picture || !this.#draw) return false;
+    const file = await this.#uploaded(picture, this.#draw).catch((error: unknown) => this.#giveUp(error));
+    if (!file) return false;
+    for (const pause of PAUSES_MS.slice(0, -1)) {
+      await this.#api.wait(pause);
+      try {
+        await send(renderCard(card, file.id));
+        return true;
+      } catch (error) {
+        const word = refusalOf(error);
+        // Without a refusal nobody knows whether it arrived, and a second one might show it twice.
+        if (word === undefined) throw error;
+        if (!refusal(word)?.form) return this.#giveUp(error);
+      }
+    }
+    return this.#giveUp(new Error('Slack refused the file'));
+  }
+
+  #giveUp(error: unknown): false {
+    this.#log({ level: 'warn', says: 'a picture was not shown, its words are', reason: reasonOf(error) });
+    return false;
   }
 
   #uploaded(picture: Picture, draw: Draw): Promise<File> {

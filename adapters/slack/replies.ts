@@ -6,6 +6,7 @@ import { Failed, fail } from '../../src/core/failure.ts';
 import { refusalOf, type SlackApi } from './api.ts';
 import { httpPost } from './http-post.ts';
 import { type Log, reasonOf } from './log.ts';
+import type { SlackPictures } from './pictures.ts';
 import { NO_MARKUP } from './posting.ts';
 import { refusal } from './refusals.ts';
 import type { Rendered } from './render.ts';
@@ -23,6 +24,7 @@ interface Tools {
   readonly api: SlackApi;
   readonly post: (place: Place, card: Card, key: string, perhaps: boolean) => Promise<Posted>;
   readonly log: Log;
+  readonly pictures: SlackPictures;
   /** The app's name, for `/invite @name`. */
   readonly name: () => string;
 }
@@ -31,26 +33,25 @@ interface Tools {
 const UNINVITED = new Set(['not_in_channel', 'channel_not_found']);
 const TIMEOUT_MS = 10_000;
 
-export function replies({ api, post, log, name }: Tools) {
+export function replies({ api, post, log, name, pictures }: Tools) {
   /** Only the person sees it. */
   const privately = async (origin: Origin, card: Card): Promise<void> => {
-    if (origin.responseUrl && (await respond(origin.responseUrl, card, 'ephemeral', log))) return;
     const { place, user } = origin;
     // In a conversation with the app itself there is nobody else to hide from.
     const alone = place.channel === user || place.channel.startsWith('D');
+    const send = (message: Rendered) =>
+      api.patient(alone ? 'chat.postMessage' : 'chat.postEphemeral', {
+        channel: place.channel,
+        ...(!alone && { user }),
+        ...(place.thread && { thread_ts: place.thread }),
+        ...message,
+        ...NO_MARKUP,
+      });
+    // Only the app's own token may show a file that it has shared with nobody.
+    if (await pictures.sendWithPicture(card, send)) return;
+    if (origin.responseUrl && (await respond(origin.responseUrl, card, 'ephemeral', log))) return;
     try {
-      await sendCard(
-        card,
-        (message) =>
-          api.patient(alone ? 'chat.postMessage' : 'chat.postEphemeral', {
-            channel: place.channel,
-            ...(!alone && { user }),
-            ...(place.thread && { thread_ts: place.thread }),
-            ...message,
-            ...NO_MARKUP,
-          }),
-        log,
-      );
+      await sendCard(card, send, log);
     } catch (error) {
       if (alone || !refusal(refusalOf(error))?.closed) throw error;
       await privately(direct(origin), card);

@@ -1,16 +1,17 @@
 import { defineCommand } from '../../src/core/command.ts';
+import { graph } from '../parts/graphs.ts';
 import { showGuest } from '../parts/guests.ts';
 import { ct } from '../parts/options.ts';
 
 export const ctShow = defineCommand({
   name: 'ct show',
   summary: 'One container: state, size, addresses, disks, HA, replication, backup',
-  examples: ['ct show 103'],
-  options: { vmid: ct },
+  examples: ['ct show 103', 'ct show 103 graph:week'],
+  options: { vmid: ct, graph },
   positional: ['vmid'],
   action: 'ct.show',
   aliases: ['pct config {vmid}', 'pct status {vmid}', 'pct show {vmid}'],
   risk: 'read',
   private: true,
-  answer: ({ vmid }, context) => showGuest('lxc', vmid, context),
+  answer: ({ vmid, graph: period }, context) => showGuest('lxc', vmid, period, context),
 });

@@ -3,24 +3,28 @@ import type { Guest, NodeDetail, Storage } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { count, percent, size, span, usedOf } from '../../src/core/text/format.ts';
 import { knownNode } from '../parts/checks.ts';
+import { graph, graphCard, graphOffers } from '../parts/graphs.ts';
 import { attempt, describe } from '../parts/guests.ts';
 import { node } from '../parts/options.ts';
 
 export const nodeShow = defineCommand({
   name: 'node show',
   summary: 'One node: load, memory, versions, storages and its guests',
-  examples: ['node show ovh1'],
-  options: { node },
+  examples: ['node show ovh1', 'node show ovh1 graph:day'],
+  options: { node, graph },
   positional: ['node'],
   action: 'node.show',
   aliases: ['node {node}'],
   risk: 'read',
-  async answer({ node: wanted }, context) {
+  async answer({ node: wanted, graph: period }, context) {
     const { reader } = context;
     const [nodes, guests] = await Promise.all([reader.nodes(), reader.guests()]);
     const found = knownNode(nodes, wanted, `Node ${wanted} was not shown`);
     const here = guests.filter((guest) => guest.node === found.name);
     if (!found.online) return downCard(found.name, here, context);
+    const shown = { command: 'node show', options: { node: found.name } };
+    if (period)
+      return graphCard(`Node ${found.name}`, shown, period, await reader.nodeHistory(found.name, period), context);
     const [detail, storages] = await Promise.all([
       attempt(() => reader.node(found.name)),
       attempt(() => reader.storages(found.name)),
@@ -37,6 +41,7 @@ export const nodeShow = defineCommand({
           : [{ label: 'Storages', value: describe(storages, () => '') }]),
         { label: 'Guests', value: guestsText(here) },
       ],
+      offers: graphOffers(shown),
     };
   },
 });

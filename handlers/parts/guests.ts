@@ -9,14 +9,16 @@ import type {
   ReplicationJob,
   ReplicationState,
 } from '../../src/core/cluster.ts';
-import type { ReadContext } from '../../src/core/command.ts';
+import type { Answered, ReadContext } from '../../src/core/command.ts';
 import { Failed } from '../../src/core/failure.ts';
+import type { Period } from '../../src/core/history.ts';
 import { perObject } from '../../src/core/per-object.ts';
 import { scheduleText } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { count, mebibytes, percent, size, span, usedOf } from '../../src/core/text/format.ts';
 import { newestGood, notBackedUp } from './backups.ts';
 import { knownNode } from './checks.ts';
+import { graphCard, graphOffers } from './graphs.ts';
 import { haSid } from './risks.ts';
 
 /** Lists and details of containers and VMs, which differ in little. */
@@ -79,9 +81,16 @@ function notesOf(guest: Guest): string {
 /** Guests with the same tags share their list. */
 const tagsText = perObject((tags: readonly string[]) => tags.join(' '));
 
-export async function showGuest(type: GuestType, wanted: string, context: ReadContext): Promise<Card> {
+export async function showGuest(
+  type: GuestType,
+  wanted: string,
+  period: Period | undefined,
+  context: ReadContext,
+): Promise<Answered> {
   const { reader } = context;
   const guest = await reader.findGuest(wanted, type);
+  const shown = { command: type === 'lxc' ? 'ct show' : 'vm show', options: { vmid: String(guest.vmid) } };
+  if (period) return graphCard(guestLabel(guest), shown, period, await reader.guestHistory(guest, period), context);
   const nodes = await reader.nodes();
   const offline = new Set(nodes.filter((node) => !node.online).map((node) => node.name));
   const [detail, jobs, states, services, backups] = await Promise.all([
@@ -106,6 +115,7 @@ export async function showGuest(type: GuestType, wanted: string, context: ReadCo
       ...(guest.pool ? [{ label: 'Pool', value: guest.pool }] : []),
       ...(guest.tags.length > 0 ? [{ label: 'Tags', value: guest.tags.join(' ') }] : []),
     ],
+    offers: offline.has(guest.node) ? [] : graphOffers(shown),
     private: true,
   };
 }

@@ -48,6 +48,9 @@ export function scopedView(
     nodes,
     stillAnswers: async (name) => reader.stillAnswers(await spelled(name)),
     node: async (name) => reader.node(await spelled(name)),
+    nodeHistory: async (name, period) => reader.nodeHistory(await spelled(name), period),
+    guestHistory: async (guest, period) =>
+      (await visible(guest.vmid)) ? reader.guestHistory(guest, period) : hidden(`guest ${guest.vmid}`),
     workers: () => reader.workers(),
     movesConnections: async (node) => reader.movesConnections(await spelled(node)),
     guests,

@@ -13,6 +13,7 @@ import type { GuestLookout } from './guest-now.ts';
 import type { Settings, StorageUse, StoredVolume } from './guest-settings.ts';
 import type { Guest, GuestDetail, GuestSetup, GuestType, Snapshots, Volume } from './guests.ts';
 import type { HaHome, HaManager, HaService, HaSetup } from './ha.ts';
+import type { Period, Sample } from './history.ts';
 import type { Json } from './json.ts';
 import type { Membership, Node, NodeDetail } from './membership.ts';
 import type { Observation } from './news.ts';
@@ -56,6 +57,9 @@ export interface ClusterReader {
   /** Whether that node answers at any address of its API, whatever the others say of it: one that is cut off does. */
   stillAnswers(node: string): Promise<boolean>;
   node(name: string): Promise<NodeDetail>;
+  /** What Proxmox has recorded of its load, oldest first. It may reach further back than the period. */
+  nodeHistory(name: string, period: Period): Promise<readonly Sample[]>;
+  guestHistory(guest: Pick<Guest, 'vmid' | 'node' | 'type'>, period: Period): Promise<readonly Sample[]>;
   /** Guests without templates, sorted by vmid. */
   guests(): Promise<readonly Guest[]>;
   /** Guests that were made into templates: no list has them, but backup jobs take them too. */

@@ -17,9 +17,10 @@ export const leftOut: { names: RegExp; versions: readonly string[]; why: string 
     versions: ['8.4'],
     why: 'VMs are only listed, shown, set, and powered',
   },
+  { names: /lc_rrddata/, versions: ['8.4'], why: 'the lab had recorded nothing, and the simulator invents a past' },
   { names: /notif_.*/, versions: ['8.4', '9.2'], why: 'the notification system is not imitated' },
   {
-    names: /nodes?_services|lc_rrddata|cluster_log|cluster_config_join|bulk/,
+    names: /nodes?_services|cluster_log|cluster_config_join|bulk/,
     versions: ['8.4', '9.2'],
     why: 'no command reads it',
   },

@@ -44,12 +44,6 @@ export interface ChatDriver {
   close(): Promise<void>;
 }
 
-/** One dot: what a picture shows is tested where it is drawn. */
-export const tinyPng: Uint8Array = Buffer.from(
-  'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==',
-  'base64',
-);
-
 /** What a platform cannot do because it has no such thing (the web page has no rate limit). */
 const LACKS = {
   '429': 'rate limit',

@@ -1,7 +1,8 @@
 import { createDiscord } from '../../adapters/discord/index.ts';
 import { markOf, nonceOf } from '../../adapters/discord/message-ids.ts';
+import { tinyPng } from '../fakes/sample-cards.ts';
 import { type DiscordMessage, type FakeDiscord, startDiscord } from '../platforms/discord.ts';
-import { type ChatDriver, tinyPng, type Who } from './chat-suite.ts';
+import type { ChatDriver, Who } from './chat-suite.ts';
 import { menu } from './desk.ts';
 import { registered } from './discord-room.ts';
 

@@ -1,7 +1,7 @@
 import { createDiscord, type DiscordEvent, discordCommands } from '../../adapters/discord/index.ts';
 import type { Chat, MenuEntry, Place } from '../../src/core/chat.ts';
+import { tinyPng } from '../fakes/sample-cards.ts';
 import { type FakeDiscord, startDiscord } from '../platforms/discord.ts';
-import { tinyPng } from './chat-suite.ts';
 import { type ScriptedDesk, menu as samples, scriptedDesk } from './desk.ts';
 
 export interface Room {

@@ -1,7 +1,8 @@
 import { createSlack, type SlackChat, type SlackEvent } from '../../adapters/slack/index.ts';
 import type { Place } from '../../src/core/chat.ts';
+import { tinyPng } from '../fakes/sample-cards.ts';
 import { type Exchange, type FakeSlack, type SlackMessage, startSlack } from '../platforms/slack.ts';
-import { type ChatDriver, tinyPng, type Who } from './chat-suite.ts';
+import type { ChatDriver, Who } from './chat-suite.ts';
 
 export interface SlackDriver extends ChatDriver {
   readonly chat: SlackChat;

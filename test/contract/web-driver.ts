@@ -2,7 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { createWeb } from '../../adapters/web/index.ts';
 import type { CardView, TextView } from '../../adapters/web/render.ts';
 import type { Chat, Place } from '../../src/core/chat.ts';
-import { type ChatDriver, tinyPng, type Who } from './chat-suite.ts';
+import { tinyPng } from '../fakes/sample-cards.ts';
+import type { ChatDriver, Who } from './chat-suite.ts';
 import { type Listener, listen, openSession, post, type Session, type WireMessage } from './web-client.ts';
 
 const channels = [

@@ -1,7 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createWeb, type Web } from '../../adapters/web/index.ts';
-import { cards } from '../fakes/sample-cards.ts';
-import { tinyPng } from './chat-suite.ts';
+import { cards, tinyPng } from '../fakes/sample-cards.ts';
 import { type ScriptedDesk, scriptedDesk } from './desk.ts';
 import { listen, openSession, post, type Session, send } from './web-client.ts';
 

@@ -25,6 +25,7 @@ import { type GithubPlatform, githubPlatform } from '../platforms/github.ts';
 import { ed25519 } from '../platforms/github-keys.ts';
 import { type FakeSlack, type SlackMessage, type SlackView, startSlack } from '../platforms/slack.ts';
 import { UNLIMITED } from './limits.ts';
+import { tinyPng } from './sample-cards.ts';
 
 /**
  * A small named world: a simulated cluster `off` of four nodes, a Slack workspace, and the whole bot between
@@ -127,6 +128,8 @@ export interface WorldOptions {
   readonly http?: boolean;
   /** SSH to the nodes, GitHub, and alerts in #ops. */
   readonly ssh?: boolean;
+  /** Slack is given the pictures of cards, each as one dot. */
+  readonly pictures?: boolean;
   /** GitHub alone. */
   readonly github?: boolean;
   /** Alerts in #ops, for stories of the watch. */
@@ -425,6 +428,7 @@ async function openBot({ config, simulator, slack, logged, clock, options }: Bot
     log: (event) => log.info({ slack: event }, 'slack'),
     now: clock.now,
     editEveryMs: 20,
+    ...(options.pictures && { draw: async () => tinyPng }),
   });
   const store = await openStore(config.store, options.sealer && (() => options.sealer!));
   const clusters = Object.entries(config.clusters).map(([name, entry]) =>

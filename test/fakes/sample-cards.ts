@@ -225,3 +225,9 @@ export function cardFullOf(text: string): Card {
 export const hostile = Object.fromEntries(
   Object.entries(hostileTexts).map(([name, text]) => [name, cardFullOf(text)]),
 ) as unknown as Readonly<Record<HostileName, Card>>;
+
+/** One dot: what a picture shows is tested where it is drawn. */
+export const tinyPng: Uint8Array = Buffer.from(
+  'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==',
+  'base64',
+);

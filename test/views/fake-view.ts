@@ -427,6 +427,8 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       nodeUp(name);
       return world.templates[name] ?? [];
     },
+    nodeHistory: async () => [],
+    guestHistory: async () => [],
     async nodeAddresses(name) {
       nodeUp(name);
       return world.addresses?.[name] ?? [];

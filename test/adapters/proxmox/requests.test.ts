@@ -37,6 +37,11 @@ const samples: { readonly [K in keyof typeof reads]: readonly Parameters<(typeof
   replicationJobs: [[]],
   replicationJob: [['103-0']],
   nodeStatus: [['ovh1']],
+  nodeHistory: [['ovh1', 'day']],
+  guestHistory: [
+    ['ovh1', 'lxc', 103, 'week'],
+    ['ovh1', 'qemu', 200, 'month'],
+  ],
   guestCards: [['ovh1']],
   nodeTime: [['ovh1']],
   migrationAbilities: [['ovh1']],

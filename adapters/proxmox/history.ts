@@ -1,0 +1,23 @@
+import type { z } from 'zod';
+import type { Sample } from '../../src/core/history.ts';
+import type * as schema from './schema.ts';
+
+/** Guests and nodes have other names for the same values. Proxmox leaves out what it did not record. */
+export function samplesFrom(rows: z.output<typeof schema.History>): readonly Sample[] {
+  const samples = rows.map((row) => ({
+    at: row.time,
+    cpu: row.cpu,
+    cores: row.maxcpu,
+    memoryUsed: row.mem ?? row.memused,
+    memoryTotal: row.maxmem ?? row.memtotal,
+    // Proxmox writes 0 where it cannot look into the disk, and no file system is that empty.
+    diskUsed: (row.disk ?? row.rootused) || undefined,
+    diskTotal: row.maxdisk ?? row.roottotal,
+    diskRead: row.diskread,
+    diskWritten: row.diskwrite,
+    networkIn: row.netin,
+    networkOut: row.netout,
+  }));
+  // After an upgrade from 8 the rows of the old file and of the new one overlap.
+  return samples.sort((a, b) => a.at - b.at);
+}
