@@ -29,7 +29,7 @@ describe.skipIf(!hasCases)('of a recorded disk the channel says', () => {
 
   test('once that it failed, of twenty mails', () => {
     expect(saidOf('09')).toEqual([
-      'error opens zfs-degraded: ZFS disk FAULTED: ata-WDC_WD4003 in pool tank on pve3\nIf another disk fails, data may be lost.\nNext: check this disk and replace it.',
+      'error opens zfs-degraded: ZFS disk FAULTED: ata-WDC_WD4003 in pool tank on pve3\nUnless it is a cache, log or spare disk, the pool is less protected now.\nNext: check cable and SMART values, and replace what is broken.',
     ]);
   });
 
@@ -206,7 +206,7 @@ describe('a ZFS pool', () => {
       ],
     };
     expect(watch.sees(endpoint!, state, NOW + 1)[0]!.text).toBe(
-      'ZFS pool DEGRADED: data on ovh2, ata-ST4000 failed\nThe pool works, but is less protected if another disk fails.\nNext: check this disk, and replace what is broken.',
+      'ZFS pool DEGRADED: data on ovh2, ata-ST4000 failed\nThe pool works, but is less protected if another disk fails.\nNext: check cable and SMART values, and replace what is broken.',
     );
     expect(alsoLook(watch.memory.parts, NOW + 2)).toEqual([]);
     expect(watch.sees(endpoint!, state, NOW + 900)).toEqual([]);

@@ -64,17 +64,14 @@ describe('a mail of ZED', () => {
     expect(counted!.text.split('\n')[0]).toBe('ZFS data DAMAGED: tank on PVE-3, 21 errors');
   });
 
-  test.each([
-    ['checksum', 'it returned wrong data'],
-    ['io', 'reading or writing failed'],
-  ])('of %s errors names pool, node and disk', (about, what) => {
+  test.each(['checksum', 'io'])('of %s errors names pool, node and disk', (about) => {
     const [told] = say(new Living(), error(about, ' vtype: disk', ' vpath: /dev/disk/by-id/ata-ST4000_Z2-part1'));
     expect(told).toMatchObject({ severity: 'warning', phase: 'opens', node: 'PVE-3' });
     expect(told!.text).toBe(
       [
         'Disk ERRORS on PVE-3: ata-ST4000_Z2 in ZFS pool tank',
-        `ZFS counts errors of this disk: ${what}.`,
-        'Next: check its cable and its SMART values; if there are more errors, replace it.',
+        'The pool works, but a disk or its cable may be failing.',
+        'Next: check cable and SMART values. If they are fine, run zpool clear tank on PVE-3.',
       ].join('\n'),
     );
   });

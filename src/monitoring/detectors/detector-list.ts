@@ -18,7 +18,7 @@ import { type GuestsMemory, guestsDetector, guestsToAsk } from './stopped-guests
 import { judgingCephAtOnce, olderCephIncident } from './systems/ceph/released.ts';
 import { systemDetectors } from './systems/index.ts';
 import { storageDetector } from './systems/storage.ts';
-import { poolsToAsk, zfsDetector } from './systems/zfs.ts';
+import { poolsToAsk, zfsDetector } from './systems/zfs/index.ts';
 import { updatesDetector, versionsToAsk } from './updates.ts';
 
 /** Everything but nodes, HA and quorum, in the order it is told. */

@@ -27,12 +27,14 @@ const FAULTED = { state: 'FAULTED' };
 
 test('the alert names serial number and bay, and once the time of the resilver; the report keeps up', () => {
   const zfs = night();
-  expect(zfs.minutes(3, pool('DEGRADED', FAULTED)).at(-1)).toContain('Disk wwn-0x5000b: serial ZC11, bay 4.');
+  expect(zfs.minutes(3, pool('DEGRADED', FAULTED)).at(-1)).toContain(
+    'Disk wwn-0x5000b is FAULTED: serial ZC11, bay 4.',
+  );
   expect(zfs.minutes(2, pool('DEGRADED', FAULTED, resilver('25.10% done, 02:05:11 to go')))).toMatchInlineSnapshot(`
     [
       "error: ZFS pool DEGRADED: tank on ovh1, wwn-0x5000b failed
     The pool works, but is less protected if another disk fails.
-    Disk wwn-0x5000b: serial ZC11, bay 4.
+    Disk wwn-0x5000b is FAULTED: serial ZC11, bay 4.
     Resilver: 25 % done, about 2 h 5 min left.
     Next: wait for the resilver, and pull no other disk until it ends.",
     ]
@@ -103,5 +105,7 @@ test('the alerts of a destroyed pool end without calling it well, and not by a l
   zfs.minutes(1, pool('DEGRADED', FAULTED, SCRUBBED, '2 data errors'));
   const lists = (said: unknown) => zfs.titles(2, { '/nodes/ovh1/disks/zfs': said, '/nodes/ovh1/disks/zfs/tank': 500 });
   expect([596, null, [{ name: 'tank' }]].flatMap(lists)).toEqual([]);
-  expect(lists([])).toEqual(Array(2).fill('info: ZFS pool tank on ovh1 is gone: destroyed, exported or not imported'));
+  expect(lists([])).toEqual(
+    Array(2).fill('info: ZFS pool tank on ovh1, which was destroyed, exported or not imported'),
+  );
 });

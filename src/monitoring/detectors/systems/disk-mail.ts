@@ -7,7 +7,7 @@ export const diskName = (path: string): string =>
   path
     .replace(/^.*\//, '')
     .replace(/-part\d+$/, '')
-    .replace(/^(sd[a-z]+)\d+$/, '$1');
+    .replace(/^([sv]d[a-z]+)\d+$|^(nvme\d+n\d+)p\d+$/, '$1$2');
 
 export interface DiskMail {
   readonly node: string;

@@ -6,7 +6,7 @@ import { lastGood, nodeEndpoint, unread } from '../readings.ts';
 import type { Ask, Judged, Scene, System } from '../system.ts';
 import { type Pool, type PoolsMemory, see, wants } from './memory.ts';
 import { progressOf } from './status.ts';
-import { type PlacedPool, troubleOf, wordOf } from './trouble.ts';
+import { keyOf, type PlacedPool, troublesOf, wordOf } from './trouble.ts';
 
 /** ZFS pools, from what monitoring asks Proxmox anyway. Only the bays need SSH. */
 
@@ -14,14 +14,14 @@ const DAY = 86_400;
 /** Days: Debian scrubs on the second Sunday of each month, so at most 35 apart, and a scrub may take some. */
 const OVERDUE = 45;
 
-const isBad = (pool: Pool) => wordOf(pool) !== 'ONLINE';
+const isBad = (pool: PlacedPool) => wordOf(pool) !== 'ONLINE';
 const named = ({ name, node }: PlacedPool) => `${name} on ${node}`;
 
 function asks(memory: PoolsMemory, { world: { nodes, limits } }: Scene): Ask[] {
   const withAgent = new Set(limits.withAgent);
   return Object.entries(memory.nodes).flatMap(([node, { good }]) => {
     if (!good?.facts.length || !nodes[node]?.online) return [];
-    const bad = good.facts.filter(isBad);
+    const bad = good.facts.filter((pool) => isBad({ ...pool, node, at: good.at }));
     const every = bad.length > 0 ? unhurried(limits.pace) : limits.pace.slow;
     return [
       ...(withAgent.has(node) ? [nodeEndpoint(node, 'disks')] : []),
@@ -46,14 +46,15 @@ function judge(memory: PoolsMemory, scene: Scene): Judged | undefined {
   return {
     state: bad[0] ? `${bad.length} of ${all.length} ${words.size === 1 ? wordOf(bad[0]) : 'NOT OK'}` : calm,
     seenAt: Math.min(...all.map(({ at }) => at)),
-    troubles: bad.map((pool) => troubleOf(pool, memory.labels, scene.at)),
+    troubles: bad.flatMap((pool) => troublesOf(pool, memory.labels, scene.at)),
+    isWell: (key) => well.some((pool) => keyOf(pool) === key),
     unknown,
     lines: [...bad, ...well].flatMap(scrubLines).slice(0, 6),
     table: {
       columns: ['Pool', 'State', 'Last scrub'],
       rows: [...bad, ...well].map((pool) => [`${pool.node} ${pool.name}`, wordOf(pool), lastScrub(pool, scene.at)]),
     },
-    advice: unscrubbed(well, scene.at),
+    advice: unscrubbed(all, scene.at),
     recovery: [
       `ZFS pools: ${someOf(all.map(named), 8)}.`,
       'After an outage: check zpool status -x on each node. Replace one disk at a time, found by its serial number.',
@@ -62,11 +63,13 @@ function judge(memory: PoolsMemory, scene: Scene): Judged | undefined {
 }
 
 const isNeverScrubbed = ({ status }: Pool) => status !== undefined && /^(none requested)?$/.test(status.scan);
+const isPaused = ({ status }: Pool) => status?.scan.startsWith('scrub paused') === true;
 const isClean = ({ status }: Pool) => status?.scrub?.errors === 0 && /^0B?$/.test(status.scrub.repaired);
 
 function lastScrub(pool: Pool, now: number): string {
   const scrub = pool.status?.scrub;
-  if (!scrub) return isNeverScrubbed(pool) ? 'never' : 'unknown';
+  if (isNeverScrubbed(pool) && !scrub) return 'never';
+  if (!scrub) return /^scrub (paused|canceled)/.exec(pool.status?.scan ?? '')?.[1] ?? 'unknown';
   const days = Math.floor((now - scrub.at) / DAY);
   return `${days < 1 ? '<1' : days} d ago, ${isClean(pool) ? 'OK' : 'ERRORS'}`;
 }
@@ -75,18 +78,20 @@ function scrubLines(pool: PlacedPool): string[] {
   const { scan = '', scrub } = pool.status ?? {};
   const running = !isBad(pool) && progressOf(scan);
   if (running) return [`Pool ${named(pool)}. ${running}`];
+  if (isPaused(pool)) return [`The scrub of ${named(pool)} is paused.`];
   if (!scrub || isClean(pool)) return [];
   return [`The last scrub of ${named(pool)} repaired ${scrub.repaired}, and left ${count(scrub.errors, 'error')}.`];
 }
 
 function unscrubbed(pools: readonly PlacedPool[], now: number): SystemAdvice[] {
+  const isOverdue = ({ status }: Pool) => now - (status?.scrub?.at ?? status?.unscrubbedSince ?? now) > OVERDUE * DAY;
   return pools
-    .filter(({ status }) => !progressOf(status?.scan ?? ''))
-    .filter((pool) => isNeverScrubbed(pool) || now - (pool.status?.scrub?.at ?? now) > OVERDUE * DAY)
+    .filter(({ health, status }) => health === 'ONLINE' && !progressOf(status?.scan ?? ''))
+    .filter((pool) => isNeverScrubbed(pool) || isOverdue(pool))
     .map((pool) => ({
       key: `storage/zfs/${pool.node}/${pool.name}/scrub`,
       says: `ZFS pool ${named(pool)} had no scrub in the last ${OVERDUE} days: damaged data would go unnoticed.`,
-      next: `run zpool scrub ${pool.name} on ${pool.node}.`,
+      next: `run zpool scrub ${pool.name} on ${pool.node}${isPaused(pool) ? ', which goes on with the paused one' : ''}.`,
     }));
 }
 

@@ -3,7 +3,7 @@ import type { Observation } from '../../../../core/news.ts';
 import { maybe, name, pathOf } from '../../read.ts';
 import { diskName } from '../disk-mail.ts';
 import { nodeQuestion } from '../readings.ts';
-import type { PoolDisk } from './status.ts';
+import { nameOf, type PoolDisk } from './disks.ts';
 
 /** Serial number and bay of each disk. Somebody pulls the disk that a card names: better none than a wrong one. */
 
@@ -60,9 +60,10 @@ export function seeLabels(labels: Labels, { endpoint, status, data, at }: Observ
 }
 
 /** `serial ZC11A2B3, bay 4`; undefined where neither is known. */
-export function labelOf(labels: Labels[string] | undefined, { path, state, was }: PoolDisk, at: number) {
+export function labelOf(labels: Labels[string] | undefined, disk: PoolDisk, at: number) {
   if (!labels) return undefined;
-  const called = diskName(was ?? path).replace(/^(nvme\d+n\d+)p\d+$|^(vd[a-z]+)\d+$/, '$1$2');
+  const { state, was } = disk;
+  const called = nameOf(disk);
   const isInPlace = !was && !/REMOVED|UNAVAIL/.test(state) && at - labels.at <= FRESH;
   const { serial, bay } =
     labels.disks.find(({ ids, places }) => ids.includes(called) || (isInPlace && places.includes(called))) ?? {};

@@ -2,8 +2,9 @@ import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
 import { name, text } from '../../read.ts';
 import { keep, nodeEndpoint, nodeQuestion, type Readings } from '../readings.ts';
+import { disksIn, type PoolDisk, unwellOf } from './disks.ts';
 import { type Labels, labelledNode, seeLabels } from './labels.ts';
-import { disksIn, errorsIn, hasFailed, LIST, POOL, type PoolDisk, type Scrub, scrubIn } from './status.ts';
+import { errorsIn, hasNoZfs, LIST, POOL, type Scrub, scrubIn, timeIn } from './status.ts';
 
 /** What is kept of each node's pools. */
 
@@ -17,6 +18,8 @@ export interface Pool {
     readonly disks: readonly PoolDisk[];
     /** ZFS forgets the last scrub when the next one, or a resilver, begins. */
     readonly scrub?: Scrub;
+    /** Where no scrub is known: none has finished since this time, or ZFS would name it. */
+    readonly unscrubbedSince?: number;
   };
   isUnread?: boolean;
 }
@@ -60,7 +63,7 @@ function seeList({ nodes }: PoolsMemory, node: string, seen: Observation): void 
   const endpoint = nodeEndpoint(node, 'pools');
   if (!nodeQuestion(endpoint)) return;
   const before = nodes[node]?.good?.facts ?? [];
-  const answer = seen.error?.includes('zfsutils-linux not installed') ? { status: 200, data: [] } : {};
+  const answer = hasNoZfs(seen.error) ? { status: 200, data: [] } : {};
   for (const pool of keep<Pool[]>(nodes, list, { ...seen, ...answer, endpoint }) ?? [])
     pool.status = before.find((one) => one.name === pool.name)?.status;
 }
@@ -71,11 +74,14 @@ function seeStatus(pool: Pool, { status, data }: Observation): void {
   if (!read) return;
   const scan = read.scan.slice(0, 300);
   const before = pool.status;
+  const scrub = (scan === before?.scan ? undefined : scrubIn(scan)) ?? before?.scrub;
   pool.health = read.state;
   pool.status = {
     scan,
-    damaged: errorsIn(read.errors) ?? before?.damaged ?? 0,
-    disks: disksIn(read.children).filter((disk) => hasFailed(disk) || disk.hasErrors),
-    scrub: (scan === before?.scan ? undefined : scrubIn(scan)) ?? before?.scrub,
+    // What a suspended pool cannot read it counts as data errors.
+    damaged: (read.state === 'SUSPENDED' ? undefined : errorsIn(read.errors)) ?? before?.damaged ?? 0,
+    disks: unwellOf(disksIn(read.children, scan), before?.disks ?? []),
+    scrub,
+    unscrubbedSince: scrub ? undefined : (before?.unscrubbedSince ?? timeIn(scan)),
   };
 }

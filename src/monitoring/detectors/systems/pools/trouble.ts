@@ -1,66 +1,57 @@
-import { count } from '../../../../core/text/format.ts';
-import { diskName } from '../disk-mail.ts';
 import type { Trouble } from '../system.ts';
-import { type Labels, labelOf } from './labels.ts';
+import { damageOf, diskLines, type Finding, findingOf, isUsable, type PoolState, WAIT } from './findings.ts';
+import type { Labels } from './labels.ts';
 import type { Pool } from './memory.ts';
-import { hasFailed, isResilvering, progressOf } from './status.ts';
+import { isResilvering, progressOf } from './status.ts';
 
-/** What is wrong with a pool, to be shown: its alerts are posted by `../zfs.ts`, which reads ZED's mails too. */
+/** What is wrong with a pool, to be shown: its alerts are posted by `../zfs/`, which reads ZED's mails too. */
 
 export type PlacedPool = Pool & { readonly node: string; readonly at: number };
 
-export function wordOf({ health, status }: Pool): string {
-  if (health !== 'ONLINE' && health !== 'DEGRADED') return health;
-  if (status?.damaged) return 'DAMAGED';
-  if (health === 'DEGRADED') return health;
-  if (isResilvering(status?.scan ?? '')) return 'resilvering';
-  return status?.disks.length ? 'with ERRORS' : health;
+export const keyOf = ({ node, name }: PlacedPool): string => `storage/zfs/${node}/${name}`;
+
+function stateOf({ node, name, health, status }: PlacedPool): PoolState {
+  return { node, name, health, scan: status?.scan ?? '', disks: status?.disks ?? [] };
 }
 
-function meaning(
-  { name, node, status }: PlacedPool,
-  word: string,
-): Pick<Trouble, 'severity' | 'next'> & { says: string } {
-  const look = `run zpool status -v ${name} on ${node}`;
-  const wait = isResilvering(status?.scan ?? '') && 'wait for the resilver, and pull no other disk until it ends.';
-  const check = status?.disks.length ? 'check cable and SMART values, and replace what is broken.' : `${look}.`;
-  const weak = 'The pool works, but is less protected if another disk fails.';
-  switch (word) {
-    case 'DAMAGED':
-      return {
-        severity: 'critical',
-        says: `${count(status!.damaged, 'error')} could not be repaired: files or disks of guests are broken.`,
-        next: `${look}, and restore what it names from an older backup.`,
-      };
-    case 'DEGRADED':
-      return { severity: 'error', says: weak, next: wait || check };
-    case 'resilvering':
-      return { severity: 'notice', says: 'The pool works, and may be slower than usual.', next: wait || check };
-    case 'with ERRORS':
-      return { severity: 'warning', says: 'The pool works, and no data is known to be lost.', next: check };
-    default:
-      return { severity: 'critical', says: 'Its data cannot be used.', next: `${look}.` };
-  }
-}
-
-export function troubleOf(pool: PlacedPool, labels: Labels, now: number): Trouble {
-  const { name, node, at, status } = pool;
-  const word = wordOf(pool);
-  const { says, ...advice } = meaning(pool, word);
-  const disks = (status?.disks ?? []).map((disk) => {
-    const label = labelOf(labels[node], disk, now) ?? 'serial number unknown';
-    return `Disk ${diskName(disk.was ?? disk.path)} ${hasFailed(disk) ? `is ${disk.state}` : 'has errors'}: ${label}.`;
-  });
-  const more = disks.length > 6 ? `… and ${disks.length - 6} more.` : undefined;
+function resilvering({ name, node }: PoolState): Finding {
   return {
-    key: `storage/zfs/${node}/${name}`,
-    title: `ZFS pool ${word}: ${name} on ${node}`,
-    means: [says, ...disks.slice(0, 6), more, progressOf(status?.scan ?? '')].filter((line) => line !== undefined),
-    ...advice,
-    nodes: [node],
-    seenAt: at,
-    after: 'shown',
-    subject: `ZFS pool ${name} on ${node}`,
-    over: `ZFS pool ${name} on ${node} is ONLINE again`,
+    word: 'resilvering',
+    kind: 'zfs-degraded',
+    severity: 'notice',
+    title: `ZFS pool resilvering: ${name} on ${node}`,
+    says: 'The pool works, and may be slower than usual.',
+    next: WAIT,
   };
+}
+
+function gravestOf(pool: PlacedPool): Finding | undefined {
+  const state = stateOf(pool);
+  if (pool.status?.damaged && isUsable(pool.health)) return damageOf(pool, pool.status.damaged);
+  return findingOf(state) ?? (isResilvering(state.scan) ? resilvering(state) : undefined);
+}
+
+export const wordOf = (pool: PlacedPool): string => gravestOf(pool)?.word ?? 'ONLINE';
+
+export function troublesOf(pool: PlacedPool, labels: Labels, now: number): Trouble[] {
+  const finding = gravestOf(pool);
+  if (!finding) return [];
+  const { severity, title, says, next } = finding;
+  const state = stateOf(pool);
+  const progress = progressOf(state.scan);
+  const subject = `ZFS pool ${pool.name} on ${pool.node}`;
+  return [
+    {
+      key: keyOf(pool),
+      severity,
+      title,
+      means: [says, ...diskLines(state, labels, now), ...(progress ? [progress] : [])],
+      next,
+      nodes: [pool.node],
+      seenAt: pool.at,
+      after: 'shown',
+      subject,
+      over: `${subject} is ONLINE again`,
+    },
+  ];
 }
