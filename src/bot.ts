@@ -29,7 +29,7 @@ import { type Planning, rootOf } from './requests/planning.ts';
 import { LastCheck } from './requests/recheck.ts';
 import { Reminders } from './requests/reminders.ts';
 import type { Requests } from './requests/requests.ts';
-import { Alive, gapNotice } from './runs/downtime.ts';
+import { Alive, type Gap, gapNotice } from './runs/downtime.ts';
 import type { RunnerSide } from './runs/parts.ts';
 import { Runner } from './runs/runner.ts';
 import { Schedules } from './schedules/schedules.ts';
@@ -146,7 +146,7 @@ export class Bot {
       card: (incident, escalation) => incidents.card(incident, escalation),
     });
     incidents.pagers = this.pagers;
-    const leading = () => this.#leading && !spread?.stalled.length;
+    const leading = () => this.connected && !spread?.stalled.length;
     const looks = () => this.#looks();
     this.#heartbeat = config.deadMan && new Heartbeat({ ...config.deadMan, clock, log, leading, looks });
     const working = { ...side, incidents, log };
@@ -204,7 +204,7 @@ export class Bot {
     return this.#leading && this.#away?.size === 0 && this.#parts.chats.every((chat) => !chat.ended?.());
   }
 
-  /** For `/healthz`: what waits, and each platform that needs somebody before it sends anything again. */
+  /** For `/healthz`: what waits, and each platform from which nothing arrives. */
   async status(): Promise<readonly string[]> {
     const ended = this.#parts.chats.flatMap((chat) => {
       const failure = chat.ended?.();
@@ -249,7 +249,7 @@ export class Bot {
     }
     this.#leading = true;
     this.runner.absence = await this.#alive.absence();
-    const gap = await this.#alive.afterCrash();
+    const gap = await this.#alive.gapBeforeStart();
     await this.#alive.sign();
     await store.beginSealing(clock.now());
     await this.#readOnly.load();
@@ -258,19 +258,25 @@ export class Bot {
     this.#away = await connectChats({ chats, desk: this.receiver, clock, log, signal: this.#stop.signal });
     await this.#messages.redraw();
     await this.outbox.resume();
-    for (const [name, { zone }] of Object.entries(this.#parts.config.clusters))
-      if (gap) await this.#notices.post(name, gapNotice(name, gap, zone));
+    await this.#postGap(gap);
     await this.incidents.resume();
     await this.requests.expire();
     await this.requests.recount();
     if (this.#spread) await this.#spread.lead();
     else await readLeftLetters({ ...this.#parts, leader: this.#leader }, (heard) => this.poller.hear(heard));
     await this.runner.wake();
+    await this.#alive.started();
     this.#ticking = this.#tick();
     this.pagers.start();
     if (!this.#spread && this.#parts.polls !== 'by hand') this.poller.start();
     this.#heartbeat?.start();
     this.#anchors.start();
+  }
+
+  async #postGap(gap: Gap | undefined): Promise<void> {
+    if (!gap) return;
+    for (const [name, { zone, watch }] of Object.entries(this.#parts.config.clusters))
+      if (watch.enabled) await this.#notices.post(name, gapNotice(name, gap, zone));
   }
 
   async #lead(): Promise<boolean> {
@@ -301,6 +307,7 @@ export class Bot {
     let forgot = Number.NEGATIVE_INFINITY;
     while (!this.#stop.signal.aborted) {
       try {
+        await this.#postGap(this.#alive.standstill());
         await this.#alive.sign();
         if (await this.#readOnly.tick()) await this.#messages.redraw();
         await this.requests.expire();

@@ -9,6 +9,7 @@ import {
   type GatewayReadyDispatchData,
   Options,
 } from 'discord.js';
+import { RECONNECT_MS } from '../../src/core/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, type Failure, fail, failure } from '../../src/core/failure.ts';
 import { explained, networkCode } from './errors.ts';
@@ -161,22 +162,23 @@ const REASONS: Readonly<Record<number, string>> = {
 };
 
 /**
- * Tells the log what the connection goes through; without listeners an `error` event would end the process. `onEnd` is
- * called when Discord has ended it for good: no command and no click arrives after that.
+ * Tells the log what the connection goes through; without listeners an `error` event would end the process. What it
+ * returns says why no command and no click arrives: Discord has ended the connection for good, or it stays cut.
  */
-export function watch(client: Client, log: Log, onEnd: (why: Failure) => void): void {
+export function watch(client: Client, log: Log, clock: Clock): () => Failure | undefined {
   const told = (says: string) => (error: Error) => log({ level: 'warn', says, reason: networkCode(error) });
   client.on(Events.Error, told('discord.js reports an error'));
   client.on(Events.ShardError, told('the connection to Discord failed'));
   // discord.js tries again every half second and says so each time; one line per outage is enough.
-  let away = false;
+  let cutAt: number | undefined;
+  let ended: Failure | undefined;
   client.on(Events.ShardReconnecting, () => {
-    if (!away) log({ level: 'warn', says: 'the connection to Discord is cut; reconnecting' });
-    away = true;
+    if (cutAt === undefined) log({ level: 'warn', says: 'the connection to Discord is cut; reconnecting' });
+    cutAt ??= clock.now();
   });
   const back = (says: string, facts: object) => {
-    if (away) log({ level: 'info', says, ...facts });
-    away = false;
+    if (cutAt !== undefined) log({ level: 'info', says, ...facts });
+    cutAt = undefined;
   };
   client.on(Events.ShardResume, (_, replayed) => back('the Discord session was resumed', { replayed }));
   client.on(Events.ShardReady, () => back('Discord has given a new session', {}));
@@ -184,9 +186,17 @@ export function watch(client: Client, log: Log, onEnd: (why: Failure) => void): 
     const why = closedWith(code, NOTHING_COMES);
     const says = 'Discord ended the connection for good: commands and buttons there no longer work';
     log({ level: 'error', says, code, reason: why.why, next: why.next });
-    onEnd(why);
+    ended = why;
   });
+  const staysCut = () => cutAt !== undefined && clock.now() - cutAt >= RECONNECT_MS;
+  return () => ended ?? (staysCut() ? STAYS_CUT : undefined);
 }
+
+const STAYS_CUT = failure('unavailable', {
+  what: NOTHING_COMES,
+  why: 'the connection to its gateway is cut',
+  next: 'check the way to Discord, and https://discordstatus.com. The bot keeps trying',
+});
 
 /**
  * Calls `receive` with each interaction as it came over the wire. discord.js then sees a packet of a kind it does not

@@ -64,7 +64,7 @@ export function createDiscord(options: DiscordOptions): Chat {
   const seen = new Recent();
   const pauses = sessionPauses(clock);
   let client: Client | undefined;
-  let ended: Failure | undefined;
+  let lost: (() => Failure | undefined) | undefined;
   let removed: Failure | undefined;
   let stopping: Promise<void> | undefined;
 
@@ -102,12 +102,10 @@ export function createDiscord(options: DiscordOptions): Chat {
     platform: 'discord',
     async start(desk) {
       const fresh = newClient(apiUrl, pauses);
-      ended = removed = undefined;
+      removed = undefined;
       // Our own goodbye looks like a cut connection.
       const connectionLog: Log = (event) => (stopping ? undefined : log(event));
-      watch(fresh, connectionLog, (why) => {
-        ended = why;
-      });
+      lost = watch(fresh, connectionLog, clock);
       watchMembership(fresh, guildId, log, (why) => {
         removed = why;
       });
@@ -127,7 +125,7 @@ export function createDiscord(options: DiscordOptions): Chat {
     },
     linkTo: (message) => `https://discord.com/channels/${guildId}/${roomOf(message)}/${message.message}`,
     ...membership(calls, guildId, clock),
-    ended: () => ended ?? removed,
+    ended: () => lost?.() ?? removed,
     stop: () => {
       stopping ??= stop();
       return stopping;

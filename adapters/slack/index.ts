@@ -69,7 +69,8 @@ export function createSlack(options: SlackOptions): SlackChat {
   const api = slackApi(botToken, apiUrl, log, channels);
   const sockets = appToken === undefined ? undefined : slackApi(appToken, apiUrl, log);
   const http = httpOf(options, now);
-  const receiver = http ?? socketReceiver({ address: () => socketAddress(sockets), log, now });
+  const socket = socketReceiver({ address: () => socketAddress(sockets), log, now });
+  const receiver = http ?? socket;
   const pictures = new SlackPictures(api, log, options.draw);
   const edits = editor(api, now, editEveryMs, log, pictures);
   const attachFiles = attacher(api, log);
@@ -117,6 +118,7 @@ export function createSlack(options: SlackOptions): SlackChat {
     },
     linkTo: (posted) => (me?.url === undefined ? undefined : permalink(me.url, posted)),
     ...groups,
+    ended: () => socket.lost(),
     async stop() {
       if (running) await receiver.stop();
       running = false;

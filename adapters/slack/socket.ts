@@ -3,6 +3,8 @@ import https from 'node:https';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ReceiverEvent } from '@slack/bolt';
 import { WebSocket } from 'ws';
+import { RECONNECT_MS } from '../../src/core/chat.ts';
+import { type Failure, failure } from '../../src/core/failure.ts';
 import type { OwnReceiver, Processor } from './ack-first.ts';
 import { onceOnly } from './deduplicate.ts';
 import { type Log, reasonOf } from './log.ts';
@@ -39,7 +41,7 @@ const LONGEST_PAUSE_MS = 30_000;
 /** Slack lets a connection live for hours. One that ends sooner than this was of no use. */
 const SHORT_MS = 30_000;
 
-export const socketReceiver = (options: SocketOptions): OwnReceiver => new SocketReceiver(options);
+export const socketReceiver = (options: SocketOptions): SocketReceiver => new SocketReceiver(options);
 
 class SocketReceiver implements OwnReceiver {
   readonly #options: SocketOptions;
@@ -52,6 +54,12 @@ class SocketReceiver implements OwnReceiver {
   #failures = 0;
   /** Connections in a row that ended right after their hello. */
   #short = 0;
+  /** Since when some connection stands without a break; undefined while none does. */
+  #standsSince: number | undefined;
+  /** When the last connection that was of any use ended. */
+  #cutAt: number | undefined;
+  /** Why the last try to open one failed. */
+  #why: string | undefined;
   #watch: NodeJS.Timeout | undefined;
   #stagger: NodeJS.Timeout | undefined;
 
@@ -86,10 +94,33 @@ class SocketReceiver implements OwnReceiver {
     this.#links.clear();
   }
 
+  /** Why nothing arrives, once no connection has stood for longer than a routine reconnect takes. */
+  lost(): Failure | undefined {
+    if (this.#standsSince !== undefined || this.#cutAt === undefined) return undefined;
+    if (this.#options.now() - this.#cutAt < RECONNECT_MS) return undefined;
+    return failure('unavailable', {
+      what: 'Slack sends no commands and clicks',
+      why: `Socket Mode has no connection${this.#why ? ` (${this.#why})` : ''}`,
+      next: 'run bascule doctor, which checks the app token and the way to Slack. The bot keeps trying',
+    });
+  }
+
+  #standing(): number {
+    return [...this.#links].filter((link) => !link.leaving).length;
+  }
+
   /** Opens connections until enough stand. Called whenever one is leaving, gone or failed to open. */
   #keep(): void {
-    const standing = () => [...this.#links].filter((link) => !link.leaving).length;
-    while (!this.#end.signal.aborted && standing() + this.#opening < WANTED) void this.#replace();
+    if (this.#standing() === 0) this.#noteCut();
+    while (!this.#end.signal.aborted && this.#standing() + this.#opening < WANTED) void this.#replace();
+  }
+
+  /** Connections that end right after their hello do not interrupt an outage. */
+  #noteCut(): void {
+    if (this.#standsSince === undefined) return;
+    const now = this.#options.now();
+    if (this.#cutAt === undefined || now - this.#standsSince >= SHORT_MS) this.#cutAt = now;
+    this.#standsSince = undefined;
   }
 
   async #replace(): Promise<void> {
@@ -114,6 +145,7 @@ class SocketReceiver implements OwnReceiver {
   async #pause(reason: string, failures: number): Promise<void> {
     const longest = Math.min(FIRST_PAUSE_MS * 2 ** Math.min(failures - 1, 10), LONGEST_PAUSE_MS);
     const pauseMs = Math.round(longest * (0.75 + Math.random() / 2));
+    this.#why = reason;
     this.#options.log({ level: 'warn', says: 'Socket Mode connection failed', reason, failures, pauseMs });
     await delay(pauseMs, undefined, { signal: this.#end.signal, ref: false }).catch(() => undefined);
   }
@@ -166,6 +198,8 @@ class SocketReceiver implements OwnReceiver {
     if (message?.type === 'hello') {
       link.since = this.#options.now();
       this.#links.add(link);
+      this.#standsSince ??= link.since;
+      this.#why = undefined;
       ready();
       this.#spread(message);
     } else if (message?.type === 'disconnect') this.#leave(link, String(message.reason));

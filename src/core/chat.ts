@@ -90,7 +90,7 @@ export interface Chat {
   groupsOf(userId: string, groups: readonly string[]): Promise<readonly string[]>;
   /** The same as the platform last reported it, at most `REMEMBERED_MS` ago: enough to stop something, and for nothing else. */
   lastGroupsOf(userId: string, groups: readonly string[]): readonly string[];
-  /** Why the platform sends nothing any more until somebody acts; undefined while it does, or will again by itself. */
+  /** Why no command or click arrives. Undefined while they do, and for the first {@link RECONNECT_MS} of a cut connection. */
   ended?(): Failure | undefined;
   stop(): Promise<void>;
 }
@@ -191,3 +191,6 @@ export interface PanelSwitch {
   /** Switches of one group follow each other, under its name. */
   readonly group?: string;
 }
+
+/** Platforms cut connections as a routine. One that is back within this time was not lost. */
+export const RECONNECT_MS = 30_000;

@@ -7,7 +7,7 @@ export interface HeartbeatParts {
   readonly url: string;
   readonly clock: Clock;
   readonly log: Log;
-  /** Whether this process leads, and no other bot has stopped monitoring its clusters. */
+  /** Whether this process leads and is connected to its chats, and no other bot has stopped monitoring its clusters. */
   readonly leading: () => boolean;
   /** Checks of clusters since the start; undefined: none is monitored. */
   readonly looks: () => number | undefined;
@@ -16,7 +16,7 @@ export interface HeartbeatParts {
 const EVERY = 60_000;
 const TIMEOUT = 10_000;
 
-/** Calls every minute while the bot leads and monitors; otherwise it is silent, so that the outside raises the alarm. */
+/** Calls every minute while the bot leads, monitors and can be reached in chat; otherwise it is silent, so that the outside raises the alarm. */
 export class Heartbeat {
   readonly #parts: HeartbeatParts;
   readonly #stop = new AbortController();

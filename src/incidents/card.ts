@@ -73,7 +73,7 @@ function bodyOf(incident: Incident, scene: CardScene): Body {
   const members = withoutBackedUp(headlines(incident), incident.news);
   if (members.length > 1) return members.some(isOfSystem) ? systemsCard(members) : groupCard(incident, members);
   const news = members[0] ?? incident.news[0]!;
-  if (incident.state === 'resolved') return resolvedBody(incident, news);
+  if (incident.state === 'resolved') return resolvedBody(incident, news, scene);
   // What comes and goes is known by its trouble, also while it is well for a moment.
   const trouble = news.phase === 'ends' && isFlapping(incident) ? badBefore(incident, news) : undefined;
   if (trouble) return { title: `Comes and goes: ${headline(trouble)}`, lines: [`Just now: ${headline(news)}`] };
@@ -125,22 +125,25 @@ function openBody(incident: Incident, news: News, scene: CardScene): Body {
 /** Lines of the text that are typed on a node: one block to copy. */
 const commandsFact = z.array(z.string());
 
+const FROM_TO: Partial<Record<News['kind'], string>> = { 'guest-restarted': 'Down', 'cluster-seen': 'Not monitored' };
+
 function downFromTo({ kind, startedAt, endedAt }: News, { now, zone }: CardScene): readonly Text[] {
-  if (kind !== 'guest-restarted' || startedAt === undefined || endedAt === undefined) return [];
+  const what = FROM_TO[kind];
+  if (what === undefined || startedAt === undefined || endedAt === undefined) return [];
   const [from, to] = [startedAt, endedAt].map((at) => momentNear(at * 1000, now, zone));
-  return [said`Down from about ${from!} to ${to!}.`];
+  return [said`${what} from about ${from!} to ${to!}.`];
 }
 
 const hasNumber = (text: string, vmid: number): boolean => new RegExp(`\\b${vmid}\\b`).test(text);
 
-function resolvedBody(incident: Incident, news: News): Body {
+function resolvedBody(incident: Incident, news: News, scene: CardScene): Body {
   const [title = news.kind, ...lines] = news.text.split('\n');
   const before = badBefore(incident, news);
   const ending = endingOf(incident) ?? 'resolved';
   const unproven = ending === 'unseen' && before ? [`Nothing shows that it is well. It was: ${headline(before)}`] : [];
   return {
     title: `${ENDING_WORDS[ending]}: ${title}`,
-    lines: [...lines, ...unproven, ...wasDownLines(incident)],
+    lines: [...downFromTo(news, scene), ...lines, ...unproven, ...wasDownLines(incident)],
     details: [
       ...earlier(incident, news),
       ...badGuests(before ?? news).flatMap((guest) => (guest.error ? [`${guestName(guest)}: ${guest.error}`] : [])),

@@ -98,10 +98,23 @@ function firstCard(cluster: string, incidents: readonly Incident[], size: Size):
   };
 }
 
+/**
+ * A clock that was ahead at the start, and is set right, would make the first look last for hours, and all that happens
+ * in them would count as old. So the first look moves with the clock. `last` is when this process last asked: without it
+ * nobody knows how much of the first look is left, and it is over.
+ */
+function withClockSetBack(baseline: Baseline, last: number | undefined, at: number): Baseline {
+  const { since, until, looked } = baseline;
+  const back = (last ?? (at < since ? until : at)) - at;
+  if (back <= 0 || at >= until) return baseline;
+  return { since: since - back, until: until - back, looked: looked && looked - back };
+}
+
 /** The one card of a cluster that is looked at for the first time. */
 export class MonitoringStarted {
   readonly #parts: IncidentParts;
   readonly #known = new Map<string, Baseline>();
+  readonly #askedAt = new Map<string, number>();
 
   constructor(parts: IncidentParts) {
     this.#parts = parts;
@@ -109,16 +122,26 @@ export class MonitoringStarted {
 
   /** When it began and ends; it begins with the first question. */
   async of(cluster: string, at: number): Promise<Baseline> {
-    const known = this.#known.get(cluster);
-    if (known) return known;
+    const known = this.#known.get(cluster) ?? (await this.#stored(cluster));
+    const last = this.#askedAt.get(cluster);
+    const baseline = known ? withClockSetBack(known, last, at) : { since: at, until: at + FIRST_LOOK };
+    if (baseline !== known) await this.#save(cluster, baseline);
+    this.#known.set(cluster, baseline);
+    this.#askedAt.set(cluster, at);
+    return baseline;
+  }
+
+  async #stored(cluster: string): Promise<Baseline | undefined> {
     const { store } = this.#parts;
     const text = await store.setting(`incidents/${cluster}/baseline`);
     const kept = baselineSchema.safeParse(text === undefined ? undefined : JSON.parse(text)).data;
-    const looked = kept && (Number(await store.setting(`incidents/${cluster}/looked`)) || undefined);
-    const baseline = kept ? { ...kept, looked } : { since: at, until: at + FIRST_LOOK };
-    if (!kept) await store.saveSetting(`incidents/${cluster}/baseline`, JSON.stringify(baseline));
-    this.#known.set(cluster, baseline);
-    return baseline;
+    return kept && { ...kept, looked: Number(await store.setting(`incidents/${cluster}/looked`)) || undefined };
+  }
+
+  async #save(cluster: string, { since, until, looked }: Baseline): Promise<void> {
+    const { store } = this.#parts;
+    await store.saveSetting(`incidents/${cluster}/baseline`, JSON.stringify({ since, until }));
+    if (looked !== undefined) await store.saveSetting(`incidents/${cluster}/looked`, String(looked));
   }
 
   /** Everything was asked once. Stored while it lasts, so that the next leader too can tell what began later. */

@@ -123,7 +123,7 @@ export class ClusterMemory {
 
   async keepIfDue(): Promise<void> {
     const now = this.#parts.clock.now();
-    if (now - this.#keptAt >= KEPT_EVERY || now - this.#newsAt < RESTLESS) await this.keep();
+    if (Math.abs(now - this.#keptAt) >= KEPT_EVERY || now - this.#newsAt < RESTLESS) await this.keep();
   }
 
   #save(): Promise<void> {

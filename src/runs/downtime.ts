@@ -17,11 +17,19 @@ export interface Absence {
   readonly ms: number;
 }
 
+/** A time in which nothing was monitored. Nobody could be told then: every message goes through the store. Epoch milliseconds. */
+export interface Gap {
+  readonly from: number;
+  readonly until: number;
+  readonly cause: 'stopped' | 'crashed' | 'stalled';
+}
+
 /** Tells a restart from a long absence: whoever leads leaves a sign in the store every minute and when it stops. */
 export class Alive {
   readonly #store: Pick<Store, 'setting' | 'saveSetting'>;
   readonly #clock: Clock;
   #signed = Number.NEGATIVE_INFINITY;
+  #ticked: { readonly at: number; readonly steady: number } | undefined;
 
   constructor(store: Pick<Store, 'setting' | 'saveSetting'>, clock: Clock) {
     this.#store = store;
@@ -38,13 +46,38 @@ export class Alive {
     return kept === undefined ? undefined : (JSON.parse(kept) as Absence);
   }
 
-  /** The gap after a leader that ended without a stop. It could tell nobody: every message goes through the store. Ask once, before the first `sign`. */
-  async afterCrash(): Promise<Absence | undefined> {
+  /**
+   * The time since somebody last monitored, if that is long. A start that fails does not end it, so it is kept until
+   * {@link started}. Ask once, before the first `sign`.
+   */
+  async gapBeforeStart(): Promise<Gap | undefined> {
     const until = this.#clock.now();
-    const ms = until - Number(await this.#store.setting('alive'));
-    const hasCrashed = (await this.#store.setting('leading')) === 'yes';
+    const kept = await this.#store.setting('gap');
+    const { from, cause } = kept ? (JSON.parse(kept) as Omit<Gap, 'until'>) : await this.#lastEnd();
+    if (from > 0) await this.#store.saveSetting('gap', JSON.stringify({ from, cause }));
     await this.#store.saveSetting('leading', 'yes');
-    return hasCrashed && ms > WORTH_TELLING ? { until, ms } : undefined;
+    return from > 0 && until - from > WORTH_TELLING ? { from, until, cause } : undefined;
+  }
+
+  async #lastEnd(): Promise<Omit<Gap, 'until'>> {
+    const from = Number(await this.#store.setting('alive'));
+    return { from, cause: (await this.#store.setting('leading')) === 'yes' ? 'crashed' : 'stopped' };
+  }
+
+  async started(): Promise<void> {
+    await this.#store.saveSetting('gap', '');
+  }
+
+  /**
+   * The time since the last call, if that is long: the process was paused, or waited for its store. A clock that was
+   * set forward is no such time.
+   */
+  standstill(): Gap | undefined {
+    const [until, steady] = [this.#clock.now(), performance.now()];
+    const last = this.#ticked;
+    this.#ticked = { at: until, steady };
+    if (!last || Math.min(until - last.at, steady - last.steady) <= WORTH_TELLING) return undefined;
+    return { from: last.at, until, cause: 'stalled' };
   }
 
   async signOff(): Promise<void> {
@@ -54,23 +87,28 @@ export class Alive {
 
   async sign(every = SIGN_EVERY): Promise<void> {
     const now = this.#clock.now();
-    if (now - this.#signed < every) return;
+    if (Math.abs(now - this.#signed) < every) return;
     this.#signed = now;
     await this.#store.saveSetting('alive', String(now));
   }
 }
 
-export function gapNotice(cluster: string, { ms, until }: Absence, zone: string): Notice {
-  const [from, to] = [until - ms, until].map((at) => clock(at / 1000, zone, until));
+export function gapNotice(cluster: string, { from, until, cause }: Gap, zone: string): Notice {
+  const [began, ended] = [from, until].map((at) => clock(at / 1000, zone, until));
+  const what = {
+    stopped: `Bascule was stopped at ${began}, and runs again since ${ended}.`,
+    crashed: `Bascule ended without being stopped at about ${began}, and runs again since ${ended}.`,
+    stalled: `Bascule stood still from ${began} to ${ended}: it was paused, or waited for its store.`,
+  };
   return {
-    key: `gap/${until - ms}`,
+    key: `gap/${from}`,
     card: {
-      title: `NOT monitored for ${duration(Math.round(ms / 60_000) * 60)}: cluster ${cluster}`,
-      tone: 'warning',
+      title: `NOT monitored for ${duration(Math.round((until - from) / 60_000) * 60)}: cluster ${cluster}`,
+      tone: cause === 'stopped' ? 'plain' : 'warning',
       lines: [
-        `Bascule ended without being stopped at about ${from}, and runs again since ${to}.`,
+        what[cause],
         'What failed and recovered in between may never be posted.',
-        'Next: ask an admin to read the cause in the bot’s log, such as a full disk.',
+        ...(cause === 'crashed' ? ['Next: ask an admin to read the cause in the bot’s log, such as a full disk.'] : []),
       ],
     },
   };

@@ -252,17 +252,6 @@ test('a VM without a network card is known by its serial number', async () => {
   expect(world.guest(200)!.running).toBe(true);
 });
 
-test('a bot that could not write its store says afterwards how long it was away, and one that was stopped does not', async () => {
-  await open({ watch: true });
-  await world.restart(() => world.clock.passes(20 * 60_000));
-  world.store.saveSetting = async (name) => {
-    if (name === 'leading') throw new Error('database or disk is full');
-  };
-  await world.restart(() => world.clock.passes(40 * 60_000));
-  await world.oscar.reads('NOT monitored for 40 min: cluster off');
-  expect(world.oscar.sees().filter((text) => text.includes('NOT monitored'))).toHaveLength(1);
-});
-
 describe('the queue', () => {
   const RECOVER = 'ct recover 104 seen:"power is off in the panel"';
   const FOR_EVER = { delayMs: 600_000 };

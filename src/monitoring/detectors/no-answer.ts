@@ -171,7 +171,8 @@ function blind(cluster: string, incident: Incident, startedAt: number, at: numbe
   };
 }
 
-function seenAgain(cluster: string, incident: Incident, startedAt: number, at: number, text: string): News {
+function seenAgain(cluster: string, incident: Incident, startedAt: number, at: number, title: string): News {
+  const missed = incident === 'blind' ? 'What failed and recovered' : 'A failover';
   return {
     kind: 'cluster-seen',
     severity: 'info',
@@ -181,6 +182,6 @@ function seenAgain(cluster: string, incident: Incident, startedAt: number, at: n
     startedAt,
     endedAt: at,
     at,
-    text,
+    text: `${title}\n${missed} in those ${duration(Math.max(0, at - startedAt))} may never be posted.`,
   };
 }

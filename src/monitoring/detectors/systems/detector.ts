@@ -129,6 +129,8 @@ const STARTING = 300;
 function ripened(system: System, memory: SystemMemory, trouble: Trouble, at: number): Untold[] {
   const { key, severity, title, over, subject, after, seenAt, nature, guests, commands = [], nodes = [] } = trouble;
   memory.open[key] ??= { since: Math.min(trouble.since ?? seenAt, seenAt) };
+  // After the clock was set back, it would wait for hours.
+  if (memory.open[key].since > at) memory.open[key] = { ...memory.open[key], since: at };
   const open = memory.open[key];
   const { told, since } = open;
   if (trouble.excusedFor) open.excusedUntil = Math.min(at + STARTING, since + trouble.excusedFor);
