@@ -69,7 +69,7 @@ test('Discord’s gateway counts as lost when it stays cut, and not when the ses
   let ahead = 0;
   const logged: string[] = [];
   const clock = { ...systemClock, now: () => Date.now() + ahead };
-  const { botToken, guildId, apiUrl } = discord;
+  const { token: botToken, guildId, apiUrl } = discord;
   const chat = createDiscord({ botToken, guildId, apiUrl, clock, log: ({ says }) => logged.push(says) });
   onTestFinished(() => chat.stop().then(() => discord.stop()));
   await chat.start({ menu: [] } as unknown as Receiver);

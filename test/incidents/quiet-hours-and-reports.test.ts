@@ -174,7 +174,7 @@ describe('when and where', () => {
     await tick();
     await world.restart(() => world.clock.passes(25 * HOUR));
     await tick();
-    expect(cards()).toEqual([]);
+    expect(cards()).toEqual([expect.stringContaining('NOT monitored for 1 d 1 h')]);
     const guests = [{ vmid: 103, result: 'ok' }];
     await take(news({ kind: 'backup-succeeded', severity: 'info', phase: 'note', guests, text: 'Backup OK: 103' }));
     await take();
