@@ -16,7 +16,7 @@ import type {
 } from './call.ts';
 import { id as anId, checkedArgs, text } from './fields.ts';
 import { type Outside, usualOutside } from './outside.ts';
-import { rangeOf } from './ranges.ts';
+import { allows } from './ranges.ts';
 
 /** One answer of the program: what is on its standard output, and its exit code. */
 export interface AgentAnswer {
@@ -228,9 +228,6 @@ export function framed(input: Buffer): { readonly text: Buffer; readonly archive
 
 const isObject = (value: unknown): value is Record<string, unknown> =>
   value !== null && typeof value === 'object' && !Array.isArray(value);
-
-const allows = (config: AgentConfig, vmid: number): boolean =>
-  config.vmids.map(rangeOf).some(([from, to]) => vmid >= from && vmid <= to);
 
 function parsed(input: Buffer): Record<string, unknown> {
   const value = json(input);

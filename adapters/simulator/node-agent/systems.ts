@@ -39,11 +39,13 @@ export const systemVerbs: Verbs = {
   'system.facts': verb({
     needs: { ask: someQuestions },
     may: {},
-    run({ ask }, { agent }) {
+    run({ ask }, { agent, config }) {
       const newer = ask.find(({ name }) => (questions[name]!.since ?? '') > agent.version);
       if (newer) badInput(`there is no question ${newer.name}`);
       return {
-        answers: Object.fromEntries(ask.map(({ name, fields }) => [name, questions[name]!.answer(agent, fields)])),
+        answers: Object.fromEntries(
+          ask.map(({ name, fields }) => [name, questions[name]!.answer(agent, fields, config)]),
+        ),
       };
     },
   }),

@@ -1,5 +1,5 @@
 import type { NodeAnswer } from '../../../src/core/systems.ts';
-import type { AgentState } from '../node-agent/call.ts';
+import type { AgentConfig, AgentState } from '../node-agent/call.ts';
 import type { Checks } from '../node-agent/fields.ts';
 
 /** One question of the verb `system.facts`, answered as the real program would. */
@@ -8,7 +8,7 @@ export interface Question {
   readonly since?: string;
   readonly needs?: Checks;
   readonly may?: Checks;
-  answer(agent: AgentState, fields: Readonly<Record<string, unknown>>): NodeAnswer;
+  answer(agent: AgentState, fields: Readonly<Record<string, unknown>>, config: AgentConfig): NodeAnswer;
 }
 
 export type Questions = Readonly<Record<string, Question>>;
