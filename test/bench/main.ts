@@ -13,6 +13,7 @@ import { rowsOf } from './in-process.ts';
 import { benchOpenSsh, noOpenSsh } from './openssh.ts';
 import { benchPolicy } from './policy.ts';
 import { quorumAnswer } from './quorum.ts';
+import { requestRows } from './requests.ts';
 import { roundTripRows } from './round-trips.ts';
 import { median, spread } from './stats.ts';
 import { type Row, table } from './table.ts';
@@ -32,6 +33,7 @@ const parts = {
   lists: () => rowsOf('test/bench/lists.ts', folder),
   schedules: () => rowsOf('test/bench/schedules.ts', folder),
   watching: () => watching(folder, quick),
+  requests: requestRows,
   'first-look': () => firstLook(folder, quick),
   openssh,
   files,
