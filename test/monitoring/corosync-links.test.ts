@@ -47,6 +47,7 @@ describe('a corosync link', () => {
     expect(linksEvery(watch.memory.parts, 300)).toBe(300);
     expect(asks(360, cable)).toEqual([]);
     expect(asks(390, fine)).toEqual(['link-up info ends']);
+    expect(watch.news.at(-1)?.unseen).toBeUndefined();
     expect(linksEvery(watch.memory.parts, 300)).toBe(300);
   });
 
@@ -68,6 +69,17 @@ describe('a corosync link', () => {
     expect(asks(60, { ovh1: ['0 ovh2', '1 ovh2'], ovh3: ['0 ovh2', '1 ovh2'] })).toEqual([]);
     watch.sees('/cluster/status', [members()[0], members()[2]], NOW + 90);
     expect(asks(120, { ovh1: [] })).toEqual(['link-up info ends']);
+    expect(watch.news.at(-1)?.unseen).toBe(true);
+  });
+
+  test('that is taken out of the config is no longer seen, not whole', () => {
+    const { watch, asks } = cluster();
+    asks(0, cable);
+    asks(30, cable);
+    const ovh1 = { quorate: true, links: told('ovh1', []).links.slice(0, 1) };
+    expect(watch.sees(QUORUM_FACTS, { ovh1 }, NOW + 60, { via: 'ssh' })).toMatchObject([
+      { unseen: true, text: 'Corosync link 1 at ovh2: the link or a node was removed' },
+    ]);
   });
 
   test('of a dead switch is down on every node; of two nodes, between them', () => {

@@ -67,6 +67,16 @@ describe('the QDevice', () => {
     expect(told).toEqual(['', '', 'qdevice-lost warning opens', '', 'qdevice-back info ends']);
     expect(watch.news[0]!.text).toContain('It was removed, or its service on the node stopped');
   });
+
+  test.each([
+    [[1, 2], [{ unseen: true, text: 'QDevice, which was removed' }]],
+    [[1, 2, 0], []],
+  ])('that is gone was removed only if corosync no longer lists it either: %j', (ids, news) => {
+    const { watch } = looks(device('Connected'), {}, {});
+    const members = ids.map((nodeid) => ({ nodeid }));
+    watch.sees(QUORUM_FACTS, { ovh1: { members } }, NOW + 3 * MINUTE, { via: 'ssh' });
+    expect(watch.sees('/cluster/config/qdevice', {}, NOW + 4 * MINUTE)).toMatchObject(news);
+  });
 });
 
 describe('votes', () => {
@@ -91,6 +101,7 @@ describe('votes', () => {
     expect(see(watch, { ovh1: 1, ovh2: 1, ovh3: 1 }, NOW + 240)).toEqual(['votes-expected info ends']);
     expect(see(watch, { ovh1: 2, ovh2: 1, ovh3: 1 }, NOW + 300)).toEqual(['votes-unexpected warning opens']);
     expect(see(watch, { ovh1: 2, ovh2: 1, ovh3: 1 }, NOW + 300 + 86_400)).toEqual(['votes-expected info ends']);
+    expect(watch.news.filter(({ phase }) => phase === 'ends').map(({ unseen }) => unseen)).toEqual([undefined, true]);
     expect(see(watch, { ovh1: 2, ovh2: 1, ovh3: 1 }, NOW + 400 + 86_400)).toEqual([]);
   });
 

@@ -30,8 +30,8 @@ export interface LinksMemory {
   names: Record<string, string>;
   /** By `1 ovh1 ovh2`. */
   cuts: Record<string, Cut>;
-  /** By link: what was told, and since when. */
-  told: Record<string, { readonly startedAt: number; readonly where: string }>;
+  /** By link: what was told, and since when. `gone`: the link or a node of a cut was removed, and so never mended. */
+  told: Record<string, { readonly startedAt: number; readonly where: string; readonly gone?: true }>;
 }
 
 export const linksDetector: Detector<LinksMemory> = {
@@ -41,7 +41,8 @@ export const linksDetector: Detector<LinksMemory> = {
   see(before, observation, { cluster }) {
     if (observation.status !== 200) return { memory: before, news: [] };
     if (observation.endpoint === STATUS) return { memory: membersAfter(before, observation), news: [] };
-    const memory = { ...before, cuts: cutsAfter(before, observation), told: { ...before.told } };
+    const kept = linksAfter(before, observation);
+    const memory = { ...kept, cuts: cutsAfter(kept, observation), told: { ...kept.told } };
     return { memory, news: judged(memory, observation).map((news) => ({ ...news, cluster })) };
   },
 };
@@ -54,8 +55,22 @@ function membersAfter(memory: LinksMemory, { data }: Observation): LinksMemory {
   const names = Object.fromEntries(told.map((row) => [String(row.nodeid), row.name]));
   if (told.length === 0 || JSON.stringify(names) === JSON.stringify(memory.names)) return memory;
   const there = new Set(Object.values(names));
-  const cuts = Object.entries(memory.cuts).filter(([, { between }]) => between.every((node) => there.has(node)));
-  return { ...memory, names, cuts: Object.fromEntries(cuts) };
+  return { ...without(memory, ({ between }) => !between.every((node) => there.has(node))), names };
+}
+
+/** A link that was taken out of the config is in no node's list. */
+function linksAfter(memory: LinksMemory, { data }: Observation): LinksMemory {
+  const listed = new Set(entries(reader, data).flatMap(([, { links }]) => links.map(({ link }) => link)));
+  return listed.size === 0 ? memory : without(memory, ({ link }) => !listed.has(link));
+}
+
+function without(memory: LinksMemory, isGone: (cut: Cut) => boolean): LinksMemory {
+  const { gone = [], kept = [] } = Object.groupBy(Object.entries(memory.cuts), ([, cut]) =>
+    isGone(cut) ? 'gone' : 'kept',
+  );
+  const told = { ...memory.told };
+  for (const [, { link }] of gone) if (told[link]) told[link] = { ...told[link], gone: true };
+  return { ...memory, cuts: Object.fromEntries(kept), told };
 }
 
 const reader = z.object({
@@ -101,7 +116,7 @@ function judged(memory: LinksMemory, { at }: Observation): Untold[] {
 }
 
 function whole(memory: LinksMemory, link: string, at: number): Untold[] {
-  const startedAt = memory.told[link]!.startedAt;
+  const { startedAt, where, gone } = memory.told[link]!;
   delete memory.told[link];
   return [
     {
@@ -112,7 +127,10 @@ function whole(memory: LinksMemory, link: string, at: number): Untold[] {
       at,
       startedAt,
       endedAt: at,
-      text: `Corosync link ${link} works again, after ${duration(at - startedAt)}`,
+      ...(gone && { unseen: gone }),
+      text: gone
+        ? `Corosync link ${link} ${where}: the link or a node was removed`
+        : `Corosync link ${link} works again, after ${duration(at - startedAt)}`,
     },
   ];
 }
@@ -122,14 +140,15 @@ function down(memory: LinksMemory, link: string, sure: readonly Cut[], at: numbe
   const told = memory.told[link];
   if (told?.where === where) return [];
   const startedAt = told?.startedAt ?? Math.min(...sure.map(({ since }) => since));
-  memory.told[link] = { startedAt, where };
+  memory.told[link] = { ...told, startedAt, where };
   return [
     {
       kind: 'link-down',
       severity: 'warning',
       incident: `link/${link}`,
       phase: told ? 'goes-on' : 'opens',
-      ...(nodes.length === 1 ? { node: nodes[0]! } : {}),
+      ...(nodes.length === 1 ? { node: nodes[0]! } : { nodes }),
+      parts: nodes,
       at,
       startedAt,
       text: [

@@ -3,7 +3,7 @@ import type { Detector, News, Observation } from '../../core/news.ts';
 import { duration } from '../../core/text/format.ts';
 import { QUORUM_FACTS } from './corosync-links.ts';
 import { HA, quorumSaid, readClusterStatus, readCurrent } from './ha/answers.ts';
-import { name, pathOf } from './read.ts';
+import { entries, name, num, pathOf } from './read.ts';
 import { stepped } from './step.ts';
 import { seeCounted, seeVotes, type VotesMemory } from './votes.ts';
 
@@ -24,6 +24,8 @@ export interface QuorumMemory {
   said: string[];
   lost?: { startedAt: number };
   qdevice?: { state: 'connected' | 'lost'; bad: number; host?: string; since: number };
+  /** When the nodes last said that corosync has no QDevice, not even a stopped one. */
+  noQdeviceAt?: number;
   votes?: VotesMemory;
 }
 
@@ -46,6 +48,7 @@ export const quorumDetector: Detector<QuorumMemory> = {
       // HA knows the members as well, for a client that asks nothing else.
       else if (path === HA && memory.members.length === 0)
         memory.members = readCurrent(observation.data).lrms.map(({ node }) => node);
+      if (path === QUORUM_FACTS) seeVoters(memory, observation);
       const votes = { [QUORUM_FACTS]: seeCounted, '/cluster/config/nodes': seeVotes }[path];
       if (path === '/cluster/config/qdevice' && !frozen) seeQdevice(memory, observation, say);
       else if (votes) {
@@ -121,6 +124,15 @@ const qdeviceAnswer = z.looseObject({ State: name, 'QNetd host': z.string().opti
 /** Seconds. A node whose corosync-qdevice has stopped answers as if there had never been one (PVE 9.2). */
 const REMOVED = 86_400;
 
+const voters = z.object({ members: z.array(z.object({ nodeid: num })).min(1) });
+
+/** Corosync lists a QDevice as node 0 for as long as it is configured. */
+function seeVoters(memory: QuorumMemory, { data, at }: Observation): void {
+  const lists = entries(voters, data).map(([, { members }]) => members);
+  if (memory.qdevice && lists.length > 0 && !lists.flat().some(({ nodeid }) => nodeid === 0)) memory.noQdeviceAt = at;
+  else delete memory.noQdeviceAt;
+}
+
 /** Twice in a row before it is news: it reconnects by itself. */
 function seeQdevice(memory: QuorumMemory, { data, at }: Observation, say: Say): void {
   const read = qdeviceAnswer.safeParse(data);
@@ -147,8 +159,10 @@ function seeQdevice(memory: QuorumMemory, { data, at }: Observation, say: Say): 
     return;
   }
   if (none && !known) return;
-  if (none && known?.state === 'lost' && at - known.since >= REMOVED) {
+  const isRemoved = known !== undefined && (memory.noQdeviceAt ?? 0) > known.since;
+  if (none && known && (isRemoved || (known.state === 'lost' && at - known.since >= REMOVED))) {
     delete memory.qdevice;
+    if (known.state !== 'lost') return;
     say({
       kind: 'qdevice-back',
       severity: 'info',
@@ -157,7 +171,8 @@ function seeQdevice(memory: QuorumMemory, { data, at }: Observation, say: Say): 
       at,
       startedAt: known.since,
       endedAt: at,
-      text: 'No QDevice for a day: it counts as removed',
+      unseen: true,
+      text: isRemoved ? 'QDevice, which was removed' : 'QDevice, which counts as removed after a day',
       facts,
     });
     return;

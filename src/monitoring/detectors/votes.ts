@@ -33,7 +33,8 @@ export function seeVotes(
   const accepted = before?.told !== undefined && before.lowered === undefined && at - before.told.since >= ACCEPTED;
   const known = accepted ? now : (before?.expected ?? {});
   const expected = Object.fromEntries(Object.entries(now).map(([node, votes]) => [node, known[node] ?? votes]));
-  return judged({ ...before, expected, now }, at, say);
+  const isUndone = changedOf(before).every((node) => now[node] === before?.expected[node]);
+  return judged({ ...before, expected, now }, at, say, isUndone);
 }
 
 const reader = z.object({ expected: num });
@@ -52,9 +53,13 @@ const needed = (votes: Readonly<Record<string, number>>): string =>
 
 const total = (votes: Readonly<Record<string, number>>) => Object.values(votes).reduce((sum, one) => sum + one, 0);
 
-function judged(memory: VotesMemory, at: number, say: Say): VotesMemory {
+const changedOf = (memory: VotesMemory | undefined): string[] =>
+  Object.entries(memory?.now ?? {}).flatMap(([node, votes]) => (votes === memory?.expected[node] ? [] : node));
+
+/** `isUndone`: no change of votes was merely accepted, or has left with its node. */
+function judged(memory: VotesMemory, at: number, say: Say, isUndone = true): VotesMemory {
   const { expected, now, lowered, told } = memory;
-  const changed = Object.keys(now).filter((node) => now[node] !== expected[node]);
+  const changed = changedOf(memory);
   const lines = [
     ...(lowered === undefined
       ? []
@@ -74,17 +79,17 @@ function judged(memory: VotesMemory, at: number, say: Say): VotesMemory {
   if (text === (told?.text ?? '')) return memory;
   const { told: _, ...rest } = memory;
   const over = lines.length === 0;
+  const votes = Object.entries(now).map((one) => one.join(' '));
+  const end = isUndone ? 'Votes are as expected again' : 'the earlier votes. These count as wanted now';
   say({
     kind: over ? 'votes-expected' : 'votes-unexpected',
     severity: over ? 'info' : 'warning',
     incident: 'quorum/votes',
     phase: over ? 'ends' : told ? 'goes-on' : 'opens',
     at,
-    text: over
-      ? `Votes are as expected again: ${Object.entries(now)
-          .map((one) => one.join(' '))
-          .join(', ')}`
-      : text,
+    ...(over && !isUndone && { unseen: true }),
+    ...(!over && { parts: [...(lowered === undefined ? [] : ['expected votes']), ...changed] }),
+    text: over ? `${end}: ${votes.join(', ')}` : text,
     facts: { votes: now, expected, ...(lowered === undefined ? {} : { lowered }) },
   });
   return over ? rest : { ...rest, told: { text, since: told?.since ?? at } };

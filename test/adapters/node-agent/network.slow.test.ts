@@ -1,6 +1,6 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { wiredNode } from '../../monitoring/systems/wired.ts';
+import { Wired, wiredNode } from '../../monitoring/systems/wired.ts';
 
 const recordings = new URL('../../../../shared/node/corosync/', import.meta.url).pathname;
 if (!existsSync(recordings)) console.log('skipped: the recordings of corosync (../shared/node) are not here');
@@ -30,6 +30,55 @@ test.each([
   expect(await node.facts('bonds')).toMatchObject([
     { name: 'réseau', carries: true, legs: states.split(' ').map((state) => ({ state })) },
   ]);
+});
+
+/** What monitoring makes of the answer of the real program, with a bond of Linux 6.1 and what `ip` says of its cards. */
+async function watched(recording: string, cards?: object[], legs = 'eno1 eno2') {
+  const node = wiredNode();
+  const file = new URL(`../../monitoring/systems/recorded/${recording}.txt`, import.meta.url);
+  node.file('/proc/net/bonding/bond0', readFileSync(file, 'utf8'));
+  node.file('/etc/network/interfaces', `iface bond0 inet manual\n\tbond-slaves ${legs}\n`);
+  if (cards) node.tool('ip', `echo '${JSON.stringify(cards)}'`);
+  const facts = await node.facts('bonds');
+  const cluster = new Wired(['n1']);
+  return { cluster, titles: cluster.lives(7, (_, question) => (question === 'bonds' ? facts : undefined)) };
+}
+
+const NO_MIIMON = 'backup-no-miimon-active-leg-down';
+const cardsThatAre = (...states: string[]) =>
+  states.map((operstate, n) => ({ ifname: `eno${n + 1}`, operstate, altnames: [`enp65s0f${n}`] }));
+
+test('a bond with miimon 0 is down when its active leg is, though its file says up', async () => {
+  const { cluster, titles } = await watched(NO_MIIMON, cardsThatAre('UP', 'LOWERLAYERDOWN'));
+  expect(titles).toEqual(['Bond DOWN: bond0 on n1']);
+  expect(cluster.card).toContain('(miimon 0), so it goes on using a dead leg.\nNo link: eno2.');
+  expect((await watched(NO_MIIMON, cardsThatAre('DOWN', 'UP'))).titles).toEqual(['Bond leg DOWN: eno1 of bond0 on n1']);
+});
+
+test('a bond with miimon 0 whose cards cannot be asked is unknown, not OK', async () => {
+  const { cluster } = await watched(NO_MIIMON);
+  expect(cluster.report('network')).toMatchObject({
+    state: 'partly UNKNOWN',
+    advice: [{ next: 'set bond-miimon 100 on the bond.' }],
+  });
+});
+
+test('legs under their alternative names are not missed, and a card that is gone is', async () => {
+  const cards = cardsThatAre('UP', 'UP');
+  expect((await watched(NO_MIIMON, cards, 'enp65s0f0 enp65s0f1')).titles).toEqual([]);
+  expect((await watched(NO_MIIMON, cards, 'enp65s0f0 enp65s0f1 enp9s0')).titles).toEqual([
+    'Bond leg DOWN: enp9s0 of bond0 on n1',
+  ]);
+});
+
+test.each([
+  ['lacp-two-switches-before', 'LACP leg on STANDBY', 'It takes over if needed.'],
+  ['lacp-one-port-not-in-group', 'LACP NOT agreed', 'the switch does not take eno2 into the bond'],
+])('%s is "%s"', async (recording, title, means) => {
+  const { cluster, titles } = await watched(recording);
+  expect(titles).toEqual([`${title}: eno2 of bond0 on n1`]);
+  expect(cluster.card).toContain(means);
+  expect(cluster.card).not.toContain('the bond is down');
 });
 
 test.each(['', 'mode=4\n', `${head()}\nSlave Interface: eno1\nMII Sta`])(

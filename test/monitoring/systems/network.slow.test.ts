@@ -58,7 +58,26 @@ test('an answer that hangs or has another form mends nothing, and a removed bond
     expect(cluster.lives(2, (_, question) => (question === 'bonds' ? bad : undefined))).toEqual([]);
     expect(cluster.report('network')?.unknown?.join()).toContain('Bonds of n1');
   }
-  expect(cluster.lives(1, pings(fine))).toEqual(['network/n2/bond0 is no longer there']);
+  expect(cluster.lives(1, pings(fine))).toEqual(['No longer seen: bond0 on n2']);
+});
+
+test('a dead leg that is taken out of its bond is not called mended', () => {
+  const cluster = new Wired(NODES);
+  cluster.lives(6, bond('up', 'up', 'down'));
+  expect(cluster.lives(1, bond('up', 'up'))).toEqual(['No longer seen: eno3 in bond0 on n2; its other legs work']);
+});
+
+test('a leg that an older program lists under two names is one, and a card that is gone is still missed', () => {
+  const cluster = new Wired(NODES);
+  cluster.api['/nodes/n2/network'] = [
+    { iface: 'eno3', altnames: ['eno1'] },
+    { iface: 'eno4', altnames: ['eno2'] },
+  ];
+  expect(cluster.lives(9, bond('up', 'up', 'down', 'down'))).toEqual([]);
+  expect(cluster.report('network')?.table?.rows).toEqual([['n2', 'bond0', '2 of 2', 'OK, LACP']]);
+  expect(cluster.lives(9, bond('up', 'down', 'down', 'down'))).toEqual(['Bond leg DOWN: eno2 of bond0 on n2']);
+  expect(cluster.lives(1, bond('up', 'up', 'down', 'down'))).toEqual(['bond0 on n2 has all its legs again']);
+  expect(cluster.lives(9, bond('up', 'up', 'down', 'down', 'down'))).toEqual(['Bond leg DOWN: eno5 of bond0 on n2']);
 });
 
 test('large frames that one port loses are one alert that names it', () => {
@@ -172,7 +191,7 @@ test.each(['small', 'silent'])('a storage address that was %s and vanishes is no
   cluster.lives(9, broken);
   const gone: Answers = (node, question, fields) =>
     node === 'n3' && question === 'addresses' ? [] : broken(node, question, fields);
-  expect(cluster.lives(3, gone)).toEqual(['Large frames to fd00::3 can no longer be checked']);
+  expect(cluster.lives(3, gone).at(-1)).toBe('No longer seen: large frames to fd00::3');
 });
 
 test('a slow corosync link is not called fast because its node died, which is a trouble of the nodes', () => {
@@ -181,6 +200,6 @@ test('a slow corosync link is not called fast because its node died, which is a 
     question === 'corosync' ? [{ link: 1, cut: 0, microseconds: node === 'n3' ? 14_000 : 400 }] : undefined;
   cluster.lives(12, answers);
   cluster.offline = ['n3'];
-  expect(cluster.lives(2, answers)).toEqual(['Corosync link 1 cannot be measured at n3, and is not slow elsewhere']);
+  expect(cluster.lives(2, answers)).toEqual(['No longer seen: Corosync link 1 at n3; it is not slow elsewhere']);
   expect(cluster.report('nodes')?.troubles).toMatchObject([{ key: 'nodes/unreachable', severity: 'error' }]);
 });

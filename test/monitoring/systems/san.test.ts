@@ -102,7 +102,23 @@ test('a node misses what the others see, but neither a boot disk nor what was re
   const boot = { 'ssh:ovh1/multipath': { maps: [...two, map(BOTH, 'boot')] } };
   const san = night({ ...everywhere(...two), ...boot, ...at2(map(BOTH)) });
   expect(san.titles(6)).toEqual(['warning: SAN volume MISSING on ovh2: données 2']);
-  expect(san.titles(7, everywhere(map(BOTH)))).toEqual(['info: ovh2 sees the same SAN volumes as the other nodes']);
+  expect(san.titles(7, everywhere(map(BOTH)))).toEqual(['info: SAN volumes of ovh2']);
+  expect(san.last?.unseen).toBe(true);
+});
+
+test('a volume that a node sees again is resolved', () => {
+  const san = night();
+  san.minutes(7, at2());
+  expect(san.titles(1, at2(map(BOTH)))).toEqual(['info: ovh2 sees the same SAN volumes as the other nodes']);
+  expect(san.last?.unseen).toBeUndefined();
+});
+
+test('a volume that vanished is not resolved by another one that is mended later', () => {
+  const san = night(at2(map(BOTH), map(BOTH, 'logs')));
+  san.minutes(1, at2(map(['faulty', 'faulty']), map(['faulty', 'faulty'], 'logs')));
+  san.minutes(1, at2(map(['faulty', 'faulty'])));
+  expect(san.titles(1, at2(map(BOTH)))).toEqual(['info: logs on ovh2: removed, or cut off from the SAN']);
+  expect(san.last?.unseen).toBe(true);
 });
 
 test('a node without any volume misses them only if it had them', () => {
@@ -144,6 +160,10 @@ test('without SSH Proxmox is asked for thin pools, seldom', () => {
   expect([san.asked([])[endpoint], san.asked(['ovh1'])[endpoint]]).toEqual([900, undefined]);
   const pool = { vg: 'pve', lv: 'data', lv_size: '1000', used: 100, metadata_size: 100, metadata_used: 97 };
   expect(san.titles(1, { [endpoint]: [pool] })).toEqual(['critical: Thin pool metadata nearly FULL: pve/data on ovh1']);
+  expect(san.titles(1, { [endpoint]: [{ ...pool, used: 0, metadata_used: 0 }] })).toEqual([
+    'info: Thin pool pve/data on ovh1, which is not active',
+  ]);
+  expect(san.last?.unseen).toBe(true);
 });
 
 test.each([504, 500, null, {}, { maps: [{ name: 'san-vms' }] }])(
@@ -157,7 +177,7 @@ test.each([504, 500, null, {}, { maps: [{ name: 'san-vms' }] }])(
 
 test('a SAN that is removed takes its alert along', () => {
   const san = night(at2(map([])));
-  expect(san.titles(1, { 'ssh:ovh2/multipath': 404 })).toEqual(['info: SAN at ovh2 is no longer there']);
+  expect(san.titles(1, { 'ssh:ovh2/multipath': 404 })).toEqual(['info: SAN at ovh2']);
   expect(san.report).toBeUndefined();
 });
 
@@ -166,6 +186,6 @@ test.each([[['faulty', 'faulty']], [['ready', 'faulty']]])(
   (paths) => {
     const san = night();
     san.minutes(6, at2(map(paths)));
-    expect(san.titles(1, at2())).toEqual(['info: ovh2 no longer lists san-vms: removed, or cut off from the SAN']);
+    expect(san.titles(1, at2())).toEqual(['info: san-vms on ovh2: removed, or cut off from the SAN']);
   },
 );

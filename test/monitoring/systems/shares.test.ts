@@ -115,7 +115,15 @@ test('a share that is removed is not said to work', () => {
   const shares = night(all('hangs'));
   shares.minutes(1);
   const removed = { ...ofNodes('shares', () => 404), ...listed('available', 'other') };
-  expect(shares.titles(1, removed)).toEqual(['info: Share nas was removed']);
+  expect(shares.titles(1, removed)).toEqual(['info: Share nas']);
+  expect(shares.last?.unseen).toBe(true);
+});
+
+test('a share that is taken from the node on which it hung is not resolved by the other nodes', () => {
+  const shares = night();
+  shares.minutes(2, at2('hangs'));
+  expect(shares.titles(1, { 'ssh:ovh2/shares': 404 })).toEqual(['info: Share nas']);
+  expect(shares.last?.unseen).toBe(true);
 });
 
 test('soft mounts under guests, and directories that do not know they are on a share, are advised against', () => {

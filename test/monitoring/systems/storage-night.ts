@@ -47,6 +47,10 @@ export class Night {
     return this.minutes(many, changed).map((text) => text.split('\n')[0]!);
   }
 
+  get last() {
+    return this.#watch.news.findLast(isOfStorage);
+  }
+
   get report() {
     return systemReports(this.#watch.memory.parts).find(({ title }) => title === this.#title);
   }

@@ -75,7 +75,19 @@ test('one tunnel of many is a warning, and answers that hang or are half do not 
     ),
   ).toEqual(['VPN tunnel DOWN: b–d']);
   for (const bad of [504, { own: [] }, '']) expect(cluster.lives(2, () => bad)).toEqual([]);
-  expect(cluster.lives(1, () => undefined)).toEqual(['VPN of a, b, c, d is no longer there']);
+  expect(cluster.lives(1, () => undefined)).toEqual(['No longer seen: VPN of a, b, c, d']);
+});
+
+test('a tunnel that is taken out of the config is not resolved by those that work', () => {
+  const cluster = new Wired(NODES);
+  const broken = mesh((pair) => pair === 'bd');
+  cluster.lives(9, broken);
+  const without: Answers = (...asked) => {
+    const said = broken(...asked) as { tunnels: { peers: { state: string }[] }[] } | undefined;
+    for (const one of said?.tunnels ?? []) one.peers = one.peers.filter(({ state }) => state === 'up');
+    return said;
+  };
+  expect(cluster.lives(2, without)).toEqual(['No longer seen: VPN of a, b, c, d']);
 });
 
 test('a dead node is no alert of the VPN, until it is back and stays cut off', () => {
@@ -95,8 +107,9 @@ test('a dead first server is one alert, which stays while it runs again but sits
   cluster.lives(2, ring(star));
   expect(cluster.lives(9, ring(moved, 'a'))).toEqual(['VPN CUT: a cannot reach b, c, d']);
   expect(cluster.card).toContain('OpenVPN server on a does not run.');
-  expect(cluster.lives(9, ring(moved))).toEqual([]);
-  expect(cluster.report('vpn')?.troubles[0]?.next).toContain('restart the OpenVPN clients');
+  expect(cluster.lives(9, ring(moved))).toEqual(['VPN CUT: a cannot reach b, c, d']);
+  expect(cluster.news.at(-1)?.phase).toBe('goes-on');
+  expect(cluster.card).toContain('restart the OpenVPN clients');
   expect(cluster.lives(9, ring(star))).toEqual(['VPN connects a, b, c, d again']);
 });
 

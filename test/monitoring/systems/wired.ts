@@ -18,6 +18,8 @@ const isOurs = ({ kind }: News) => /^(network|vpn)-/.test(kind);
 export class Wired {
   at = 1_795_000_000;
   offline: readonly string[] = [];
+  /** By endpoint, what Proxmox answers if it is asked. */
+  api: Record<string, unknown> = {};
   readonly news: News[] = [];
   #memory = blankMemory('off');
   readonly #limits: MonitoringLimits;
@@ -39,11 +41,14 @@ export class Wired {
       for (const { endpoint, fields } of asks(this.#memory, this.at, this.#limits)) {
         const asked = nodeQuestion(endpoint);
         if (asked) this.#sees(endpoint, answers(asked.node, asked.question, fields) ?? 404);
+        else if (this.api[endpoint]) this.#sees(endpoint, this.api[endpoint]);
       }
       this.news.push(...pass(this.#memory, this.at, this.#limits).news.filter(isOurs));
       this.#memory = JSON.parse(JSON.stringify(this.#memory));
     }
-    return this.news.slice(before).map(({ text }) => text.split('\n')[0]!);
+    return this.news
+      .slice(before)
+      .map(({ text, unseen }) => `${unseen ? 'No longer seen: ' : ''}${text.split('\n')[0]}`);
   }
 
   get card(): string {

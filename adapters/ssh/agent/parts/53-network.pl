@@ -19,7 +19,17 @@ sub net_wanted_legs {
     return \%legs;
 }
 
-# refused: it has a link, and the switch does not take it into the bond.
+# By each name that a card has; none where ip does not tell. Proxmox VE 9 may call a card by an alternative name.
+sub net_cards {
+    my $all = eval { printed_json('ip', [qw(-j link show)]) };
+    my %cards;
+    for my $card (grep { ref eq 'HASH' && defined $_->{ifname} } ref $all eq 'ARRAY' ? @{$all} : ()) {
+        $cards{$_} = $card for $card->{ifname}, @{ $card->{altnames} || [] };
+    }
+    return \%cards;
+}
+
+# refused: it has a link, but is not in the active LACP group.
 sub net_leg_state {
     my ($text, $lacp, $aggregator) = @_;
     my ($link) = $text =~ /^MII[ ]Status:[ ](.+)\n/mx or unreadable('a leg of a bond has no state');
@@ -31,22 +41,53 @@ sub net_leg_state {
     return $own eq $aggregator && (($bits // 0x38) & 0xf8) == 0x38 ? 'up' : 'refused';
 }
 
+# Whether a refused leg has a partner of its own in another group, as on a second switch. That group takes over.
+sub net_leg_waits {
+    my ($text, $aggregator) = @_;
+    my ($own)  = $text =~ /^Aggregator[ ]ID:[ ](\S+)\n/mx;
+    my ($bits) = $text =~ /^\s+port[ ]state:[ ]([0-9]+)\n/mx;
+    return $aggregator ne '' && $own ne $aggregator && defined $bits && !($bits & 0xc0);
+}
+
+# Without miimon or ARP checks the bond calls every leg up, so the cards themselves are asked.
+sub net_unwatched {
+    my ($head, $legs, $cards) = @_;
+    my %link = map { $_ => $cards->{$_} && $cards->{$_}{operstate} // 'UNKNOWN' } grep { $legs->{$_}{state} eq 'up' } keys %{$legs};
+    $legs->{$_}{state} = 'down' for grep { $link{$_} =~ /DOWN|NOTPRESENT/x } keys %link;
+    my ($active) = $head =~ /^Currently[ ]Active[ ]Slave:[ ](\S+)\n/mx;
+    my @used     = defined $active ? $legs->{$active} // () : values %{$legs};
+    return (
+        unwatched => true(),
+        unsensed  => flag(scalar grep { $_ eq 'UNKNOWN' } values %link),
+        carries   => flag(scalar grep { $_->{state} eq 'up' } @used),
+    );
+}
+
 sub net_bond {
     my ($name, $wanted) = @_;
-    my ($head, @legs) = split /^Slave[ ]Interface:[ ]/mx, file_text("/proc/net/bonding/$name") // return;
+    my ($head, @texts) = split /^Slave[ ]Interface:[ ]/mx, file_text("/proc/net/bonding/$name") // return;
     my ($mode, $link) = ($head // '') =~ /^Bonding[ ]Mode:[ ]([^\n]+).*^MII[ ]Status:[ ](\w+)\n/msx or unreadable('a bond has no mode or state');
     my $lacp = $mode =~ /802[.]3ad/x;
     my ($aggregator) = $head =~ /Partner[ ]Mac[ ]Address:[ ](?:00:){5}00/x ? () : $head =~ /Aggregator[ ]ID:[ ]([0-9]+)/x;
-    my %state = map { $_ => 'down' } @{ $wanted || [] };
-    $state{ (split /\n/x)[0] } = net_leg_state($_, $lacp, $aggregator // '') for @legs;
+    my %legs;
+    for my $text (@texts) {
+        my $state = net_leg_state($text, $lacp, $aggregator // '');
+        $legs{ (split /\n/x, $text)[0] } = { state => $state, $state eq 'refused' ? (standby => flag(net_leg_waits($text, $aggregator // ''))) : () };
+    }
+    my @missing   = grep { !$legs{$_} } @{ $wanted || [] };
+    my $unwatched = $head =~ /^MII[ ]Polling[ ]Interval[ ][(]ms[)]:[ ]0\n/mx && $head !~ /^ARP[ ]Polling[ ]Interval[ ][(]ms[)]:[ ][1-9]/mx;
+    my $cards     = @missing || $unwatched && %legs ? net_cards() : {};
+    $legs{ $cards->{$_} ? $cards->{$_}{ifname} : $_ } ||= { state => 'down' } for @missing;
     # The driver makes an empty bond0 when it is loaded.
-    return if !%state;
+    return if !%legs;
+    my %sensed = $unwatched ? net_unwatched($head, \%legs, $cards) : ();
     return {
         name    => one_line($name),
         mode    => $lacp ? '802.3ad' : one_line($mode =~ /[(]([^)]+)[)]/x ? "$1" : $mode),
         lacp    => flag($lacp),
         carries => flag($link eq 'up'),
-        legs    => [map { +{ name => one_line($_), state => $state{$_} } } sort keys %state],
+        legs    => [map { +{ name => one_line($_), %{ $legs{$_} } } } sort keys %legs],
+        %sensed,
     };
 }
 

@@ -62,17 +62,11 @@ export function judgeCorosync(memory: NetworkMemory, scene: Scene): Findings[] {
     // A node reports its slowest peer, so the link looks fast as soon as that peer is gone.
     const unseen = someOf([...away, ...nodesOf(alone.length > 0 ? alone : cut)], 3);
     return {
-      key: isSlow.key,
-      ended: unseen ? `${subject} cannot be measured at ${unseen}, and is not slow elsewhere` : undefined,
+      proves: (ending, about) => ending === isSlow.key && !unseen && about.every((one) => nodesOf(ends).includes(one)),
+      ended: unseen ? { [isSlow.key]: `${subject} at ${unseen}; it is not slow elsewhere` } : {},
       troubles: [...(cut.length > 0 ? [isCut] : []), ...(slow.length > 0 ? [isSlow] : [])],
       lines: alone.length < ends.length ? [`${subject}: ${takes}.`] : [],
       advice: worst.ms > WANTED ? [advice] : [],
     };
   });
-}
-
-/** The end of a link's trouble, when no node reports that link any more. */
-export function unmeasured(key: string): string | undefined {
-  const link = /^network\/corosync\/(\d+)\//.exec(key)?.[1];
-  return link && `Corosync link ${link} is no longer measured`;
 }

@@ -62,7 +62,7 @@ export const judgeFrames = (memory: NetworkMemory, scene: Scene): Findings[] =>
     const cut = silent.filter(({ node, address }) => owners.has(address) && memory.answered[`${node} ${address}`]);
     const never = silent.filter(({ node, address }) => !memory.answered[`${node} ${address}`]);
     const small = paths.filter(({ result }) => result === 'small' || result === 'own');
-    const passed = paths.filter(({ result }) => result === 'ok').length;
+    const passing = paths.filter(({ result }) => result === 'ok');
     const mtu = Math.max(...members.map((one) => one.mtu));
     const about = {
       key: keyOf(network),
@@ -72,17 +72,18 @@ export const judgeFrames = (memory: NetworkMemory, scene: Scene): Findings[] =>
     } as const;
     const trouble =
       cut.length > 0 ? unreachable(network, cut, paths) : small.length > 0 && lost(network, small, paths, members, mtu);
-    const reached = new Set(paths.filter(({ result }) => result === 'ok').map(({ address }) => address));
+    const reached = new Set(passing.map(({ address }) => address));
     const unproved = (memory.unreached?.[network] ?? []).filter((address) => !reached.has(address));
     memory.unreached = {
       ...memory.unreached,
-      [network]: [...new Set([...cut, ...small].map(({ address }) => address))],
+      [network]: trouble ? [...new Set([...unproved, ...[...cut, ...small].map(({ address }) => address)])] : [],
     };
     return {
-      key: about.key,
-      ended: unproved.length > 0 ? `Large frames to ${someOf(unproved, 3)} can no longer be checked` : undefined,
+      proves: (key, senders) =>
+        key === about.key && unproved.length === 0 && senders.every((node) => nodesOf(passing).includes(node)),
+      ended: unproved.length > 0 ? { [about.key]: `large frames to ${someOf(unproved, 3)}` } : {},
       troubles: trouble ? [{ ...about, ...trouble }] : [],
-      lines: [`MTU ${mtu} in ${network}: ${passed} of ${count(paths.length, 'path')} OK.`],
+      lines: [`MTU ${mtu} in ${network}: ${passing.length} of ${count(paths.length, 'path')} OK.`],
       unknown: never.length > 0 ? [`Large frames ${named(never)}: no ping was ever answered`] : [],
       recovery: [`Storage network ${network} needs MTU ${mtu} on every switch port.`],
     };
@@ -94,13 +95,15 @@ const named = (paths: readonly Path[]) =>
     4,
   );
 
+const farEnds = (paths: readonly Path[]): string[] => [...new Set(paths.map(({ to }) => to))].sort();
+
 /** Who is reached by nobody while others are: the fault is at that port. */
 function suspects(bad: readonly Path[], all: readonly Path[]): string {
   const reached = new Set(all.filter(({ result }) => result === 'ok').map(({ to }) => to));
   return reached.size === 0
     ? ''
     : someOf(
-        [...new Set(bad.map(({ to }) => to))].filter((to) => !reached.has(to)),
+        farEnds(bad).filter((to) => !reached.has(to)),
         3,
       );
 }
@@ -114,6 +117,7 @@ function unreachable(network: string, cut: readonly Path[], all: readonly Path[]
     means: ['Guests with disks on this network may stand still.', `No answer: ${named(cut)}.`],
     next: at ? `check the cable, switch port and VLAN of ${at}.` : 'check the switches between these nodes.',
     nodes: nodesOf(cut),
+    parts: farEnds(cut),
     seenAt: newest(cut),
     after: 120,
   } as const;
@@ -138,6 +142,7 @@ function lost(network: string, small: readonly Path[], all: readonly Path[], mem
         : `check the MTU of ${own ? `the device and route on ${own}` : port}.`,
     commands: [`ping -c 3 -M do -s ${mtu - (address.includes(':') ? 48 : 28)} ${address}`],
     nodes: nodesOf(small),
+    parts: farEnds(small),
     seenAt: newest(small),
     after: 300,
   } as const;

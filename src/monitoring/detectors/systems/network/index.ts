@@ -1,14 +1,15 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
 import { unhurried } from '../../../../core/system-paces.ts';
-import { SITE_LINK_CUT } from '../../../../core/systems.ts';
 import { count } from '../../../../core/text/format.ts';
 import { name, rows } from '../../read.ts';
+import { concernedAfter } from '../concerned.ts';
 import { isIgnored } from '../detector.ts';
 import { askNodes, keep, lastGood, nodeEndpoint, nodeQuestion, unread } from '../readings.ts';
 import type { Ask, Judged, Scene, System } from '../system.ts';
-import { bondKey, bondsOf, bondTable, judgeBonds } from './bonds.ts';
-import { judgeCorosync, unmeasured } from './corosync.ts';
+import { bondsOf, bondTable, judgeBonds } from './bonds.ts';
+import { askCards, isCardList, seeCards } from './card-names.ts';
+import { judgeCorosync } from './corosync.ts';
 import { frameTargets, judgeFrames } from './frames.ts';
 import { ANSWERS, type NetworkMemory, type Question } from './memory.ts';
 import { judgeMustAnswer } from './must-answer.ts';
@@ -48,18 +49,15 @@ function see(memory: NetworkMemory, seen: Observation): void {
     for (const { name, ip } of rows(member, seen.data)) memory.ips[name] = ip;
     return;
   }
+  if (isCardList(seen.endpoint)) {
+    seeCards(memory, seen);
+    return;
+  }
   const { node, question } = nodeQuestion(seen.endpoint) as { node: string; question: Question };
   keep<unknown>(memory[question], ANSWERS[question], seen);
   if (question !== 'pings') return;
   for (const { address, result } of memory.pings[node]?.good?.facts ?? [])
     if (result === 'ok' || result === 'small') memory.answered[`${node} ${address}`] = true;
-}
-
-/** Of the last report's troubles, those whose bond, network, link or address is gone. */
-function removed(there: ReadonlySet<string>, { world }: Scene): [string, string][] {
-  const before = world.systems.find(({ system }) => system === 'network')?.troubles ?? [];
-  const gone = before.filter(({ key }) => !there.has(key) && key !== SITE_LINK_CUT);
-  return gone.map(({ key }) => [key, unmeasured(key) ?? `${key} is no longer there`]);
 }
 
 function judge(memory: NetworkMemory, scene: Scene): Judged | undefined {
@@ -68,12 +66,14 @@ function judge(memory: NetworkMemory, scene: Scene): Judged | undefined {
   const addresses = judgeMustAnswer(memory, scene);
   const found = [
     judgeSites(memory, scene),
-    judgeBonds(bonds),
+    judgeBonds(bonds, memory.concerned ?? {}),
     ...frames,
     ...addresses,
     ...judgeCorosync(memory, scene),
   ];
   const troubles = found.flatMap((part) => part.troubles).filter(({ key }) => !isIgnored(key, scene));
+  const { concerned = {} } = memory;
+  memory.concerned = concernedAfter(concerned, troubles);
   const lines = found.flatMap((part) => part.lines);
   const unknown = found.flatMap((part) => part.unknown ?? []);
   const questions = Object.keys(TOPICS) as Question[];
@@ -91,15 +91,12 @@ function judge(memory: NetworkMemory, scene: Scene): Judged | undefined {
     ...lastGood(memory.corosync, scene),
     ...lastGood(memory.pings, scene).filter(({ facts }) => facts.length > 0),
   ];
-  const there = [...bonds.map(({ node, name }) => bondKey(node, name)), ...found.flatMap(({ key }) => key ?? [])];
   return {
     state: worst ? `${worst.brief}${troubles.length > 1 ? `, ${troubles.length - 1} more` : ''}` : calm,
     seenAt: answers.reduce((oldest, { at }) => Math.min(oldest, at), scene.at),
     troubles,
-    ended: Object.fromEntries([
-      ...removed(new Set(there), scene),
-      ...found.flatMap(({ key, ended }) => (key && ended ? [[key, ended]] : [])),
-    ]),
+    isWell: (key) => found.some((part) => part.proves?.(key, concerned[key] ?? [])),
+    ended: Object.fromEntries(found.flatMap(({ ended = {} }) => Object.entries(ended))),
     lines,
     unknown,
     ...(bonds.length > 0 ? { table: bondTable(bonds) } : {}),
@@ -132,9 +129,11 @@ export const networkSystem: System<NetworkMemory> = {
       ...askNodes('addresses', memory.addresses, scene, seldom),
       ...askNodes('corosync', memory.corosync, scene, seldom),
       ...askPings(memory, scene),
+      ...askCards(memory, scene),
     ];
   },
-  wants: (endpoint) => endpoint === STATUS || Object.hasOwn(ANSWERS, nodeQuestion(endpoint)?.question ?? ''),
+  wants: (endpoint) =>
+    endpoint === STATUS || isCardList(endpoint) || Object.hasOwn(ANSWERS, nodeQuestion(endpoint)?.question ?? ''),
   see,
   judge,
 };

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { SystemAdvice } from '../../../../core/systems.ts';
+import type { Concerned, Concerning } from '../concerned.ts';
 import type { Readings } from '../readings.ts';
-import type { Trouble } from '../system.ts';
 
 const ip = z.union([z.ipv4(), z.ipv6()]);
 
@@ -11,8 +11,19 @@ const bonds = z.array(
     mode: z.string(),
     lacp: z.boolean(),
     carries: z.boolean(),
-    /** refused: it has a link, and the switch does not take it into the bond. */
-    legs: z.array(z.object({ name: z.string(), state: z.enum(['up', 'down', 'refused']) })),
+    /** It has neither `miimon` nor ARP checks, so it goes on using a dead leg. Programs before 1.4.0 do not say. */
+    unwatched: z.boolean().optional(),
+    /** Nothing else told the program whether its legs have a link. */
+    unsensed: z.boolean().optional(),
+    legs: z.array(
+      z.object({
+        name: z.string(),
+        /** refused: it has a link, but is not in the active LACP group. */
+        state: z.enum(['up', 'down', 'refused']),
+        /** Of a refused leg: it has agreed on another group, which takes over. Programs before 1.4.0 do not say. */
+        standby: z.boolean().optional(),
+      }),
+    ),
   }),
 );
 
@@ -50,6 +61,9 @@ export type NetworkMemory = { readonly [Q in Question]: Readings<Fact<Q>[]> } & 
   readonly answered: Record<string, true>;
   /** By storage network: the addresses that its trouble did not reach when it was last judged. */
   unreached?: Record<string, string[]>;
+  /** By node, the names of each card that has several. Only asked of a node that misses a leg. */
+  cards?: Record<string, string[][]>;
+  concerned?: Concerned;
   /** Corosync links that were slow and are not yet fast again. */
   slow: number[];
   /** A link between sites was proved to be cut, and has not worked since. */
@@ -58,12 +72,12 @@ export type NetworkMemory = { readonly [Q in Question]: Readings<Fact<Q>[]> } & 
 
 /** What one part of the network adds to the report. */
 export interface Findings {
-  /** That its trouble has or would have, where it is about one thing that can be removed. */
-  readonly key?: string;
-  /** The title of that trouble's end, where it went out of sight and was not seen mended. */
-  readonly ended?: string;
+  /** Whether the trouble of that key was one of this part, and all that it was `about` is seen to work. */
+  proves?(key: string, about: readonly string[]): boolean;
+  /** By key, what went out of sight and was not seen mended. */
+  readonly ended?: Readonly<Record<string, string>>;
   /** `brief`: for `system list`. */
-  readonly troubles: readonly (Trouble & { readonly brief: string })[];
+  readonly troubles: readonly (Concerning & { readonly brief: string })[];
   readonly lines: readonly string[];
   readonly unknown?: readonly string[];
   readonly advice?: readonly SystemAdvice[];

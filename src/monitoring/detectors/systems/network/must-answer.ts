@@ -33,6 +33,7 @@ export function judgeMustAnswer(memory: NetworkMemory, scene: Scene): Findings[]
       means: [isAll ? 'No node gets an answer to ping.' : `No answer to ping from ${who}. The other nodes reach it.`],
       next: isAll ? `check power and network of ${name}.` : `check the network of ${who}.`,
       nodes: nodesOf(silent),
+      parts: nodesOf(silent),
       seenAt: newest(silent),
       after: 120,
       subject,
@@ -40,6 +41,11 @@ export function judgeMustAnswer(memory: NetworkMemory, scene: Scene): Findings[]
       nature: 'wire',
     } as const;
     const lines = [`${subject} answers ${asked.length - silent.length} of ${count(asked.length, 'node')}.`];
-    return { key: trouble.key, troubles: silent.length > 0 ? [trouble] : [], lines, recovery };
+    return {
+      troubles: silent.length > 0 ? [trouble] : [],
+      proves: (key, about) => key === trouble.key && about.every((node) => nodesOf(asked).includes(node)),
+      lines,
+      recovery,
+    };
   });
 }

@@ -74,7 +74,9 @@ export function judgeSites(memory: NetworkMemory, scene: Scene): Findings {
   const cut = silent.filter(({ bothRun }) => bothRun);
   // What is not proved does not count towards the wait: the nodes of a site that boots do not answer at once.
   memory.siteCut = cut.length > 0 || (memory.siteCut && silent.length > 0);
-  const names = (cut.length > 0 ? cut : silent).map(({ name }) => name).join(', ');
+  const parts = (cut.length > 0 ? cut : silent).map(({ name }) => name);
+  const names = parts.join(', ');
+  const working = links.filter(({ works }) => works).map(({ name }) => name);
   const trouble = {
     key: SITE_LINK_CUT,
     severity: 'critical',
@@ -85,6 +87,8 @@ export function judgeSites(memory: NetworkMemory, scene: Scene): Findings {
       'Their guests may still run: do not start them elsewhere.',
     ],
     next: 'check the line between the sites, or call its provider.',
+    parts,
+    about: parts,
     seenAt: newest(silent),
     after: cut.length > 0 ? 30 : 'shown',
     subject: `link ${names}`,
@@ -93,6 +97,7 @@ export function judgeSites(memory: NetworkMemory, scene: Scene): Findings {
   } as const;
   return {
     troubles: memory.siteCut ? [trouble] : [],
+    proves: (key, about) => key === SITE_LINK_CUT && working.length > 0 && about.every((one) => working.includes(one)),
     lines: links
       .filter(({ works }) => works)
       .map(

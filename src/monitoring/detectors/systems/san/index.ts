@@ -1,12 +1,13 @@
 import { unhurried } from '../../../../core/system-paces.ts';
-import { someOf } from '../../guest-names.ts';
+import { type Concerning, concernedAfter } from '../concerned.ts';
 import { ANSWERED, askNodes, nodeQuestion, unread } from '../readings.ts';
 import type { Ask, Judged, Scene, System, Trouble } from '../system.ts';
 import { worsened } from '../worsened.ts';
-import { FORGOTTEN, type SanMemory, see, wants } from './memory.ts';
-import { type NodePaths, pathsOf, pathTroubles } from './paths.ts';
+import { endsOf } from './ends.ts';
+import { type SanMemory, see, wants } from './memory.ts';
+import { pathsOf, pathTroubles } from './paths.ts';
 import { described, stateOf } from './report.ts';
-import { spaceOf, spaceTroubles } from './space.ts';
+import { isActive, poolName, spaceOf, spaceTroubles } from './space.ts';
 import { volumeTroubles } from './volumes.ts';
 
 /** iSCSI, multipath and LVM. Without SSH only thin pools can be seen. */
@@ -34,8 +35,11 @@ function judge(memory: SanMemory, scene: Scene): Judged | undefined {
   const cutOff = new Set(ofPaths.flatMap(({ nature, nodes = [] }) => (nature === 'data' ? nodes : [])));
   const troubles = [...ofPaths, ...volumeTroubles(memory, scene, cutOff), ...spaceTroubles(found, memory, scene)];
   troubles.push(...outgrown(memory, troubles));
-  const ended = { ...vanished(memory, found.paths), ...forgotten(memory) };
+  const { standing, concerned = {} } = memory;
   memory.standing = Object.fromEntries(troubles.map(({ key, subject }) => [key, subject]));
+  memory.concerned = concernedAfter(concerned, troubles);
+  const ending = Object.fromEntries(Object.entries(standing).filter(([key]) => !memory.standing[key]));
+  const ends = endsOf(ending, concerned, found, memory);
   const times = (found.paths.length > 0 ? found.paths : [...found.groups, ...found.pools]).map(({ at }) => at);
   const hangs = Object.values(memory.lvm).some(({ failed }) => failed?.status === ANSWERED.hangs);
   if (times.length + troubles.length === 0 && !hangs) return undefined;
@@ -43,40 +47,20 @@ function judge(memory: SanMemory, scene: Scene): Judged | undefined {
     ...unread('Paths', memory.multipath, scene),
     ...unread('iSCSI sessions', memory.iscsi, scene),
     ...unread('LVM', memory.lvm, scene),
+    ...found.pools
+      .filter((pool) => !isActive(pool))
+      .map((pool) => `Thin pool ${poolName(pool)}: not active, or failed`),
   ];
   const state = stateOf(found, troubles, unknown.length === 0);
-  return { state, seenAt: Math.min(scene.at, ...times), troubles, ended, unknown, ...described(found) };
+  return { state, seenAt: Math.min(scene.at, ...times), troubles, ...ends, unknown, ...described(found) };
 }
 
-function outgrown({ standing }: SanMemory, troubles: readonly Trouble[]): Trouble[] {
+function outgrown({ standing }: SanMemory, troubles: readonly Trouble[]): Concerning[] {
   const now = new Map(troubles.map((one) => [one.key, one]));
   return Object.keys(standing).flatMap((key) => {
     const worse = now.get(key.replace(/\/paths$/, '/cut-off').replace(/\/(meta)?data$/, '/stopped'));
-    return worse && !now.has(key) ? worsened(key, worse) : [];
+    return worse && !now.has(key) ? { ...worsened(key, worse), about: [] } : [];
   });
-}
-
-/** A node that boots while the SAN is dead lists no failed path: it lists nothing. */
-function vanished(memory: SanMemory, paths: readonly NodePaths[]): Record<string, string> {
-  const now = new Map(paths.map(({ node, volumes, targets }) => [node, [...volumes, ...targets]]));
-  const ended: Record<string, string> = {};
-  for (const [node, names] of Object.entries(memory.ailing ?? {})) {
-    const gone = names.filter((name) => !now.get(node)?.some((one) => one.name === name));
-    if (gone.length === 0) continue;
-    for (const part of ['paths', 'cut-off'])
-      ended[`san/${node}/${part}`] = `${node} no longer lists ${someOf(gone, 3)}: removed, or cut off from the SAN`;
-  }
-  memory.ailing = Object.fromEntries(
-    [...now].map(([node, all]) => [node, all.filter(({ up, of }) => up < of).map(({ name }) => name)]),
-  );
-  return ended;
-}
-
-/** What was only forgotten must not end as if it were back. */
-function forgotten({ forgetful, standing }: SanMemory): Record<string, string> {
-  const keys = forgetful.splice(0).flatMap((node) => [`san/${node}/paths`, `san/${node}/volumes`]);
-  const why = `what is gone for ${FORGOTTEN / 86_400} days counts as removed`;
-  return Object.fromEntries(keys.filter((key) => standing[key]).map((key) => [key, `${standing[key]}: ${why}`]));
 }
 
 export const sanSystem: System<SanMemory> = {

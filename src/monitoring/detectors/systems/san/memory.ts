@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
 import { name, num, pathOf, text } from '../../read.ts';
 import { storageRows } from '../../resources.ts';
+import type { Concerned } from '../concerned.ts';
 import { keep, nodeEndpoint, nodeQuestion, type Readings } from '../readings.ts';
 
 /** What the nodes say of their SAN, and what they had before: a path that the kernel removed is in no list. */
@@ -33,8 +34,9 @@ const lvmOfApi = z
         name: lv,
         size: lv_size,
         health: '-',
-        ...(lv_size > 0 && { data: (100 * used) / lv_size }),
-        ...(metadata_size > 0 && { metadata: (100 * metadata_used) / metadata_size }),
+        // Proxmox gives zeros for a pool that is not active or has failed. A working one always uses some metadata.
+        ...(metadata_used > 0 && lv_size > 0 && { data: (100 * used) / lv_size }),
+        ...(metadata_used > 0 && metadata_size > 0 && { metadata: (100 * metadata_used) / metadata_size }),
       })),
     }),
   );
@@ -54,8 +56,7 @@ export interface SanMemory {
   levels: Record<string, 'warning' | 'critical'>;
   /** By key, the subjects of the troubles then. */
   standing: Record<string, string>;
-  /** By node, the volumes or targets that missed a way then. */
-  ailing?: Record<string, string[]>;
+  concerned?: Concerned;
   /** Nodes of which a missing path or volume was forgotten since then. */
   forgetful: string[];
 }
@@ -67,19 +68,30 @@ const THIN = /^\/nodes\/([A-Za-z0-9][\w.-]*)\/disks\/lvmthin$/;
 
 export const wants = (endpoint: string): boolean =>
   pathOf(endpoint) === '/cluster/resources' ||
-  THIN.test(endpoint) ||
+  THIN.test(pathOf(endpoint)) ||
   ['multipath', 'iscsi', 'lvm'].includes(nodeQuestion(endpoint)?.question ?? '');
 
 export function see(memory: SanMemory, seen: Observation): void {
   const { node, question } = nodeQuestion(seen.endpoint) ?? {};
-  const ofApi = THIN.exec(seen.endpoint)?.[1];
+  const ofApi = THIN.exec(pathOf(seen.endpoint))?.[1];
   if (node) remember(memory, node, waysIn(memory, question, seen), seen.at);
-  else if (ofApi) keep(memory.lvm, lvmOfApi, { ...seen, endpoint: nodeEndpoint(ofApi, 'lvm') });
+  else if (ofApi) keepLvm(memory, lvmOfApi, { ...seen, endpoint: nodeEndpoint(ofApi, 'lvm') });
   else seeStorages(memory, seen.data);
 }
 
+/** A repair begins by deactivating the pool, and LVM then no longer says that it has failed. */
+function keepLvm(memory: SanMemory, schema: z.ZodType<Lvm>, seen: Observation): Lvm | undefined {
+  const before = memory.lvm[nodeQuestion(seen.endpoint)!.node]?.good?.facts.thin ?? [];
+  const facts = keep(memory.lvm, schema, seen);
+  for (const pool of facts?.thin ?? []) {
+    if (pool.data !== undefined || pool.health !== '-') continue;
+    pool.health = before.find(({ group, name }) => group === pool.group && name === pool.name)?.health ?? '-';
+  }
+  return facts;
+}
+
 function waysIn(memory: SanMemory, question: string | undefined, seen: Observation): [string, number][] {
-  if (question === 'lvm') return keep(memory.lvm, lvm, seen)?.groups.map(({ uuid }) => [uuid, 1]) ?? [];
+  if (question === 'lvm') return keepLvm(memory, lvm, seen)?.groups.map(({ uuid }) => [uuid, 1]) ?? [];
   if (question === 'multipath')
     return keep(memory.multipath, multipath, seen)?.maps.map(({ uuid, paths }) => [uuid, paths.length]) ?? [];
   const targets = Map.groupBy(keep(memory.iscsi, iscsi, seen)?.sessions ?? [], ({ target }) => target);

@@ -1,7 +1,8 @@
 import { count } from '../../../../core/text/format.ts';
 import { someOf } from '../../guest-names.ts';
+import type { Concerning } from '../concerned.ts';
 import { lastGood } from '../readings.ts';
-import type { Scene, Trouble } from '../system.ts';
+import type { Scene } from '../system.ts';
 import type { SanMemory } from './memory.ts';
 
 /** The ways from each node to its SAN. One cable carries a path of every volume, so a node has one trouble for all. */
@@ -51,11 +52,13 @@ export function pathsOf(memory: SanMemory, scene: Scene): NodePaths[] {
   return [...all.values()];
 }
 
-export function pathTroubles(paths: NodePaths, memory: SanMemory): Trouble[] {
+const ALL_TARGETS = 'the SAN';
+
+export function pathTroubles(paths: NodePaths, memory: SanMemory): Concerning[] {
   const { node, volumes, targets } = paths;
   const sessions = { ...paths, at: memory.iscsi[node]?.good?.at ?? paths.at };
   // Many arrays have a target for each port: below multipath, a lost target is only a lost path.
-  const asOne = { name: 'the SAN', up: sum(targets, 'up'), of: sum(targets, 'of'), failed: [] };
+  const asOne = { name: ALL_TARGETS, up: sum(targets, 'up'), of: sum(targets, 'of'), failed: [] };
   const reached = volumes.length > 0 && targets.length > 0 ? [asOne] : targets;
   return [
     ...[...cutOff(paths, volumes, 'path'), ...cutOff(sessions, reached, 'session')].slice(0, 1),
@@ -77,7 +80,13 @@ function whatFailed({ targets }: NodePaths, lost: readonly Reach[]): string[] {
   return devices.length > 0 ? [`Failed: ${few(devices)}.`] : [];
 }
 
-function cutOff(paths: NodePaths, all: readonly Reach[], way: Way): Trouble[] {
+/** The volumes or targets that must be listed again before it counts as mended. */
+function namesOf({ targets }: NodePaths, lost: readonly Reach[]): string[] {
+  const ailing = lost[0]?.name === ALL_TARGETS ? targets.filter(({ up, of }) => up < of) : lost;
+  return ailing.map(({ name }) => name);
+}
+
+function cutOff(paths: NodePaths, all: readonly Reach[], way: Way): Concerning[] {
   const { node, at } = paths;
   const lost = all.filter(({ up }) => up === 0);
   if (lost.length === 0) return [];
@@ -92,6 +101,8 @@ function cutOff(paths: NodePaths, all: readonly Reach[], way: Way): Trouble[] {
       next: `check the SAN, its switches and the cables of ${node}.`,
       commands: [LOOK[way]],
       nodes: [node],
+      parts: lost.map(({ name }) => name),
+      about: namesOf(paths, lost),
       seenAt: at,
       // A session logs in again by itself within seconds.
       after: way === 'path' ? 0 : 30,
@@ -101,7 +112,7 @@ function cutOff(paths: NodePaths, all: readonly Reach[], way: Way): Trouble[] {
   ];
 }
 
-function weakened(paths: NodePaths, all: readonly Reach[], way: Way): Trouble[] {
+function weakened(paths: NodePaths, all: readonly Reach[], way: Way): Concerning[] {
   const { node, at } = paths;
   const lost = all.filter(({ up, of }) => up > 0 && up < of).sort((a, b) => a.up - b.up);
   if (!lost[0]) return [];
@@ -117,6 +128,9 @@ function weakened(paths: NodePaths, all: readonly Reach[], way: Way): Trouble[] 
       next: `check cable, switch and SAN port of the failed ${way}. Reboot no other switch until then.`,
       commands: [LOOK[way]],
       nodes: [node],
+      // Paths are counted, since their devices get other names at each boot.
+      parts: Array.from({ length: of - up }, (_, place) => `lost path ${place + 1}`),
+      about: namesOf(paths, lost),
       seenAt: at,
       after: REBOOT,
       subject: `SAN paths of ${node}`,

@@ -33,12 +33,21 @@ export function spaceOf(memory: SanMemory, scene: Scene): { groups: Group[]; poo
   }));
   return {
     // The installer gives nearly all of a node's own group away: that one is full by design.
-    groups: groups.filter(({ nodes, isStorage, partial }) => nodes.length > 1 || isStorage || partial.length > 0),
+    groups: groups.filter(
+      (one) =>
+        one.nodes.length > 1 || one.isStorage || one.partial.length > 0 || memory.standing[`${groupKey(one)}/disks`],
+    ),
     pools: seen(true, (facts) => facts.thin),
   };
 }
 
 export const usedOf = ({ size: total, free }: Group): number => (total > 0 ? 100 - (100 * free) / total : 0);
+
+export const poolKey = ({ node, group, name }: ThinPool): string => `san/${node}/thin/${group}/${name}`;
+export const poolName = ({ node, group, name }: ThinPool): string => `${group}/${name} on ${node}`;
+
+/** One that is not active, or has failed, has no figures. */
+export const isActive = ({ data }: ThinPool): boolean => data !== undefined;
 
 type LevelOf = (key: string, used: number) => keyof typeof FROM | undefined;
 
@@ -81,6 +90,7 @@ function incomplete(group: Group): Trouble[] {
       next: 'find the missing disk and bring it back. Do not remove it from the group.',
       commands: ['pvs'],
       nodes: partial,
+      parts: partial,
       seenAt: at,
       after: REBOOT / 2,
       subject: `Volume group ${name}`,
@@ -116,12 +126,13 @@ const STOPPED: Readonly<Record<string, string>> = {
   F: 'It has failed.',
 };
 
-function stopped({ node, group, name, health, at }: ThinPool): Trouble[] {
+function stopped(one: ThinPool): Trouble[] {
+  const { node, health, at } = one;
   if (!Object.hasOwn(STOPPED, health)) return [];
-  const pool = `${group}/${name} on ${node}`;
+  const pool = poolName(one);
   return [
     {
-      key: `san/${node}/thin/${group}/${name}/stopped`,
+      key: `${poolKey(one)}/stopped`,
       severity: 'critical',
       nature: 'data',
       title: `Thin pool STOPPED: ${pool}`,
@@ -138,11 +149,11 @@ function stopped({ node, group, name, health, at }: ThinPool): Trouble[] {
 }
 
 function poolFilling(one: ThinPool, part: 'data' | 'metadata', levelOf: LevelOf): Trouble[] {
-  const { node, group, name, at, health, isStorage, [part]: used = 0 } = one;
-  const key = `san/${node}/thin/${group}/${name}/${part}`;
+  const { node, at, health, isStorage, [part]: used = 0 } = one;
+  const key = `${poolKey(one)}/${part}`;
   const severity = levelOf(key, used);
   if (!severity) return [];
-  const pool = `${group}/${name} on ${node}`;
+  const pool = poolName(one);
   const isData = part === 'data';
   return [
     {

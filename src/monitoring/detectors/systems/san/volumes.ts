@@ -1,6 +1,7 @@
 import { someOf } from '../../guest-names.ts';
+import type { Concerning } from '../concerned.ts';
 import { lastGood } from '../readings.ts';
-import type { Scene, Trouble } from '../system.ts';
+import type { Scene } from '../system.ts';
 import type { SanMemory } from './memory.ts';
 import { REBOOT } from './paths.ts';
 
@@ -33,18 +34,19 @@ function missing(views: readonly View[], { had }: SanMemory, { world: { nodes } 
     return peers.flatMap(({ node, at, sees }) => {
       const lacks = new Set([...usual, ...Object.keys(had[node] ?? {})]);
       for (const { uuid } of sees) lacks.delete(uuid);
-      const names = [...lacks].flatMap((uuid) => seen.get(uuid)?.[0]?.name ?? []).sort();
-      return names.length > 0 ? [{ node, at, names }] : [];
+      const uuids = [...lacks].filter((uuid) => seen.has(uuid));
+      const names = uuids.map((uuid) => seen.get(uuid)![0]!.name).sort();
+      return names.length > 0 ? [{ node, at, names, uuids }] : [];
     });
   });
 }
 
-export function volumeTroubles(memory: SanMemory, scene: Scene, cutOff: ReadonlySet<string>): Trouble[] {
+export function volumeTroubles(memory: SanMemory, scene: Scene, cutOff: ReadonlySet<string>): Concerning[] {
   const volumes = lastGood(memory.multipath, scene).map(({ facts, ...view }) => ({ ...view, sees: facts.maps }));
   const groups = lastGood(memory.lvm, scene).map(({ facts, ...view }) => ({ ...view, sees: facts.groups }));
   // Of a node that misses both, the volume is the cause.
   const found = [...missing(groups, memory, scene), ...missing(volumes, memory, scene)];
-  return [...new Map(found.map((one) => [one.node, one])).values()].map(({ node, at, names }) => ({
+  return [...new Map(found.map((one) => [one.node, one])).values()].map(({ node, at, names, uuids }) => ({
     key: `san/${node}/volumes`,
     severity: 'warning',
     title: `SAN volume MISSING on ${node}: ${someOf(names, 3)}`,
@@ -52,6 +54,8 @@ export function volumeTroubles(memory: SanMemory, scene: Scene, cutOff: Readonly
     next: `check that the SAN gives ${node} access, then scan for new volumes there.`,
     commands: memory.iscsi[node]?.good ? ['iscsiadm -m session --rescan'] : [],
     nodes: [node],
+    parts: names,
+    about: uuids,
     seenAt: at,
     after: cutOff.has(node) ? 'shown' : REBOOT,
     subject: `SAN volumes of ${node}`,

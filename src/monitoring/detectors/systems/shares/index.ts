@@ -1,6 +1,7 @@
 import type { SystemAdvice } from '../../../../core/systems.ts';
 import { count } from '../../../../core/text/format.ts';
 import { someOf } from '../../guest-names.ts';
+import { concernedAfter } from '../concerned.ts';
 import { askNodes, unread } from '../readings.ts';
 import type { Judged, Scene, System, Trouble } from '../system.ts';
 import { worsened } from '../worsened.ts';
@@ -16,6 +17,9 @@ function judge(memory: SharesMemory, scene: Scene): Judged | undefined {
   const bad = all.filter(isBad);
   const ended = Object.fromEntries(Object.values(memory.troubled).flatMap(({ name }) => endsOf(name, all)));
   noteAbsences(memory, bad, scene.at);
+  const troubles = bad.flatMap((share) => troublesOf(share, memory, scene));
+  const { concerned = {} } = memory;
+  memory.concerned = concernedAfter(concerned, troubles);
   if (all.length === 0) return undefined;
   const rows = [...bad, ...all.filter((share) => !isBad(share))].map((share) => [
     share.name,
@@ -27,7 +31,11 @@ function judge(memory: SharesMemory, scene: Scene): Judged | undefined {
   return {
     state: stateOf(all, bad),
     seenAt: views.reduce((oldest, { at }) => Math.min(oldest, at), scene.at),
-    troubles: bad.flatMap((share) => troublesOf(share, memory, scene)),
+    troubles,
+    isWell(key) {
+      const share = all.find(({ name }) => key === shareKey(name) || key === `${shareKey(name)}/disks`);
+      return share !== undefined && worksOn(concerned[key] ?? [], share, memory);
+    },
     ended,
     unknown: unread('Mounts', memory.nodes, scene),
     lines: [
@@ -71,14 +79,19 @@ function stateOf(all: readonly Share[], bad: readonly Share[]): string {
   return all.some(({ views }) => views.length === 0) ? 'partly unknown' : `OK, ${count(all.length, 'share')}`;
 }
 
+/** What Proxmox lists is minutes old, so it counts only for a node that cannot say it itself. */
+function worksOn(nodes: readonly string[], share: Share, memory: SharesMemory): boolean {
+  const proving = share.views.filter(({ node, mount }) => mount || memory.nodes[node]?.failed);
+  return !isBad(share) && proving.length > 0 && nodes.every((node) => proving.some((view) => view.node === node));
+}
+
 /** Where an alert ends although the share does not work. */
 function endsOf(name: string, all: readonly Share[]): [string, string][] {
   const share = all.find((one) => one.name === name);
-  if (share && !isBad(share)) return [];
-  const ends = (what: string) => (share ? `${what}; it still has another problem` : `Share ${name} was removed`);
+  if (!share || !isBad(share)) return [];
   return [
-    [shareKey(name), ends(`No node finds its mount of share ${name} broken`)],
-    [`${shareKey(name)}/disks`, ends(`No running guest is known to wait for share ${name}`)],
+    [shareKey(name), `a broken mount of share ${name}; it still has another problem`],
+    [`${shareKey(name)}/disks`, `running guests that wait for share ${name}; it still does not work`],
   ];
 }
 

@@ -3,6 +3,7 @@ import type { Observation } from '../../../../core/news.ts';
 import { type BackupJob, readJobs } from '../../backups/jobs.ts';
 import { name, pathOf, text } from '../../read.ts';
 import { storageRows } from '../../resources.ts';
+import type { Concerned } from '../concerned.ts';
 import type { Absence } from '../habit.ts';
 import { keep, lastGood, nodeQuestion, type Readings } from '../readings.ts';
 import type { Scene } from '../system.ts';
@@ -33,6 +34,7 @@ export interface SharesMemory {
     string,
     { readonly name: string; readonly since: number; hadNoDisks?: boolean; isOffline?: boolean }
   >;
+  concerned?: Concerned;
   /** By key: when it was last away, and came back. */
   readonly absences: Record<string, Absence>;
 }

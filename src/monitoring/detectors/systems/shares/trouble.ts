@@ -103,6 +103,7 @@ export function troubleOf(share: Share, { jobs, troubled, absences }: SharesMemo
       guests: stands ? { says: 'Disks on it', all: running } : job && { says: 'Backups at risk', all: saved },
       next,
       nodes,
+      parts: nodes,
       seenAt: Math.max(...bad.map(({ at }) => at)),
       after: sleeps ? 'shown' : patience(state, job, scene),
       subject: `Share ${name}`,

@@ -1,13 +1,14 @@
 import type { Table } from '../../../../core/card.ts';
 import { count, span } from '../../../../core/text/format.ts';
 import { someOf } from '../../guest-names.ts';
+import { concernedAfter } from '../concerned.ts';
 import { isIgnored } from '../detector.ts';
 import { askNodes, nodeQuestion, unread } from '../readings.ts';
 import type { Judged, Scene, System } from '../system.ts';
 import { answersOf, type End, endsOf, isOutside, type NodeTunnel, tunnelsOf } from './ends.ts';
 import { PROGRAMS, type Program, seeTunnels, type VpnMemory } from './memory.ts';
 import { type Mesh, meshesOf, pairName } from './meshes.ts';
-import { deadTrouble, meshKey, meshTrouble, peerTrouble, type VpnTrouble } from './troubles.ts';
+import { areConnected, deadTrouble, meshKey, meshTrouble, peerTrouble, type VpnTrouble } from './troubles.ts';
 
 const programs = Object.keys(PROGRAMS) as Program[];
 
@@ -16,6 +17,8 @@ function judge(memory: VpnMemory, scene: Scene): Judged | undefined {
   const tunnels = tunnelsOf(answers, scene);
   // A node that cannot be asked at all shows no VPN; a program that fails on it does.
   const fails = programs.some((one) => Object.values(memory[one]).some(({ failed }) => failed && failed.status >= 500));
+  const { concerned = {} } = memory;
+  memory.concerned = {};
   if (tunnels.length === 0 && !fails) return undefined;
   for (const [node, { online }] of Object.entries(scene.world.nodes)) if (!online) memory.awayAt[node] = scene.at;
   const ends = endsOf(tunnels, answers, memory, scene);
@@ -36,19 +39,16 @@ function judge(memory: VpnMemory, scene: Scene): Judged | undefined {
     unknown.length === 0
       ? `OK on ${count(new Set(tunnels.map(({ node }) => node)).size, 'node')}`
       : `${ends.length > 0 ? 'partly ' : ''}UNKNOWN`;
-  const there = new Set([
-    ...tunnels.map(({ key }) => key),
-    ...meshes.map(meshKey),
-    ...outside.map(({ name }) => `vpn/peer/${name}`),
-  ]);
-  const before = scene.world.systems.find(({ system }) => system === 'vpn')?.troubles ?? [];
+  memory.concerned = concernedAfter(concerned, troubles);
   return {
     state: troubles[0]?.brief ?? calm,
     seenAt: tunnels.reduce((oldest, { at }) => Math.min(oldest, at), scene.at),
     troubles,
-    ended: Object.fromEntries(
-      before.filter(({ key }) => !there.has(key)).map(({ key }) => [key, `${key} is no longer there`]),
-    ),
+    isWell(key) {
+      if (tunnels.some((tunnel) => tunnel.key === key && tunnel.runs)) return true;
+      const mesh = meshes.find((one) => meshKey(one) === key);
+      return areConnected(concerned[key] ?? [], mesh?.ends ?? ends.filter(({ name }) => key === `vpn/peer/${name}`));
+    },
     unknown,
     lines: [
       ...meshes.filter(({ parts }) => parts.length === 1).map(({ nodes }) => `Connected: ${someOf(nodes, 6)}.`),

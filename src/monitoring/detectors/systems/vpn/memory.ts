@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
+import type { Concerned } from '../concerned.ts';
 import { keep, nodeQuestion, type Readings } from '../readings.ts';
 
 /** What the nodes say of their tunnels (adapters/ssh/agent/parts/54-vpn.pl), with the peers that they no longer name. */
@@ -52,6 +53,7 @@ export type VpnMemory = Record<Program, Readings<{ own: string[]; tunnels: Tunne
   readonly awayAt: Record<string, number>;
   /** By key: when that VPN was last in parts. */
   readonly splitAt: Record<string, number>;
+  concerned?: Concerned;
 };
 
 export function seeTunnels(memory: VpnMemory, seen: Observation): void {
@@ -67,7 +69,7 @@ export function seeTunnels(memory: VpnMemory, seen: Observation): void {
 }
 
 /** Peers of one device. */
-const LARGE = 32;
+export const LARGE = 32;
 const KEPT = 4;
 
 /**

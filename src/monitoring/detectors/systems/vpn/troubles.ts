@@ -1,12 +1,13 @@
 import { span } from '../../../../core/text/format.ts';
 import { someOf } from '../../guest-names.ts';
-import type { Scene, Trouble } from '../system.ts';
+import type { Concerning } from '../concerned.ts';
+import type { Scene } from '../system.ts';
 import type { End, NodeTunnel } from './ends.ts';
-import { PROGRAMS, type VpnMemory } from './memory.ts';
+import { LARGE, PROGRAMS, type VpnMemory } from './memory.ts';
 import { type Mesh, pairName } from './meshes.ts';
 
 /** `brief`: for `system list`. */
-export type VpnTrouble = Trouble & { readonly brief: string };
+export type VpnTrouble = Concerning & { readonly brief: string };
 
 /** Seconds: a server keeps a lost client for four minutes, and clients try the next server meanwhile. */
 const PATIENCE = 300;
@@ -48,6 +49,7 @@ export function meshTrouble(mesh: Mesh, memory: VpnMemory, scene: Scene): VpnTro
     ...said,
     ...times,
     key,
+    about: [...nodes, ...lastingPairs(mesh)],
     means: [...said.means, ...(dead ? [`${called(dead)} does not run.`] : []), ...silence(times)],
     next: dead ? `read the log of ${called(dead)}, then start it.` : said.next,
     commands: [lookAt(dead ?? (broken[0] ?? ends[0]!).tunnel)],
@@ -56,6 +58,18 @@ export function meshTrouble(mesh: Mesh, memory: VpnMemory, scene: Scene): VpnTro
     over: `VPN connects ${someOf(nodes, 3)} again`,
     nature: 'wire',
   };
+}
+
+/** A client of OpenVPN may come back to another server, and of a large mesh only some pairs are kept. */
+function lastingPairs({ nodes, broken }: Mesh): string[] {
+  return nodes.length > LARGE ? [] : broken.filter(({ tunnel }) => tunnel.program === 'wireguard').map(pairName);
+}
+
+/** Whether each of these nodes and pairs is at a tunnel that is proved to work. */
+export function areConnected(about: readonly string[], ends: readonly End[]): boolean {
+  const up = ends.filter(({ peer }) => peer.state === 'up');
+  const connected = new Set(up.flatMap((end) => [end.tunnel.node, end.name, pairName(end)]));
+  return up.length > 0 && about.every((one) => connected.has(one));
 }
 
 const silence = ({ since, seenAt }: { since?: number; seenAt: number }) =>
@@ -99,6 +113,7 @@ function split({ parts, ends }: Mesh, { world }: Scene) {
     ],
     next: isSettled && !away ? 'when the first server runs, restart the OpenVPN clients.' : check,
     nodes: rest,
+    parts: rest,
   } as const;
 }
 
@@ -111,6 +126,7 @@ function detour(broken: readonly End[]) {
     means: ['Other tunnels still join these nodes. Traffic takes them only if your routing does that.'],
     next: 'check the line and the firewall between them.',
     nodes: distinct(broken.flatMap(({ tunnel, to }) => [tunnel.node, to ?? tunnel.node])),
+    parts: pairs,
   } as const;
 }
 
@@ -134,6 +150,9 @@ export function peerTrouble(name: string, ends: readonly End[]): VpnTrouble | un
     next: `check that ${name} runs, then the line to it.`,
     commands: [lookAt(broken[0]!.tunnel)],
     nodes,
+    parts: nodes,
+    // Who calls in may come back to another node.
+    about: broken.filter(({ tunnel }) => tunnel.role !== 'server').map(({ tunnel }) => tunnel.node),
     after: broken.some(({ tunnel }) => tunnel.runs) ? PATIENCE : 'shown',
     subject: `VPN peer ${name}`,
     over: `VPN peer ${name} is connected again`,

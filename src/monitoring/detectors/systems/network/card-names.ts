@@ -1,0 +1,40 @@
+import { z } from 'zod';
+import type { Observation } from '../../../../core/news.ts';
+import { name, pathOf, rows } from '../../read.ts';
+import type { Ask, Scene } from '../system.ts';
+import type { Fact, NetworkMemory } from './memory.ts';
+
+/**
+ * Proxmox VE 9 may call a card by an alternative name. A node program before 1.4.0 then lists it twice: as the kernel
+ * has it, and as a leg that is missing. The API knows which names belong together.
+ */
+
+type Leg = Fact<'bonds'>['legs'][number];
+
+const CARD_LIST = /^\/nodes\/([A-Za-z0-9][\w.-]*)\/network$/;
+const card = z.object({ iface: name, altnames: z.array(name) });
+
+export const isCardList = (endpoint: string): boolean => CARD_LIST.test(pathOf(endpoint));
+
+export function askCards({ bonds }: NetworkMemory, { world: { nodes, limits } }: Scene): Ask[] {
+  const missesLeg = (node: string) =>
+    bonds[node]?.good?.facts.some(({ legs }) => legs.some(({ state }) => state === 'down'));
+  return Object.keys(bonds)
+    .filter((node) => missesLeg(node) && nodes[node]?.online)
+    .map((node) => ({ endpoint: `/nodes/${node}/network`, every: limits.pace.health }));
+}
+
+export function seeCards(memory: NetworkMemory, { endpoint, data }: Observation): void {
+  const cards = rows(card, data).map(({ iface, altnames }) => [iface, ...altnames]);
+  // A call that failed, or a list of bridges only, says nothing of the cards.
+  if (cards.length > 0) memory.cards = { ...memory.cards, [CARD_LIST.exec(pathOf(endpoint))![1]!]: cards };
+}
+
+export function eachCardOnce(legs: Leg[], cards: readonly (readonly string[])[] = []): Leg[] {
+  const byCard = Map.groupBy(legs, (leg) => cards.find((names) => names.includes(leg.name)) ?? leg);
+  // Of two dead ones the kernel's name is kept, which the leg has again when it is mended. The config's comes first.
+  const isOfConfig = (leg: Leg) => cards.some(([first]) => first === leg.name);
+  return [...byCard.values()].map(
+    (same) => same.find(({ state }) => state !== 'down') ?? same.find((leg) => !isOfConfig(leg)) ?? same[0]!,
+  );
+}
