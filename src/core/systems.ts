@@ -111,6 +111,8 @@ export interface SystemSettings {
   /** Undefined, as the next two: there is no config, and a recording holds what there was. */
   readonly hasKubernetes?: boolean;
   readonly hasPbs?: boolean;
+  /** The names of the backup servers of this cluster. */
+  readonly pbsServers?: readonly string[];
   /** The backup of the bot's store is the matter of this cluster, and of no other. */
   readonly hasStore?: boolean;
 }

@@ -2,7 +2,7 @@ import type { ClusterConnection } from '../core/cluster.ts';
 import { pacer } from '../core/give-way.ts';
 import type { Observation } from '../core/news.ts';
 import { linksEvery } from './detectors/corosync-links.ts';
-import { alsoLook, logsOfServer } from './detectors/detector-list.ts';
+import { alsoLook, listsOfServer, logsOfServer } from './detectors/detector-list.ts';
 import { HA } from './detectors/ha/answers.ts';
 import type { DetectorMemory } from './detectors/index.ts';
 import { haStandsStill } from './detectors/no-answer.ts';
@@ -30,6 +30,8 @@ import { SystemLooks } from './system-looks.ts';
 const DEPTH = 3;
 /** So many of them at a time, and one more for each node. */
 const WIDTH = 20;
+/** Lists that one backup server is asked for at a time: each makes it read many files. */
+const PBS_LISTS = 5;
 /** What got no answer is asked again after this. */
 const AGAIN = 60_000;
 
@@ -219,6 +221,15 @@ export class ClusterPoller {
       logsOfServer(this.#seen.memory!.parts, server.name).map((log) => server.read(log)),
     );
     for (const answer of await Promise.all(logs)) await see(answer);
+    // Which lists of backups there are is known only from that of the namespaces.
+    for (let depth = 0; depth < 2; depth += 1) {
+      const lists = servers.flatMap((server) =>
+        listsOfServer(this.#seen.memory!.parts, server.name, clock.now() / 1000)
+          .slice(0, PBS_LISTS)
+          .map((list) => server.read(list)),
+      );
+      for (const answer of await Promise.all(lists)) await see(answer);
+    }
   }
 
   /** Not waited for: an SSH that hangs must not hold up the watch. */

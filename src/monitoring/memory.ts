@@ -156,11 +156,13 @@ export class ClusterMemory {
 function settingsOf({ clusters, pbs }: Config, cluster: string): SystemSettings {
   const { kubernetes, ...settings } = clusters[cluster]!.systems;
   const watched = Object.entries(clusters).filter(([, { watch }]) => watch.enabled);
+  const pbsServers = Object.keys(pbs).filter((name) => pbs[name]!.cluster === cluster);
   const saying = watched.find(([, { systems }]) => systems.backups.storeGuest ?? systems.backups.elsewhere['store']);
   return {
     ...settings,
     hasKubernetes: kubernetes !== undefined,
-    hasPbs: Object.values(pbs).some((server) => server.cluster === cluster),
+    hasPbs: pbsServers.length > 0,
+    pbsServers,
     hasStore: (saying ?? watched[0])?.[0] === cluster,
   };
 }

@@ -1,5 +1,8 @@
-import { expect, test } from 'vitest';
-import { logsOfServer } from '../../src/monitoring/detectors/detector-list.ts';
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { readRecording, replay } from '../../src/cli/replay.ts';
+import { listsOfServer, logsOfServer } from '../../src/monitoring/detectors/detector-list.ts';
+import { hostBackups } from '../../src/monitoring/host-backups.ts';
 import { gistOf, Living } from './living.ts';
 
 /** What a backup server does by itself, as its task list and the logs of its tasks tell it. */
@@ -29,7 +32,7 @@ function said(type: string, id: string, status: string, log: readonly string[] |
   return [(then[0] ?? first!).text, first!.text];
 }
 
-const NEXT = 'Next: read the task log on the backup server.';
+const NEXT = 'Next: read the task log on backup server Vault.';
 
 test.each([
   ['offsite', "sync datastore 'backups' to 'offsite/mirror'", 'to offsite/mirror'],
@@ -66,7 +69,7 @@ test('a verification that finds damage names the damaged backups', () => {
     [
       'Verification FAILED: datastore backups',
       '2 backups damaged: vm/101/2026-12-01T01:00:00Z, ct/7/2026-12-02T01:00:00Z',
-      'Next: back up these guests again, a restore of these backups may fail.',
+      'Next: back up the guests of the damaged backups again. Then delete these on Vault, or verify them again.',
     ].join('\n'),
   );
 });
@@ -93,4 +96,189 @@ test('a verification of two days that has just failed is told at the first look'
   expect(gistOf(watch.sees('/nodes/localhost/tasks', [long, old], NOW, PBS))).toEqual([
     'backup-verify-failed error opens',
   ]);
+});
+
+test.each([
+  ['verify', ['opens Verification FAILED: datastore backups']],
+  ['verifynew', ['opens Verification FAILED: datastore backups']],
+  ['sync', ['opens Sync FAILED: datastore backups with offsite']],
+  ['order', ['opens Garbage collection FAILED: datastore backups']],
+  ['order2', []],
+])('no other run ends the alert of the recording %s', (name, alerts) => {
+  const text = readFileSync(new URL(`backup-server/${name}.json`, import.meta.url), 'utf8');
+  const news = [...replay(readRecording(text, name))].filter(({ phase }) => phase !== 'note');
+  expect(news.map(({ phase, text }) => `${phase} ${text.split('\n')[0]}`)).toEqual(alerts);
+});
+
+const DAY = 86_400;
+const DAMAGE = 'verification failed - please check the log for details';
+
+/** A server whose answers come a second after each other. Each gives what is posted of it. */
+function server(watch = new Living(), name = 'Vault') {
+  let at = NOW;
+  const answers = (endpoint: string, data: unknown, status = 200) => {
+    at += 1;
+    return watch
+      .sees(endpoint, data, at, { via: `pbs:${name}`, status })
+      .filter(({ phase }) => phase !== 'note')
+      .map(({ phase, unseen, text }) => `${unseen ? 'unseen' : phase} ${text.replace(/\nNext: .*/, '')}`);
+  };
+  return {
+    watch,
+    answers,
+    ran: (...tasks: ReturnType<typeof task>[]) => answers('/nodes/localhost/tasks', tasks),
+    logs: (...lines: string[]) =>
+      answers(
+        logsOfServer(watch.memory.parts, name).at(-1)!,
+        lines.map((t) => ({ t: `2026-12-11T14:30:00+01:00: ${t}` })),
+      ),
+    asks: () => listsOfServer(watch.memory.parts, name, at),
+  };
+}
+
+describe('a damaged backup', () => {
+  const TIME = '2026-12-01T01:00:00Z';
+  const LIST = '/admin/datastore/backups/snapshots';
+  const row = (id: string, state?: string) => ({
+    'backup-type': 'vm',
+    'backup-id': id,
+    'backup-time': Date.parse(TIME) / 1000,
+    ...(state ? { verification: { state } } : {}),
+  });
+  function damaged(...names: string[]) {
+    const pbs = server();
+    pbs.ran(task('verificationjob', 'backups:v-1', DAMAGE));
+    pbs.logs('Failed to verify the following snapshots/groups:', ...names.map((one) => `\t${one}/${TIME}`));
+    return pbs;
+  }
+
+  test('is resolved when that very one has passed, which is asked after each verification', () => {
+    const pbs = damaged('vm/101');
+    const list = `${LIST}?backup-type=vm&backup-id=101`;
+    expect(pbs.asks()).toEqual([list]);
+    expect(pbs.answers(list, [row('101', 'failed')])).toEqual([]);
+    expect(pbs.asks()).toEqual([]);
+    expect(pbs.ran(task('verificationjob', 'backups:v-1', 'OK', NOW + DAY))).toEqual([]);
+    expect(pbs.asks()).toEqual([list]);
+    expect(pbs.answers(LIST, [row('101'), row('102', 'ok')])).toEqual([]);
+    expect(pbs.answers(list, [row('101', 'ok')])).toEqual([
+      `ends Verification OK: datastore backups\nPassed a new verification: vm/101/${TIME}`,
+    ]);
+    expect(pbs.asks()).toEqual([]);
+  });
+
+  test('is no longer seen when it was deleted, but not by the list of another group or namespace', () => {
+    const pbs = damaged('ns/lab/vm/101');
+    expect(pbs.answers(LIST, [row('101', 'ok')])).toEqual([]);
+    expect(pbs.answers(`${LIST}?ns=lab&backup-type=vm&backup-id=102`, [])).toEqual([]);
+    expect(pbs.answers(`${LIST}?ns=lab`, undefined, 400)).toEqual([]);
+    expect(pbs.answers(`${LIST}?ns=lab`, [{ unknown: 'form' }])).toEqual([]);
+    expect(pbs.answers(`${LIST}?ns=lab`, [])).toEqual([
+      `unseen 1 damaged backup of datastore backups\nNo longer listed: ns/lab/vm/101/${TIME}`,
+    ]);
+  });
+
+  test('stays on the card while another one passes, and a new one is a new part', () => {
+    const pbs = damaged('vm/101', 'vm/102');
+    expect(pbs.answers(LIST, [row('101', 'ok'), row('102', 'failed')])).toEqual([
+      `goes-on Verification FAILED: datastore backups\n1 backup damaged: vm/102/${TIME}`,
+    ]);
+    pbs.ran(task('verificationjob', 'backups:v-1', DAMAGE, NOW + DAY));
+    pbs.logs('Failed to verify the following snapshots/groups:', `\tvm/103/${TIME}`);
+    expect(pbs.watch.news.at(-1)).toMatchObject({ parts: [`vm/103/${TIME}`] });
+  });
+
+  test('that no log names is searched for in every namespace', () => {
+    const pbs = damaged();
+    expect(pbs.asks()).toEqual(['/admin/datastore/backups/namespace']);
+    pbs.answers('/admin/datastore/backups/namespace', [{ ns: '' }, { ns: 'a/b' }]);
+    expect(pbs.asks()).toEqual([LIST, `${LIST}?ns=a%2Fb`]);
+    expect(pbs.answers(LIST, [row('101', 'ok')])).toEqual([]);
+    expect(pbs.answers(`${LIST}?ns=a%2Fb`, [row('101', 'failed')])[0]).toContain(`damaged: ns/a/ns/b/vm/101/${TIME}`);
+  });
+
+  test('is not proven good by a verification by hand that skipped it', () => {
+    const pbs = damaged('vm/101');
+    const id = `backups:/vm/101/${(Date.parse(TIME) / 1000).toString(16)}`;
+    pbs.ran(task('verify_snapshot', id, 'OK', NOW));
+    expect(pbs.logs(`SKIPPED: verify backups:vm/101/${TIME} (recently verified)`, 'TASK OK')).toEqual([]);
+    pbs.ran(task('verify_snapshot', id, 'OK', NOW + 900));
+    expect(pbs.logs(`verify backups:vm/101/${TIME}`, 'TASK OK')[0]).toMatch(/^ends Verification OK/);
+  });
+
+  test('stays open while its datastore is in maintenance, and is no longer seen when that is removed', () => {
+    const pbs = damaged('vm/101');
+    expect(pbs.answers('/status/datastore-usage', [{ store: 'backups', error: 'offline maintenance mode' }])).toEqual(
+      [],
+    );
+    expect(pbs.answers('/status/datastore-usage', [{ store: 'other' }])).toEqual([
+      'unseen failed verification of datastore backups\nBackup server Vault no longer lists this datastore.',
+    ]);
+  });
+});
+
+test('a verification that was aborted and found nothing is over when its job runs through', () => {
+  const pbs = server();
+  pbs.ran(task('verificationjob', 'backups:v-1', 'verification failed - job aborted'));
+  expect(pbs.ran(task('verificationjob', 'backups:v-2', 'OK', NOW))).toEqual([]);
+  expect(pbs.ran(task('verificationjob', 'backups:v-1', 'OK', NOW + DAY))).toEqual([
+    'ends Verification OK: datastore backups',
+  ]);
+});
+
+test('two prune jobs of one namespace are told apart by their logs', () => {
+  const pbs = server();
+  pbs.ran(task('prunejob', 'backups', 'EIO'));
+  pbs.logs("prune job 'daily'");
+  expect([...pbs.ran(task('prunejob', 'backups', 'OK', NOW)), ...pbs.logs("prune job 'weekly'")]).toEqual([]);
+  pbs.ran(task('prunejob', 'backups', 'OK', NOW + DAY));
+  expect(pbs.logs("prune job 'daily'")).toEqual(['ends Prune OK: datastore backups']);
+});
+
+test('a datastore of the same name on another server ends nothing', () => {
+  const pbs = server();
+  pbs.ran(task('garbage_collection', 'backups', 'EIO'));
+  const other = server(pbs.watch, 'Offsite');
+  expect(other.ran(task('garbage_collection', 'backups', 'OK', NOW))).toEqual([]);
+  expect(other.answers('/status/datastore-usage', [])).toEqual([]);
+});
+
+test('a failure that is listed after a later success opens nothing', () => {
+  const pbs = server();
+  const tasks = [task('syncjob', 'a:b:c::s', 'OK'), task('syncjob', 'a:b:c::s', 'timeout', NOW - 2 * DAY)];
+  expect([...pbs.ran(...tasks), ...pbs.ran(...tasks)]).toEqual([]);
+});
+
+test('the alert of a job that was removed ends as no longer seen', () => {
+  const pbs = server();
+  pbs.ran(task('syncjob', 'a:b:c::s', 'timeout'));
+  const [list] = pbs.asks();
+  expect(pbs.answers(list!, [{ id: 's' }])).toEqual([]);
+  expect(pbs.answers(list!, [{ id: 'other' }])).toEqual([
+    'unseen failed sync of datastore c with a\nJob s was removed or disabled.',
+  ]);
+});
+
+test('an alert of an earlier release ends by its own job', () => {
+  const pbs = server();
+  const heard = [{ key: 'pbs/c/sync/s', at: NOW - DAY, good: false }];
+  pbs.watch.memory.parts['pbs'] = { told: {}, newest: {}, open: ['pbs/c/sync'], heard };
+  expect(pbs.ran(task('syncjob', 'a:b:c::other', 'OK'))).toEqual([]);
+  pbs.ran(task('syncjob', 'a:b:c::s', 'OK'));
+  expect(pbs.watch.news.at(-1)).toMatchObject({ incident: 'pbs/c/sync', phase: 'ends' });
+});
+
+test('a datastore in maintenance hides only its own host backups', async () => {
+  const files = ['etc.pxar.didx', 'index.json.blob'];
+  const answers: Record<string, unknown> = {
+    '/status/datastore-usage': [{ store: 'usb' }, { store: 'main' }],
+    '/admin/datastore/main/namespace': [{ ns: '' }],
+    '/admin/datastore/main/groups': [{ 'backup-type': 'host', 'backup-id': 'pve1', 'last-backup': NOW, files }],
+  };
+  const read = async (endpoint: string) => {
+    const answer = endpoint in answers ? { status: 200, data: answers[endpoint] } : { status: 400, error: 'offline' };
+    return { at: NOW, ...PBS, endpoint, ...answer };
+  };
+  const { data } = await hostBackups([{ name: 'Vault', read, look: async () => [], close: async () => undefined }]);
+  expect(data).toMatchObject([{ unread: 'PBS Vault, usb: offline' }, { id: 'pve1' }]);
 });

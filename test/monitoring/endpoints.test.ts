@@ -226,7 +226,9 @@ describe('the poller by itself', () => {
   test('reads the log of a sync that failed on a backup server once', async () => {
     const upid = 'UPID:pbs1:000003A9:00000612:00000002:6B1A09F8:syncjob:offsite\\x3ab\\x3aa\\x3a\\x3as1:root@pam:';
     const { news, read } = await runs(healthy, 20, [{ upid, starttime: 1, endtime: 2, status: 'timeout' }]);
-    expect(read).toEqual([`/nodes/localhost/tasks/${encodeURIComponent(upid)}/log?start=0&limit=5000`]);
+    expect(read.filter((one) => one.includes('/log'))).toEqual([
+      `/nodes/localhost/tasks/${encodeURIComponent(upid)}/log?start=0&limit=5000`,
+    ]);
     expect(news.filter(({ kind }) => kind === 'backup-sync-failed').at(-1)!.text).toContain('a to offsite/b');
   });
 

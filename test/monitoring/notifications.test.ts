@@ -191,7 +191,7 @@ describe('a backup server', () => {
         jobId: 'v-1',
         facts: {
           datastore: 'zpool',
-          reason: '2 backups did not pass',
+          reason: expect.stringMatching(/^2 backups damaged: /),
           snapshots: ['ct/103/2026-11-12T01:00:01Z', 'vm/201/2026-11-12T02:00:00Z'],
         },
       },
@@ -229,9 +229,6 @@ describe('a backup server', () => {
       NOW + 170,
     );
     expect(watch.news).toHaveLength(2);
-    expect(gistOf(watch.sees(list, [task('verify', 'zpool:v-1', 'OK', NOW + 4000)], NOW + 4100, via))).toEqual([
-      'backup-verify-finished info ends',
-    ]);
   });
 
   test('that synced with warnings did not sync all', () => {

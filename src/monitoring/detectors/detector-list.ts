@@ -1,5 +1,5 @@
 import type { Detector } from '../../core/news.ts';
-import { pbsDetector, pbsLogsToAsk } from './backup-server.ts';
+import { pbsDetector, pbsListsToAsk, pbsLogsToAsk } from './backup-server/index.ts';
 import { coverageDetector } from './backups/coverage.ts';
 import { type BackupsMemory, backupsDetector, backupsToAsk } from './backups/index.ts';
 import { certificatesDetector } from './certificates.ts';
@@ -53,7 +53,11 @@ const memoryOf = <M>(parts: Parts, { name, blank }: Remembering<M>): M => (parts
 
 /** Logs of failed tasks that are worth one GET from that backup server. */
 export const logsOfServer = (parts: Parts, server: string): string[] =>
-  pbsLogsToAsk(memoryOf(parts, pbsDetector), `pbs:${server}`);
+  pbsLogsToAsk(memoryOf(parts, pbsDetector), server);
+
+/** Lists of that backup server that show whether its open alerts still hold. */
+export const listsOfServer = (parts: Parts, server: string, at: number): string[] =>
+  pbsListsToAsk(memoryOf(parts, pbsDetector), server, at);
 
 /**
  * Endpoints worth one GET now because of what was seen: logs of ended backups, of failing replications, the config of

@@ -98,3 +98,12 @@ export function pathOf(endpoint: string): string {
   const query = endpoint.indexOf('?');
   return query < 0 ? endpoint : endpoint.slice(0, query);
 }
+
+/** A part of a path as it was before it was encoded; as it is, where it was not. */
+export function decoded(part: string): string {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part;
+  }
+}

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { Observation } from '../../../core/news.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
-import { maybe, name, num, pathOf, rows, text } from '../read.ts';
+import { decoded, maybe, name, num, pathOf, rows, text } from '../read.ts';
 import { noisy } from './vzdump-log.ts';
 
 /** Backup tasks as they are gathered from lists, states and pages of their log. Plain JSON. */
@@ -215,12 +215,4 @@ export function tasksToAsk(memory: TaskMemory, at: number): string[] {
     }
     return task.whole || at - task.lookedAt < 5 ? [] : [`${base}/log?start=${task.upTo}&limit=500`];
   });
-}
-
-function decoded(part: string): string {
-  try {
-    return decodeURIComponent(part);
-  } catch {
-    return part;
-  }
 }

@@ -5,7 +5,16 @@ import { someOf } from '../../guest-names.ts';
 import { isIgnored } from '../detector.ts';
 import type { Reading } from '../readings.ts';
 import type { Judged, Scene, System } from '../system.ts';
-import { ARCHIVES, type BackupsMemory, HOST_BACKUPS, remember, STORAGES, STORE_BACKUP, sourceOf } from './memory.ts';
+import {
+  ARCHIVES,
+  type BackupsMemory,
+  HOST_BACKUPS,
+  remember,
+  STORAGES,
+  STORE_BACKUP,
+  sourceOf,
+  unreadPlaces,
+} from './memory.ts';
 import { type Need, needsOf, TOO_OLD } from './needs.ts';
 
 /** Backups of what Proxmox does not back up. One that is not found may be made in a way the bot cannot see: advice, never an alert. */
@@ -36,7 +45,7 @@ export const backupsSystem: System<BackupsMemory> = {
     return [
       ask(STORAGES, memory.storages),
       ...(hasCeph(scene) ? [ask(`/nodes/${node}/ceph/pool`, memory.pools)] : []),
-      ...(systems.hasPbs ? [ask(HOST_BACKUPS, memory.hosts)] : []),
+      ...(systems.hasPbs ? [ask(HOST_BACKUPS, unreadPlaces(memory).length > 0 ? undefined : memory.hosts)] : []),
       ...(systems.hasStore ? [ask(STORE_BACKUP)] : []),
     ];
   },
@@ -50,13 +59,14 @@ export const backupsSystem: System<BackupsMemory> = {
       .filter(({ name }) => !isIgnored(`backups/${name}`, scene))
       .map((need) => rated(need, scene));
     const missing = all.filter(({ state }) => state === 'missing');
-    const unknown = unknownOf(memory);
+    const unknown = [...unknownOf(memory), ...unreadPlaces(memory).map((why) => `Host backups: ${why}`)];
     const isKnown = !memory.storages?.failed && !memory.pools?.failed && all.every(({ state }) => state !== 'unknown');
     const rows = STATES.flatMap((state) => all.filter((one) => one.state === state));
     return {
-      state: missing.length > 0 ? `${missing.length} of ${all.length} not found` : isKnown ? 'OK' : 'partly unknown',
+      state: stateOf(missing, isKnown),
       seenAt,
       troubles: [],
+      isWell: () => false,
       unknown,
       lines: ['Backup jobs of Proxmox save only guests. These need a backup of their own.'],
       table: { columns: ['What', 'Last backup'], rows: rows.map((one) => [one.what, ageOf(one, scene.at)]) },
@@ -67,6 +77,12 @@ export const backupsSystem: System<BackupsMemory> = {
     };
   },
 };
+
+function stateOf(missing: readonly Rated[], isKnown: boolean): string {
+  const names = missing.map(({ what, lacking = what }) => lacking);
+  if (names.length > 0) return `none found of ${someOf(names, 2)}`;
+  return isKnown ? 'OK' : 'partly unknown';
+}
 
 function forgetRemoved(memory: BackupsMemory, scene: Scene): void {
   const { hasKubernetes, hasPbs, hasStore } = scene.world.limits.systems;

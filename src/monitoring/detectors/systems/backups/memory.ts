@@ -16,6 +16,9 @@ export const ARCHIVES = /^\/nodes\/([^/]+)\/storage\/([^/]+)\/content\?content=b
 const optional = z.string().optional();
 const hostBackup = z.object({ id: name, at: z.number(), files: z.array(name), where: name });
 export type HostBackup = z.output<typeof hostBackup>;
+const unreadPlace = z.object({ unread: name });
+/** A server or a datastore that could not be read, with the reason. */
+export type UnreadPlace = z.output<typeof unreadPlace>;
 
 const SOURCES = {
   storages: z.array(
@@ -28,7 +31,7 @@ const SOURCES = {
       })),
   ),
   pools: z.array(z.object({ pool_name: name, bytes_used: num.optional() })),
-  hosts: z.array(hostBackup),
+  hosts: z.array(z.union([hostBackup, unreadPlace])),
   store: z.object({ newest: z.number().optional() }),
   etcd: kubernetesFacts.snapshots,
 };
@@ -40,6 +43,9 @@ export type BackupsMemory = { [S in Source]?: Reading<z.output<(typeof SOURCES)[
   /** By key. */
   missing: Record<string, { readonly since: number; isTold?: true }>;
 };
+
+export const unreadPlaces = ({ hosts }: BackupsMemory): string[] =>
+  (hosts?.good?.facts ?? []).flatMap((one) => ('unread' in one ? [one.unread] : []));
 
 const FIXED = new Map<string, Source>([
   [STORAGES, 'storages'],

@@ -1,7 +1,7 @@
 import { someOf } from '../../guest-names.ts';
 import { SNAPSHOT_TOO_OLD } from '../kubernetes/control-plane.ts';
 import type { Scene } from '../system.ts';
-import type { BackupsMemory, HostBackup } from './memory.ts';
+import { type BackupsMemory, type HostBackup, unreadPlaces } from './memory.ts';
 
 /** One thing that Proxmox does not back up. */
 export interface Need {
@@ -25,8 +25,9 @@ export interface Need {
 export const TOO_OLD = 8 * 86_400;
 
 export function needsOf(memory: BackupsMemory, scene: Scene): Need[] {
-  const isUnread = memory.hosts ? memory.hosts.failed !== undefined : scene.world.limits.systems.hasPbs;
-  const hosts = (memory.hosts?.good?.facts ?? []).toSorted((a, b) => b.at - a.at);
+  const hasGaps = memory.hosts?.failed !== undefined || unreadPlaces(memory).length > 0;
+  const isUnread = memory.hosts ? hasGaps : scene.world.limits.systems.hasPbs;
+  const hosts = (memory.hosts?.good?.facts ?? []).filter((one) => 'id' in one).sort((a, b) => b.at - a.at);
   const onPbs = [...ofNodes(hosts, scene), ...ofPools(memory, hosts)].map((need) => ({ ...need, isUnread }));
   return [...ofKeys(memory), ...ofEtcd(memory), ...onPbs, ...ofStore(memory, scene)];
 }
