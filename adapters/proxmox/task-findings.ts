@@ -1,3 +1,5 @@
+import { idMapFault } from '../../src/core/pve/id-map.ts';
+
 /** Migrations put the node's time in front of each line, and backups a level (PVE 8.4 and 9.2). */
 const PREFIX = /^(?:\d{4}-\d\d-\d\d \d\d:\d\d:\d\d )?(?:INFO: )?/;
 const WARNING = 'WARN: ';
@@ -23,6 +25,7 @@ export class TaskFindings {
   readonly #warnings: string[] = [];
   readonly #troubles: string[] = [];
   #error: string | undefined;
+  #idMap: string | undefined;
   #last: string[] = [];
   #place: 'outside' | 'after-warning' | 'between-rules' = 'outside';
 
@@ -32,6 +35,7 @@ export class TaskFindings {
     this.#last = [...this.#last, text].slice(-LAST_LINES);
     // What follows the first error is the clean-up, and what fails in that.
     if (this.#error !== undefined) return;
+    this.#idMap ??= idMapFault(text);
     if (text.startsWith(ERROR)) this.#error = text.slice(ERROR.length).replace(ABORTED, '');
     else if (TROUBLE.test(text) && this.#troubles.length < MOST_TROUBLES) this.#troubles.push(text);
   }
@@ -65,6 +69,7 @@ export class TaskFindings {
 
   /** What the log adds to the exit status. Its last lines stand in only where nothing in it reads like an error. */
   cause(exit: string): readonly string[] {
+    if (this.#idMap !== undefined) return [this.#idMap];
     const error = this.#error === undefined || SUMMARY.test(this.#error) ? [] : [this.#error];
     const found = [...this.#troubles, ...error];
     return [...new Set(found.length > 0 ? found : this.#last)].filter((line) => !exit.includes(line));

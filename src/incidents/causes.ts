@@ -28,7 +28,9 @@ function haveOneStorage(one: News, other: News): boolean {
   const storage = one.facts?.['storage'];
   if (storage === undefined || storage !== other.facts?.['storage']) return false;
   const groups = [groupOf(one.kind), groupOf(other.kind)].sort().join();
-  if (groups === 'backup,storage') return true;
+  // A backup that failed for its hook script or its guest names its storage too.
+  const blamesOther = ({ kind, cause }: News) => isFailedBackup(kind) && cause?.includes('storage/') === false;
+  if (groups === 'backup,storage') return !blamesOther(one) && !blamesOther(other);
   // Each node has a `local` of its own, and those fill one by one.
   const isOfTwoNodes = one.node !== undefined && other.node !== undefined && one.node !== other.node;
   return groups === 'storage,storage' && !(isOfTwoNodes && [one.kind, other.kind].includes('storage-full'));

@@ -8,7 +8,8 @@ import { count, date, dayAndTime, dayNear, duration } from '../core/text/format.
 import { said } from '../core/text/said.ts';
 import { guestName, guestNames } from '../monitoring/detectors/guest-names.ts';
 import { incidentCard, withoutAge } from './card.ts';
-import { type Notes, notedLines } from './daily-report-notes.ts';
+import { type Notes, notedLines, warningLines } from './daily-report-notes.ts';
+import { isUnseen } from './ending.ts';
 import { openMembers } from './group.ts';
 import { badGuests, isFailedBackup } from './kinds.ts';
 import type { Vitals } from './parts.ts';
@@ -50,20 +51,32 @@ export function dailyReportCard(scene: DailyReportScene): Card {
   const { cluster, incidents, now, zone, notes } = scene;
   const open = incidents.filter(({ state }) => state === 'open');
   const resolved = incidents.filter(({ state, resolvedAt = 0 }) => state === 'resolved' && resolvedAt >= notes.since);
+  const unseen = resolved.filter(isUnseen);
+  const recent = incidents.flatMap(({ news }) => news.filter((one) => isSince(one, notes.since)));
   const day = date(now, zone);
   return {
     title: `Daily report, cluster ${cluster}: ${open.length === 0 ? 'no open problems' : count(open.length, 'open problem')}`,
-    tone: open.length === 0 ? 'good' : 'plain',
+    tone: open.length + unseen.length === 0 ? 'good' : 'plain',
     lines: [
       ...openLines(open, scene),
+      ...endedLines(unseen, 'ended without proof', scene),
       ...backupLines(scene),
+      ...warningLines(notes, recent),
       ...testLines(scene),
       ...silenceLines(scene),
       ...notedLines(notes, 'lines'),
       ...(isWeekly(now, zone) ? [...Object.values(notes.updates), ...adviceLines(scene)] : []),
       ...(open.length > 0 ? ['Next: {root}alert list'] : []),
     ],
-    details: [...resolvedLines(resolved, scene), ...notedLines(notes, 'details'), ...oldestLines(scene)],
+    details: [
+      ...endedLines(
+        resolved.filter((one) => !isUnseen(one)),
+        'resolved',
+        scene,
+      ),
+      ...notedLines(notes, 'details'),
+      ...oldestLines(scene),
+    ],
     ...(scene.backups ? { picture: scene.backups } : {}),
     footer: `${day} · since ${dayAndTime(notes.since, zone)}`,
   };
@@ -81,10 +94,10 @@ function openLines(open: readonly Incident[], scene: DailyReportScene): readonly
 }
 
 /** What was over before anybody had to know of it is read here first. */
-function resolvedLines(resolved: readonly Incident[], scene: DailyReportScene): readonly string[] {
-  const titles = resolved.slice(0, RESOLVED).map((one) => incidentCard(one, { ...scene, disabled: new Set() }).title);
-  const more = resolved.length - titles.length;
-  return [...titles, ...(more > 0 ? [`and ${more} more resolved`] : [])];
+function endedLines(ended: readonly Incident[], how: string, scene: DailyReportScene): readonly string[] {
+  const titles = ended.slice(0, RESOLVED).map((one) => incidentCard(one, { ...scene, disabled: new Set() }).title);
+  const more = ended.length - titles.length;
+  return [...titles, ...(more > 0 ? [`and ${more} more ${how}`] : [])];
 }
 
 /** An incident may go on for days: what failed the night before last was told then. */

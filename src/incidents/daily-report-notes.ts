@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import type { News } from '../core/news.ts';
 import { canonical } from '../core/plan.ts';
+import { someOf } from '../monitoring/detectors/guest-names.ts';
 
 /** What was noted since the last daily report. Plain JSON in the store. */
 export const notesSchema = z.strictObject({
@@ -15,6 +16,8 @@ export const notesSchema = z.strictObject({
   lines: z.record(z.string(), z.string()),
   /** By node or cluster: the newest word about updates, until the weekly one. */
   updates: z.record(z.string(), z.string()),
+  /** By the words of a warning of a backup: the guests or nodes that had it. */
+  warnings: z.record(z.string(), z.array(z.string())).optional(),
   /** The newest of what is counted here, so that what is told twice counts once; bounded. */
   seen: z.array(z.string()),
 });
@@ -61,9 +64,34 @@ function note(notes: Notes, news: News): Notes {
   const well = /^backup-(succeeded|recent)/.test(news.kind) ? (news.guests ?? (news.guest ? [news.guest] : [])) : [];
   const backedUp = [...new Set([...notes.backedUp, ...well.map(({ vmid }) => vmid)])];
   const about = `${news.kind}/${news.incident}/${news.guest?.vmid ?? ''}/${news.startedAt ?? ''}`;
-  const lines = COUNTED.test(news.kind) ? notes.lines : { ...notes.lines, [about]: line };
+  const warnings = withWarnings(notes.warnings ?? {}, news);
+  const isCounted = (COUNTED.test(news.kind) && news.severity === 'info') || remarksOf(news).length > 0;
+  const lines = isCounted ? notes.lines : { ...notes.lines, [about]: line };
   const kept = Object.entries(lines).filter(([key], n, all) => isSaidOnce(key) || n >= all.length - LINES);
-  return { ...notes, counts, backedUp, lines: Object.fromEntries(kept) };
+  return { ...notes, counts, backedUp, warnings, lines: Object.fromEntries(kept) };
+}
+
+const remarksFact = z.array(z.object({ words: z.string(), guests: z.array(z.string()) }));
+const remarksOf = ({ facts }: News) => remarksFact.safeParse(facts?.['remarks']).data ?? [];
+
+type Warnings = NonNullable<Notes['warnings']>;
+const WARNINGS_KEPT = 50;
+const WARNINGS_SHOWN = 5;
+
+function withWarnings(before: Warnings, news: News): Warnings {
+  const all = new Map(Object.entries(before));
+  for (const { words, guests } of remarksOf(news)) {
+    const who = guests.length > 0 || !news.node ? guests : [news.node];
+    all.set(shortened(words), [...new Set([...(all.get(shortened(words)) ?? []), ...who])]);
+  }
+  return Object.fromEntries([...all].slice(0, WARNINGS_KEPT));
+}
+
+/** Each warning once, in its own words. `runs` belong to alerts, so that they were not noted. */
+export function warningLines(notes: Notes, runs: readonly News[]): readonly string[] {
+  const all = Object.entries(runs.reduce(withWarnings, notes.warnings ?? {}));
+  const lines = all.slice(0, WARNINGS_SHOWN).map(([words, who]) => `Backup warning (${someOf(who, 3)}): ${words}`);
+  return all.length > WARNINGS_SHOWN ? [...lines, `and ${all.length - WARNINGS_SHOWN} more warnings`] : lines;
 }
 
 const isSaidOnce = (about: string): boolean => about.startsWith('system-backup-missing/');

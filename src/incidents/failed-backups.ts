@@ -47,7 +47,8 @@ export function backupOffers(open: readonly News[]): readonly Offer[] {
     command: 'storage space',
     options: { storage: String(facts?.['storage'] ?? ''), ...(node ? { node } : {}) },
   }));
-  const isHopeless = (error = '') => full.length > 0 && /no space|out of space|quota/i.test(error);
+  const isHopeless = (error = '') =>
+    full.length > 0 && !error.startsWith('Hook script') && /no space|out of space|quota/i.test(error);
   const failed = open.filter(({ kind }) => isFailedBackup(kind) || kind === 'backup-too-old');
   const guests = failed.flatMap(badGuests).filter(({ error }) => !isHopeless(error));
   const retries = [...new Set(guests.map(({ vmid }) => vmid))].slice(0, BUTTONS).map((vmid) => ({

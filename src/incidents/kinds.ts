@@ -100,9 +100,11 @@ const MOMENTS: ReadonlySet<NewsKind> = new Set([
   'unparseable-notification',
 ]);
 
-/** Of a disk's errors the end is told. */
+/** Of a disk's errors the end is told, and of guests that stay down after an outage. */
 export const isMoment = ({ news }: Pick<Incident, 'news'>): boolean =>
-  news.every(({ kind, incident }) => MOMENTS.has(kind) && !incident.startsWith('disk/'));
+  news.every(
+    ({ kind, incident, facts }) => MOMENTS.has(kind) && !incident.startsWith('disk/') && !facts?.['stillDown'],
+  );
 
 /** Every guest it is about that is not well, by vmid. */
 export function badGuests(news: News): readonly NonNullable<News['guests']>[number][] {

@@ -4,6 +4,7 @@ import type { Incident } from '../core/incident.ts';
 import { dayAndTime } from '../core/text/format.ts';
 import { messageKey } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
+import { isUnseen } from './ending.ts';
 import { costLines } from './failover-card.ts';
 import type { IncidentMessages } from './messages.ts';
 import type { IncidentParts } from './parts.ts';
@@ -59,9 +60,11 @@ export class QuietSummary {
     if (cards.length === 1) return cards[0]!;
     const { id, cluster } = incidents[0]!;
     const zone = this.#messages.zone(cluster);
+    const unseen = incidents.filter(isUnseen).length;
+    const alerts = `${cards.length} critical alerts during quiet hours`;
     return {
-      title: `Resolved: ${cards.length} critical alerts during quiet hours`,
-      tone: 'good',
+      title: unseen === 0 ? `Resolved: ${alerts}` : `Ended: ${alerts}, ${unseen} not known to be resolved`,
+      tone: unseen === 0 ? 'good' : 'plain',
       lines: incidents.flatMap((incident, n) => [
         `${incident.id} ${dayAndTime(incident.openedAt, zone)}: ${cards[n]!.title.replace(/^Resolved: /, '')}`,
         ...costLines(incident),

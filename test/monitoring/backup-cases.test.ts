@@ -10,7 +10,7 @@ describe.skipIf(!hasCases)('of a recorded backup the channel says', () => {
 
   test('which guest the hook script kept from its backup, and what the script missed', () => {
     expect(saidOf('02')).toEqual([
-      "error opens backup-partial: Backup FAILED: 102 files (1 of 3 on pve1)\nHook script hook.pl failed: mount: /mnt/usb: can't find UUID=1111-2222.",
+      "error opens backup-partial: Backup FAILED: 102 files (1 of 3 on pve1)\nHook script hook.pl failed: mount: /mnt/usb: can't find UUID=1111-2222.\nNext: check the script hook.pl on pve1, then retry.",
     ]);
   });
 

@@ -92,7 +92,7 @@ describe('a backup whose archive was written', () => {
   test('is not good by a hook script that failed before', () => {
     const hook = "command '/root/hook.sh backup-start snapshot 110' failed: exit code 3";
     expect(textOf('job errors', ...bad(110, 'INFO: no tape', `ERROR: Backup of VM 110 failed - ${hook}`))).toBe(
-      'Backup FAILED: 110 on ovh2\nHook script hook.sh failed: no tape',
+      'Backup FAILED: 110 on ovh2\nHook script hook.sh failed: no tape\nNext: check the script hook.sh on ovh2, then retry.',
     );
   });
 });

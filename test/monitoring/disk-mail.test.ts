@@ -79,7 +79,7 @@ describe('a forwarded mail', () => {
     const [over, ...more] = watch.waits(NOW + 3 * day);
     expect(more).toEqual([]);
     expect(over).toMatchObject({ phase: 'ends', incident: 'disk/ovh2/sdc' });
-    expect(over!.text).toBe('No disk errors for 2 days: /dev/sdc on ovh2');
+    expect(over).toMatchObject({ unseen: true, text: expect.stringMatching(/^errors of disk \/dev\/sdc on ovh2\n/) });
   });
 
   test('of smartd names the disk behind a RAID controller, and one that is not there any more', () => {

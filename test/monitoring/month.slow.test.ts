@@ -26,7 +26,7 @@ describe('in a month', () => {
     expect(alerts(month).map((one) => [titleOf(one, 0), titleOf(one)])).toEqual([
       [STARTED, STARTED],
       ['pve3 was shut down: 202 erp starts on pve1', 'Resolved: pve3 is back after its shutdown'],
-      ['Disk ERRORS on pve2: /dev/sdb, 1 unreadable sector', 'Resolved: No disk errors for 2 days: /dev/sdb on pve2'],
+      ['Disk ERRORS on pve2: /dev/sdb, 1 unreadable sector', 'No longer seen: errors of disk /dev/sdb on pve2'],
       ['ZFS disk FAULTED: ata-ST4000-pve2-B in pool tank on pve2', 'Resolved: ZFS pool tank on pve2 is ONLINE again'],
       ['Backup FAILED: 104 mail (1 of 4 on pve2)', 'Resolved: 104 mail is backed up again'],
       ['Guest DOWN: 108 monitor on pve2', 'Resolved: 108 monitor runs again on pve2'],

@@ -10,7 +10,7 @@ import { type GuestRow, guestRows } from './resources.ts';
 
 /** By vmid: first seen so, and told. */
 export interface HaltedMemory {
-  readonly halted: Readonly<Record<number, { readonly since: number; readonly told?: true }>>;
+  readonly halted: Readonly<Record<number, { readonly since: number; readonly told?: true; readonly state?: string }>>;
 }
 
 /** Seconds: it may be resumed by itself. */
@@ -38,7 +38,7 @@ export const haltedDetector: Detector<HaltedMemory> = {
   name: 'halted',
   blank: { halted: {} },
   wants: (endpoint) => pathOf(endpoint) === '/cluster/resources',
-  see(memory, { status, data, at }, { cluster }) {
+  see(memory, { status, data, at }, { cluster, guests }) {
     if (status !== 200) return { memory, news: [] };
     const halted = { ...memory.halted };
     const news = guestRows(data)
@@ -47,15 +47,23 @@ export const haltedDetector: Detector<HaltedMemory> = {
         const known = halted[row.vmid];
         // A node whose statistics hang says nothing of it.
         if (row.status === 'unknown') return [];
+        if (known?.told && row.status === 'paused') return [];
         if (!(row.status in WHY)) {
           delete halted[row.vmid];
           return known?.told ? [over(row, at, known.since)] : [];
         }
         const since = known?.since ?? at;
         const isNew = !known?.told && at - since >= HALTED_FOR;
-        halted[row.vmid] = { since, ...(known?.told || isNew ? { told: true as const } : {}) };
-        return isNew ? [standsStill(row, at, since)] : [];
+        halted[row.vmid] = { since, state: row.status, ...(known?.told || isNew ? { told: true as const } : {}) };
+        if (isNew) return [standsStill(row, at, since)];
+        const isOther = known?.told && known.state !== undefined && known.state !== row.status;
+        return isOther ? [{ ...standsStill(row, at, since), phase: 'goes-on' }] : [];
       });
+    for (const vmid of Object.keys(halted).map(Number)) {
+      if (vmid in guests) continue;
+      if (halted[vmid]!.told) news.push(removed(vmid, at));
+      delete halted[vmid];
+    }
     return { memory: { halted }, news: news.map((one) => ({ ...one, cluster })) };
   },
 };
@@ -75,19 +83,35 @@ function standsStill(row: GuestRow, at: number, since: number): Omit<News, 'clus
     severity: 'error',
     phase: 'opens',
     ...about(row, at, since),
+    // A full storage halts all VMs of its node that write to it. One that crashes does so by itself.
+    cause: row.status === 'io-error' ? `disks/${row.node}/full` : `guest/${row.vmid}`,
     text: `VM HALTED: ${guestName(row)} on ${row.node}, ${title}\n${meaning}\nNext: ${next}`,
     facts: { state: row.status },
   };
 }
 
 function over(row: GuestRow, at: number, since: number): Omit<News, 'cluster'> {
-  const now = row.status === 'running' ? 'runs again' : `is ${row.status}`;
+  const runs = row.status === 'running';
   return {
     kind: 'guest-up',
     severity: 'info',
     phase: 'ends',
     ...about(row, at, since),
     endedAt: at,
-    text: `${guestName(row)} ${now} on ${row.node}`,
+    ...(runs ? {} : { unseen: true }),
+    text: runs
+      ? `${guestName(row)} runs again on ${row.node}`
+      : `halted VM ${guestName(row)}, which is ${row.status} now`,
   };
 }
+
+const removed = (vmid: number, at: number): Omit<News, 'cluster'> => ({
+  kind: 'guest-up',
+  severity: 'info',
+  phase: 'ends',
+  unseen: true,
+  incident: `guest/${vmid}/halted`,
+  guest: { vmid },
+  at,
+  text: `${vmid}, which was removed`,
+});

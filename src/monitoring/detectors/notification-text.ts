@@ -142,13 +142,15 @@ function guestRow(line: string): GuestBackup[] {
 function merged(row: GuestBackup, log: readonly GuestBackup[]): GuestBackup {
   const same = log.find(({ vmid }) => vmid === row.vmid);
   if (!same) return row;
-  const { after, notFrozen, notThawed } = same;
+  const { after, notFrozen, notThawed, thawed, warnings } = same;
   return {
     ...row,
     ...(same.type ? { type: same.type } : {}),
     ...(after ? { result: 'ok' as const, after, archive: same.archive, bytes: same.bytes } : {}),
     ...(notFrozen ? { notFrozen } : {}),
     ...(notThawed ? { notThawed } : {}),
+    ...(thawed ? { thawed } : {}),
+    ...(warnings ? { warnings } : {}),
     ...(row.result === 'failed' && same.error ? { error: same.error } : {}),
     ...(row.result === 'failed' && same.fullError ? { fullError: same.fullError } : {}),
   };

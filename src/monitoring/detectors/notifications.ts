@@ -82,10 +82,10 @@ export const notificationsDetector: Detector<NotificationsMemory> = {
   },
 };
 
-/** A new disk in its place, or one whose bad sectors were written anew. */
+/** It may have been replaced, or have died. Silence does not say which. */
 function diskIsQuiet(incident: string, { node, disk }: Pick<DiskMail, 'node' | 'disk'>): Omit<News, 'cluster'> {
-  const text = `No disk errors for 2 days: ${disk} on ${node}`;
-  return { kind: 'system-mail', severity: 'info', incident, phase: 'ends', node, text, facts: { disk } };
+  const text = `errors of disk ${disk} on ${node}\nSMART has not reported it for 2 days. That does not prove that it is well.`;
+  return { kind: 'system-mail', severity: 'info', incident, phase: 'ends', unseen: true, node, text, facts: { disk } };
 }
 
 /** Stable for the same message; short, for it is kept. */

@@ -1,4 +1,5 @@
-import type { Detector, GuestName, News, Observation } from '../../core/news.ts';
+import type { Detector, DetectorWorld, GuestName, News, Observation } from '../../core/news.ts';
+import { succeeded } from '../../core/pve/upid.ts';
 import { duration } from '../../core/text/format.ts';
 import { guestName, guestNames } from './guest-names.ts';
 import { quorumSaid, readTasks } from './ha/answers.ts';
@@ -36,6 +37,8 @@ export interface RestartsMemory {
   ran: Record<number, Guest>;
   quorateAt?: number;
   outage?: Outage;
+  /** By incident: the guests that were still down when it was posted. */
+  stillDown?: Record<string, readonly GuestName[]>;
 }
 
 /** Seconds: a shorter one resets no node, and its guests were seen all the time. */
@@ -63,15 +66,33 @@ export const restartsDetector: Detector<RestartsMemory> = {
       return [];
     });
   },
-  pass(before, at, { cluster }) {
+  pass(before, at, world) {
     const { outage } = before;
+    if (!outage && before.stillDown) return stepped(before, world, (memory) => startedSince(memory, at, world));
     if (outage?.backAt === undefined || at - outage.backAt < SETTLED) return { memory: before, news: [] };
     const waits = Object.keys(outage.down).some((vmid) => outage.up[Number(vmid)] === undefined);
     if (waits && at - outage.backAt < AT_MOST) return { memory: before, news: [] };
     const { outage: _, ...memory } = before;
-    return { memory, news: newsOf(outage, cluster, at) };
+    const news = newsOf(outage, world.cluster, at);
+    for (const { incident, guests = [], facts } of news)
+      if (facts?.['stillDown'])
+        memory.stillDown = { ...memory.stillDown, [incident]: guests.filter(({ vmid }) => !(vmid in outage.up)) };
+    return { memory, news };
   },
 };
+
+/** The alert of guests that stayed down ends when none of them is down any more. */
+function startedSince({ stillDown = {} }: RestartsMemory, at: number, world: DetectorWorld): Omit<News, 'cluster'>[] {
+  return Object.entries(stillDown).flatMap(([incident, guests]) => {
+    const gone = guests.filter(({ vmid }) => !(vmid in world.guests));
+    const running = guests.filter(({ vmid }) => world.guests[vmid]?.status === 'running');
+    if (gone.length + running.length < guests.length) return [];
+    delete stillDown[incident];
+    const end = { kind: 'guest-up', severity: 'info', phase: 'ends', incident, guests, at } as const;
+    if (gone.length === 0) return { ...end, text: `Running again after the outage: ${guestNames(running)}` };
+    return { ...end, unseen: true, text: `${guestNames(gone)}, removed after the outage` };
+  });
+}
 
 function seeAnswer(before: RestartsMemory, observation: Observation): RestartsMemory {
   const { at, status } = observation;
@@ -112,12 +133,13 @@ function seeResources(memory: RestartsMemory, { data, at }: Observation): void {
 /** Starts tell finer times; a node that was shut down in order was not reset. */
 function seeTasks({ outage, ran }: RestartsMemory, { data }: Observation): void {
   if (!outage) return;
-  for (const { type, node, id, starttime } of readTasks(data)) {
+  for (const { type, node, id, starttime, status } of readTasks(data)) {
     if (type === 'stopall' && starttime > outage.since - AT_MOST && !outage.ordered.includes(node))
       outage.ordered.push(node);
     const guest = ran[Number(id)];
     if (!/^(vz|qm)start$/.test(type) || guest?.node !== node || starttime <= outage.since) continue;
     outage.down[guest.vmid] ??= guest;
+    if (!succeeded(status ?? '')) continue;
     outage.up[guest.vmid] = Math.min(outage.up[guest.vmid] ?? starttime, starttime);
   }
 }
@@ -150,7 +172,7 @@ function newsOf(outage: Outage, cluster: string, at: number): News[] {
           ? `${who} ${guests.length === 1 ? 'was' : 'were'} DOWN for about ${duration(until! - from)}`
           : `Still DOWN after the outage: ${guestNames(still)}`,
         noQuorum
-          ? 'The cluster had lost its quorum, and its nodes were reset.'
+          ? `The cluster had lost its quorum${reset.length > 0 ? ', and its nodes were reset' : ''}.`
           : `No node answered, and ${reset.join(', ')} started anew.`,
         ...(still.length === 0
           ? [guests.length === 1 ? 'It runs again on the same node.' : 'They run again on the same nodes.']
@@ -158,7 +180,10 @@ function newsOf(outage: Outage, cluster: string, at: number): News[] {
         ...(still.length > 0 && again.length > 0 ? [`Running again: ${guestNames(again)}`] : []),
         ...(still.length > 0 ? [`Next: start ${guestName(still[0]!)}, or see in its log why it did not start.`] : []),
       ].join('\n'),
-      facts: { nodes: [...new Set(guests.map(({ node }) => node))].sort() },
+      facts: {
+        nodes: [...new Set(guests.map(({ node }) => node))].sort(),
+        ...(still.length > 0 ? { stillDown: true } : {}),
+      },
     },
   ];
 }

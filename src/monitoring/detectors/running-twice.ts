@@ -65,10 +65,17 @@ export const twiceDetector: Detector<TwiceMemory> = {
     const sure = Object.entries(copies).flatMap(([vmid, { since, looks }]) =>
       looks >= LOOKS && at - since >= APART && memory.listedAt > since ? [world.guests[Number(vmid)]!] : [],
     );
-    const { told, news } = judged(node, sure, before?.told, { ...memory, at, world });
+    const running = new Set(rows(cardRow, data).map(({ vmid }) => vmid));
+    const still = (before?.told?.guests ?? []).filter(({ vmid }) => running.has(vmid));
+    // While a guest moves nobody can tell its copy from itself, so that the alert stays as it is.
+    const isUnclear = still.some(({ vmid }) => vmid in copies || world.guests[vmid]?.lock === 'migrate');
+    const { told, news } =
+      sure.length === 0 && isUnclear
+        ? { told: before?.told, news: [] }
+        : judged(node, sure, before?.told, { ...memory, at, world, still });
     const { [node]: _, ...others } = memory.nodes;
     const now = { askedAt: at, copies, ...(told ? { told } : {}) };
-    const nodes = Object.keys(copies).length > 0 ? { ...others, [node]: now } : others;
+    const nodes = Object.keys(copies).length > 0 || told ? { ...others, [node]: now } : others;
     return { memory: { ...memory, nodes }, news };
   },
 };
@@ -102,17 +109,26 @@ function copiesOn(
 }
 
 type Guest = DetectorWorld['guests'][number];
-type Scene = Pick<TwiceMemory, 'jobs'> & { readonly at: number; readonly world: DetectorWorld };
+type Scene = Pick<TwiceMemory, 'jobs'> & {
+  readonly at: number;
+  readonly world: DetectorWorld;
+  /** Of the guests that were told, those that still run on the node. */
+  readonly still: readonly GuestName[];
+};
 
 function judged(
   node: string,
   sure: readonly Guest[],
   told: Told | undefined,
-  { jobs, at, world: { cluster } }: Scene,
+  { jobs, at, world: { cluster }, still }: Scene,
 ): { readonly told?: Told; readonly news: readonly News[] } {
   const common = { cluster, incident: `twice/${node}`, kind: 'guest-runs-twice', node, at } as const;
   if (sure.length === 0) {
     if (!told) return { news: [] };
+    if (still.length > 0) {
+      const text = `two copies of ${guestNames(still)}\nOne still runs on ${node}, and Proxmox now lists it there or nowhere.`;
+      return { news: [{ ...common, severity: 'info', phase: 'ends', unseen: true, guests: still, endedAt: at, text }] };
+    }
     const paused = told.jobs.filter((id) => !jobs.some((job) => job.id === id));
     const text = [
       `The second copy on ${node} has stopped: ${guestNames(told.guests)}`,

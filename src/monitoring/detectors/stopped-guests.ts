@@ -82,7 +82,7 @@ export const guestsDetector: Detector<GuestsMemory> = {
       }
       const told = guestRows(data);
       const news = told.flatMap((row) => looked(memory, row, observation, world));
-      if (told.length > 0) news.push(...vanished(memory, new Set(told.map(({ vmid }) => vmid)), observation.at));
+      if (told.length > 0) news.push(...vanished(memory, told, observation.at));
       return news;
     });
   },
@@ -120,6 +120,8 @@ function looked(
   // Proxmox starts a VM that is off only to back it up, and stops it again.
   const forBackup = row.lock === 'backup' || (memory.ran[vmid] === undefined && backupWindow(memory, node, at));
   if (row.status !== 'stopped' && forBackup && (down || memory.ran[vmid] === undefined)) return [];
+  // One that is paused or halted does not run again.
+  if (down?.told && row.status !== 'stopped' && row.status !== 'running') return [];
   if (row.status !== 'stopped') {
     memory.ran[vmid] = at;
     if (down) delete memory.down[vmid];
@@ -165,13 +167,14 @@ function looked(
   ];
 }
 
-/** Down, and then removed: nobody waits for it. */
-function vanished(memory: GuestsMemory, there: ReadonlySet<number>, at: number): Omit<News, 'cluster'>[] {
+/** Down, and then removed or made into a template: nobody waits for it. */
+function vanished(memory: GuestsMemory, listed: readonly GuestRow[], at: number): Omit<News, 'cluster'>[] {
   const news: Omit<News, 'cluster'>[] = [];
+  const rowsOfDown = new Map(listed.filter(({ vmid }) => vmid in memory.down).map((row) => [row.vmid, row]));
   for (const [key, down] of Object.entries(memory.down)) {
     const vmid = Number(key);
-    if (there.has(vmid)) continue;
-    down.missed = (down.missed ?? 0) + 1;
+    const row = rowsOfDown.get(vmid);
+    down.missed = row && !row.template ? 0 : (down.missed ?? 0) + 1;
     if (down.missed < LOOKS) continue;
     delete memory.down[vmid];
     delete memory.ran[vmid];
@@ -186,7 +189,8 @@ function vanished(memory: GuestsMemory, there: ReadonlySet<number>, at: number):
         startedAt: down.ranAt,
         endedAt: at,
         at,
-        text: `${vmid} was removed from ${down.node}`,
+        unseen: true,
+        text: row ? `${guestName(row)}, which is a template now` : `${vmid}, which was removed from ${down.node}`,
         facts: { removed: true },
       });
   }

@@ -16,6 +16,10 @@ export interface AgeMemory extends ArchiveMemory {
   /** Guests told, and each with its storage. */
   toldOld: number[];
   toldOn?: string[];
+  /** By the same: the last backup that it had then. */
+  toldLast?: Record<string, number>;
+  /** Guests that left the open alert without a new backup. */
+  leftOld?: number[];
   /** By job, storage and schedule: first seen; 0: there when monitoring began. */
   jobSince?: Record<string, number>;
   /** The same: when its last runs were due. */
@@ -83,18 +87,23 @@ export function tooOld(
   const before = new Set(memory.toldOn);
   const wasOpen = memory.toldOld.length > 0;
   const { trouble, limits } = world;
-  const present = guests.filter(({ node }) => !(node in trouble));
   const byStorage = Map.groupBy(
     memory.jobs.filter(({ enabled }) => enabled),
     ({ storage }) => storage,
   );
   const found = [...byStorage]
-    .flatMap(([storage, jobs]) => oldOn(memory, storage, jobs, present, { at, least: limits.backupTooOld, before }))
+    .flatMap(([storage, jobs]) =>
+      oldOn(memory, storage, jobs, guests, { at, least: limits.backupTooOld, before, trouble }),
+    )
     .sort((a, b) => a.guest.vmid - b.guest.vmid);
   const keys = found.map(({ guest, storage }) => `${guest.vmid} ${storage}`);
   const old = [...new Map(found.map(({ guest }) => [guest.vmid, guest])).values()];
+  const told = memory.toldOld;
+  const left = leftWithout(memory, keys, world);
+  memory.leftOld = old.length > 0 ? left : [];
   memory.toldOld = old.map(({ vmid }) => vmid);
   memory.toldOn = keys;
+  memory.toldLast = Object.fromEntries(found.map(({ last }, n) => [keys[n], last ?? 0]));
   if (keys.length === before.size && keys.every((key) => before.has(key))) return [];
   const incident = 'backup-age';
   if (old.length === 0)
@@ -104,7 +113,11 @@ export function tooOld(
         severity: 'info',
         incident,
         phase: 'ends',
-        text: 'Every guest has a recent backup again',
+        ...(left.length > 0 ? { unseen: true } : {}),
+        text:
+          left.length > 0
+            ? `old backups of ${namesOf(left, world)}\nThere is no new backup. The guest is gone, or its job was changed.`
+            : `Backed up again: ${namesOf(told, world)}`,
       },
     ];
   return [
@@ -123,11 +136,30 @@ export function tooOld(
   ];
 }
 
+export const namesOf = (vmids: readonly number[], { guests }: DetectorWorld): string =>
+  guestNames(
+    vmids.map((vmid) => guests[vmid] ?? { vmid }),
+    3,
+  );
+
+/** Of those that were told and are not old now, the guests that have got no backup there since. */
+function leftWithout(memory: AgeMemory, keys: readonly string[], { guests }: DetectorWorld): number[] {
+  const still = new Set(keys);
+  const left = (memory.toldOn ?? []).flatMap((key) => {
+    const [vmid, storage = ''] = key.split(' ');
+    const last = still.has(key) ? undefined : lastOn(memory, storage)[Number(vmid)];
+    const isNew = last !== undefined && last > (memory.toldLast?.[key] ?? 0) && Number(vmid) in guests;
+    return still.has(key) || isNew ? [] : [Number(vmid)];
+  });
+  return [...new Set([...(memory.leftOld ?? []), ...left])];
+}
+
 interface Look {
   readonly at: number;
   /** Seconds that no backup is too old at. */
   readonly least: number;
   readonly before: ReadonlySet<string>;
+  readonly trouble: DetectorWorld['trouble'];
 }
 
 function oldOn(
@@ -135,7 +167,7 @@ function oldOn(
   storage: string,
   all: readonly BackupJob[],
   guests: readonly Guest[],
-  { at, least, before }: Look,
+  { at, least, before, trouble }: Look,
 ): Old[] {
   const empty = memory.empty?.[storage];
   const isEmpty = empty !== undefined && memory.listed[storage] === undefined;
@@ -149,7 +181,7 @@ function oldOn(
     const jobs = all.filter((job) => covers(job, guest));
     if (jobs.length === 0) return false;
     // What cannot be seen now stays as it was told.
-    if (isUnseen) return before.has(`${guest.vmid} ${storage}`);
+    if (isUnseen || guest.node in trouble) return before.has(`${guest.vmid} ${storage}`);
     const limit = Math.max(least, Math.min(...jobs.map((job) => gaps.get(job)!)) + RUNNING_TIME);
     const there = Math.min(...jobs.map((job) => memory.jobSince?.[keyOf(job)] ?? 0));
     const from = Math.max(last ?? Math.max(memory.since[guest.vmid] ?? at, memory.begun!), there);

@@ -62,6 +62,10 @@ export function listArchives(
   // A guest that is not in the list may be one whose backups this token may not see.
   const place = `${node}/${storage}`;
   memory.goodOn[place] = { ...memory.goodOn[place], ...newest };
+  // One whose only backups have failed their verification has none there, through whichever node it was seen.
+  const damaged = all.filter(([, same]) => same.every(({ verification }) => verification?.state === 'failed'));
+  for (const [other, of] of Object.entries(memory.goodOn))
+    if (other.endsWith(`/${storage}`)) for (const [guest] of damaged) delete of[guest];
   const places = Object.values(memory.goodOn);
   for (const [guest] of all) {
     const on = places.map((of) => of[guest]).filter((one) => one !== undefined);

@@ -6,7 +6,7 @@ import { guestName, guestNames } from '../guest-names.ts';
 import { maybe, name, num, pathOf, rows } from '../read.ts';
 import { guestRows } from '../resources.ts';
 import { stepped } from '../step.ts';
-import { type AgeMemory, knowJobs, tooOld } from './age.ts';
+import { type AgeMemory, knowJobs, namesOf, tooOld } from './age.ts';
 import { forgetArchives, listArchives } from './archives.ts';
 import { type BackupJob, readJobs } from './jobs.ts';
 
@@ -118,20 +118,16 @@ function uncovered(memory: CoverageMemory, at: number, world: DetectorWorld): Un
   const found = uncoveredGuests(memory.jobs, none, watched(memory, world)).filter(
     ({ vmid }) => memory.toldNone.includes(vmid) || at - (memory.since[vmid] ?? at) >= GRACE,
   );
+  // A destroyed guest leaves this list of Proxmox before it is missed among the guests.
+  const hasJob = (vmid: number) => memory.jobs!.some((job) => job.enabled && covers(job, world.guests[vmid]!));
+  const isUnclear = (vmid: number) => vmid in world.guests && !memory.templates.includes(vmid) && !hasJob(vmid);
+  if (found.length === 0 && memory.toldNone.some(isUnclear)) return [];
   const before = memory.toldNone;
   memory.toldNone = found.map(({ vmid }) => vmid);
   if (same(before, memory.toldNone)) return [];
   const incident = 'backup-coverage';
-  if (found.length === 0)
-    return [
-      {
-        kind: 'backup-covered',
-        severity: 'info',
-        incident,
-        phase: 'ends',
-        text: 'Every guest has a backup job again',
-      },
-    ];
+  if (found.length === 0) return [{ ...covered(memory, before, world), incident }];
+  const title = `${count(found.length, 'guest')} ${found.length === 1 ? 'has' : 'have'} no backup job`;
   const disabled = found.flatMap((one) =>
     one.disabledJob ? [`${guestName(one)}: its job ${one.disabledJob} is disabled`] : [],
   );
@@ -143,14 +139,23 @@ function uncovered(memory: CoverageMemory, at: number, world: DetectorWorld): Un
       phase: before.length > 0 ? 'goes-on' : 'opens',
       guests: found.map(({ disabledJob: _, ...guest }) => guest),
       text: [
-        `${count(found.length, 'guest')} ${found.length === 1 ? 'has' : 'have'} no backup job: ${guestNames(found, NAMED)}`,
-        ...(found.length > NAMED + 1 ? [`Also without one: ${guestNames(found.slice(NAMED), 20)}`] : []),
+        ...(found.length > NAMED + 1 ? [title, guestNames(found, 20)] : [`${title}: ${guestNames(found)}`]),
         ...disabled.slice(0, 10),
         'Next: {root}backup cover',
       ].join('\n'),
       facts: { count: found.length },
     },
   ];
+}
+
+/** `last`: the guests that were the last ones without a job. */
+function covered({ templates, none = [] }: CoverageMemory, last: readonly number[], world: DetectorWorld) {
+  const end = { kind: 'backup-covered', severity: 'info', phase: 'ends' } as const;
+  const isLeftOut = (vmid: number) => templates.includes(vmid) || none.some((one) => one.vmid === vmid);
+  const gone = last.filter((vmid) => !(vmid in world.guests) || isLeftOut(vmid));
+  if (gone.length === 0) return { ...end, text: `Now in a backup job: ${namesOf(last, world)}` };
+  const text = `${namesOf(gone, world)} without a backup job\nRemoved, or made into a template.`;
+  return { ...end, unseen: true as const, text };
 }
 
 function same(a: readonly number[], b: readonly number[]): boolean {

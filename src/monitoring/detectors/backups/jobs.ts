@@ -58,6 +58,8 @@ export interface RunTraits {
   readonly command?: Command;
   /** The error that ended it: it may name the storage. */
   readonly exit?: string;
+  /** It ended before its first guest. */
+  readonly neverBegan?: boolean;
 }
 
 /**
@@ -73,8 +75,9 @@ export function jobOf(jobs: readonly BackupJob[], run: RunTraits): string | unde
   if (fitting.length === 1) return fitting[0]!.id;
   const exact = fitting.filter((job) => run.command && sameSet(job.vmids, run.command.vmids));
   if (exact.length === 1) return exact[0]!.id;
-  // Of a power cut there is no command and no error that names the storage, only the minute it began.
-  const possible = run.command || fitting.length > 0 || run.exit === undefined || !wasKilled(run.exit) ? fitting : here;
+  // Of a power cut or a wait for the lock there is no command and no error that names the storage, only the minute it began.
+  const saysNothing = !run.command && fitting.length === 0 && (run.neverBegan || wasKilled(run.exit ?? ''));
+  const possible = saysNothing && !/storage '/.test(run.exit ?? '') ? here : fitting;
   const timely = possible.filter((job) => job.enabled && timeOfDayNear(job.nextRun, run.start));
   return timely.length === 1 ? timely[0]!.id : undefined;
 }
@@ -97,7 +100,7 @@ function sameSet(a: readonly number[], b: readonly number[]): boolean {
 const DAY = 86_400;
 
 /** Within ten minutes of the hour it runs at; a change of the clocks in between counts for nothing. */
-function timeOfDayNear(nextRun: number | undefined, start: number): boolean {
+export function timeOfDayNear(nextRun: number | undefined, start: number): boolean {
   if (nextRun === undefined) return false;
   const apart = (((nextRun - start) % DAY) + DAY) % DAY;
   const distance = Math.min(apart, DAY - apart);

@@ -1,6 +1,8 @@
 import type { DetectorWorld, News } from '../../../core/news.ts';
+import { succeeded } from '../../../core/pve/upid.ts';
 import { duration } from '../../../core/text/format.ts';
 import { guestName } from '../guest-names.ts';
+import { lockCause } from './advice.ts';
 import { type BackupTask, linesOf, type TaskMemory } from './tasks.ts';
 import { readVzdumpLog } from './vzdump-log.ts';
 
@@ -41,6 +43,7 @@ export function stillRunning({ tasks }: TaskMemory, at: number, world: DetectorW
         kind: 'backup-hangs',
         severity: 'error',
         phase: 'opens',
+        cause: lockCause(task.node),
         ...about(task),
         ...(one ? { guest: one } : {}),
         startedAt: task.start,
@@ -58,8 +61,11 @@ export function stillRunning({ tasks }: TaskMemory, at: number, world: DetectorW
 
 export function ranLong(task: BackupTask, at: number): Untold[] {
   if (!task.long) return [];
+  const end = { kind: 'backup-recent', severity: 'info', phase: 'ends', ...about(task), at: task.end ?? at } as const;
+  if (!succeeded(task.exit ?? ''))
+    return [{ ...end, unseen: true, text: `the backup that hung on ${task.node}\nIt did not end well.` }];
   const text = `The backup on ${task.node} that ran for ${duration(Math.max(0, (task.end ?? at) - task.start))} has ended`;
-  return [{ kind: 'backup-recent', severity: 'info', phase: 'ends', ...about(task), at: task.end ?? at, text }];
+  return [{ ...end, text }];
 }
 
 const about = ({ node, start }: BackupTask) => ({ incident: `backup/${node}/running/${start}`, node });

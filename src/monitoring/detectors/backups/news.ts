@@ -3,6 +3,7 @@ import type { Json } from '../../../core/plan.ts';
 import { succeeded, wasKilled } from '../../../core/pve/upid.ts';
 import { count, duration, sentence } from '../../../core/text/format.ts';
 import { guestName, guestNames } from '../guest-names.ts';
+import { type Fault, faultOf, type Scene, WAITED_FOR_LOCK } from './advice.ts';
 import { type AfterStep, hookFailure, stepAfterArchive } from './failure-cause.ts';
 import type { GuestBackup, VzdumpLog } from './vzdump-log.ts';
 
@@ -21,9 +22,16 @@ export interface Verdict {
 }
 
 /** `whole`: the log was read to its end, so that guests it does not name were missed. */
-export function verdictOf(log: Pick<VzdumpLog, 'guests' | 'warnings' | 'errors'>, exit: string, whole = true): Verdict {
+export function verdictOf(
+  log: Pick<VzdumpLog, 'guests' | 'warnings' | 'errors' | 'printed'>,
+  exit: string,
+  whole = true,
+): Verdict {
   const ok = log.guests.some(({ result }) => result === 'ok');
   const bad = log.guests.some(({ result }) => result !== 'ok');
+  // One that gave up on the lock leaves without a last line, as if it had been killed (PVE 9.2).
+  const waited = log.guests.length === 0 ? log.errors.find((error) => WAITED_FOR_LOCK.test(error)) : undefined;
+  if (waited) return { kind: 'backup-failed', severity: 'error', reason: waited, allGuestsMissed: true };
   // An empty log is what a power cut leaves of one.
   if (wasKilled(exit))
     return {
@@ -43,7 +51,7 @@ export function verdictOf(log: Pick<VzdumpLog, 'guests' | 'warnings' | 'errors'>
       kind: 'backup-succeeded-with-warnings',
       severity: 'warning',
       unfinished,
-      ...(own ? { reason: reasonIn(own) } : {}),
+      ...(own ? { reason: reasonIn(own, log.printed) } : {}),
     };
   }
   if (succeeded(exit) && !bad)
@@ -54,7 +62,7 @@ export function verdictOf(log: Pick<VzdumpLog, 'guests' | 'warnings' | 'errors'>
   return {
     kind: ok ? 'backup-partial' : 'backup-failed',
     severity: 'error',
-    ...(own ? { reason: reasonIn(own) } : {}),
+    ...(own ? { reason: reasonIn(own, log.printed) } : {}),
     ...(log.guests.length === 0 && (whole || exit !== 'job errors') ? { allGuestsMissed: true } : {}),
   };
 }
@@ -67,8 +75,10 @@ function unfinishedStep({ guests }: Pick<VzdumpLog, 'guests'>, exit: string): Af
 }
 
 /** `could not activate storage 'backups': storage 'backups' is not online` says it twice. */
-function reasonIn(error: string): string {
-  return hookFailure(error) ?? error.replace(/^could not activate storage '([^']*)': (?=storage '\1')/, '').trim();
+function reasonIn(error: string, printed: string | undefined): string {
+  return (
+    hookFailure(error, printed) ?? error.replace(/^could not activate storage '([^']*)': (?=storage '\1')/, '').trim()
+  );
 }
 
 export interface Run {
@@ -84,13 +94,24 @@ export interface Run {
 
 type Told = Pick<News, 'kind' | 'severity' | 'guests' | 'text' | 'facts' | 'node' | 'jobId'> & Partial<News>;
 
+type World = Pick<DetectorWorld, 'guests'> & Partial<Pick<DetectorWorld, 'storages'>>;
+
+/** A warning, and the guests that it was logged for. */
+type Remark = { readonly words: string; readonly guests: string[] };
+const REMARKS = 20;
+const STORAGE_AWAY = /^(?!Hook script).*?storage '([^']+)'(?: is not online|: )/;
+
 /** Everything of the news but its incident and phase. */
-export function backupNews(verdict: Verdict, log: VzdumpLog, run: Run, world: Pick<DetectorWorld, 'guests'>): Told {
+export function backupNews(verdict: Verdict, log: VzdumpLog, run: Run, world: World): Told {
   const guests = log.guests.map((guest) => named(guest, verdict, world));
   const okCount = guests.filter(({ result }) => result === 'ok').length;
   const failed = guests.filter(({ result }) => result === 'failed');
   const fullErrors = log.guests.flatMap(({ vmid, fullError }) => (fullError ? [[vmid, fullError] as const] : []));
-  const storage = log.command?.storage ?? /storage '([^']+)' is not online/.exec(verdict.reason ?? '')?.[1];
+  const storage = log.command?.storage ?? STORAGE_AWAY.exec(verdict.reason ?? '')?.[1];
+  const isShared = (id: string) => world.storages?.[id]?.shared ?? id !== 'local';
+  const faults = faultsOf(verdict, failed, { node: run.node, storage, isShared });
+  const cause = causeOf(verdict, faults, run.node);
+  const remarks = remarksOf(log, guests, run.warnings);
   return {
     kind: verdict.kind,
     severity: verdict.severity,
@@ -99,7 +120,8 @@ export function backupNews(verdict: Verdict, log: VzdumpLog, run: Run, world: Pi
     guests,
     ...(run.startedAt === undefined ? {} : { startedAt: run.startedAt }),
     ...(run.endedAt === undefined ? {} : { endedAt: run.endedAt, at: run.endedAt }),
-    text: textOf(verdict, log, run, guests),
+    ...(cause ? { cause } : {}),
+    text: [...linesOf(verdict, run, guests, remarks), ...nextStep(verdict, run, failed, faults)].join('\n'),
     facts: {
       okCount,
       failedCount: failed.length,
@@ -108,6 +130,7 @@ export function backupNews(verdict: Verdict, log: VzdumpLog, run: Run, world: Pi
       pruned: log.pruned,
       warnings: Math.max(log.warnings.length, run.warnings ?? 0),
       ...(log.warnings.length > 0 ? { warningTexts: [...log.warnings] } : {}),
+      ...(remarks.length > 0 ? { remarks } : {}),
       ...(log.protected ? { protected: true } : {}),
       ...(verdict.reason ? { reason: verdict.reason } : {}),
       ...(verdict.nodeDied ? { nodeDied: true } : {}),
@@ -123,7 +146,7 @@ export function backupNews(verdict: Verdict, log: VzdumpLog, run: Run, world: Pi
 type GuestNews = NonNullable<News['guests']>[number];
 
 function named(guest: GuestBackup, verdict: Verdict, world: Pick<DetectorWorld, 'guests'>): GuestNews {
-  const { fullError: _, after, notFrozen, notThawed: __, warned, result, error, ...rest } = guest;
+  const { fullError: _, after, notFrozen, notThawed: __, thawed: ___, warnings, result, error, ...rest } = guest;
   const cut = result === 'open';
   const unnamed = `VM ${guest.vmid}`;
   const why = error ?? (cut ? (verdict.reason ?? 'the log says no more') : undefined);
@@ -133,14 +156,14 @@ function named(guest: GuestBackup, verdict: Verdict, world: Pick<DetectorWorld, 
     name: (guest.name === unnamed ? undefined : guest.name) ?? world.guests[guest.vmid]?.name ?? unnamed,
     result: cut ? 'failed' : result,
     ...(why ? { error: why } : {}),
-    ...(result === 'ok' && (warned || after || notFrozen) ? { warned: true } : {}),
+    ...(result === 'ok' && (warnings || after || notFrozen) ? { warned: true } : {}),
     ...(cut ? { bytes: null, archive: null } : {}),
   };
 }
 
 const LINES = 8;
 
-function textOf(verdict: Verdict, log: VzdumpLog, run: Run, guests: readonly GuestNews[]): string {
+function linesOf(verdict: Verdict, run: Run, guests: readonly GuestNews[], remarks: readonly Remark[]): string[] {
   const failed = guests.filter(({ result }) => result === 'failed');
   const todo = guests.filter(({ result }) => result === 'todo');
   const errors = failed.map(
@@ -153,31 +176,46 @@ function textOf(verdict: Verdict, log: VzdumpLog, run: Run, guests: readonly Gue
     ...errors.slice(0, LINES),
     ...(errors.length > LINES ? [`and ${errors.length - LINES} more`] : []),
     ...(todo.length > 0 ? [`Never tried: ${guestNames(todo, 12)}`] : []),
-    ...warningLines(log, guests).slice(0, verdict.kind === 'backup-succeeded-with-warnings' ? 3 : 0),
+    ...remarks.map(({ words }) => words).slice(0, verdict.kind === 'backup-succeeded-with-warnings' ? 3 : 0),
     ...(unread ? ['Its log could not be read.'] : []),
-    ...nextStep(verdict, run, failed),
-  ].join('\n');
+  ];
 }
 
 /** Each once, however many guests it was said of. */
-function warningLines({ guests: logged, warnings }: VzdumpLog, guests: readonly GuestNews[]): string[] {
-  const unfrozen = logged.flatMap(({ vmid, notFrozen }) => {
-    const guest = guests.find((one) => one.vmid === vmid);
-    return notFrozen && guest
-      ? [`${guestName(guest)} was backed up without being frozen, so a restore is like after a power cut: ${notFrozen}`]
-      : [];
-  });
-  return [...unfrozen, ...new Set(warnings)];
+function remarksOf({ guests: logged, warnings }: VzdumpLog, guests: readonly GuestNews[], counted = 0): Remark[] {
+  const nameOf = (vmid: number) => guestName(guests.find((one) => one.vmid === vmid) ?? { vmid });
+  const unfrozen = logged.flatMap(({ vmid, notFrozen }) =>
+    notFrozen
+      ? [`${nameOf(vmid)} was backed up without being frozen, so a restore is like after a power cut: ${notFrozen}`]
+      : [],
+  );
+  const unread = warnings.length === 0 && counted > 0 ? [`${count(counted, 'warning')} in its log in Proxmox`] : [];
+  return [...unfrozen, ...new Set(warnings), ...unread].slice(0, REMARKS).map((words) => ({
+    words,
+    guests: logged.filter((one) => one.warnings?.includes(words)).map(({ vmid }) => nameOf(vmid)),
+  }));
 }
 
-const AWAY =
-  /Host is down|Stale file handle|No route to host|Connection (refused|timed out)|upgrade request timed out/i;
+/** Whose fault each error of the run is. */
+function faultsOf({ reason }: Verdict, failed: readonly GuestNews[], scene: Scene): (Fault | undefined)[] {
+  const ofGuests = failed.map(({ error, vmid }) => faultOf(error ?? '', { ...scene, vmid }));
+  const ofRun = reason === undefined ? undefined : faultOf(reason, scene);
+  return ofRun ? [ofRun, ...ofGuests] : ofGuests;
+}
+
+/** A run with several causes shares a card only with those that have them all. */
+function causeOf({ nodeDied }: Verdict, faults: readonly (Fault | undefined)[], node: string): string | undefined {
+  const causes = [...new Set(faults.flatMap((fault) => fault?.cause ?? []))].sort();
+  if (causes.length > 0) return causes.slice(0, LINES).join(' ');
+  return nodeDied ? `node/${node}` : undefined;
+}
 
 /** One thing to do by hand, for errors that say it. Without a guest there is no button to retry. */
 function nextStep(
   { kind, reason, allGuestsMissed, unfinished }: Verdict,
   { node }: Run,
   failed: readonly GuestNews[],
+  faults: readonly (Fault | undefined)[],
 ): string[] {
   if (unfinished === 'prune')
     return /permission/i.test(reason ?? '')
@@ -185,30 +223,12 @@ function nextStep(
       : ['Next: delete old backups by hand before the storage is full.'];
   if (unfinished === 'hook') return [`Next: check the script on ${node}, and do what it did not do.`];
   if (/^backup-succeeded/.test(kind)) return [];
-  const errors = [reason, ...failed.map(({ error }) => error)].filter((one) => one !== undefined);
-  // The copy of a container is made on its node first where there are no snapshots.
-  const [, full] = errors.map((one) => /^No space left on device: (\/\S+)/.exec(one)).find(Boolean) ?? [];
-  if (full) return [`Next: free space on ${node}, where ${full} is, then retry.`];
-  if (errors.some((one) => /no space|out of space|quota exceeded/i.test(one)))
-    return ['Next: free space on the backup storage, then retry.'];
-  // The root of an unprivileged container is nobody on a NAS (PVE 9.2).
-  if (errors.some((one) => /^Permission denied: .*\/vzdump-lxc-[^/]*\.tmp/.test(one)))
-    return [`Next: on ${node}, add the line tmpdir: /var/tmp to /etc/vzdump.conf, then retry.`];
-  const [, locked] = /^(CT|VM) is locked\b/.exec(errors.length === 1 ? errors[0]! : '') ?? [];
-  if (locked && failed.length === 1)
-    return [`Next: if no task uses it, run on ${node}: ${locked === 'CT' ? 'pct' : 'qm'} unlock ${failed[0]!.vmid}`];
-  if (errors.some((one) => /vzdump\.lock/.test(one)))
-    return [
-      `Next: another backup still runs on ${node}. End it, then run the job again in Proxmox, Datacenter → Backup.`,
-    ];
-  const again = 'run the job again in Proxmox, Datacenter → Backup.';
-  const [, refused] = /activate storage '([^']+)': .*\b40[13]\b/.exec(errors.join(' ')) ?? [];
-  if (refused) return [`Next: check the user, password or token of storage ${refused}, then ${again}`];
-  const [, away] = /(?:storage '|activate storage ')([^']+)'(?: is not online|:)/.exec(errors.join(' ')) ?? [];
-  if (away) return [`Next: check the server of storage ${away}, then ${again}`];
+  const again = failed.length > 0 ? 'retry.' : 'run the job again in Proxmox, Datacenter → Backup.';
+  // A step for one guest says nothing of the others.
+  const fault = faults.find((one) => one?.step && (failed.length <= 1 || !one.cause.startsWith('guest/')));
+  if (fault) return [`Next: ${fault.step}${fault.isLast ? '' : `, then ${again}`}`];
   if (allGuestsMissed) return [`Next: ${again}`];
-  if (errors.some((one) => AWAY.test(one))) return ['Next: check the server of the backup storage, then retry.'];
-  return errors.length === 0 ? [`Next: open its log in Proxmox, ${node} → Task History.`] : [];
+  return failed.length === 0 && reason === undefined ? [`Next: open its log in Proxmox, ${node} → Task History.`] : [];
 }
 
 const UNFINISHED: Readonly<Record<AfterStep, string>> = {

@@ -57,6 +57,8 @@ const listRow = z.object({
 const FIRST_LOOK = 26 * 3600;
 const KEPT = 8 * 86_400;
 const LINES_KEPT = 4000;
+/** These are kept beyond that, since tar may fill a log with the files that changed while it read them. */
+const DECISIVE = /^(WARN: |ERROR: Backup |INFO: (Starting|Finished) Backup of VM )/;
 /** Seconds after which the log of a task that still runs is read. */
 const LONG = 6 * 3600;
 
@@ -174,7 +176,8 @@ function page(task: BackupTask, data: unknown, limit: number): void {
     return;
   }
   if (read[0]!.n > task.upTo + 1) task.gap = true;
-  for (const { n, t } of read) if (!noisy(t) && Object.keys(task.lines).length < LINES_KEPT) task.lines[n] = t;
+  for (const { n, t } of read)
+    if (!noisy(t) && (DECISIVE.test(t) || Object.keys(task.lines).length < LINES_KEPT)) task.lines[n] = t;
   const last = read.at(-1)!;
   task.upTo = Math.max(task.upTo, last.n);
   if (/^TASK (OK|WARNINGS: \d+|ERROR: )/.test(last.t)) {

@@ -1,4 +1,4 @@
-import { type AfterStep, causeAbove, stepAfterArchive } from './failure-cause.ts';
+import { type AfterStep, causeAbove, printedIn, stepAfterArchive } from './failure-cause.ts';
 
 /**
  * Reads the log of a vzdump task, and the same lines as a notification repeats them:
@@ -18,8 +18,10 @@ export interface GuestBackup {
   error?: string;
   /** The whole error line, when `error` is a cause found above it. */
   fullError?: string;
-  /** A warning was logged while it was backed up. */
-  warned?: true;
+  /** What was logged as a warning while it was backed up. */
+  warnings?: string[];
+  /** Its guest agent was asked to thaw its file systems. */
+  thawed?: true;
   /** Its archive is there; what failed after that, and why. */
   after?: { step: AfterStep; error: string };
   /** Why its file systems were not frozen: a restore then is as after a power cut. */
@@ -40,6 +42,8 @@ export interface VzdumpLog {
   readonly exit?: string;
   /** `ERROR:` lines that belong to no guest. */
   readonly errors: readonly string[];
+  /** The last line that no guest and not vzdump itself accounts for: what a hook script of the job said. */
+  readonly printed?: string;
 }
 
 export interface Command {
@@ -75,6 +79,7 @@ interface Reading {
   last?: number;
   exit?: string;
   errors: string[];
+  printed?: string | undefined;
 }
 
 const STAMP = String.raw`(\d{4})-(\d\d)-(\d\d) (\d\d):(\d\d):(\d\d)`;
@@ -82,7 +87,7 @@ const TIME = new RegExp(STAMP);
 
 /** Lines that nobody needs once they are read: progress, volumes, the client's command line. */
 const NOISE =
-  /^INFO: +(\d+% |run: |include disk|include mount|including mount|excluding |status = |ionice|issuing guest-agent|started backup task|resuming VM|set max number|Client name|Starting backup|Upload|Downloading|adding notes|create storage snapshot|cleanup temporary|removing backup|prune older)/;
+  /^INFO: +(\d+% |run: |include disk|include mount|including mount|excluding |status = |ionice|issuing guest-agent 'fs-freeze'|started backup task|resuming VM|set max number|Client name|Starting backup|Upload|Downloading|adding notes|create storage snapshot|cleanup temporary|removing backup|prune older)/;
 export function noisy(line: string): boolean {
   return NOISE.test(line) && !/^INFO: +include disk/.test(line);
 }
@@ -102,7 +107,7 @@ export function readVzdumpLog(lines: readonly string[]): VzdumpLog {
     read(reading, stamped ? stamped[2]! : line, stamped ? local(stamped[1]!) : undefined);
   }
   close(reading);
-  const { command, guests, external, pruned, warnings, first, last, exit, errors } = reading;
+  const { command, guests, external, pruned, warnings, first, last, exit, errors, printed } = reading;
   const tried = new Set([...guests.map(({ vmid }) => vmid), ...external]);
   const todo = (command?.vmids ?? []).filter((vmid) => !tried.has(vmid));
   return {
@@ -117,6 +122,7 @@ export function readVzdumpLog(lines: readonly string[]): VzdumpLog {
     ...(first !== undefined && last !== undefined && last >= first ? { durationSeconds: last - first } : {}),
     ...(exit === undefined ? {} : { exit }),
     errors,
+    ...(printed === undefined ? {} : { printed }),
   };
 }
 
@@ -140,7 +146,8 @@ const PATTERNS: readonly (readonly [RegExp, Handler])[] = [
   [/^INFO: \S+: had to (?:backup|upload) .*? of ([\d.]+) ([KMGT]?)i?B/, uploaded],
   [/^INFO: pruned (\d+) backup/, ({ pruned }, [, count]) => ({ pruned: pruned + Number(count) })],
   [/^INFO: marking backup as protected/, () => ({ protected: true })],
-  [/^WARN: (.*)$/, warn],
+  [/^(?:INFO: )?WARN: (.*)$/, warn],
+  [/^INFO: issuing guest-agent 'fs-thaw'/, guest(() => ({ thawed: true }))],
   [/^INFO: Finished Backup of VM (\d+) \((\d+):(\d\d):(\d\d)\)/, finish],
   [/^INFO: Backup finished at (.*)$/, (to, [, at]) => mark(to, local(at!))],
   [
@@ -163,7 +170,9 @@ function read(reading: Reading, line: string, at: number | undefined): void {
     if (typeof change === 'object' && change !== null) Object.assign(reading, change);
     return;
   }
-  if (reading.now && /\S/.test(line)) reading.above = [...reading.above.slice(1 - ABOVE), line];
+  if (!/\S/.test(line)) return;
+  if (reading.now) reading.above = [...reading.above.slice(1 - ABOVE), line];
+  else if (reading.errors.length === 0) reading.printed = printedIn(line) ?? reading.printed;
 }
 
 function mark(reading: Reading, at: number | undefined): void {
@@ -176,6 +185,7 @@ function mark(reading: Reading, at: number | undefined): void {
 function begin(reading: Reading, [, vmid, type]: RegExpExecArray, at: number | undefined): void {
   close(reading);
   reading.above = [];
+  reading.printed = undefined;
   reading.now = {
     vmid: Number(vmid),
     type: type as 'lxc' | 'qemu',
@@ -197,7 +207,7 @@ function uploaded({ now }: Reading, [, count, unit]: RegExpExecArray): void {
 
 function warn({ now, warnings }: Reading, [, warning]: RegExpExecArray): Partial<Reading> | undefined {
   warnings.push(warning!.trim());
-  return now ? { now: { ...now, warned: true } } : undefined;
+  return now ? { now: { ...now, warnings: [...(now.warnings ?? []), warning!.trim()] } } : undefined;
 }
 
 function finish(reading: Reading, [, vmid, hours, minutes, seconds]: RegExpExecArray): void {
