@@ -11,13 +11,13 @@ export const ID_MAP = 'Wrong id map';
 /** What that line of a log says of the id map of a container. It is undefined for every other line. */
 export function idMapFault(line: string): string | undefined {
   const [, kind, from, end] = NOT_ALLOWED.exec(line) ?? [];
-  if (kind) {
+  if (kind && from) {
     const last = Number(end) - 1;
     const ids = last === Number(from) ? `${kind}id ${from}` : `${kind}ids ${from} to ${last}`;
     return `${ID_MAP}: /etc/sub${kind}id of the node does not give root the ${ids}`;
   }
   const [, file, owner] = NO_OWNER.exec(line) ?? [];
-  if (file) return `${ID_MAP}: the container has no ${owner}, the owner of ${file.replace(/^\./, '')}`;
+  if (file && owner) return `${ID_MAP}: the container has no ${owner}, the owner of ${file.replace(/^\./, '')}`;
   const [overlap] = OVERLAP.exec(line) ?? [];
   if (overlap) return `${ID_MAP}: ${overlap}`;
   if (REFUSED.test(line)) return `${ID_MAP}: the kernel refuses its lxc.idmap lines, as it does when ranges overlap`;

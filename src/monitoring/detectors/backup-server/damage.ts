@@ -87,7 +87,7 @@ export function listsOf({ backups, unnamed, searched }: Damage, namespaces: read
     ({ namespace }) => namespace,
   );
   const list = (ns: string, more: Record<string, string> = {}) =>
-    `snapshots?${new URLSearchParams({ ...(ns ? { ns } : {}), ...more })}`.replace(/\?$/, '');
+    `snapshots?${new URLSearchParams({ ...(ns ? { ns } : {}), ...more }).toString()}`.replace(/\?$/, '');
   const named = [...byNamespace].flatMap(([ns, all]) => {
     const groups = new Set(all.map(({ type, id }) => list(ns, { 'backup-type': type, 'backup-id': id })));
     return groups.size > GROUPS ? [list(ns)] : [...groups];

@@ -62,7 +62,7 @@ export function goodNews(run: Run, incident?: string): Untold {
     ...common(run),
     text: [
       `${WORDS[work]} ${doubtful ? 'done with warnings' : 'OK'}: ${about(run)}`,
-      ...(facts.stillBadChunks ? [`${facts.stillBadChunks} chunks are damaged.`] : []),
+      ...(typeof facts.stillBadChunks === 'number' ? [`${facts.stillBadChunks} chunks are damaged.`] : []),
     ].join('\n'),
     facts: factsOf(run),
   };
@@ -100,8 +100,9 @@ export function badNews(trouble: Trouble, phase: 'opens' | 'goes-on'): Untold {
 function reasonOf({ run, damage, groups = [] }: Trouble): string | undefined {
   if (damage?.backups.length)
     return `${count(damage.backups.length, 'backup')} damaged: ${someOf(damage.backups, NAMED)}`;
-  if (groups.length > 1) return `${count(groups.length, 'group')} not synced, the first: ${groups[0]}`;
-  return groups[0] ?? run.reason;
+  const [first] = groups;
+  if (first && groups.length > 1) return `${count(groups.length, 'group')} not synced, the first: ${first}`;
+  return first ?? run.reason;
 }
 
 /** Jobs fail together when their datastore is full, or their remote is away. */

@@ -67,9 +67,10 @@ function ofNode(error: string, { node }: Scene): Fault | undefined {
 }
 
 function ofGuest(error: string, { node, vmid }: Scene): Fault | undefined {
+  if (vmid === undefined) return undefined;
   const cause = `guest/${vmid}`;
   const [, locked] = /^(CT|VM) is locked\b/.exec(error) ?? [];
-  if (locked && vmid !== undefined) {
+  if (locked) {
     const step = `if no task uses it, run on ${node}: ${locked === 'CT' ? 'pct' : 'qm'} unlock ${vmid}`;
     return { cause, step, isLast: true };
   }

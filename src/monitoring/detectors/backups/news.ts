@@ -92,7 +92,8 @@ export interface Run {
   readonly facts?: { readonly [name: string]: Json };
 }
 
-type Told = Pick<News, 'kind' | 'severity' | 'guests' | 'text' | 'facts' | 'node' | 'jobId'> & Partial<News>;
+type Told = Pick<News, 'kind' | 'severity' | 'guests' | 'text' | 'facts' | 'node' | 'jobId'> &
+  Partial<News> & { readonly node: string };
 
 type World = Pick<DetectorWorld, 'guests'> & Partial<Pick<DetectorWorld, 'storages'>>;
 
@@ -226,7 +227,7 @@ function nextStep(
   const again = failed.length > 0 ? 'retry.' : 'run the job again in Proxmox, Datacenter → Backup.';
   // A step for one guest says nothing of the others.
   const fault = faults.find((one) => one?.step && (failed.length <= 1 || !one.cause.startsWith('guest/')));
-  if (fault) return [`Next: ${fault.step}${fault.isLast ? '' : `, then ${again}`}`];
+  if (fault?.step) return [`Next: ${fault.step}${fault.isLast ? '' : `, then ${again}`}`];
   if (allGuestsMissed) return [`Next: ${again}`];
   return failed.length === 0 && reason === undefined ? [`Next: open its log in Proxmox, ${node} → Task History.`] : [];
 }

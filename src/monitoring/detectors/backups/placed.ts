@@ -52,7 +52,7 @@ function runOf({ jobs }: Waiting, news: Told, { log, end, vmid }: Source): Ended
   const named = typeof facts['storage'] === 'string' ? facts['storage'] : undefined;
   return {
     key: `backup/${jobId ?? alone ?? news.node}`,
-    node: news.node!,
+    node: news.node,
     jobId,
     start: news.startedAt,
     end,
@@ -77,7 +77,7 @@ function missedIn(memory: Waiting, news: Told, run: EndedRun, { vmid }: Source, 
 
 /** A failure that is seen only after the backups that made it good. */
 function madeGoodBefore(news: Told, { key }: EndedRun): Untold {
-  const [title] = news.text.split('\n');
+  const [title = ''] = news.text.split('\n');
   return { ...news, incident: `${key}/other`, phase: 'note', text: `${title}, but backed up since` };
 }
 

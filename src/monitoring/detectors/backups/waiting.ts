@@ -155,7 +155,7 @@ export function waitFor(memory: Waiting, run: EndedRun, missed: readonly Meant[]
     .filter((one) => !hasLater(one))
     .map((one: Meant): Wait => ({ ...one, node, start, since: end, existed: (one.vmid ?? 0) in world.guests }));
   if (waits.length === 0) return false;
-  const nameOf = (wait: Wait) => `${wait.vmid ?? wait.node} ${wait.storage}`;
+  const nameOf = (wait: Wait) => `${wait.vmid ?? wait.node} ${wait.storage ?? ''}`;
   const all = [...(memory.waiting[key] ?? []), ...waits].sort((a, b) => a.since - b.since);
   memory.waiting[key] = [...new Map(all.map((wait) => [nameOf(wait), wait])).values()];
   return true;
