@@ -5,6 +5,7 @@ import { addCeph, cephDisk, setCephDisk } from './systems/ceph.ts';
 import { addBonds, isBondLegUp, setBondLeg } from './systems/network.ts';
 import { addShare, isShareHanging, setShareHanging } from './systems/shares.ts';
 import { addTunnels, isTunnelUp, setTunnel } from './systems/vpn.ts';
+import { drives } from './troubles/drives.ts';
 
 /** What goes wrong on an ordinary day, each with the way back. They name nodes and guests of the demo's world. */
 export interface Trouble {
@@ -229,4 +230,4 @@ const systems: readonly Trouble[] = [
   },
 ];
 
-export const troubles: readonly Trouble[] = [...backups, ...disks, ...network, ...systems];
+export const troubles: readonly Trouble[] = [...backups, ...disks, ...drives, ...network, ...systems];

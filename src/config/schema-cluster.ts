@@ -204,13 +204,21 @@ const monitoringRules = z
     systems: period('How often Ceph, SAN, network, VPN, shares and Kubernetes are checked.', 3600).prefault('1min'),
     links: period('How often Corosync links are checked. This needs shell:.', 86_400).prefault('5min'),
     backups: period('How often backup jobs and backups are checked.', 86_400).prefault('1h'),
-    slow: period('How often certificates and updates are checked.', 7 * 86_400).prefault('1d'),
+    slow: period('How often certificates, updates and the SMART values of drives are checked.', 7 * 86_400).prefault(
+      '1d',
+    ),
     storageFull: counted('%', z.int().min(50).max(99))
       .prefault(90)
       .describe('From this percentage on, a storage counts as full.'),
     diskFull: counted('%', z.int().min(50).max(99))
       .prefault(90)
       .describe('From this percentage on, the disk of a guest or the root disk of a node counts as full.'),
+    driveWorn: counted('%', z.int().min(0).max(90))
+      .prefault(10)
+      .describe('The bot posts when an SSD has no more than this percentage of its life left.'),
+    ioStall: counted('%', z.int().min(5).max(100))
+      .prefault(30)
+      .describe('The bot posts when a node waits for its disks this percentage of the time, for 15 minutes.'),
     backupTooOld: longDuration('The bot posts when the last successful backup of a guest is older than this.').prefault(
       '26h',
     ),

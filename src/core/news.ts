@@ -287,6 +287,9 @@ export interface MonitoringLimits {
   /** As `storageFull`, for the disks of guests and the root disks of nodes. */
   readonly diskFull: number;
   readonly hysteresis: number;
+  /** Percent: the life that a worn SSD has left, and the time that a stalled node waits for its disks. */
+  readonly driveWorn: number;
+  readonly ioStall: number;
   /** Seconds. */
   readonly backupTooOld: number;
   readonly certificate: number;

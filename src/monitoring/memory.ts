@@ -175,6 +175,8 @@ const limitsOf = ({ watch, sites, shell }: Config['clusters'][string], systems: 
   withAgent: Object.keys(shell?.nodes ?? {}),
   storageFull: watch.storageFull / 100,
   diskFull: watch.diskFull / 100,
+  driveWorn: watch.driveWorn,
+  ioStall: watch.ioStall,
   backupTooOld: watch.backupTooOld,
   certificate: watch.certificate,
   blind: watch.blind,

@@ -1,7 +1,8 @@
 import { X509Certificate } from 'node:crypto';
+import { drivesOf, smartOf } from '../systems/drives.ts';
 import { disksOfNode, scanOf } from '../systems/pools.ts';
 import { audit, broken, type Call, needs, type Route } from './call.ts';
-import { flag, node } from './verify.ts';
+import { flag, node, text } from './verify.ts';
 
 /** What tells of a node's health: its pools, certificates and updates. Shapes after the API descriptions of 8.4 and 9.2. */
 
@@ -34,17 +35,29 @@ function pool(call: Call): unknown {
 
 /** Both are in use, whole: none is unused or fit for a journal. */
 const disks = (call: Call): unknown[] =>
-  (call.params['type'] ? [] : disksOfNode(call.node.name)).map(({ dev, id, serial }) => ({
+  (call.params['type'] ? [] : drivesOf(call.world, call.node.name)).map(({ dev, id, serial, state }) => ({
     devpath: `/dev/${dev}`,
     by_id_link: `/dev/disk/by-id/${id}`,
     serial,
     model: 'ST4000',
     size: 4e12,
+    type: state.lifeLeft === undefined ? 'hdd' : 'ssd',
+    health: isOn(call.params['skipsmart']) ? 'UNKNOWN' : smartOf(state).health,
+    wearout: isOn(call.params['skipsmart']) ? 'N/A' : (state.lifeLeft ?? 'N/A'),
     gpt: 1,
     mounted: 0,
     osdid: -1,
     'osdid-list': [],
   }));
+
+const isOn = (said: string | undefined): boolean => said === '1';
+
+function smart(call: Call): unknown {
+  const drive = drivesOf(call.world, call.node.name).find(({ dev }) => `/dev/${dev}` === call.params['disk']);
+  if (!drive) throw broken('not a valid block device\n');
+  const { health, ...rest } = smartOf(drive.state);
+  return isOn(call.params['healthonly']) ? { health } : { health, ...rest };
+}
 
 const epoch = (text: string): number => Math.floor(Date.parse(text) / 1000);
 
@@ -128,6 +141,13 @@ export const healthRoutes = (pems: () => readonly string[]): Route[] => [
     },
     may: audit,
     run: disks,
+  },
+  {
+    method: 'GET',
+    path: '/nodes/{node}/disks/smart',
+    rules: { node, disk: text({ pattern: /^\/dev\/[a-zA-Z0-9/]+$/ }), healthonly: flag },
+    may: audit,
+    run: smart,
   },
   {
     method: 'GET',

@@ -1,5 +1,6 @@
 import { seconds } from '../cluster/clock.ts';
 import type { Guest } from '../cluster/state.ts';
+import { stalls } from '../systems/drives.ts';
 import { type Call, guestOf, needs, onGuest, type Route } from './call.ts';
 import { listRow } from './guest-rows.ts';
 import { nodeRow } from './node-rows.ts';
@@ -53,11 +54,16 @@ function ofNode(call: Call): unknown[] {
   const now = nodeRow(call, call.node, 'nodes');
   return times(call).map((time) => {
     const busy = activity(time, call.node.cores);
+    const isStalled = time >= (stalls(call.world).get(call.node.name) ?? Number.POSITIVE_INFINITY);
     return {
       time,
       maxcpu: now['maxcpu'],
       cpu: Math.min(Number(now['cpu']) * busy, 1),
-      iowait: 0.002 * busy,
+      iowait: isStalled ? 0.6 : 0.002 * busy,
+      ...(call.world.pve === '9.2' && {
+        pressureiosome: isStalled ? 98 : 0.4 * busy,
+        pressureiofull: isStalled ? 90 : 0.2 * busy,
+      }),
       memtotal: now['maxmem'],
       memused: Number(now['mem']) * (0.9 + 0.05 * busy),
       roottotal: now['maxdisk'],

@@ -1,3 +1,4 @@
+import { drivesQuestions } from '../systems/drives.ts';
 import { hostsQuestions } from '../systems/hosts.ts';
 import { networkQuestions } from '../systems/network.ts';
 import { poolsQuestions } from '../systems/pools.ts';
@@ -16,6 +17,7 @@ const questions: Questions = {
   ...sanQuestions,
   ...sharesQuestions,
   ...poolsQuestions,
+  ...drivesQuestions,
   ...hostsQuestions,
 };
 

@@ -34,8 +34,8 @@ export const SYSTEMS: Readonly<Record<SystemName, Known>> = {
   },
   storage: {
     title: 'Storage',
-    words: 'zfs zpool pool pools nfs cifs smb share shares mounts',
-    foundBy: `ZFS pools are found through Proxmox. NFS and CIFS mounts are read on the nodes. ${BY_SSH}`,
+    words: 'zfs zpool pool pools drive drives smart ssd nfs cifs smb share shares mounts',
+    foundBy: `ZFS pools and drives are found through Proxmox. NFS and CIFS mounts are read on the nodes. ${BY_SSH}`,
   },
   kubernetes: {
     title: 'Kubernetes',

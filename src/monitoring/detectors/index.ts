@@ -38,6 +38,8 @@ export const DEFAULT_LIMITS: MonitoringLimits = {
   storageFull: 0.9,
   diskFull: 0.9,
   hysteresis: 0.03,
+  driveWorn: 10,
+  ioStall: 30,
   backupTooOld: 26 * 3600,
   certificate: 14 * 86_400,
   blind: 120,

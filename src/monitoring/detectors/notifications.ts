@@ -3,7 +3,7 @@ import type { Detector, DetectorWorld, News, Observation, Step } from '../../cor
 import { guestNames } from './guest-names.ts';
 import { isWebhook, labelled, type Notification, readNotification } from './notification-text.ts';
 import { stepped } from './step.ts';
-import { type DiskMail, readDiskMail } from './systems/disk-mail.ts';
+import { type DiskMail, driveCause, readDiskMail } from './systems/disk-mail.ts';
 import { readZedMail } from './systems/zed-mail.ts';
 
 /**
@@ -145,7 +145,8 @@ function told(memory: NotificationsMemory, notification: Notification, at: numbe
   };
 }
 
-function diskNews({ node, disk, what, model, isHot, isFailing, isGone }: DiskMail): Omit<News, 'cluster'> {
+function diskNews(mail: DiskMail): Omit<News, 'cluster'> {
+  const { node, disk, what, model, serial = disk, isHot, isFailing, isGone } = mail;
   const named = model ? ` (${model})` : '';
   const [title, meaning, next] = isHot
     ? ['too HOT', 'Heat wears it out.', 'check fans and air flow.']
@@ -167,6 +168,9 @@ function diskNews({ node, disk, what, model, isHot, isFailing, isGone }: DiskMai
     incident: `disk/${node}${disk.replace('/dev', '').replace(' ', '/')}`,
     phase: 'opens',
     node,
+    // The name of a disk may be that of another after a boot.
+    parts: [serial],
+    cause: driveCause(node, serial),
     text,
     facts: { disk, what, ...(model ? { model } : {}) },
   };

@@ -9,6 +9,9 @@ export const diskName = (path: string): string =>
     .replace(/-part\d+$/, '')
     .replace(/^([sv]d[a-z]+)\d+$|^(nvme\d+n\d+)p\d+$/, '$1$2');
 
+/** What smartd mails and what is polled of one drive share a card. */
+export const driveCause = (node: string, serialOrDevice: string): string => `drive/${node}/${serialOrDevice}`;
+
 export interface DiskMail {
   readonly node: string;
   readonly disk: string;
@@ -16,6 +19,7 @@ export interface DiskMail {
   readonly what: string;
   /** Model and serial number. */
   readonly model?: string;
+  readonly serial?: string;
   readonly isHot: boolean;
   /** The disk itself says that it fails. */
   readonly isFailing: boolean;
@@ -37,6 +41,7 @@ export function readDiskMail({ type, title, message, hostname }: Notification): 
     node,
     disk,
     what: sectors ? `${sectors} unreadable sector${sectors === '1' ? '' : 's'}` : said.trim(),
+    ...(serial ? { serial } : {}),
     isHot: problem === 'Temperature',
     isFailing: problem === 'FailedHealthCheck',
     isGone: problem === 'FailedOpenDevice',

@@ -2,6 +2,7 @@ import type { SystemReport } from '../../../core/systems.ts';
 import { backupsSystem } from './backups/index.ts';
 import { cephSystem } from './ceph/index.ts';
 import { detectorOf, isIgnored, memoryName, type SystemMemory } from './detector.ts';
+import { drivesSystem } from './drives/index.ts';
 import { hostsSystem } from './hosts/index.ts';
 import { kubernetesSystem } from './kubernetes/index.ts';
 import { networkSystem } from './network/index.ts';
@@ -18,6 +19,7 @@ const systems: readonly System[] = [
   sanSystem,
   sharesSystem,
   poolsSystem,
+  drivesSystem,
   cephSystem,
   kubernetesSystem,
   backupsSystem,

@@ -214,7 +214,7 @@ export function diskLines({ node, disks }: PoolState, labels: Labels, at: number
   const lines = disks.flatMap((disk) => {
     const label = labelOf(labels[node], disk, at);
     if (disks.length === 1 && !label && !disk.counted) return [];
-    const what = holdsData(disk) ? 'disk' : `${disk.role} disk`;
+    const what = disk.role && disk.role !== 'data' ? `${disk.role} disk` : 'disk';
     return `${sentence(what)} ${shownName(disk)} ${conditionOf(disk)}${label ? `: ${label}` : ''}.`;
   });
   const more = lines.length - MOST_LINES;

@@ -31,7 +31,7 @@ const ofApi = z.array(
       ],
       places: [diskName(devpath)],
       // Of a SAS disk Proxmox gives the world wide name as its serial number.
-      serial: `0x${serial}` === wwn ? undefined : serial,
+      serial: serial === wwn?.replace(/^0x/, '') ? undefined : serial,
     }),
   ),
 );

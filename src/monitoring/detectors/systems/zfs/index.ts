@@ -46,14 +46,14 @@ function seen(memory: Kept, observation: Observation): Untold[] {
     const mail = notification && readZedMail(notification);
     return mail ? mailed(memory, mail, at) : [];
   }
-  const [, node, pool] = POOL.exec(pathOf(endpoint)) ?? LIST.exec(pathOf(endpoint))!;
+  const [, node = '', pool] = POOL.exec(pathOf(endpoint)) ?? LIST.exec(pathOf(endpoint))!;
   if (pool) {
     const key = `${node}/${decodeURIComponent(pool)}`;
     memory.ask = memory.ask.filter((one) => one !== key);
     return status === 200 ? detailed(memory, key, data, at) : [];
   }
-  if (hasNoZfs(error)) return listed(memory, node!, [], at);
-  return status === 200 ? listed(memory, node!, data, at) : [];
+  if (hasNoZfs(error)) return listed(memory, node, [], at);
+  return status === 200 ? listed(memory, node, data, at) : [];
 }
 
 /** Seconds that the tree of a pool is awaited after the list has called it ONLINE. */

@@ -1,0 +1,92 @@
+import { someOf } from '../../guest-names.ts';
+import type { Scene, Trouble } from '../system.ts';
+import type { Activity, Lasting } from './stall-signs.ts';
+
+/** A node whose drives hang has one alert, however many signs there are of it. */
+
+/** Seconds. A pool under heavy load needs a minute or two for a transaction group, but not five. */
+const STUCK_FOR = 300;
+
+export const stallKey = (node: string): string => `storage/stalls/${node}`;
+
+type Words = Pick<Trouble, 'severity' | 'title' | 'means' | 'after' | 'parts'> & { readonly lasting: Lasting };
+
+const lasts = ({ since, at }: Lasting): number => at - since;
+const longest = (all: readonly Lasting[]): Lasting | undefined => all.toSorted((a, b) => lasts(b) - lasts(a))[0];
+
+function stuck(node: string, { syncing = {} }: Activity): Words | undefined {
+  const lasting = longest(Object.values(syncing));
+  if (!lasting || lasts(lasting) === 0) return undefined;
+  // A pool that was only busy at the last two looks is not named beside one that has stood for long.
+  const pools = Object.keys(syncing).filter((pool) => lasts(syncing[pool]!) >= Math.min(lasts(lasting), STUCK_FOR));
+  return {
+    severity: 'critical',
+    title: `ZFS pool STALLS: ${someOf(pools, 3)} on ${node}`,
+    means: ['It does not finish writing to its disks. Guests that write to it may stand still.'],
+    parts: pools,
+    after: STUCK_FOR,
+    lasting,
+  };
+}
+
+function unanswered(node: string, { unanswered: all = {}, isSilent }: Activity): Words | undefined {
+  const lasting = longest(Object.values(all));
+  if (!lasting || lasts(lasting) === 0) return undefined;
+  const pools = Object.keys(all).filter(Boolean);
+  return {
+    severity: 'error',
+    title: `ZFS does NOT ANSWER on ${node}${pools.length > 0 ? `: ${someOf(pools, 3)}` : ''}`,
+    means: ['Questions about its pools run out of time. A disk may hang, and with it the guests on that pool.'],
+    // Where the whole node answers nothing, its pools are not known to be the cause.
+    after: isSilent ? 'shown' : STUCK_FOR,
+    lasting,
+  };
+}
+
+function pressed(node: string, { pressure }: Activity, scene: Scene): Words | undefined {
+  if (!pressure) return undefined;
+  const share = `about ${Math.round(pressure.percent / 10) * 10} % of the time`;
+  return {
+    severity: 'warning',
+    title: `Disks are SLOW on ${node}: it waits for them`,
+    means: [
+      pressure.isIowait
+        ? `Its processors wait ${share} (IO delay).`
+        : `All its work stands still ${share} (IO pressure).`,
+      'No backup, scrub or move was seen when it began. A drive may hang, or a guest may read or write too much.',
+    ],
+    after: waitsForOthers(node, scene) ? 'shown' : 0,
+    lasting: pressure,
+  };
+}
+
+/** A share or a SAN that hangs makes a node wait as well, and has its own alert. */
+function waitsForOthers(node: string, { world }: Scene): boolean {
+  return world.systems
+    .filter(({ system, title }) => system === 'san' || title === 'Shares')
+    .some(({ troubles }) => troubles.some(({ nodes, severity }) => nodes?.includes(node) && severity !== 'warning'));
+}
+
+export function stallOf(node: string, activity: Activity, scene: Scene): Trouble | undefined {
+  const signs = [stuck(node, activity), unanswered(node, activity), pressed(node, activity, scene)].filter(
+    (sign) => sign !== undefined,
+  );
+  const wait = Math.min(STUCK_FOR, scene.world.limits.systemSeconds ?? STUCK_FOR);
+  // A sign that has not lasted must neither open the alert nor raise one that is open.
+  const sign = signs.find(({ after, lasting }) => after !== 'shown' && lasts(lasting) >= Math.min(after, wait));
+  const shown = sign ?? signs.find(({ lasting }) => lasts(lasting) >= wait);
+  if (!shown) return undefined;
+  const { lasting, ...words } = shown;
+  const isExplained = !sign || Boolean(activity.suspended?.length) || scene.world.nodes[node]?.online === false;
+  return {
+    ...words,
+    key: stallKey(node),
+    next: `find the slow drive on ${node}: read dmesg, and run ${activity.hasPools === false ? 'iostat -x 5' : 'zpool iostat -vl 5'}.`,
+    nodes: [node],
+    since: lasting.since,
+    seenAt: lasting.at,
+    after: isExplained ? 'shown' : 0,
+    subject: `stalled disks on ${node}`,
+    over: `The disks of ${node} answer in time again`,
+  };
+}
