@@ -146,6 +146,11 @@ export function latest(news: readonly News[]): readonly News[] {
 
 /** A trouble with another cause gets a card of its own, which notifies and is acknowledged by itself. */
 function groupFor(known: readonly Incident[], news: News, at: number): Incident | undefined {
+  // A drive is polled once a day, so smartd's mail about it comes hours earlier or later.
+  const ofDrive =
+    news.cause?.startsWith('drive/') &&
+    known.find((one) => takesIn(one, news, at) && openMembers(one).some(({ cause }) => cause === news.cause));
+  if (ofDrive) return ofDrive;
   const group = groupOf(news.kind);
   if (group === undefined || isDamage(news)) return undefined;
   const recent = known.filter(

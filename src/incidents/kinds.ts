@@ -51,9 +51,14 @@ const GROUPS: readonly (readonly [RegExp, string])[] = [
 
 export const groupOf = (kind: NewsKind): string | undefined => GROUPS.find(([kinds]) => kinds.test(kind))?.[1];
 
-/** What channels and silences may call it: to Proxmox a share that hangs is a storage that is offline. */
-export const namesOf = (kind: NewsKind): readonly string[] =>
-  kind === 'share-trouble' ? [kind, 'storage-offline'] : [kind];
+/** To Proxmox a share that hangs is a storage that is offline, and the errors of a drive once came only by mail. */
+const ALSO_CALLED: Partial<Record<NewsKind, NewsKind>> = {
+  'share-trouble': 'storage-offline',
+  'drive-trouble': 'system-mail',
+};
+
+/** What channels and silences may call it. */
+export const namesOf = (kind: NewsKind): readonly string[] => [kind, ALSO_CALLED[kind] ?? []].flat();
 
 export const isFailedBackup = (kind: NewsKind): boolean => /^backup-(partial|failed|aborted|node-died)$/.test(kind);
 

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { driveOf, replaceDrive, stalls } from '../../../adapters/simulator/systems/drives.ts';
 import { scans } from '../../../adapters/simulator/systems/pools.ts';
 import { addSan, setSanPath } from '../../../adapters/simulator/systems/san.ts';
 import { addShare, setShareHanging } from '../../../adapters/simulator/systems/shares.ts';
@@ -64,4 +65,21 @@ test('the card of a degraded pool names the disk to pull and the time left', asy
   node.faulted.clear();
   await minutes(16);
   expect(await incidents()).toEqual(['resolved: zfs-degraded, zfs-ok']);
+});
+
+test('a worn SSD and a stalled pool are posted and end, and a sleeping disk is not woken', async () => {
+  const { world: cluster } = world.simulator;
+  driveOf(cluster, 'ovh1', 'sda').isAsleep = true;
+  driveOf(cluster, 'ovh3', 'sdb').lifeLeft = 8;
+  world.clock.passes(86_400_000);
+  stalls(cluster).set('ovh2', Math.floor(world.clock.now() / 1000));
+  await minutes(8);
+  await world.oscar.reads('Drive WORN on ovh3: /dev/sdb, 8 % of its life left', 'serial ZC1OVH3B');
+  await world.oscar.reads('ZFS pool STALLS: local-zfs on ovh2');
+  expect(driveOf(cluster, 'ovh1', 'sda').isAsleep).toBe(true);
+  replaceDrive(cluster, 'ovh3', 'sdb');
+  stalls(cluster).clear();
+  await minutes(16);
+  await world.oscar.reads('No longer seen: drive ZC1OVH3B on ovh3, which was replaced by ZC1OVH3BN');
+  await world.oscar.reads('Resolved: The disks of ovh2 answer in time again');
 });

@@ -1,0 +1,173 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { readRecording, replay } from '../../../src/cli/replay.ts';
+import type { News, Observation } from '../../../src/core/news.ts';
+import { fold } from '../../../src/incidents/group.ts';
+import { Living } from '../living.ts';
+import { T0 } from '../timeline.ts';
+
+/** Made from pve-storage's Diskmanage.pm, the columns of a node's rrddata, and the kernel's list of transaction groups. */
+
+const DAY = 86_400;
+const headOf = ({ phase, severity, unseen, text }: News) =>
+  `${unseen ? 'unseen' : phase} ${severity}: ${text.split('\n')[0]}`;
+
+class Node {
+  readonly watch = new Living();
+  at = T0;
+
+  /** What is posted of these answers, `after` seconds later. A number is the status of no answer. */
+  answers(after: number, answers: Record<string, unknown>): string[] {
+    this.at += after;
+    const news = Object.entries(answers).flatMap(([path, said]) => {
+      const endpoint = /^(\/|ssh:)/.test(path) ? path : `/nodes/ovh1/${path}`;
+      const how: Partial<Observation> = typeof said === 'number' ? { status: said, data: undefined } : {};
+      return this.watch.sees(endpoint, said, this.at, how);
+    });
+    return [...news, ...this.watch.waits(this.at)].map(headOf);
+  }
+}
+
+const ssd = (more: object = {}) => ({ devpath: '/dev/sda', type: 'ssd', serial: 'S1', health: 'PASSED', ...more });
+
+function daily(...days: Record<string, unknown>[]): string[] {
+  const node = new Node();
+  return days.flatMap((answers) => node.answers(DAY, answers));
+}
+
+const lists = (...days: unknown[]) => daily(...days.map((day) => ({ 'disks/list': day })));
+const wears = (...values: unknown[]) => lists(...values.map((wearout) => [ssd({ wearout })]));
+
+test.each([
+  ['worn-ssd', 'Drive WORN on pve1: /dev/sda, 9 % of its life left', 'serial S1'],
+  ['online-with-a-failing-disk', 'Disk ERRORS on pve1: scsi-EXAMPLE_B2 in ZFS pool tank', 'a spare has taken over'],
+])('the recording %s gives one alert', (name, title, words) => {
+  const text = readFileSync(new URL(`./recorded-drives/${name}.json`, import.meta.url), 'utf8');
+  const news = replay(readRecording(text, name)).filter(({ kind }) => /^(drive|zfs)-/.test(kind));
+  expect(news.map(headOf)).toEqual([`opens warning: ${title}`]);
+  expect(news[0]!.text).toContain(words);
+});
+
+describe('wear', () => {
+  test('that counts upwards, wavers or is not known is no alert', () => {
+    expect([wears(1, 2, 2, 3), wears(99, 100, 100), wears('N/A', 'N/A'), wears(200, 199)].flat()).toEqual([]);
+  });
+
+  test('that stands very low is posted at the second reading, and that of an NVMe drive at once', () => {
+    expect([wears(2), wears(2, 2)]).toEqual([
+      [],
+      ['opens warning: Drive WORN on ovh1: /dev/sda, 2 % of its life left'],
+    ]);
+    expect(lists([ssd({ type: 'nvme', wearout: -4 })])).toEqual([
+      'opens error: Drive WORN on ovh1: /dev/sda, 0 % of its life left',
+    ]);
+  });
+
+  test('that falls fast is posted long before it is low, and stays open when it can no longer be read', () => {
+    expect(wears(60, 58, 56, 'N/A')).toEqual([
+      'opens warning: Drive wears FAST on ovh1: /dev/sda, 56 % of its life left',
+    ]);
+  });
+
+  test('in the attribute that counts upwards is no alert, however long it stands', () => {
+    const attributes = [{ id: '230', name: 'Media_Wearout_Indicator', value: 1, raw: '0x011a0014011a' }];
+    const day = { 'disks/list': [ssd()], 'disks/smart?disk=/dev/sda': { health: 'PASSED', attributes } };
+    expect(daily(day, day, day)).toEqual([]);
+  });
+});
+
+test('a failing drive keeps its alert under another name and without answers, until it is replaced', () => {
+  const failed = { health: 'FAILED!' };
+  const swapped = [ssd({ serial: 'S2' }), ssd({ devpath: '/dev/sdb', health: 'UNKNOWN' })];
+  const replaced = [ssd({ serial: 'S2' }), ssd({ devpath: '/dev/sdb', serial: 'S3' })];
+  expect(lists([ssd(failed), ssd({ devpath: '/dev/sdb', serial: 'S2' })], 596, [{}], swapped, replaced)).toEqual([
+    'opens critical: Drive FAILING on ovh1: /dev/sda',
+    'goes-on critical: Drive FAILING on ovh1: /dev/sdb',
+    'unseen info: drive S1 on ovh1, which was replaced by S3',
+  ]);
+});
+
+describe('errors', () => {
+  const smart = (said: object) => ({ 'disks/list': [ssd()], 'disks/smart?disk=/dev/sda': said });
+  const reallocated = (raw: number) =>
+    smart({ attributes: [{ id: '  5', name: 'Reallocated_Sector_Ct', raw: `${raw}` }] });
+
+  test('that stand are no alert; those that grow are one, until a month has brought no more', () => {
+    expect(daily(...[8, 8, 9, 12, ...Array(30).fill(12)].map(reallocated))).toEqual([
+      'opens warning: Drive errors GROW on ovh1: /dev/sda, 9 reallocated sectors',
+      'goes-on error: Drive errors GROW on ovh1: /dev/sda, 12 reallocated sectors',
+      'ends info: Drive S1 on ovh1 has had no new errors for 30 days',
+    ]);
+  });
+
+  test('of an NVMe drive are read from its text', () => {
+    expect(daily(...['0', '1,204'].map((n) => smart({ text: `Media and Data Integrity Errors:    ${n}\n` })))).toEqual([
+      'opens error: Drive errors GROW on ovh1: /dev/sda, 1204 media errors',
+    ]);
+  });
+
+  test('that smartd mails and a poll finds hours later are on one card', () => {
+    const node = new Node();
+    const mail = {
+      title: 'SMART error (CurrentPendingSector) detected on host: ovh1',
+      message:
+        'Device: /dev/sda [SAT], 8 Currently unreadable (pending) sectors\n\nDevice info:\nST4000, S/N:S1, FW:1\n',
+      fields: { type: 'system-mail', hostname: 'ovh1' },
+    };
+    node.answers(0, { '/hooks/pve/off': mail });
+    node.answers(DAY / 2, smart({ attributes: [{ id: '197', name: 'Current_Pending_Sector', raw: '8' }] }));
+    const [mailed, polled] = node.watch.news;
+    const first = fold([], [mailed!], T0 * 1000).changed;
+    expect(fold(first, [polled!], node.at * 1000).changed.map(({ id }) => id)).toEqual([first[0]!.id]);
+  });
+});
+
+describe('a stall', () => {
+  const writes = (syncing: number, health = 'ONLINE') => ({
+    'ssh:ovh1/txgs': { pools: [{ name: 'tank', health, syncing }] },
+  });
+  const minutes = (node: Node, many: number, answers: (n: number) => Record<string, unknown>) =>
+    Array.from({ length: many }, (_, n) => node.answers(60, answers(n))).flat();
+
+  test('is a transaction group that is not written for minutes, not a busy pool, and ends with the next one', () => {
+    const node = new Node();
+    expect(minutes(node, 20, (n) => writes(Math.floor(n / 3)))).toEqual([]);
+    expect(minutes(node, 6, () => writes(50))).toEqual(['opens critical: ZFS pool STALLS: tank on ovh1']);
+    expect(minutes(node, 6, () => ({ 'ssh:ovh1/txgs': 504 }))).toEqual([]);
+    expect(minutes(node, 1, () => writes(51))).toEqual(['ends info: The disks of ovh1 answer in time again']);
+  });
+
+  test('of a suspended pool is left to the alert about that', () => {
+    expect(minutes(new Node(), 9, () => writes(50, 'SUSPENDED'))).toEqual([
+      'opens critical: ZFS pool SUSPENDED: tank on ovh1',
+    ]);
+  });
+
+  test('is a zpool that runs out of time while the node answers, and not a node that answers nothing', () => {
+    const hangs = (status: unknown) => minutes(new Node(), 7, () => ({ 'disks/zfs': 596, status }));
+    expect([hangs({}), hangs(596)]).toEqual([['opens error: ZFS does NOT ANSWER on ovh1'], []]);
+  });
+
+  const hour = (bad: number, high: object, low: object = { iowait: 0.01 }) => ({
+    'rrddata?timeframe=hour': Array.from({ length: 60 }, (_, n) => ({ time: n * 60, ...(n < 60 - bad ? low : high) })),
+  });
+  const SLOW = 'opens warning: Disks are SLOW on ovh1: it waits for them';
+
+  test.each([{ iowait: 0.6 }, { pressureiofull: 85 }])('is a quarter of an hour of %j, and ends with calm', (high) => {
+    const node = new Node();
+    const low = Object.fromEntries(Object.keys(high).map((field) => [field, 0]));
+    expect([5, 20, 0].map((bad) => node.answers(900, hour(bad, high, low)))).toEqual([
+      [],
+      [SLOW],
+      ['ends info: The disks of ovh1 answer in time again'],
+    ]);
+  });
+
+  test('is no backup and no scrub', () => {
+    const during = (work: Record<string, unknown>) => new Node().answers(0, { ...work, ...hour(40, { iowait: 0.6 }) });
+    const backup = (node: string, endtime?: number) => ({ '/cluster/tasks': [{ type: 'vzdump', node, endtime }] });
+    const scrub = { 'disks/zfs/tank': { scan: 'scrub in progress since Sun Dec 13 00:24:01 2026' } };
+    expect([backup('ovh1'), backup('ovh1', T0 - 300), scrub].flatMap(during)).toEqual([]);
+    expect([backup('ovh2'), backup('ovh1', T0 - DAY)].flatMap(during)).toEqual([SLOW, SLOW]);
+  });
+});
