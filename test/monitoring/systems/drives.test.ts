@@ -24,7 +24,7 @@ class Node {
       const how: Partial<Observation> = typeof said === 'number' ? { status: said, data: undefined } : {};
       return this.watch.sees(endpoint, said, this.at, how);
     });
-    return [...news, ...this.watch.waits(this.at)].map(headOf);
+    return [...news, ...this.watch.waits(this.at)].filter(({ kind }) => /^(drive|zfs)-/.test(kind)).map(headOf);
   }
 }
 

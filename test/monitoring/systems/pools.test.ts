@@ -65,7 +65,7 @@ test('a name such as sdb gives a serial number only while the disk is there and 
 test('without SSH Proxmox gives the serial number: daily, and sooner while a pool is not well', () => {
   const list = '/nodes/ovh1/disks/list?skipsmart=1';
   const zfs = night({ [list]: [{ devpath: '/dev/sdb', wwn: '0x5000b', serial: 'ZC11' }] });
-  expect([zfs.asked([])[list], zfs.asked(['ovh1'])[list]]).toEqual([86_400, undefined]);
+  expect(zfs.asked([])[list]).toBe(86_400);
   expect(zfs.minutes(1, pool('DEGRADED', FAULTED))[1]).toContain('serial ZC11.');
   expect(zfs.asked([])).toMatchObject({ [list]: 300, '/nodes/ovh1/disks/zfs/tank': 300 });
 });

@@ -58,7 +58,8 @@ export class Night {
   /** By endpoint, every how many seconds. */
   asked(withAgent: string[]): Record<string, number> {
     const all = asks(this.#watch.memory, this.at, { ...DEFAULT_LIMITS, withAgent });
-    return Object.fromEntries(all.map(({ endpoint, every }) => [endpoint, every]));
+    // Of two systems that ask the same, the faster one sets the pace.
+    return Object.fromEntries(all.toSorted((a, b) => b.every - a.every).map(({ endpoint, every }) => [endpoint, every]));
   }
 
   /** The rows of `bascule replay` for all that was answered. */
