@@ -6,20 +6,9 @@ import { addBonds, isBondLegUp, setBondLeg } from './systems/network.ts';
 import { addShare, isShareHanging, setShareHanging } from './systems/shares.ts';
 import { addTunnels, isTunnelUp, setTunnel } from './systems/vpn.ts';
 import { drives } from './troubles/drives.ts';
+import type { Trouble } from './troubles/trouble.ts';
 
-/** What goes wrong on an ordinary day, each with the way back. They name nodes and guests of the demo's world. */
-export interface Trouble {
-  readonly id: string;
-  readonly group: string;
-  /** What it happens to. */
-  readonly label: string;
-  /** What a switch does next: while all is well, and while it is not. */
-  readonly breaks: string;
-  readonly mends: string;
-  isWell(simulator: Simulator): boolean;
-  begin(simulator: Simulator): void;
-  end(simulator: Simulator): void;
-}
+export type { Trouble };
 
 /** What a snapshot that was cut off while it was deleted leaves behind. */
 const LOCK = 'snapshot-delete';

@@ -1,6 +1,6 @@
 import { seconds } from '../cluster/clock.ts';
 import { driveOf, replaceDrive, stalls } from '../systems/drives.ts';
-import type { Trouble } from '../troubles.ts';
+import type { Trouble } from './trouble.ts';
 
 const group = 'Disks and certificates';
 

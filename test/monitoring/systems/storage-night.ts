@@ -59,7 +59,9 @@ export class Night {
   asked(withAgent: string[]): Record<string, number> {
     const all = asks(this.#watch.memory, this.at, { ...DEFAULT_LIMITS, withAgent });
     // Of two systems that ask the same, the faster one sets the pace.
-    return Object.fromEntries(all.toSorted((a, b) => b.every - a.every).map(({ endpoint, every }) => [endpoint, every]));
+    return Object.fromEntries(
+      all.toSorted((a, b) => b.every - a.every).map(({ endpoint, every }) => [endpoint, every]),
+    );
   }
 
   /** The rows of `bascule replay` for all that was answered. */
