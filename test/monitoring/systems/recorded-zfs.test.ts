@@ -217,3 +217,10 @@ test.each(['replaced', 'scrub-paused', 'scrub-canceled', 'after-resilver'])(
     expect([0, 44, 46].map(advised)).toEqual([0, 0, 1]);
   },
 );
+
+test('a pool that stays degraded after its failed disk has left the tree has no new part', () => {
+  const node = new Node();
+  node.shows('disk-pulled');
+  const news = node.shows('disk-pulled', (text) => text.replace('REMOVED', 'ONLINE'));
+  expect(news.map(({ parts }) => parts)).toEqual([[]]);
+});

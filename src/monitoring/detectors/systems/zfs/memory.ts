@@ -35,6 +35,7 @@ export type MailedDisk = PoolDisk & { readonly mailedAt?: number };
 export interface Told {
   /** Severity, title, next step and parts: it is posted again when one of them changes. */
   readonly gist: string;
+  readonly health?: string;
   /** Labels of disks and the time of a resilver, each of which is posted once. */
   readonly details: readonly string[];
   /** No disk was named yet. */

@@ -23,7 +23,8 @@ export function posted(memory: Kept, key: string, at: number, hasShrunk = false)
   // The card of the damage names the disks that returned it.
   if (!told && finding.kind === 'drive-trouble' && key in memory.damaged) return [];
 
-  const isNameless = isUnexplained(state);
+  // A pool that was degraded before, and whose failed disk has only left its tree, has no new one.
+  const isNameless = isUnexplained(state) && (told?.isNameless || told?.health !== 'DEGRADED');
   // All disks of a suspended pool count errors, for the one reason.
   const all = [...new Set((isUsable(health) ? disks : disks.filter(hasFailed)).map(partOf))];
   const meant = told?.isNameless ? all : told?.meant;
@@ -39,7 +40,7 @@ export function posted(memory: Kept, key: string, at: number, hasShrunk = false)
   if (told?.gist === gist && untold.length === 0) return [];
 
   const wasDegraded = told?.wasDegraded || health !== 'ONLINE' || finding.word === 'DEGRADED';
-  pool.told = { gist, details: [...(told?.details ?? []), ...untold], isNameless, unnamed, meant, wasDegraded };
+  pool.told = { gist, health, details: [...(told?.details ?? []), ...untold], isNameless, unnamed, meant, wasDegraded };
   const names = [...new Set(disks.map(nameOf))].filter(Boolean);
   return [
     {
