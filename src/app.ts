@@ -4,6 +4,7 @@ import { openGithub } from '../adapters/github/index.ts';
 import { hasKey, openKey } from '../adapters/key-files/index.ts';
 import { connectProxmox } from '../adapters/proxmox/index.ts';
 import { connectPbs } from '../adapters/proxmox/pbs.ts';
+import { askAddress } from '../adapters/sites/index.ts';
 import { openEnrolments } from '../adapters/store/enrolments.ts';
 import type { SealerOf } from '../adapters/store/index.ts';
 import { SecondFactors } from '../adapters/totp/index.ts';
@@ -156,6 +157,7 @@ export function assemble(parts: OpenParts): Bot {
         systems.kubernetes ? [[name, kubernetesOf(systems.kubernetes)]] : [],
       ),
     ),
+    askAddress,
     github,
     factors: openFactors(config),
     defaults: readDefaults(config),

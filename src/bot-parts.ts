@@ -20,6 +20,7 @@ import type { Judge } from './core/policy.ts';
 import type { Schedule } from './core/schedule.ts';
 import type { Factors } from './core/second-factors.ts';
 import type { Store } from './core/store.ts';
+import type { AskAddress } from './core/web.ts';
 import { Notices } from './messages/notices.ts';
 import type { Outbox } from './messages/outbox.ts';
 import { RequestMessages } from './requests/messages.ts';
@@ -51,6 +52,7 @@ export interface BotParts {
   readonly pbs?: readonly PbsConnection[];
   /** By cluster. Closed with the bot. */
   readonly kubernetes?: ReadonlyMap<string, KubernetesConnection>;
+  readonly askAddress?: AskAddress;
   /** by hand: nothing is looked at until `poller.poll` is called (tests). */
   readonly polls?: 'always' | 'by hand';
   /** The journal is out of reach or another process leads: the process must end and be started again. */

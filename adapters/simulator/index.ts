@@ -42,6 +42,7 @@ import { addBonds } from './systems/network.ts';
 import { addSan } from './systems/san.ts';
 import { addShare } from './systems/shares.ts';
 import { addTunnels } from './systems/vpn.ts';
+import { addSites } from './systems/web.ts';
 
 export { HandClock } from './cluster/clock.ts';
 export { basculeRights, demoWorld } from './cluster/demo-world.ts';
@@ -131,7 +132,7 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
   const faults = new Faults();
   const effects = new Effects();
   if (options.pbs) addPbs(world);
-  if (options.systems) for (const add of [addCeph, addBonds, addTunnels, addShare, addSan]) add(world);
+  if (options.systems) for (const add of [addCeph, addBonds, addTunnels, addShare, addSan, addSites]) add(world);
   if (options.past) addHiddenSnapshots(world);
   const github = options.github ? await (await import('./github.ts')).startGithub() : undefined;
   const disks = new Disks(world, options.past ? ({ vmid }) => handMade(vmid, github) : undefined);

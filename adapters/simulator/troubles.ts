@@ -7,6 +7,7 @@ import { addShare, isShareHanging, setShareHanging } from './systems/shares.ts';
 import { addTunnels, isTunnelUp, setTunnel } from './systems/vpn.ts';
 import { drives } from './troubles/drives.ts';
 import type { Trouble } from './troubles/trouble.ts';
+import { webTroubles } from './troubles/web.ts';
 
 export type { Trouble };
 
@@ -219,4 +220,4 @@ const systems: readonly Trouble[] = [
   },
 ];
 
-export const troubles: readonly Trouble[] = [...backups, ...disks, ...drives, ...network, ...systems];
+export const troubles: readonly Trouble[] = [...backups, ...disks, ...drives, ...network, ...systems, ...webTroubles];

@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import { z } from 'zod';
 import { GUEST_CHECKS } from '../core/systems.ts';
+import { readAddress } from '../core/web.ts';
 import { counted } from './counted.ts';
 import { secret } from './schema-secret.ts';
 
@@ -55,6 +56,28 @@ const tagSettings = z.strictObject({
   diskFull: counted('%', z.int().min(50).max(99)).optional().describe('Instead of watch.diskFull.'),
 });
 
+const webAddress = word
+  .refine((address) => !/[@?#]/.test(address), {
+    error: 'must be without a user, a password, ? and #: a site that asks for a login counts as up',
+    abort: true,
+  })
+  .refine((address) => readAddress(address) !== undefined, 'must look like https://shop.example.org or 10.1.0.104:5432')
+  .describe('https://…, http://… or host:port. Its path is never shown.');
+
+const web = z
+  .record(
+    z.string().regex(/^[A-Za-z0-9][\w.-]{0,62}$/, 'must be a name of letters, digits, dots and dashes'),
+    z.union([
+      webAddress,
+      z.strictObject({
+        address: webAddress,
+        guest: z.int().min(100).optional().describe('Number of the guest behind it.'),
+      }),
+    ]),
+  )
+  .refine((all) => Object.keys(all).length <= 200, 'must not name more than 200 addresses')
+  .describe('Sites and ports that the bot asks itself, by name. Those of house.proxy are found without this.');
+
 /** `systems:` of a cluster: only what the bot cannot find by itself. */
 export const systems = z
   .strictObject({
@@ -80,6 +103,7 @@ export const systems = z
       .refine((all) => Object.keys(all).length <= 16, 'must not name more than 16 addresses')
       .default({})
       .describe('Addresses that every node must reach by ping, by name: a switch, the SAN, another site.'),
+    web: web.default({}),
     kubernetes: kubernetes.optional(),
     backups: backups.prefault({}),
   })

@@ -277,6 +277,11 @@ export interface DetectorWorld {
   >;
   /** Nodes with an open node incident, and since when: others fold their follow-ups into it. */
   readonly trouble: Readonly<Record<string, number>>;
+  /**
+   * By vmid, in epoch seconds. `ran`: when it was last seen running, unless somebody has stopped it since. `stops`: when a
+   * task last began to stop, reboot, move or restore it.
+   */
+  readonly power: Readonly<Record<'ran' | 'stops', Readonly<Record<number, number>>>>;
   /** Each as it was last judged. */
   readonly systems: readonly SystemReport[];
 }

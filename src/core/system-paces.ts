@@ -27,7 +27,7 @@ export function slowestPaces(pace: Pace): Record<SystemName, number> {
     nodes: slow,
     backups: Math.max(slow, BACKUPS_PACE),
     space: slow,
-    web: slow,
+    web: pace.systems,
     services: slow,
     copies: slow,
   };

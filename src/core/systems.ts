@@ -108,6 +108,8 @@ export interface SystemSettings {
   /** By name: an IP address that every node must reach. */
   readonly mustAnswer: Readonly<Record<string, string>>;
   readonly backups?: { readonly elsewhere: Readonly<Record<string, string>>; readonly storeGuest?: number };
+  /** The number of the reverse proxy, and the names in `systems.web`. A recording, which has no config, has neither. */
+  readonly web?: { readonly proxy: number | undefined; readonly addresses: readonly string[] };
   /** Undefined, as the next two: there is no config, and a recording holds what there was. */
   readonly hasKubernetes?: boolean;
   readonly hasPbs?: boolean;

@@ -13,6 +13,7 @@ import { isFlapping, latest, openMembers } from './group.ts';
 import { groupCard } from './group-card.ts';
 import { badGuests, isFailedBackup } from './kinds.ts';
 import { returnOffers, type Since } from './lost-changes.ts';
+import { nodeSiteLines } from './node-sites.ts';
 import { recoveredCard, recoveredOf, recoverOffers } from './recovered-card.ts';
 import { isOfSystem } from './system-groups.ts';
 import { systemOffers, systemsCard } from './systems-card.ts';
@@ -38,7 +39,13 @@ export function incidentCard(incident: Incident, scene: CardScene): Card {
   return {
     ...body,
     tone: toneOf(incident),
-    lines: unique([...meaning, ...lastBackupLine(incident, scene), ...next, ...stateLines(incident, scene)]),
+    lines: unique([
+      ...meaning,
+      ...nodeSiteLines(incident),
+      ...lastBackupLine(incident, scene),
+      ...next,
+      ...stateLines(incident, scene),
+    ]),
     ...(details.length > 0 ? { details: unique(details) } : {}),
     footer: footerOf(incident, scene),
   };

@@ -9,6 +9,8 @@ const ONE_LOOK = 20;
 
 export function haveOneCause(one: News, other: News): boolean {
   if (haveOneWire(one, other) || haveOneStorage(one, other)) return true;
+  // A site names as its cause the guest that is down, whose alert has that key.
+  if (one.cause === other.incident || other.cause === one.incident) return true;
   if (one.cause !== undefined && other.cause !== undefined) return one.cause === other.cause;
   return failAlike(one, other) || beganTogether(one, other);
 }

@@ -35,7 +35,7 @@ export const blankNotes = (since: number): Notes => ({
 const LINES = 12;
 const SEEN = 300;
 
-const COUNTED = /^(backup-(succeeded$|verify|sync)|datastore-)/;
+const COUNTED = /^(backup-(succeeded$|verify|sync)|datastore-|site-)/;
 
 export function noted(notes: Notes, news: readonly News[]): Notes {
   return news.reduce((all, one) => {

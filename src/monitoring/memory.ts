@@ -154,12 +154,13 @@ export class ClusterMemory {
 
 /** Without the token of Kubernetes. The store goes with the cluster that says how it is saved, else with the first. */
 function settingsOf({ clusters, pbs }: Config, cluster: string): SystemSettings {
-  const { kubernetes, ...settings } = clusters[cluster]!.systems;
+  const { kubernetes, web, ...settings } = clusters[cluster]!.systems;
   const watched = Object.entries(clusters).filter(([, { watch }]) => watch.enabled);
   const pbsServers = Object.keys(pbs).filter((name) => pbs[name]!.cluster === cluster);
   const saying = watched.find(([, { systems }]) => systems.backups.storeGuest ?? systems.backups.elsewhere['store']);
   return {
     ...settings,
+    web: { proxy: clusters[cluster]!.house.proxy?.vmid, addresses: Object.keys(web) },
     hasKubernetes: kubernetes !== undefined,
     hasPbs: pbsServers.length > 0,
     pbsServers,

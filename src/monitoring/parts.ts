@@ -7,6 +7,7 @@ import type { News } from '../core/news.ts';
 import type { NodeReader } from '../core/nodes.ts';
 import type { PbsConnection } from '../core/pbs.ts';
 import type { Store } from '../core/store.ts';
+import type { AskAddress } from '../core/web.ts';
 import type { LinkView } from './node-links.ts';
 
 export interface PollerParts {
@@ -17,6 +18,7 @@ export interface PollerParts {
   readonly nodes?: ReadonlyMap<string, LinkView & Pick<NodeReader, 'systemFacts'>>;
   /** By cluster. */
   readonly kubernetes?: ReadonlyMap<string, KubernetesConnection>;
+  readonly askAddress?: AskAddress;
   readonly store: Store;
   readonly clock: Clock;
   readonly log: Log;

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { webOf } from '../systems/web.ts';
 import { bytesOf, fault, oneLine, visible } from './answer.ts';
 import { type AgentCall, type Verbs, verb } from './call.ts';
 import { certbotTrouble } from './certbot.ts';
@@ -104,7 +105,8 @@ function sites({ vmid }: { readonly vmid: number }, call: AgentCall): object {
           .map((name) => ({ name: visible(name, 300), file: visible(path, 300) })),
       );
   }
-  return { vmid, sites: found, names };
+  const byHand = webOf(call.agent.world).byHand.map(({ name }) => ({ name, file: `/etc/nginx/sites-enabled/${name}` }));
+  return { vmid, sites: found, names: [...names, ...byHand] };
 }
 
 function reach(

@@ -6,6 +6,7 @@ import type { Questions } from '../systems/question.ts';
 import { sanQuestions } from '../systems/san.ts';
 import { sharesQuestions } from '../systems/shares.ts';
 import { vpnQuestions } from '../systems/vpn.ts';
+import { webQuestions } from '../systems/web.ts';
 import { badInput, bytesOf, oneLine } from './answer.ts';
 import { type Verbs, verb } from './call.ts';
 import { checkedArgs } from './fields.ts';
@@ -19,6 +20,7 @@ const questions: Questions = {
   ...poolsQuestions,
   ...drivesQuestions,
   ...hostsQuestions,
+  ...webQuestions,
 };
 
 function anObject(name: string, value: unknown): Readonly<Record<string, unknown>> {

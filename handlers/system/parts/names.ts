@@ -60,7 +60,7 @@ export const SYSTEMS: Readonly<Record<SystemName, Known>> = {
   web: {
     title: 'Web sites',
     words: 'site sites ports certificates',
-    foundBy: 'They are those of the reverse proxy, and the addresses that the config names.',
+    foundBy: 'They are those of house.proxy, which needs SSH access to its node, and the addresses in systems.web.',
   },
   services: {
     title: 'Services',

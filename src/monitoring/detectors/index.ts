@@ -7,6 +7,7 @@ import { HA, quorumSaid, readCurrent } from './ha/answers.ts';
 import { haDetector, nodesOf, troubleOf } from './ha/index.ts';
 import type { HaMemory } from './ha/memory.ts';
 import { quorumDetector } from './quorum.ts';
+import { type GuestsMemory, guestsDetector } from './stopped-guests.ts';
 import { systemAsks, systemReports } from './systems/index.ts';
 
 /**
@@ -184,6 +185,10 @@ class World implements DetectorWorld {
 
   get trouble() {
     return troubleOf(this.#ha);
+  }
+
+  get power() {
+    return (this.#parts[guestsDetector.name] ?? guestsDetector.blank) as GuestsMemory;
   }
 
   get systems() {

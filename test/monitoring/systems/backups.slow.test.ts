@@ -28,6 +28,7 @@ function watched(settings: Partial<SystemSettings> = {}) {
     storages: {},
     syncs: {},
     trouble: {},
+    power: { ran: {}, stops: {} },
     nodes: { pve1: { online: true }, pve2: { online: true } },
     systems: [{ system: 'ceph', title: 'Ceph', state: 'OK', seenAt: NOW, troubles: [] }],
     limits: { ...DEFAULT_LIMITS, systems: { ...DEFAULT_LIMITS.systems, ...settings } },

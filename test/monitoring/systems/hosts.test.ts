@@ -52,6 +52,7 @@ class Cluster {
       ...blankMemory('off').world,
       cluster: 'off',
       trouble: {},
+      power: { ran: {}, stops: {} },
       nodes,
       systems,
       limits: { ...DEFAULT_LIMITS, withAgent },

@@ -36,8 +36,8 @@ sub nginx_words {
 
 # Everything that nginx reads, as it prints it: {said, text, files => {path => text}}; no files when it refuses its configuration.
 sub nginx_reads {
-    my ($vmid, $what) = @_;
-    my $said = inside($vmid, ['nginx', '-T'], { wait => 20 });
+    my ($vmid, $what, $wait) = @_;
+    my $said = inside($vmid, ['nginx', '-T'], { wait => $wait // 20 });
     missing_inside($vmid, ['nginx'], $what) if defined $said->{code} && $said->{code} == 127;
     return { said => $said } if !ok($said);
     my (undef, %files) = split m{^\#[ ]configuration[ ]file[ ](/[^\n]+):\n}mx, $said->{out};
@@ -52,21 +52,25 @@ sub must_read {
     return $reads;
 }
 
-# Every server_name of a file: words end at blanks, ; and {, unless they are quoted.
-sub server_names {
+# What a file says, as [how it ends (; { or }), its words…]. Words end at blanks, ; and {, unless they are quoted.
+sub statements {
     my ($text) = @_;
-    my (@names, @words);
+    my (@statements, @words);
     while ($text =~ /\G(?:\s++|\#[^\n]*+|"((?:[^"\\]++|\\.)*+)"|'((?:[^'\\]++|\\.)*+)'|([;{}])|((?:\\.|\$\{|[^\s;{\\])++))/gcxs) {
         my ($double, $single, $end, $word) = ($1, $2, $3, $4);
         if (defined $end) {
-            push @names, map { lc } @words[1 .. $#words] if @words && $words[0] eq 'server_name';
-            @words = ();
+            push @statements, [$end, splice @words];
             next;
         }
         $word //= $double // $single;
         push @words, $word if defined $word;
     }
-    return @names;
+    return @statements;
+}
+
+sub server_names {
+    my ($text) = @_;
+    return map { lc } map { @{$_}[2 .. $#{$_}] } grep { ($_->[1] // '') eq 'server_name' } statements($text);
 }
 
 # Processes of its master, which get others when it takes over a configuration; undef when it does not run.

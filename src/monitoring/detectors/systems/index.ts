@@ -11,6 +11,7 @@ import { sanSystem } from './san/index.ts';
 import { sharesSystem } from './shares/index.ts';
 import type { Ask, Scene, System } from './system.ts';
 import { vpnSystem } from './vpn/index.ts';
+import { webSystem } from './web/index.ts';
 
 /** In the order in which they are judged: what carries others comes before them. */
 const systems: readonly System[] = [
@@ -24,6 +25,7 @@ const systems: readonly System[] = [
   kubernetesSystem,
   backupsSystem,
   hostsSystem,
+  webSystem,
 ];
 
 type Parts = Readonly<Record<string, object>>;

@@ -1,0 +1,126 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { perObject } from '../../../src/core/per-object.ts';
+import type { NodeAnswer } from '../../../src/core/systems.ts';
+import type { Guest } from '../cluster/state.ts';
+import type { World } from '../cluster/world.ts';
+import { hostPath, lstatOf } from '../disks/tree.ts';
+import type { AgentConfig, AgentState } from '../node-agent/call.ts';
+import * as field from '../node-agent/fields.ts';
+import { serverNames } from '../node-agent/nginx.ts';
+import { allows } from '../node-agent/ranges.ts';
+import type { Questions } from './question.ts';
+
+/** The sites of the proxy and what they answer. Nothing is connected to: that follows from the guests behind them. */
+
+export interface Site {
+  readonly name: string;
+  readonly address: string;
+  readonly port: number;
+  readonly tls: boolean;
+}
+
+/** What a test or a switch says of one site. Times are epoch seconds. */
+interface SiteState {
+  hangs?: boolean;
+  /** The end of the certificate that nginx serves, and of the one in its file. */
+  servedEnds?: number;
+  fileEnds?: number;
+}
+
+export const webOf = perObject((_: World) => ({
+  /** Besides those that `proxy add` has written into the container. */
+  byHand: [] as Site[],
+  states: new Map<string, SiteState>(),
+  nginxRuns: true,
+}));
+
+export function siteState(world: World, name: string): SiteState {
+  const { states } = webOf(world);
+  if (!states.has(name)) states.set(name, {});
+  return states.get(name)!;
+}
+
+/** A site that somebody made by hand, with https, for the container of that number. */
+export function addSite(world: World, name: string, vmid: number): void {
+  const { byHand } = webOf(world);
+  if (!byHand.some((site) => site.name === name)) byHand.push({ name, address: `10.1.0.${vmid}`, port: 80, tls: true });
+}
+
+/** Those of the demo. */
+export function addSites(world: World): void {
+  addSite(world, 'query.example.org', 102);
+  addSite(world, 'nutrition.example.org', 103);
+  addSite(world, 'metabase.example.org', 110);
+}
+
+const DAY = 86_400;
+const FOLDER = 'etc/nginx/conf.d';
+
+function publishedSites({ disks }: AgentState, proxy: Guest): Site[] {
+  const root = disks.root(proxy).live();
+  if (!lstatOf(root, FOLDER)?.isDirectory()) return [];
+  const files = readdirSync(hostPath(root, FOLDER), { withFileTypes: true });
+  return files
+    .filter((file) => file.isFile() && file.name.endsWith('.conf'))
+    .flatMap((file) => {
+      const text = readFileSync(hostPath(root, `${FOLDER}/${file.name}`), 'latin1');
+      const [name] = serverNames(text);
+      const [, address, port = 80] = /proxy_pass\s+http:\/\/([\d.]+)(?::(\d+))?/.exec(text) ?? [];
+      return name && address ? [{ name, address, port: Number(port), tls: /ssl_certificate\s/.test(text) }] : [];
+    });
+}
+
+const guestsAt = ({ state }: World, address: string): Guest[] =>
+  [...state.guests.values()].filter(({ config }) => String(config['net0']).includes(`ip=${address}/`));
+
+function visit(agent: AgentState, { name, address, port, tls }: Site): object {
+  const { world, outside } = agent;
+  if (!webOf(world).nginxRuns) return { name, tls, failure: 'refused', upstream: { address, port } };
+  const usualEnd = (Math.floor(agent.now() / (30 * DAY)) + 3) * 30 * DAY;
+  const { hangs, servedEnds = usualEnd, fileEnds = servedEnds } = siteState(world, name);
+  const iso = (at: number) => new Date(at * 1000).toISOString();
+  const certificate = { starts: iso(servedEnds - 90 * DAY), ends: iso(servedEnds) };
+  const site = { name, tls, ...(tls ? { certificate, fileEnds: iso(fileEnds) } : {}) };
+  const failing = (reach: string) => ({ ...site, upstream: { address, port, reach } });
+  const isNear = ({ node }: Guest) => world.node(node).powered && world.node(node).side === world.node(agent.node).side;
+  if (!guestsAt(world, address).some((guest) => guest.running && isNear(guest)))
+    return { ...failing('unreachable'), status: 502 };
+  if (!outside.open(address, port)) return { ...failing('refused'), status: 502 };
+  return hangs ? { ...failing('open'), failure: 'silent' } : { ...site, status: 200, upstream: { address, port } };
+}
+
+function answer(agent: AgentState, fields: Readonly<Record<string, unknown>>, config: AgentConfig): NodeAnswer {
+  const { world } = agent;
+  const vmid = Number(fields['vmid']);
+  const isAllowed = (one: number) => allows(config, one);
+  if (!isAllowed(vmid))
+    return {
+      state: 'failed',
+      why: 'this node does not allow the proxy: add its number to vmids in /etc/bascule-node.json',
+    };
+  const proxy = world.guest(vmid);
+  if (proxy?.kind !== 'lxc' || proxy.node !== agent.node) return { state: 'absent', why: 'it is not on this node' };
+  if (!proxy.running) return { state: 'failed', why: 'the proxy does not run' };
+  const sites = [...webOf(world).byHand, ...publishedSites(agent, proxy)];
+  const owners = ({ address }: Site) => [
+    address,
+    guestsAt(world, address)
+      .map((one) => one.vmid)
+      .filter(isAllowed),
+  ];
+  return {
+    state: 'ok',
+    facts: {
+      vmid,
+      valid: true,
+      runs: webOf(world).nginxRuns,
+      sites: sites.map((site) => visit(agent, site)),
+      skipped: [],
+      ...(fields['guests'] ? { guests: Object.fromEntries(sites.map(owners)) } : {}),
+    },
+  };
+}
+
+export const webQuestions: Questions = {
+  sites: { since: '1.4.0', needs: { vmid: field.vmid }, may: { guests: field.flag }, answer },
+};

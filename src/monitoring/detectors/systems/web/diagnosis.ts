@@ -1,0 +1,91 @@
+import type { Offer } from '../../../../core/card.ts';
+import type { GuestName } from '../../../../core/news.ts';
+import { guestName } from '../../guest-names.ts';
+import type { Scene, Trouble } from '../system.ts';
+import type { Site } from './memory.ts';
+import type { Standing } from './standing.ts';
+
+/** Whether proxy, network or guest fails, as far as the answers show it. */
+
+type Diagnosis = Pick<Trouble, 'means' | 'next' | 'offers' | 'nodes'>;
+
+const FAILURES: Readonly<Record<NonNullable<Site['failure']>, string>> = {
+  refused: 'refuses the connection',
+  silent: 'does not answer in time',
+  closed: 'ends the connection without an answer in HTTP',
+  unreachable: 'cannot be reached from the bot',
+  unresolved: 'has a name that the bot cannot find in DNS',
+  handshake: 'fails in the TLS handshake',
+};
+
+export function symptom({ name, address, status = 0, failure }: Site, isOneOfMany: boolean): string {
+  const who = address ?? (isOneOfMany ? name : 'It');
+  return `${who} ${failure ? FAILURES[failure] : `answers with error ${status}`}.`;
+}
+
+export const isLocal = ({ upstream }: Site): boolean => /^(127\.|::1$)/.test(upstream?.address ?? '');
+
+export const startOffer = ({ vmid, type }: GuestName): Offer => ({
+  label: `Start ${vmid}`,
+  style: 'primary',
+  command: type === 'qemu' ? 'vm start' : 'ct start',
+  options: { vmid: String(vmid) },
+});
+
+export function diagnosis(one: Standing, { world }: Scene): Diagnosis {
+  const { site, guest, excuse } = one;
+  const now = guest && world.guests[guest.vmid];
+  if (guest && now?.status === 'stopped' && !excuse)
+    return {
+      means: [
+        `Behind it is ${guestName(guest)} on ${now.node}. That guest is stopped, and no task in Proxmox did that.`,
+      ],
+      next: `check the log of ${guestName(guest)} in Proxmox, then start it.`,
+      offers: [startOffer(guest)],
+      nodes: [now.node],
+    };
+  const runs =
+    guest && now?.status === 'running' ? [`Behind it is ${guestName(guest)}, which runs on ${now.node}.`] : [];
+  const { means, next } = site.address === undefined ? throughProxy(one) : fromOutside(one);
+  return { means: [...runs, ...means], next, nodes: now ? [now.node] : [] };
+}
+
+function throughProxy({ site, guest }: Standing): Diagnosis {
+  const { upstream, failure } = site;
+  if (failure === 'refused')
+    return {
+      means: ['The fault is in the proxy: nginx runs, but does not listen on the port of this site.'],
+      next: 'reload nginx in the proxy, and read /var/log/nginx/error.log there.',
+    };
+  if (!upstream?.reach)
+    return {
+      means: [
+        ...(upstream ? [`nginx passes it to ${upstream.address}, port ${upstream.port}.`] : []),
+        'Whether the proxy or what is behind it fails is unknown.',
+      ],
+      next: 'read /var/log/nginx/error.log in the proxy.',
+    };
+  const { address, port, reach } = upstream;
+  const machine = isLocal(site) ? 'the proxy itself' : address;
+  const behind = guest ? guestName(guest) : machine;
+  const next = `check the service on port ${port} of ${behind}.`;
+  if (reach === 'open')
+    return { means: [`nginx runs, and port ${port} of ${behind} takes connections. No good answer follows.`], next };
+  if (reach === 'refused') return { means: [`nginx runs, but ${behind} refuses connections on port ${port}.`], next };
+  const missed = `nginx runs, but gets no connection to ${address}, port ${port}.`;
+  if (guest) return { means: [missed], next: `check the network and the firewall between the proxy and ${behind}.` };
+  return {
+    means: [missed, 'Whether that machine or the network fails is unknown.'],
+    next: `check that ${address} runs, then the network between the proxy and it.`,
+  };
+}
+
+function fromOutside({ site, twin, guest }: Standing): Diagnosis {
+  if (twin?.at !== undefined && !twin.failing && site.failure)
+    return {
+      means: ['Inside the proxy the site answers, so the way from the bot to the proxy fails.'],
+      next: 'check the DNS record, the firewall and the port forwarding in front of the proxy.',
+    };
+  if (guest) return { means: [], next: `check the service in ${guestName(guest)}, then the way to it.` };
+  return { means: [], next: `check the service at ${site.address ?? site.name}, then the way to it.` };
+}

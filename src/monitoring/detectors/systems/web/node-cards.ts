@@ -1,0 +1,54 @@
+import type { GuestName, News } from '../../../../core/news.ts';
+import { guestName, someOf } from '../../guest-names.ts';
+import type { Scene } from '../system.ts';
+import { isOfProxy, type WebMemory } from './memory.ts';
+import type { ProxyStanding, Standing } from './standing.ts';
+
+/** Sites on a node that is away open no alert. They are notes of that node's alert, whose card names them. */
+
+type Note = Omit<News, 'cluster'>;
+
+export function nodeNotes(
+  all: readonly Standing[],
+  proxy: ProxyStanding | undefined,
+  { onNodeCards }: WebMemory,
+  { world, at }: Scene,
+): Note[] {
+  const notes: Note[] = [];
+  const tell = (guest: GuestName, names: readonly string[], away: string | undefined, says: string) => {
+    const known = onNodeCards[guest.vmid];
+    const node = away ?? known?.node;
+    if (node === undefined || !(node in world.trouble) || String(names) === String(known?.names ?? [])) return;
+    const about = { incident: `node/${node}`, severity: 'info', phase: 'note', guest, node, at } as const;
+    if (names.length > 0) {
+      onNodeCards[guest.vmid] = { node, names };
+      notes.push({ ...about, kind: 'site-down', text: `${says}: ${someOf(names, 8)}`, facts: { sites: [...names] } });
+      return;
+    }
+    delete onNodeCards[guest.vmid];
+    notes.push({ ...about, kind: 'site-ok', text: `The sites of ${guestName(guest)} answer again` });
+  };
+  for (const [vmid, { node }] of Object.entries(onNodeCards))
+    if (!(node in world.trouble)) delete onNodeCards[Number(vmid)];
+  for (const [vmid, own] of Map.groupBy(all, ({ guest }) => guest?.vmid)) {
+    if (vmid === undefined || vmid === proxy?.guest.vmid) continue;
+    const { guest, excuse } = own.find((one) => one.excuse?.sort === 'node') ?? own[0]!;
+    const down = own.filter(({ site, twin }) => site.failing && !twin?.failing).map(({ site }) => site.name);
+    tell(
+      guest!,
+      down,
+      excuse?.sort === 'node' ? excuse.node : undefined,
+      `Sites of ${guestName(guest!)} that are down`,
+    );
+  }
+  if (!proxy) return notes;
+  const { guest, excuse, memory } = proxy;
+  const away = excuse?.sort === 'node' ? excuse.node : undefined;
+  // It is not asked while its node is away, so only an answer from its new node shows that it is back.
+  const isServing = away === undefined && !memory.dead && (memory.at ?? 0) > (memory.awayAt ?? 0);
+  const names = all
+    .filter(({ site }) => isOfProxy(site) || (site.guest?.vmid === guest.vmid && site.failing))
+    .map(({ site }) => site.name);
+  tell(guest, isServing ? [] : names, away, `Sites that need the proxy ${guestName(guest)}`);
+  return notes;
+}

@@ -1,0 +1,84 @@
+import { guestName, someOf } from '../../guest-names.ts';
+import type { Scene, Trouble } from '../system.ts';
+import { startOffer } from './diagnosis.ts';
+import { hasLasted } from './excuses.ts';
+import { isOfProxy, type WebMemory } from './memory.ts';
+import type { ProxyStanding, Standing } from './standing.ts';
+
+/** Troubles of the proxy itself. A dead one is one trouble, however many sites it has. */
+
+export const PROXY_DOWN = 'web/proxy';
+export const PROXY_CONFIG = 'web/nginx-config';
+
+/** Seconds: somebody may be editing the files. */
+const EDITING = 900;
+
+/** A line for root on the node of the proxy. */
+export const inProxy = ({ guest }: ProxyStanding, line: string): string => `pct exec ${guest.vmid} -- ${line}`;
+
+export const onItsNode = ({ node }: ProxyStanding): string => `on ${node ?? 'the node of the proxy'}`;
+
+export function proxyTroubles(
+  proxy: ProxyStanding | undefined,
+  all: readonly Standing[],
+  { posted }: WebMemory,
+  scene: Scene,
+): Trouble[] {
+  if (!proxy || proxy.excuse?.sort === 'off') return [];
+  const { memory, excuse, guest, node } = proxy;
+  const { dead, invalid, stoppedSince, excusedAt, at = scene.at } = memory;
+  // A container that is stopped is not asked, so each look at the cluster counts as an answer.
+  const failing = stoppedSince === undefined ? dead : { since: stoppedSince, count: Infinity };
+  const seenAt = stoppedSince === undefined ? at : scene.at;
+  const isDue = !excuse && hasLasted(failing, seenAt, excusedAt, scene);
+  // After a start, only an answer shows that nginx is back.
+  const isUnproven = failing !== undefined || at <= (memory.awayAt ?? 0);
+  const isDown = isDue || (PROXY_DOWN in posted && isUnproven);
+  const isInvalid = invalid && (PROXY_CONFIG in posted || (!dead && at - invalid.since >= EDITING));
+  const about = { guest, nodes: node === undefined ? [] : [node], seenAt };
+  const name = guestName(guest);
+  const names = all.filter(({ site }) => isOfProxy(site)).map(({ site }) => site.name);
+  const { means, ...advice } = whyDown(proxy);
+  const down: Trouble = {
+    ...about,
+    ...advice,
+    key: PROXY_DOWN,
+    severity: 'critical',
+    title: `Proxy DOWN: ${name}, with all its sites`,
+    means: [...means, ...(names.length > 0 ? [`Sites: ${someOf(names, 8)}`] : [])],
+    since: failing?.since,
+    after: isDue ? 0 : 'shown',
+    cause: `guest/${guest.vmid}`,
+    subject: `proxy ${name}`,
+    over: `Proxy ${name} answers again`,
+  };
+  const refusing: Trouble = {
+    ...about,
+    key: PROXY_CONFIG,
+    severity: 'warning',
+    title: `nginx REFUSES its configuration: proxy ${name}`,
+    means: ['It runs with what it read before, and would not start again. Until then its sites are not checked.'],
+    next: `correct what nginx names. To see it, run ${onItsNode(proxy)}:`,
+    commands: [inProxy(proxy, 'nginx -t')],
+    since: invalid?.since,
+    after: 0,
+    subject: `the configuration of nginx in ${name}`,
+    over: `nginx in ${name} accepts its configuration again`,
+  };
+  return [...(isDown ? [down] : []), ...(isInvalid ? [refusing] : [])];
+}
+
+function whyDown(proxy: ProxyStanding): Pick<Trouble, 'means' | 'next' | 'commands' | 'offers'> {
+  const { dead, invalid, stoppedSince } = proxy.memory;
+  if (stoppedSince !== undefined)
+    return {
+      means: ['Its container is stopped, and no task in Proxmox did that.'],
+      next: `check the log of ${guestName(proxy.guest)} in Proxmox, then start it.`,
+      offers: [startOffer(proxy.guest)],
+    };
+  const commands = [inProxy(proxy, 'nginx -t'), inProxy(proxy, 'systemctl restart nginx')];
+  const next = `test the configuration of nginx, then restart it. Run ${onItsNode(proxy)}:`;
+  if (!dead) return { means: ['nginx has not answered since its container was away.'], next, commands };
+  if (dead.runs) return { means: ['nginx runs, but answers for none of its sites.'], next, commands };
+  return { means: [`nginx does not run${invalid ? ', and refuses its configuration' : ''}.`], next, commands };
+}
