@@ -100,21 +100,19 @@ function firstCard(cluster: string, incidents: readonly Incident[], size: Size):
 
 /**
  * A clock that was ahead at the start, and is set right, would make the first look last for hours, and all that happens
- * in them would count as old. So the first look moves with the clock. `last` is when this process last asked: without it
- * nobody knows how much of the first look is left, and it is over.
+ * in them would count as old. Nobody knows how much of the first look is left then, so it ends at once.
  */
-function withClockSetBack(baseline: Baseline, last: number | undefined, at: number): Baseline {
+function withClockSetBack(baseline: Baseline, at: number): Baseline {
   const { since, until, looked } = baseline;
-  const back = (last ?? (at < since ? until : at)) - at;
-  if (back <= 0 || at >= until) return baseline;
-  return { since: since - back, until: until - back, looked: looked && looked - back };
+  if (at >= since) return baseline;
+  const back = until - at;
+  return { since: since - back, until: at, looked: looked && looked - back };
 }
 
 /** The one card of a cluster that is looked at for the first time. */
 export class MonitoringStarted {
   readonly #parts: IncidentParts;
   readonly #known = new Map<string, Baseline>();
-  readonly #askedAt = new Map<string, number>();
 
   constructor(parts: IncidentParts) {
     this.#parts = parts;
@@ -123,11 +121,9 @@ export class MonitoringStarted {
   /** When it began and ends; it begins with the first question. */
   async of(cluster: string, at: number): Promise<Baseline> {
     const known = this.#known.get(cluster) ?? (await this.#stored(cluster));
-    const last = this.#askedAt.get(cluster);
-    const baseline = known ? withClockSetBack(known, last, at) : { since: at, until: at + FIRST_LOOK };
+    const baseline = known ? withClockSetBack(known, at) : { since: at, until: at + FIRST_LOOK };
     if (baseline !== known) await this.#save(cluster, baseline);
     this.#known.set(cluster, baseline);
-    this.#askedAt.set(cluster, at);
     return baseline;
   }
 
@@ -154,8 +150,7 @@ export class MonitoringStarted {
 
   /** While it lasts; from then on the card stands as it is. */
   async show(cluster: string, at: number): Promise<void> {
-    const baseline = this.#known.get(cluster);
-    if (!baseline || at >= baseline.until) return;
+    if (!this.#known.has(cluster) || at >= (await this.of(cluster, at)).until) return;
     const { config, outbox, size, store } = this.#parts;
     const open = await store.incidents({ cluster, states: ['open'] });
     for (const { place } of new Map(routesOf(config, cluster).map((one) => [placeKey(one.place), one])).values())
