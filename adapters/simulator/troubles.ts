@@ -6,6 +6,7 @@ import { addBonds, isBondLegUp, setBondLeg } from './systems/network.ts';
 import { addShare, isShareHanging, setShareHanging } from './systems/shares.ts';
 import { addTunnels, isTunnelUp, setTunnel } from './systems/vpn.ts';
 import { drives } from './troubles/drives.ts';
+import { serviceTroubles } from './troubles/services.ts';
 import type { Trouble } from './troubles/trouble.ts';
 import { webTroubles } from './troubles/web.ts';
 
@@ -220,4 +221,4 @@ const systems: readonly Trouble[] = [
   },
 ];
 
-export const troubles: readonly Trouble[] = [...backups, ...disks, ...drives, ...network, ...systems, ...webTroubles];
+export const troubles: readonly Trouble[] = [...backups, ...disks, ...drives, ...network, ...systems, ...webTroubles, ...serviceTroubles];

@@ -139,6 +139,12 @@ export function demoConfig(simulator: Simulator, hookSecret: string): Config {
           backups: '30s',
           slow: '10s',
         },
+        systems: {
+          services: [
+            { guests: [104], units: ['mongod'] },
+            { guests: [101], units: ['nginx'] },
+          ],
+        },
         shell: {
           user: simulator.sshUser,
           key: simulator.sshKey,

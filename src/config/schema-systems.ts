@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import { z } from 'zod';
+import { MOST_UNITS, UNIT_NAME } from '../core/services.ts';
 import { GUEST_CHECKS } from '../core/systems.ts';
 import { readAddress } from '../core/web.ts';
 import { counted } from './counted.ts';
@@ -50,6 +51,21 @@ const backups = z
       .describe('The guest that holds the bot’s store. Its backups count as those of the store.'),
   })
   .describe('Backups of what Proxmox does not back up.');
+
+const serviceRule = z
+  .strictObject({
+    guests: z
+      .array(z.union([z.int().min(100), word]))
+      .default([])
+      .describe('Containers by number or name.'),
+    tags: z.array(word.toLowerCase()).default([]).describe('All containers with one of these tags.'),
+    units: z
+      .array(z.string().regex(UNIT_NAME, 'must be the name of one unit, such as nginx or postgresql@15-main'))
+      .min(1)
+      .max(MOST_UNITS)
+      .describe('Units of systemd that must run in each of them: nginx, postgresql@15-main, backup.timer.'),
+  })
+  .refine(({ guests, tags }) => guests.length + tags.length > 0, 'must name guests or tags');
 
 const tagSettings = z.strictObject({
   ignore: z.array(z.enum(GUEST_CHECKS)).default([]).describe('What is not checked for guests with this tag.'),
@@ -104,6 +120,7 @@ export const systems = z
       .default({})
       .describe('Addresses that every node must reach by ping, by name: a switch, the SAN, another site.'),
     web: web.default({}),
+    services: z.array(serviceRule).default([]).describe('Services in containers that must run. No others are checked.'),
     kubernetes: kubernetes.optional(),
     backups: backups.prefault({}),
   })

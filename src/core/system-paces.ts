@@ -28,7 +28,7 @@ export function slowestPaces(pace: Pace): Record<SystemName, number> {
     backups: Math.max(slow, BACKUPS_PACE),
     space: slow,
     web: pace.systems,
-    services: slow,
+    services: pace.systems,
     copies: slow,
   };
 }

@@ -1,5 +1,6 @@
 import type { Table } from './card.ts';
 import type { Json } from './json.ts';
+import type { ServiceRule } from './services.ts';
 import type { Severity } from './severity.ts';
 
 /** What the guests stand on, besides Proxmox: how it is, as monitoring last saw it. Times: epoch seconds. */
@@ -107,6 +108,8 @@ export interface SystemSettings {
   readonly peers: Readonly<Record<string, string>>;
   /** By name: an IP address that every node must reach. */
   readonly mustAnswer: Readonly<Record<string, string>>;
+  /** It is undefined without a config. */
+  readonly services?: readonly ServiceRule[];
   readonly backups?: { readonly elsewhere: Readonly<Record<string, string>>; readonly storeGuest?: number };
   /** The number of the reverse proxy, and the names in `systems.web`. A recording, which has no config, has neither. */
   readonly web?: { readonly proxy: number | undefined; readonly addresses: readonly string[] };

@@ -99,7 +99,6 @@ function beganLater({ kind, incident, phase, startedAt, at }: News, { looked }: 
 const MOMENTS: ReadonlySet<NewsKind> = new Set([
   'service-relocated-after-start-failure',
   'guest-restarted',
-  'guest-out-of-memory',
   'system-mail',
   'test',
   'unparseable-notification',

@@ -4,6 +4,7 @@ import { networkQuestions } from '../systems/network.ts';
 import { poolsQuestions } from '../systems/pools.ts';
 import type { Questions } from '../systems/question.ts';
 import { sanQuestions } from '../systems/san.ts';
+import { servicesQuestions } from '../systems/services.ts';
 import { sharesQuestions } from '../systems/shares.ts';
 import { vpnQuestions } from '../systems/vpn.ts';
 import { webQuestions } from '../systems/web.ts';
@@ -21,6 +22,7 @@ const questions: Questions = {
   ...drivesQuestions,
   ...hostsQuestions,
   ...webQuestions,
+  ...servicesQuestions,
 };
 
 function anObject(name: string, value: unknown): Readonly<Record<string, unknown>> {

@@ -44,7 +44,7 @@ export const SYSTEMS: Readonly<Record<SystemName, Known>> = {
   },
   nodes: {
     title: 'Nodes',
-    words: 'node host hosts services clocks ntp updates kernel',
+    words: 'node host hosts clocks ntp updates kernel',
     foundBy: `Services, clocks and kernels are read on the nodes. ${BY_SSH}`,
   },
   backups: {
@@ -64,8 +64,8 @@ export const SYSTEMS: Readonly<Record<SystemName, Known>> = {
   },
   services: {
     title: 'Services',
-    words: 'service units',
-    foundBy: `They are those that the config names. ${BY_SSH}`,
+    words: 'service units systemd oom memory',
+    foundBy: `Services in containers, and processes killed for lack of memory, are read on the nodes. ${BY_SSH}`,
   },
   copies: {
     title: 'Copies',

@@ -8,6 +8,7 @@ import { kubernetesSystem } from './kubernetes/index.ts';
 import { networkSystem } from './network/index.ts';
 import { poolsSystem } from './pools/index.ts';
 import { sanSystem } from './san/index.ts';
+import { servicesSystem } from './services/index.ts';
 import { sharesSystem } from './shares/index.ts';
 import type { Ask, Scene, System } from './system.ts';
 import { vpnSystem } from './vpn/index.ts';
@@ -23,6 +24,7 @@ const systems: readonly System[] = [
   drivesSystem,
   cephSystem,
   kubernetesSystem,
+  servicesSystem,
   backupsSystem,
   hostsSystem,
   webSystem,

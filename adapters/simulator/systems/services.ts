@@ -1,0 +1,104 @@
+import { perObject } from '../../../src/core/per-object.ts';
+import { MOST_CONTAINERS, MOST_UNITS, UNIT_NAME } from '../../../src/core/services.ts';
+import type { Guest } from '../cluster/state.ts';
+import type { World } from '../cluster/world.ts';
+import { badInput } from '../node-agent/answer.ts';
+import type { AgentConfig, AgentState } from '../node-agent/call.ts';
+import * as field from '../node-agent/fields.ts';
+import { allows } from '../node-agent/ranges.ts';
+import type { Questions } from './question.ts';
+
+/** Services in containers, and what the kernel killed there for lack of memory. */
+
+const UNITS = {
+  running: { load: 'loaded', active: 'active', sub: 'running', result: 'success' },
+  looping: { load: 'loaded', active: 'activating', sub: 'auto-restart', result: 'exit-code' },
+  failed: { load: 'loaded', active: 'failed', sub: 'failed', result: 'exit-code' },
+  stopped: { load: 'loaded', active: 'inactive', sub: 'dead', result: 'success' },
+  missing: { load: 'not-found', active: 'inactive', sub: 'dead', result: 'success' },
+};
+
+export interface Inside {
+  hasSystemd: boolean;
+  /** By name. One that is not listed runs. */
+  readonly units: Map<string, keyof typeof UNITS>;
+  /** Each kill, with the start of the container that it belongs to and the MiB that this had. */
+  readonly kills: { readonly startedAt?: number; readonly memory: number }[];
+}
+
+export const insideOf = perObject((_: Guest): Inside => ({ hasSystemd: true, units: new Map(), kills: [] }));
+
+export const memoryOf = ({ config }: Guest): number => Number(config.memory ?? 512);
+
+/** The container reaches its own limit, and loses a process. */
+export function runOutOfMemory(guest: Guest): void {
+  insideOf(guest).kills.push({ startedAt: guest.startedAt, memory: memoryOf(guest) });
+}
+
+interface Asked {
+  readonly vmid: number;
+  readonly units: readonly string[];
+}
+
+const unit = field.text(UNIT_NAME, 'the name of a unit');
+
+function someUnits(name: string, value: unknown): string[] {
+  const isList = Array.isArray(value) && value.length > 0 && value.length <= MOST_UNITS;
+  return isList ? value.map((one) => unit(name, one)) : badInput(`${name} is not a list of 1 to ${MOST_UNITS}`);
+}
+
+function containers(name: string, value: unknown) {
+  const isObject = (one: unknown) => typeof one === 'object' && one !== null && !Array.isArray(one);
+  if (!Array.isArray(value) || value.length > MOST_CONTAINERS || !value.every(isObject))
+    return badInput(`${name} is not a list of at most ${MOST_CONTAINERS} objects`);
+  return value.map((one) => field.checkedArgs(name, { vmid: field.vmid, units: someUnits }, {}, one));
+}
+
+function unitsOf({ vmid, units }: Asked, { world, node }: AgentState, config: AgentConfig) {
+  const guest = world.guest(vmid);
+  if (!allows(config, vmid)) return { state: 'refused', why: 'it is not among the vmids of /etc/bascule-node.json' };
+  if (guest?.kind !== 'lxc' || guest.node !== node) return { state: 'absent', why: 'it is not on this node' };
+  if (!guest.running) return { state: 'absent', why: 'it does not run' };
+  const inside = insideOf(guest);
+  if (!inside.hasSystemd) return { state: 'failed', why: 'it has no systemd' };
+  const facts = units.map((name) => {
+    const state = inside.units.get(name) ?? 'running';
+    const restarts = state === 'looping' ? Math.floor(world.clock.now() / 5000) : 0;
+    return { name, ...UNITS[state], type: 'simple', remains: 'no', restarts };
+  });
+  return { state: 'ok', facts };
+}
+
+function countersOf(guest: Guest) {
+  const kills = insideOf(guest).kills.filter(({ startedAt }) => startedAt === guest.startedAt).length;
+  const limit = memoryOf(guest) * 1024 ** 2;
+  return { vmid: guest.vmid, cgroup: String(guest.startedAt), kills, atLimit: kills, atOwnLimit: kills, limit };
+}
+
+const runningOn = ({ state }: World, node: string): Guest[] =>
+  [...state.guests.values()].filter((guest) => guest.node === node && guest.kind === 'lxc' && guest.running);
+
+const NONE = { kills: 0, atLimit: 0 };
+
+export const servicesQuestions: Questions = {
+  ctunits: {
+    since: '1.4.0',
+    needs: { containers },
+    answer: (agent, fields, config) => ({
+      state: 'ok',
+      facts: {
+        containers: (fields['containers'] as Asked[]).map((one) => ({
+          vmid: one.vmid,
+          ...unitsOf(one, agent, config),
+        })),
+      },
+    }),
+  },
+  oomkills: {
+    since: '1.4.0',
+    answer({ world, node }, _, config) {
+      const allowed = runningOn(world, node).filter(({ vmid }) => allows(config, vmid));
+      return { state: 'ok', facts: { boot: node, own: NONE, vms: NONE, containers: allowed.map(countersOf) } };
+    },
+  },
+};

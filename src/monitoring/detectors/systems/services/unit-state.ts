@@ -1,0 +1,70 @@
+import { z } from 'zod';
+import { UNIT_NAME } from '../../../../core/services.ts';
+
+/** What the properties of a unit mean, from one answer to the next. Times: epoch seconds. */
+
+const word = z.string().regex(/^[a-z0-9-]{1,24}$/);
+
+/** LoadState, ActiveState, SubState, Result, Type, RemainAfterExit and NRestarts of `systemctl show`. */
+export const unitFacts = z.object({
+  name: z.string().regex(UNIT_NAME),
+  load: word,
+  active: word,
+  sub: word.optional(),
+  result: word.optional(),
+  type: word.optional(),
+  remains: word.optional(),
+  restarts: z.number().optional(),
+});
+type UnitFacts = z.output<typeof unitFacts>;
+
+/** done: a job that ended well, and is not meant to keep running. stuck: it is starting or stopping. */
+export type UnitState = 'running' | 'done' | Fault;
+export type Fault = 'failed' | 'looping' | 'stopped' | 'masked' | 'missing' | 'stuck';
+
+export interface Unit {
+  readonly at: number;
+  readonly state: UnitState;
+  readonly result?: string;
+  /** As systemd counts them. It begins anew when somebody starts the unit, and with the container. */
+  readonly restarts: number;
+  /** When the last few were seen. */
+  readonly restartedAt: readonly number[];
+}
+
+export const isFault = (state: UnitState): state is Fault => state !== 'running' && state !== 'done';
+
+/** So many restarts within so many seconds are a loop. It is over when there was none for as long. */
+export const LOOP = { restarts: 3, seconds: 900 };
+
+export function nextUnit(before: Unit | undefined, facts: UnitFacts, at: number): Unit {
+  const { restarts = 0, result } = facts;
+  const isRecent = (time: number) => time <= at && at - time < LOOP.seconds;
+  const more = before && isRecent(before.at) ? Math.max(0, restarts - before.restarts) : 0;
+  const restartedAt = [
+    ...(before?.restartedAt.filter(isRecent) ?? []),
+    ...Array<number>(Math.min(more, LOOP.restarts)).fill(at),
+  ].slice(-LOOP.restarts);
+  const loops = restartedAt.length >= (before?.state === 'looping' ? 1 : LOOP.restarts);
+  return { at, state: stateOf(facts, loops, before?.state), result, restarts, restartedAt };
+}
+
+function stateOf(facts: UnitFacts, loops: boolean, before: UnitState | undefined): UnitState {
+  const { load, active, sub } = facts;
+  if (active === 'inactive') return inactiveState(facts);
+  if (active === 'failed') return load === 'not-found' ? 'missing' : 'failed';
+  // Between its crashes it runs, so that only the count tells.
+  if (loops) return 'looping';
+  if (/^(active|reloading|refreshing)$/.test(active)) return 'running';
+  if (sub?.startsWith('auto-restart')) return 'failed';
+  // Another try proves nothing yet.
+  if (before && isFault(before)) return before;
+  return facts.type === 'oneshot' ? 'running' : 'stuck';
+}
+
+function inactiveState({ load, type, remains, result }: UnitFacts): UnitState {
+  if (load === 'not-found') return 'missing';
+  if (load === 'masked') return 'masked';
+  if (load !== 'loaded') return 'failed';
+  return type === 'oneshot' && remains === 'no' && result === 'success' ? 'done' : 'stopped';
+}
