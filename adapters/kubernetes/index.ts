@@ -1,4 +1,9 @@
-import type { KubernetesConnection, KubernetesFacts, KubernetesTopic } from '../../src/core/kubernetes.ts';
+import {
+  isServing,
+  type KubernetesConnection,
+  type KubernetesFacts,
+  type KubernetesTopic,
+} from '../../src/core/kubernetes.ts';
 import { Api, type ApiOptions, refused, UNKNOWN_FORM, Unread } from './api.ts';
 import { attachment, cronJob, node, pod, snapshotFile, volume } from './objects.ts';
 
@@ -58,7 +63,8 @@ async function pods(api: Api, namespaces: string[] | undefined): Promise<Kuberne
     namespaces,
     total: all.length,
     perNode: [...Map.groupBy(all, (one) => one.node ?? '')].map(([name, { length }]) => [name, length]),
-    notable: all.filter(({ waits, isLeaving, restarts }) => waits || isLeaving || restarts > 0),
+    notable: all.filter((one) => !isServing(one) || one.restarts > 0),
+    serving: [...new Set(all.filter(isServing).map(({ workload }) => workload))],
   };
 }
 

@@ -16,6 +16,8 @@ const conditions = z
   .array(z.object({ type: z.string(), status: z.string(), reason: words, message: words, lastTransitionTime: time }))
   .default([]);
 
+const PRESSURES = /^(MemoryPressure|DiskPressure|PIDPressure|NetworkUnavailable)$/;
+
 export const node = z
   .object({
     metadata: z.object({ name }),
@@ -26,7 +28,16 @@ export const node = z
     const said = status.conditions.find(({ type }) => type === 'Ready');
     const ready = said?.status === 'True' || said?.status === 'False' ? said.status : 'Unknown';
     const trouble = ready === 'True' ? {} : { since: said?.lastTransitionTime, why: said?.message };
-    return { name: metadata.name, ready, cordoned: spec.unschedulable, ...trouble };
+    const pressures = status.conditions
+      .filter((one) => PRESSURES.test(one.type) && one.status === 'True')
+      .map(({ type }) => type);
+    return {
+      name: metadata.name,
+      ready,
+      cordoned: spec.unschedulable,
+      ...trouble,
+      ...(pressures.length > 0 && { pressures }),
+    };
   });
 
 /** Not its message: that can be the end of the container's log. */
@@ -34,6 +45,7 @@ const terminated = z.object({ reason: words, exitCode: z.number() }).optional();
 const containers = z
   .array(
     z.object({
+      ready: z.boolean().optional(),
       restartCount: z.number(),
       state: z.object({ waiting: z.object({ reason: words }).optional() }).optional(),
       lastState: z.object({ terminated }).optional(),
@@ -52,13 +64,15 @@ const wholePod = z.object({
   }),
   spec: z.object({
     nodeName: name.optional(),
+    restartPolicy: z.string().default('Always'),
     volumes: z.array(z.object({ persistentVolumeClaim: z.object({ claimName: z.string() }).optional() })).default([]),
   }),
   status: z.object({ phase: z.string(), conditions, initContainerStatuses: containers, containerStatuses: containers }),
 });
 
 /** Undefined: it has ended, or is held back on purpose. */
-export const pod = wholePod.transform(({ metadata, spec, status }): KubernetesPod | undefined => {
+export const pod = wholePod.transform((whole): KubernetesPod | undefined => {
+  const { metadata, spec, status } = whole;
   const unplaced = status.conditions.find((one) => one.type === 'PodScheduled' && one.status === 'False');
   if (status.phase === 'Succeeded' || status.phase === 'Failed' || unplaced?.reason === 'SchedulingGated')
     return undefined;
@@ -75,10 +89,18 @@ export const pod = wholePod.transform(({ metadata, spec, status }): KubernetesPo
     isLeaving: metadata.deletionTimestamp !== undefined,
     waits: unplaced?.reason ?? waiting?.state?.waiting?.reason ?? (status.phase === 'Pending' ? 'Pending' : undefined),
     why: unplaced?.message ?? (ended && `Last end: ${ended.reason ?? 'stopped'}, exit code ${ended.exitCode}.`),
+    ...(isUnready(whole) && { isUnready: true }),
     restarts: all.reduce((sum, { restartCount }) => sum + restartCount, 0),
     claims: spec.volumes.flatMap(({ persistentVolumeClaim: claim }) => (claim ? [within(claim.claimName)] : [])),
   };
 });
+
+/** A pod that is meant to end is not ready from when its first container has ended, and that is no fault. */
+function isUnready({ metadata, spec, status }: z.output<typeof wholePod>): boolean {
+  if (spec.restartPolicy !== 'Always' || metadata.ownerReferences.some(({ kind }) => kind === 'Job')) return false;
+  const ready = status.conditions.find(({ type }) => type === 'Ready');
+  return ready ? ready.status !== 'True' : status.containerStatuses.some((one) => one.ready === false);
+}
 
 /** A Deployment names its ReplicaSets with a hash, and a CronJob its Jobs with the minute. */
 function workloadOf({ name: own, labels, ownerReferences: [owner] }: z.output<typeof wholePod>['metadata']): string {

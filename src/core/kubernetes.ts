@@ -10,6 +10,8 @@ const node = z.object({
   since: z.number().optional(),
   why: z.string().optional(),
   cordoned: z.boolean(),
+  /** Its other conditions that hold, such as `DiskPressure`: it may be ready all the same. */
+  pressures: z.array(z.string()).optional(),
 });
 
 const pod = z.object({
@@ -23,6 +25,8 @@ const pod = z.object({
   /** Why it does not run: `ImagePullBackOff`, `Unschedulable`. */
   waits: z.string().optional(),
   why: z.string().optional(),
+  /** It runs, and is meant to serve, but gets no traffic. */
+  isUnready: z.boolean().optional(),
   restarts: z.number(),
   claims: z.array(z.string()),
 });
@@ -35,8 +39,10 @@ export const kubernetesFacts = {
     namespaces: z.array(z.string()).optional(),
     total: z.number(),
     perNode: z.array(z.tuple([z.string(), z.number()])),
-    /** Those that wait, leave, or have ever restarted. */
+    /** Those that wait, are not ready, leave, or have ever restarted. */
     notable: z.array(pod),
+    /** Workloads with a pod that is well. Earlier versions did not keep them. */
+    serving: z.array(z.string()).optional(),
   }),
   /** Attached ones that only one node can have. */
   volumes: z.array(z.object({ claim: z.string(), node: z.string() })),
@@ -48,6 +54,10 @@ export type KubernetesTopic = keyof typeof kubernetesFacts;
 export type KubernetesFacts = { [T in KubernetesTopic]: z.output<(typeof kubernetesFacts)[T]> };
 export type KubernetesNode = z.output<typeof node>;
 export type KubernetesPod = z.output<typeof pod>;
+
+/** As far as one look shows: a pod in a crash loop runs between its crashes. */
+export const isServing = ({ waits, isUnready, isLeaving }: KubernetesPod): boolean =>
+  !waits && !isUnready && !isLeaving;
 
 export const KUBERNETES_TOPICS = Object.keys(kubernetesFacts) as KubernetesTopic[];
 

@@ -3,7 +3,7 @@ import { demoWorld } from '../../../adapters/simulator/index.ts';
 import { hostOf } from '../../../adapters/simulator/systems/hosts.ts';
 import { OPS, openWorld, type World } from '../../fakes/bot-world.ts';
 
-/** A node reboots beside the whole bot. */
+/** A node loses its power and starts again beside the whole bot. */
 let world: World;
 afterEach(() => world?.close());
 
@@ -32,13 +32,13 @@ async function rebooted(ssh: boolean, alert = {}): Promise<void> {
   for (const vmid of [103, 104]) world.simulator.world.state.guests.get(vmid)!.running = true;
 }
 
-const said = () => world.oscar.sees().filter((text) => /the reboot of|its reboot|Service FAILED/.test(text));
+const said = () => world.oscar.sees().filter((text) => /the outage of|its outage|Service FAILED/.test(text));
 const alerts = async () =>
   (await world.store.incidents({ states: ['open'] })).filter(({ kind }) => kind.startsWith('host-'));
 
 test.each([
-  [true, /All back after the reboot of ovh2(?!,)/],
-  [false, /All back after the reboot of ovh2, as far as the API shows/],
+  [true, /All back after the outage of ovh2(?!,)/],
+  [false, /All back after the outage of ovh2, as far as the API shows/],
 ])('all back is one message and no alert (SSH: %s)', async (ssh, words) => {
   await rebooted(ssh);
   await goesOn(4);
@@ -61,10 +61,10 @@ test.each([true, false])(
     const host = hostOf(world.simulator.world, 'ovh2');
     host.failed = ['pvescheduler.service'];
     await goesOn(11);
-    expect(said()).toEqual([expect.stringMatching(/NOT back after the reboot of ovh2: 1 service.*pvescheduler/s)]);
+    expect(said()).toEqual([expect.stringMatching(/NOT back after the outage of ovh2: 1 service.*pvescheduler/s)]);
     host.failed = [];
     await goesOn(3);
-    expect(said()).toEqual([expect.stringContaining('Resolved: What was missing after the reboot of ovh2 is back')]);
+    expect(said()).toEqual([expect.stringContaining('Resolved: What was missing after the outage of ovh2 is back')]);
     expect(await alerts()).toEqual([]);
   },
 );

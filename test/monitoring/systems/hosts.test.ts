@@ -73,12 +73,17 @@ class Cluster {
       // As if the bot had been started again.
       this.memory = JSON.parse(JSON.stringify(this.memory));
     }
-    return news.map(({ text }) => text);
+    return news.map(({ text, unseen }) => (unseen ? `unseen: ${text}` : text));
   }
 
-  reboots(): this {
+  /** `state` is the kind of the node's own alert when it is back. */
+  reboots(state = 'node-reboot'): this {
     this.lives(5);
     this.bootedAt = this.at;
+    const { nodes } = this;
+    this.nodes = { ...nodes, a: { online: true, state } };
+    this.#sees('/cluster/resources', [{ type: 'node', node: 'a', status: 'offline' }]);
+    this.nodes = nodes;
     return this;
   }
 
@@ -143,10 +148,26 @@ describe('after a reboot', () => {
       'Not started: 101, 103',
       'Next: fix the network.',
     ]);
-    Object.assign(cluster, { rows: [], others: [] });
+    const rows = [{ ...nasAway, status: 'available' }, ...[101, 103].map((vmid) => guest(vmid, { status: 'running' }))];
+    Object.assign(cluster, { rows, others: [] });
     expect(cluster.lives(1)).toEqual(one('of a: 1 service'));
     cluster.answers[UNITS] = { failed: [] };
     expect(cluster.lives(9)).toEqual(['What was missing after the reboot of a is back']);
+  });
+
+  test.each([
+    ['node-lost', 'outage'],
+    ['', 'restart'],
+  ])('a node that did not say goodbye (%s) had no reboot', (state, word) => {
+    expect(new Cluster().reboots(state).lives(9)).toEqual(one(`^All back after the ${word} of a\n`));
+  });
+
+  test.each([nasAway, guest(103, { hastate: 'error' })])('%o is not back when it is removed', (row) => {
+    const cluster = new Cluster().reboots();
+    cluster.rows = [row];
+    expect(cluster.lives(9)).toEqual(one('^NOT back'));
+    cluster.rows = [];
+    expect(cluster.lives(1)).toEqual(one('^unseen: what was missing on a: some of it was removed'));
   });
 
   test.each<[string, (cluster: Cluster) => unknown]>([
@@ -232,7 +253,7 @@ describe('services and clocks', () => {
       expect(cluster.report.unknown).toContainEqual(expect.stringMatching(/^Services of a: /));
     }
     cluster.nodes = { b: { online: true } };
-    expect(cluster.lives(1)).toEqual(['a is no longer a member of the cluster']);
+    expect(cluster.lives(1)).toEqual(['unseen: a is no longer a member of the cluster']);
   });
 
   test('a daemon of Ceph is left to the alert of Ceph', () => {
@@ -253,6 +274,26 @@ describe('services and clocks', () => {
     cluster.has(name, 'DOWN');
     Object.assign(cluster.others[0]!.troubles[0]!, { key });
     expect(cluster.lives(9)).toHaveLength(times);
+  });
+
+  test('a tunnel that has been down for a day hides no service that fails now', () => {
+    const cluster = new Cluster();
+    cluster.has('vpn', 'DOWN');
+    cluster.at += 86_400;
+    cluster.answers[UNITS] = { failed: ['wg-quick@wg1.service'] };
+    expect(cluster.lives(9)).toEqual(one('^Service FAILED: wg-quick@wg1'));
+  });
+
+  test.each([
+    ['running', '^pvescheduler on a is no longer failed'],
+    ['dead', '^unseen: pvescheduler on a: the API does not list it as running'],
+  ])('a failed one that the API then lists as %s ends so', (state, words) => {
+    const cluster = new Cluster();
+    cluster.withAgent = [];
+    cluster.answers[SERVICES] = [{ name: 'pvescheduler', state: 'failed' }];
+    cluster.lives(9);
+    cluster.answers[SERVICES] = [{ name: 'pvescheduler', state }];
+    expect(cluster.lives(1)).toEqual(one(words));
   });
 
   test('the mount of a storage that is not available is left to the alert of that', () => {
@@ -282,7 +323,7 @@ describe('services and clocks', () => {
     expect(cluster.lives(10)).toEqual([]);
     expect(cluster.lives(5)).toEqual(one(words));
     cluster.answers[CLOCK] = 404;
-    expect(cluster.lives(1)).toEqual(['The clock of a is no longer checked']);
+    expect(cluster.lives(1)).toEqual(['unseen: The clock of a is no longer checked']);
   });
 
   test('the API is not asked about a calm node each minute', () => {

@@ -112,6 +112,50 @@ test.each([
   expect(seen.titles()).toEqual(titles);
 });
 
+const UNREADY = { conditions: [{ type: 'Ready', status: 'False' }] };
+const ownedBy = (kind: string) => ({ ownerReferences: [{ kind, name: 'web' }] });
+const webPod = (name: string, status = {}) => aPod(name, status, {}, ownedBy('StatefulSet'));
+
+test('pods that run and are never ready are one alert, which is worse when none is, and outlasts their replacement', async () => {
+  api.lists.pods = [webPod('a', UNREADY), webPod('b')];
+  const seen = watched();
+  await seen.minutes(15);
+  expect(seen.news).toEqual([]);
+  await seen.minutes(1);
+  api.lists.pods = [webPod('a', UNREADY), webPod('b', UNREADY)];
+  await seen.minutes(1);
+  api.lists.pods = [webPod('c', UNREADY)];
+  await seen.minutes(3);
+  api.lists.pods = [webPod('c')];
+  await seen.minutes(1);
+  expect(seen.news.map(({ severity, text, unseen }) => [severity, text.split('\n')[0], unseen])).toEqual([
+    ['warning', 'Kubernetes pods NOT READY: shop/web', undefined],
+    ['error', 'Kubernetes pods NOT READY: shop/web', undefined],
+    ['info', 'No Kubernetes pod of shop/web fails any more', undefined],
+  ]);
+});
+
+test('pods of jobs need not be ready, and a workload that is deleted is not called well', async () => {
+  const jobs = [aPod('job', UNREADY, {}, ownedBy('Job')), aPod('step', UNREADY, { restartPolicy: 'Never' })];
+  api.lists.pods = [...jobs, aPod('db', UNREADY)];
+  const seen = watched();
+  await seen.minutes(16);
+  api.lists.pods = jobs;
+  await seen.minutes(1);
+  expect(seen.news).toMatchObject([{ incident: 'kubernetes/pods/shop/db' }, { phase: 'ends', unseen: true }]);
+});
+
+test('a node that is ready but short of disk space is posted', async () => {
+  const short = aNode('k1');
+  short.status.conditions.push({ type: 'DiskPressure', status: 'True' }, { type: 'MemoryPressure', status: 'False' });
+  api.lists.nodes![0] = short;
+  const seen = watched();
+  await seen.minutes(16);
+  api.lists.nodes![0] = aNode('k1');
+  await seen.minutes(1);
+  expect(seen.titles()).toEqual(['Kubernetes node k1 LACKS disk space', 'Kubernetes node k1 lacks nothing any more']);
+});
+
 test('a pod that does not start says why, and an odd name gets no line to paste', async () => {
   api.lists.pods = [
     aPod('init', { phase: 'Pending', initContainerStatuses: crashed(0, 'ImagePullBackOff') }),

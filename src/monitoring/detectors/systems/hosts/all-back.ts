@@ -3,7 +3,7 @@ import type { SystemName, SystemTrouble } from '../../../../core/systems.ts';
 import { count } from '../../../../core/text/format.ts';
 import { someOf } from '../../guest-names.ts';
 import type { Trouble } from '../system.ts';
-import { type Away, type Reboot, shouldRun } from './reboots.ts';
+import { type Away, guestKey, type Reboot, shouldRun, storageKey } from './reboots.ts';
 
 /** The one message after a reboot: all is back, or what is not. */
 
@@ -35,12 +35,16 @@ const ORDER = {
 };
 const LINES = 8;
 
+export const isChecked = (system: SystemName): boolean => system in ORDER;
+
+const wordOf = ({ was }: Reboot): string => was ?? 'restart';
+
 type Missing = Pick<Standing, 'key' | 'title' | 'next' | 'commands'> & { readonly part: string };
 
 export const storagesAway = (node: string, away: Away = {}): Standing[] =>
   Object.entries(away).map(([storage, since]) => ({
     system: 'storage',
-    key: `storage/${node}/${storage}`,
+    key: storageKey(node, storage),
     title: `Storage ${storage} is NOT AVAILABLE`,
     next: `check the disks or the server of ${storage}, and the way there from ${node}.`,
     since,
@@ -75,6 +79,15 @@ const GOING_DOWN = 180;
 
 const downOf = (reboot: Reboot) => reboot.waiting.filter((guest) => shouldRun(reboot, guest));
 
+/** What no alert of another system will tell the end of. */
+export function toBeProven(reboot: Reboot, node: string, missing: readonly Missing[]): string[] {
+  const keys = missing.map(({ key }) => key);
+  return [
+    ...keys.filter((key) => key.startsWith(`nodes/${node}/`) || key.startsWith(storageKey(node, ''))),
+    ...(keys.includes('guests') ? downOf(reboot).map(({ vmid }) => guestKey(vmid)) : []),
+  ];
+}
+
 export function notBack(reboot: Reboot, checked: Checked, missing: readonly Missing[]): Trouble {
   const { node } = checked;
   const parts = [...Map.groupBy(missing, ({ part }) => part)].map(([part, { length }]) =>
@@ -89,7 +102,7 @@ export function notBack(reboot: Reboot, checked: Checked, missing: readonly Miss
   return {
     key: `nodes/${node}/reboot`,
     severity: 'warning',
-    title: `NOT back after the reboot of ${node}: ${parts.join(', ')}`,
+    title: `NOT back after the ${wordOf(reboot)} of ${node}: ${parts.join(', ')}`,
     means: [
       ...missing.slice(0, LINES).map(({ title }, n) => (missing.length > 1 ? `${n + 1}. ${title}` : title)),
       ...(missing.length > LINES ? [`and ${missing.length - LINES} more`] : []),
@@ -103,8 +116,9 @@ export function notBack(reboot: Reboot, checked: Checked, missing: readonly Miss
     since: reboot.backAt,
     seenAt: reboot.seenAt,
     after: 0,
-    subject: `reboot of ${node}`,
-    over: `What was missing after the reboot of ${node} is back`,
+    parts: missing.map(({ key }) => key),
+    subject: `${wordOf(reboot)} of ${node}`,
+    over: `What was missing after the ${wordOf(reboot)} of ${node} is back`,
     facts: { missing: parts },
   };
 }
@@ -120,19 +134,19 @@ function unknownOf(reboot: Reboot, { unknown }: Checked): string[] {
 export function allBack(reboot: Reboot, checked: Checked, at: number): Omit<News, 'cluster'> {
   const { node, troubles, hasAgent, inMaintenance } = checked;
   const unknown = unknownOf(reboot, checked);
-  const old = troubles.filter(({ system }) => system in ORDER).map(({ title }) => title);
+  const old = troubles.filter(({ system }) => isChecked(system)).map(({ title }) => title);
   const off = reboot.waiting.filter((guest) => shouldRun(reboot, guest) === false).length;
   const but = unknown.length > 0 ? 'NOT all could be checked' : inMaintenance ? 'still in maintenance mode' : undefined;
   const lines = [
     but
-      ? `${node} is up after its reboot, but ${but}`
-      : `All back after the reboot of ${node}${hasAgent ? '' : ', as far as the API shows'}`,
+      ? `${node} is up after its ${wordOf(reboot)}, but ${but}`
+      : `All back after the ${wordOf(reboot)} of ${node}${hasAgent ? '' : ', as far as the API shows'}`,
     ...(unknown.length > 0
       ? unknown
       : [`Checked: ${hasAgent ? 'network, storages, guests, services' : 'storages, guests, services of Proxmox'}.`]),
     ...(hasAgent ? [] : ['Its network, clock and other services need SSH access to be checked.']),
     ...(off > 0 ? [`Stopped, and not set to start: ${count(off, 'guest')}.`] : []),
-    ...(old.length > 0 ? [`As before the reboot: ${someOf(old, 2)}`] : []),
+    ...(old.length > 0 ? [`As before the ${wordOf(reboot)}: ${someOf(old, 2)}`] : []),
     ...(unknown.length > 0 ? ['Next: check that before you reboot another node: {root}system list'] : []),
     ...(inMaintenance ? [`Next: end its maintenance mode: {root}node return node:${node}`] : []),
   ];

@@ -15,16 +15,16 @@ export type NodeClock = z.output<typeof clockSchema>;
 const OFF = 0.05;
 const OFF_FOR = 600;
 
-const isWell = (clock: NodeClock): boolean => clock.state === 'synchronised' && Math.abs(clock.offset) <= OFF;
+export const isRight = (clock: NodeClock): boolean => clock.state === 'synchronised' && Math.abs(clock.offset) <= OFF;
 
 export function clockWords(clock: NodeClock): string {
   if (clock.state !== 'synchronised') return clock.state === 'stopped' ? 'chrony is silent' : 'no time server';
   const off = Math.abs(clock.offset);
-  return isWell(clock) ? 'OK' : `${off < 2 ? `${Math.round(off * 1000)} ms` : duration(off)} off`;
+  return isRight(clock) ? 'OK' : `${off < 2 ? `${Math.round(off * 1000)} ms` : duration(off)} off`;
 }
 
 export function clockTroubles(node: string, { good }: Reading<NodeClock> = {}): Trouble[] {
-  if (!good || isWell(good.facts)) return [];
+  if (!good || isRight(good.facts)) return [];
   const { state } = good.facts;
   const how = {
     synchronised: `It is ${clockWords(good.facts)}.`,

@@ -6,7 +6,7 @@ import { clockSchema } from './clocks.ts';
 import { judge } from './judge.ts';
 import { blank, type HostsMemory } from './memory.ts';
 import { GRACE, guestAsks, isNearlyDue, seeGuestConfig, seeResources } from './reboots.ts';
-import { apiUnitsSchema, keepOfApi, knowsAllUnits, unitsSchema } from './services.ts';
+import { keepOfApi, knowsAllUnits, seeApiUnits, unitsSchema } from './services.ts';
 import { pinSchema, versionsSchema } from './versions.ts';
 
 /** The nodes themselves: back after a reboot, services, clocks, versions. */
@@ -41,16 +41,16 @@ function asks(memory: HostsMemory, scene: Scene): Ask[] {
   return all;
 }
 
-function see(memory: HostsMemory, seen: Observation): void {
+function see(memory: HostsMemory, seen: Observation, scene: Scene): void {
   const path = seen.endpoint.split('/');
   const [node = '', what] = [path[2], path.at(-1)];
   if (what === 'units') keep(memory.units, unitsSchema, seen);
   else if (what === 'clock') keep(memory.clocks, clockSchema, seen);
   else if (what === 'kernelpin') keep(memory.pins, pinSchema, seen);
-  else if (what === 'services') keepOfApi(memory.apiUnits, apiUnitsSchema, node, seen);
+  else if (what === 'services') seeApiUnits(memory, node, seen);
   else if (what === 'versions') keepOfApi(memory.versions, versionsSchema, node, seen);
   else if (what === 'config') seeGuestConfig(memory, node, seen);
-  else if (seen.status === 200) seeResources(memory, seen);
+  else if (seen.status === 200) seeResources(memory, seen, scene);
 }
 
 export const hostsSystem: System<HostsMemory> = {

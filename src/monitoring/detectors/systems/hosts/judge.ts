@@ -5,11 +5,20 @@ import { someOf } from '../../guest-names.ts';
 import { isIgnored } from '../detector.ts';
 import { type Reading, unread } from '../readings.ts';
 import type { Judged, Scene, Trouble } from '../system.ts';
-import { allBack, type Checked, missingOf, notBack, type Standing, storagesAway } from './all-back.ts';
-import { clockTroubles, clockWords } from './clocks.ts';
+import {
+  allBack,
+  type Checked,
+  isChecked,
+  missingOf,
+  notBack,
+  type Standing,
+  storagesAway,
+  toBeProven,
+} from './all-back.ts';
+import { clockTroubles, clockWords, isRight } from './clocks.ts';
 import type { HostsMemory } from './memory.ts';
 import { FRESH, GRACE, type Reboot } from './reboots.ts';
-import { isRefused, knowsAllUnits, serviceTroubles, unitsOf } from './services.ts';
+import { isRefused, isUnitWell, knowsAllUnits, serviceTroubles, unitsOf } from './services.ts';
 import { judgeVersions } from './versions.ts';
 
 /** The nodes themselves: their troubles and their report. */
@@ -27,9 +36,10 @@ export function judge(memory: HostsMemory, scene: Scene): Judged | undefined {
   const before = scene.world.systems.find(({ system }) => system === 'nodes')?.troubles;
   const began = new Map(before?.map(({ key, since }) => [key, since]));
   const news: Omit<News, 'cluster'>[] = [];
+  const back = new Set<string>();
   const troubles = nodes.flatMap((node) => {
     const others = ofOthers.get(node) ?? [];
-    const own = ownTroubles(memory, node, others).filter(({ key }) => !isIgnored(key, scene));
+    const own = ownTroubles(memory, node, others, began).filter(({ key }) => !isIgnored(key, scene));
     const reboot = memory.reboots[node];
     if (!reboot) return own;
     const standing = [
@@ -39,7 +49,12 @@ export function judge(memory: HostsMemory, scene: Scene): Judged | undefined {
       ...own.map((one) => ({ ...one, system: 'nodes' as const, since: began.get(one.key) ?? one.seenAt })),
     ];
     news.push(...afterReboot(memory, reboot, checkedOf(memory, node, standing, scene), scene));
-    if (!memory.reboots[node]) return own;
+    if (!memory.reboots[node]) {
+      if (reboot.unproven?.some((key) => !isOwnWell(memory, key)))
+        ended[`nodes/${node}/reboot`] = `what was missing on ${node}: some of it was removed, or is to stay off`;
+      else back.add(`nodes/${node}/reboot`);
+      return own;
+    }
     const isOnItsCard = ({ key }: Trouble) => reboot.missed?.includes(key) ?? true;
     return [
       ...(reboot.trouble ? [reboot.trouble] : []),
@@ -52,7 +67,7 @@ export function judge(memory: HostsMemory, scene: Scene): Judged | undefined {
   const states = [
     [away.length, 'UNREACHABLE'],
     [troubled.size, 'with PROBLEMS'],
-    [Object.keys(memory.reboots).length, 'just rebooted'],
+    [Object.keys(memory.reboots).length, 'just started'],
   ] as const;
   const [many, how] = states.find(([some]) => some > 0) ?? [];
   return {
@@ -61,6 +76,7 @@ export function judge(memory: HostsMemory, scene: Scene): Judged | undefined {
     seenAt: Math.min(scene.at, ...nodes.flatMap((node) => (members[node]!.online && memory.up[node]?.at) || [])),
     troubles: away.length > 0 ? [unreachable(away, scene), ...troubles] : troubles,
     ended,
+    isWell: (key) => back.has(key) || isOwnWell(memory, key),
     news,
     unknown: [...(away.length > 0 ? [`${someOf(away, 3)}: unreachable`] : []), ...unknownOf(memory, nodes, scene)],
     table: {
@@ -88,15 +104,24 @@ const unreachable = (away: readonly string[], { at }: Scene): Trouble => ({
   over: 'All nodes are online',
 });
 
-const ownTroubles = (memory: HostsMemory, node: string, others: readonly Standing[]): Trouble[] => [
-  ...serviceTroubles(
-    memory,
-    node,
-    others.filter(({ key }) => !key.startsWith('storage/zfs/')).map(({ system }) => system),
-    Object.keys(memory.up[node]?.away ?? {}),
-  ),
+const ownTroubles = (
+  memory: HostsMemory,
+  node: string,
+  others: readonly Standing[],
+  began: ReadonlyMap<string, number>,
+): Trouble[] => [
+  ...serviceTroubles(memory, node, others, Object.keys(memory.up[node]?.away ?? {}), began),
   ...clockTroubles(node, memory.clocks[node]),
 ];
+
+/** Of the key of a service or a clock. */
+function isOwnWell(memory: HostsMemory, key: string): boolean {
+  const [system, node = '', what, unit] = key.split('/');
+  if (system !== 'nodes') return false;
+  const clock = memory.clocks[node]?.good?.facts;
+  if (what === 'clock') return clock !== undefined && isRight(clock);
+  return unit !== undefined && isUnitWell(memory, node, unit);
+}
 
 const NO_NODE = '';
 
@@ -111,8 +136,8 @@ function othersByNode({ world }: Scene): Map<string, Standing[]> {
 
 /** Of nodes that left the cluster, lost their SSH access or their chrony. Returns why their troubles are over. */
 function forgetGone(memory: HostsMemory, { world: { nodes, systems, limits } }: Scene): Record<string, string> {
-  const { up, reboots, units, apiUnits, clocks, versions, pins } = memory;
-  for (const byNode of [up, reboots, units, apiUnits, clocks, versions, pins])
+  const { up, reboots, units, apiUnits, apiMended = {}, clocks, versions, pins } = memory;
+  for (const byNode of [up, reboots, units, apiUnits, apiMended, clocks, versions, pins])
     for (const node in byNode) if (!nodes[node]) delete byNode[node];
   const asked = new Set(limits.withAgent);
   for (const byNode of [units, clocks, pins])
@@ -127,7 +152,8 @@ function forgetGone(memory: HostsMemory, { world: { nodes, systems, limits } }: 
     const [, node = '', what, unit] = key.split('/');
     if (!nodes[node]) ended[key] = `${node} is no longer a member of the cluster`;
     else if (what === 'clock' && !clocks[node]?.good) ended[key] = `The clock of ${node} is no longer checked`;
-    else if (unit && !knowsAllUnits(memory, node)) ended[key] = `The API does not list ${unit} on ${node} as failed`;
+    else if (unit && !isUnitWell(memory, node, unit))
+      ended[key] = `${unit} on ${node}: the API does not list it as running`;
   }
   return ended;
 }
@@ -138,10 +164,10 @@ function checkedOf(memory: HostsMemory, node: string, troubles: Standing[], { wo
   const stale = (what: string, reading: Reading<unknown> | undefined) =>
     (reading?.good?.at ?? 0) > backAt && !reading?.failed
       ? []
-      : [`${what}: ${reading?.failed?.why ?? 'no answer since the reboot'}`];
+      : [`${what}: ${reading?.failed?.why ?? 'no answer since its start'}`];
   const clock = memory.clocks[node];
   const ofOthers = world.systems.flatMap(({ system, unknown = [] }) =>
-    system === 'nodes' || system === 'backups' ? [] : unknown,
+    system !== 'nodes' && isChecked(system) ? unknown : [],
   );
   const unknown = [
     ...stale('Services', (hasAgent ? memory.units : memory.apiUnits)[node]),
@@ -163,6 +189,7 @@ function afterReboot(memory: HostsMemory, reboot: Reboot, checked: Checked, scen
     return isWanted && !reboot.trouble ? [allBack(reboot, checked, scene.at)] : [];
   }
   reboot.missed = missing.map(({ key }) => key);
+  reboot.unproven = [...new Set([...(reboot.unproven ?? []), ...toBeProven(reboot, node, missing)])];
   reboot.trouble = notBack(reboot, checked, missing);
   return [];
 }

@@ -1,16 +1,24 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
-import { flag } from '../../read.ts';
+import { flag, once } from '../../read.ts';
 import { GUEST_CONFIG, type GuestRow, guestRows, nodeRows, storageRows } from '../../resources.ts';
-import type { Ask, Trouble } from '../system.ts';
+import type { Ask, Scene, Trouble } from '../system.ts';
 
 /** Which nodes have just booted, and what `/cluster/resources` says of them since. Times: epoch seconds. */
 
 export interface RebootsMemory {
   /** By node. */
-  readonly up: Record<string, { readonly at: number; readonly uptime: number; readonly away: Away }>;
+  readonly up: Record<string, Up>;
   /** By node, until all is back. */
   readonly reboots: Record<string, Reboot>;
+}
+
+interface Up {
+  readonly at: number;
+  readonly uptime: number;
+  readonly away: Away;
+  /** The kind of the node's own alert while it was away since. */
+  leftAs?: string;
 }
 
 /** By storage that is not available on a node: since when. */
@@ -27,8 +35,22 @@ export interface Reboot {
   readonly onboot: Record<number, boolean>;
   /** Keys of what was missing when time was up. */
   missed?: string[];
+  /** Keys of the guests, storages, services and clock that were missing, and that no answer has shown well since. */
+  unproven?: string[];
+  /** What it is called. Without it, nobody saw how the node went. */
+  readonly was?: 'reboot' | 'outage';
   trouble?: Trouble;
 }
+
+/** A power cut is no reboot: only a node that said goodbye had one. */
+const WAS: Readonly<Record<string, Reboot['was']>> = {
+  'node-reboot': 'reboot',
+  'node-shutdown': 'reboot',
+  'node-lost': 'outage',
+};
+
+export const guestKey = (vmid: number): string => `guest/${vmid}`;
+export const storageKey = (node: string, storage: string): string => `storage/${node}/${storage}`;
 
 /** Seconds that a node has for all to come up; and so long before their end it is asked. */
 export const GRACE = 300;
@@ -38,20 +60,22 @@ const LAG = 60;
 /** A reboot that the bot slept through is no news. */
 const LONG_AGO = 3600;
 
-export function seeResources({ up, reboots }: RebootsMemory, { data, at }: Observation): void {
+export function seeResources({ up, reboots }: RebootsMemory, { data, at }: Observation, { world }: Scene): void {
   const back: string[] = [];
   const storages = Map.groupBy(
     storageRows(data).filter(({ status }) => status !== 'available'),
     ({ node }) => node,
   );
   for (const { node, status, uptime } of nodeRows(data)) {
-    if (status !== 'online' || !uptime) continue;
     const before = up[node];
+    if (before) before.leftAs = world.nodes[node]?.state ?? before.leftAs;
+    if (status !== 'online' || !uptime) continue;
     const away = (storages.get(node) ?? []).map(({ storage }) => [storage, before?.away[storage] ?? at]);
     up[node] = { at, uptime, away: Object.fromEntries(away) };
     if (before && uptime < Math.min(before.uptime, at - before.at + LAG, LONG_AGO)) {
-      const { leftAt = before.at, trouble } = reboots[node] ?? {};
-      reboots[node] = { leftAt, backAt: at, seenAt: at, waiting: [], onboot: {}, trouble };
+      const { leftAt = before.at, unproven, trouble } = reboots[node] ?? {};
+      const was = WAS[before.leftAs ?? ''];
+      reboots[node] = { leftAt, backAt: at, seenAt: at, waiting: [], onboot: {}, unproven, was, trouble };
     }
     if (reboots[node]) back.push(node);
   }
@@ -61,6 +85,10 @@ export function seeResources({ up, reboots }: RebootsMemory, { data, at }: Obser
     const reboot = reboots[node]!;
     const waited = new Set(reboot.waiting.map(({ vmid }) => vmid));
     reboot.seenAt = at;
+    if (reboot.unproven?.length) {
+      const well = wellKeys(data);
+      reboot.unproven = reboot.unproven.filter((key) => !well.has(key));
+    }
     reboot.waiting = (guests.get(node) ?? [])
       .filter(({ status, template }) => !template && /^(stopped|unknown)$/.test(status))
       // At first a guest may still be listed as it was before.
@@ -68,6 +96,16 @@ export function seeResources({ up, reboots }: RebootsMemory, { data, at }: Obser
       .map(({ vmid, type, name, hastate }) => ({ vmid, type, name, hastate }));
   }
 }
+
+/** A guest that was destroyed, or a storage that was removed, is no longer missing, and not back either. */
+const wellKeys = once((data) => {
+  const guests = guestRows(data).filter(({ status }) => status === 'running');
+  const storages = storageRows(data).filter(({ status }) => status === 'available');
+  return new Set([
+    ...guests.map(({ vmid }) => guestKey(vmid)),
+    ...storages.map(({ node, storage }) => storageKey(node, storage)),
+  ]);
+});
 
 const bootSetting = z.object({ onboot: flag.default(false) });
 

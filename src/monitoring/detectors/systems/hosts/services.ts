@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
-import type { SystemName } from '../../../../core/systems.ts';
+import type { SystemName, SystemTrouble } from '../../../../core/systems.ts';
 import { name } from '../../read.ts';
 import { ANSWERED, keep, nodeEndpoint, type Reading, type Readings } from '../readings.ts';
 import type { Trouble } from '../system.ts';
@@ -10,6 +10,8 @@ import type { Trouble } from '../system.ts';
 export interface ServicesMemory {
   readonly units: Readings<string[]>;
   readonly apiUnits: Readings<string[]>;
+  /** By node, those that the API listed as failed, and lists as running now. */
+  apiMended?: Record<string, string[]>;
 }
 
 /** Guests have alerts of their own, which not everybody may see; a scope is a VM or somebody's login. */
@@ -20,12 +22,22 @@ export const unitsSchema = z
   .transform(({ failed }) => failed.filter((unit) => !OF_OTHERS.test(unit)));
 
 /** One that is not installed, masked or disabled is `dead`, which is no fault (PVE 8.4). */
-export const apiUnitsSchema = z
-  .array(z.object({ name, state: z.string(), 'active-state': z.string().optional() }))
-  .min(1)
-  .transform((all) =>
-    all.filter((one) => (one['active-state'] ?? one.state) === 'failed').map((one) => `${one.name}.service`),
-  );
+const apiUnitsIn = (states: RegExp) =>
+  z
+    .array(z.object({ name, state: z.string(), 'active-state': z.string().optional() }))
+    .min(1)
+    .transform((all) =>
+      all.filter((one) => states.test(one['active-state'] ?? one.state)).map((one) => `${one.name}.service`),
+    );
+const apiFailed = apiUnitsIn(/^failed$/);
+const apiRunning = apiUnitsIn(/^(active|running|exited)$/);
+
+export function seeApiUnits(memory: ServicesMemory, node: string, seen: Observation): void {
+  const earlier = [...(memory.apiUnits[node]?.good?.facts ?? []), ...(memory.apiMended?.[node] ?? [])];
+  keepOfApi(memory.apiUnits, apiFailed, node, seen);
+  const running = earlier.length > 0 && seen.status === 200 ? apiRunning.safeParse(seen.data).data : undefined;
+  if (running) memory.apiMended = { ...memory.apiMended, [node]: running.filter((unit) => earlier.includes(unit)) };
+}
 
 /** An answer of the API about one node is kept like one of the node itself. */
 export function keepOfApi<T>(readings: Readings<T>, schema: z.ZodType<T>, node: string, seen: Observation): void {
@@ -42,6 +54,14 @@ export const knowsAllUnits = ({ units }: ServicesMemory, node: string): boolean 
 
 export const unitsOf = (memory: ServicesMemory, node: string): Reading<string[]> | undefined =>
   (knowsAllUnits(memory, node) ? memory.units : memory.apiUnits)[node];
+
+const shortName = (unit: string): string => unit.replace(/\.service$/, '');
+
+/** Of one that had failed. The node names all that have; the API knows only some, so it must list this one as running. */
+export function isUnitWell(memory: ServicesMemory, node: string, short: string): boolean {
+  const isAmong = (units: readonly string[] = []) => units.some((unit) => shortName(unit) === short);
+  return knowsAllUnits(memory, node) ? !isAmong(memory.units[node]!.good!.facts) : isAmong(memory.apiMended?.[node]);
+}
 
 /** Seconds: systemd or an upgrade starts most of them again before. */
 const FAILED_FOR = 300;
@@ -62,20 +82,34 @@ const MEANS: readonly (readonly [RegExp, string, SystemName?])[] = [
 /** Of a directory storage that Proxmox has made on a disk. */
 const mountUnit = (storage: string) => `mnt-pve-${storage.replaceAll('-', '\\x2d')}.mount`;
 
-/** `troubled`, `away`: the systems and storages that have an alert about this node, and say it better. */
+/** Seconds by which the alert of a system may be older than a failed service that it explains. */
+const TOGETHER = 900;
+
+type Other = Pick<SystemTrouble, 'key' | 'since'> & { readonly system: SystemName };
+
+/** A warning that has stood for days explains nothing new. Ceph has one alert for all, which is as old as its oldest part. */
+function explains({ system, key, since }: Other, of: SystemName | undefined, failedSince: number): boolean {
+  if (system !== of || (system === 'storage' && !key.startsWith('storage/share'))) return false;
+  return system === 'ceph' || since >= failedSince - TOGETHER;
+}
+
+/** `others` and `away` are the troubles and storages of this node, whose alerts may say it better. `began` is by key. */
 export function serviceTroubles(
   memory: ServicesMemory,
   node: string,
-  troubled: readonly SystemName[],
+  others: readonly Other[],
   away: readonly string[],
+  began: ReadonlyMap<string, number>,
 ): Trouble[] {
   const { at = 0, facts = [] } = unitsOf(memory, node)?.good ?? {};
   return facts.map((unit) => {
     const [, means, system] = MEANS.find(([units]) => units.test(unit)) ?? [];
-    const short = unit.replace(/\.service$/, '');
+    const short = shortName(unit);
+    const key = `nodes/${node}/service/${short}`;
+    const isExplained = others.some((other) => explains(other, system, began.get(key) ?? at));
     const typed = /^\w[\w@.:-]*$/.test(unit) ? unit : `-- '${unit.replaceAll("'", "'\\''")}'`;
     return {
-      key: `nodes/${node}/service/${short}`,
+      key,
       severity: 'warning',
       title: `Service FAILED: ${short} on ${node}`,
       means: [means ?? 'It ended with an error and does not run now.'],
@@ -83,7 +117,7 @@ export function serviceTroubles(
       commands: [`systemctl status ${typed}`],
       nodes: [node],
       seenAt: at,
-      after: (system && troubled.includes(system)) || away.map(mountUnit).includes(unit) ? 'shown' : FAILED_FOR,
+      after: isExplained || away.map(mountUnit).includes(unit) ? 'shown' : FAILED_FOR,
       subject: `${short} on ${node}`,
       over: `${short} on ${node} is no longer failed`,
     };

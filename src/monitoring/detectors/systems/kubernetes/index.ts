@@ -2,9 +2,10 @@ import { KUBERNETES_TOPICS, kubernetesEndpoint, kubernetesTopic } from '../../..
 import { count, sentence, span } from '../../../../core/text/format.ts';
 import { someOf } from '../../guest-names.ts';
 import type { Judged, System } from '../system.ts';
-import { controlTroubles, SNAPSHOT_TOO_OLD } from './control-plane.ts';
+import { controlTroubles } from './control-plane.ts';
+import { isWell, unprovenEnds } from './ends.ts';
 import { type KubernetesMemory, notReady, remember } from './memory.ts';
-import { nodeTroubles, volumeTroubles } from './nodes.ts';
+import { nodeTroubles, pressureTroubles, volumeTroubles } from './nodes.ts';
 import { failingPods, podTroubles } from './pods.ts';
 
 export const kubernetesSystem: System<KubernetesMemory> = {
@@ -29,17 +30,19 @@ export const kubernetesSystem: System<KubernetesMemory> = {
     if (times.length === 0) return undefined;
     const troubles = [
       ...controlTroubles(memory, scene),
-      ...volumeTroubles(memory),
+      ...volumeTroubles(memory, scene),
       ...nodeTroubles(memory, scene),
+      ...pressureTroubles(memory),
       ...podTroubles(memory),
     ];
-    const ended = otherEnds(memory);
+    const ended = unprovenEnds(memory);
     memory.keys = troubles.map(({ key }) => key);
     return {
       state: stateOf(memory),
       seenAt: memory.pods?.good?.at ?? Math.min(...times),
       troubles,
       ended,
+      isWell: (key) => isWell(memory, key),
       unknown: unknownOf(memory),
       lines: linesOf(memory, scene.at),
       table: tableOf(memory),
@@ -61,6 +64,7 @@ function stateOf(memory: KubernetesMemory): string {
   if (keys.some((key) => key.startsWith('kubernetes/volumes/'))) return 'volumes STUCK';
   const failing = failingPods(memory).length;
   if (failing > 0) return `${count(failing, 'pod')} FAILING`;
+  if (keys.some((key) => key.startsWith('kubernetes/pressure/'))) return 'a node under PRESSURE';
   if (keys.includes('kubernetes/certificate')) return 'certificate EXPIRES';
   if (keys.includes('kubernetes/snapshot')) return 'etcd snapshot TOO OLD';
   const running = count(pods.good.facts.total, 'pod');
@@ -97,21 +101,4 @@ function tableOf({ nodes, pods }: KubernetesMemory): Judged['table'] {
       pods?.good ? String(counts.get(name) ?? 0) : '?',
     ]);
   return { columns: ['Node', 'State', 'Pods'], rows };
-}
-
-/** What is gone or out of sight was not mended. */
-function otherEnds({ keys, nodes, pods, snapshots }: KubernetesMemory): Record<string, string> {
-  const states = new Map(nodes?.good?.facts.map(({ name, ready }) => [name, ready]));
-  const ends: Record<string, string> = {};
-  for (const key of keys) {
-    const [, kind, name = ''] = key.split('/');
-    if (kind === 'node' && states.get(name) !== 'True')
-      ends[key] = `Kubernetes node ${name} was ${states.has(name) ? 'cordoned, and is still not ready' : 'removed'}`;
-    if (kind === 'pods' && pods?.good?.facts.namespaces?.includes(name) === false)
-      ends[key] = `Kubernetes pods in ${name} are no longer monitored`;
-    const { at = 0, facts } = snapshots?.good ?? {};
-    if (kind === 'snapshot' && at - (facts?.newest ?? 0) >= SNAPSHOT_TOO_OLD)
-      ends[key] = 'Kubernetes etcd snapshots are no longer monitored';
-  }
-  return ends;
 }

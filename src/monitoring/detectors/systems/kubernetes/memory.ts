@@ -1,5 +1,7 @@
 import {
+  isServing,
   type KubernetesFacts,
+  type KubernetesPod,
   type KubernetesTopic,
   kubernetesFacts,
   kubernetesTopic,
@@ -9,6 +11,8 @@ import { nextReading, type Reading } from '../readings.ts';
 
 /** Seconds. Kubernetes mends much by itself: its own alert rules wait as long. */
 export const PATIENCE = 900;
+/** Seconds that any pod may take to start. */
+export const START = 300;
 
 export type KubernetesMemory = { [T in KubernetesTopic]?: Reading<KubernetesFacts[T]> } & {
   /** By pod. */
@@ -21,7 +25,7 @@ export type KubernetesMemory = { [T in KubernetesTopic]?: Reading<KubernetesFact
 
 export interface Failing {
   readonly since: number;
-  /** When it last waited or had restarted. */
+  /** When it last waited, was not ready, or had restarted. */
   readonly at: number;
   readonly restarts: number;
   /** When a node that was not ready last explained it. */
@@ -41,17 +45,31 @@ export function remember(memory: KubernetesMemory, seen: Observation): void {
 /** A container in a crash loop runs between its crashes, so that only its count tells. */
 function followPods(memory: KubernetesMemory, before: KubernetesFacts['pods'] | undefined, at: number): void {
   const counts = new Map(before?.notable.map(({ name, restarts }) => [name, restarts]));
+  const staying = memory.pods!.good!.facts.notable.filter(({ isLeaving }) => !isLeaving);
+  const inherited = replacedPods(memory, before?.notable ?? [], staying);
   const failing = new Map<string, Failing>();
-  for (const { name, waits, restarts, isLeaving } of memory.pods!.good!.facts.notable) {
-    if (isLeaving) continue;
+  for (const pod of staying) {
+    const { name, workload, restarts } = pod;
+    const isDown = !isServing(pod);
     const last = memory.failing[name];
-    const known = last && (waits || at - last.at < PATIENCE) ? last : undefined;
+    const known = last && (isDown || at - last.at < PATIENCE) ? last : undefined;
     const more = before ? Math.max(0, restarts - (counts.get(name) ?? 0)) : 0;
-    if (waits || more > 0)
-      failing.set(name, { ...known, since: known?.since ?? at, at, restarts: (known?.restarts ?? 0) + more });
+    const since = known?.since ?? (isDown ? inherited.get(workload) : undefined) ?? at;
+    if (isDown || more > 0) failing.set(name, { ...known, since, at, restarts: (known?.restarts ?? 0) + more });
     else if (known?.restarts) failing.set(name, known);
   }
   memory.failing = Object.fromEntries(failing);
+}
+
+/** By workload, since when a pod had failed that is gone now. Deleting it mends nothing until its successor is ready. */
+function replacedPods({ failing }: KubernetesMemory, before: readonly KubernetesPod[], now: readonly KubernetesPod[]) {
+  const names = new Set(now.map(({ name }) => name));
+  const gone = before.flatMap(({ name, workload }) => {
+    const seen = failing[name];
+    const hadLasted = seen && seen.excusedAt === undefined && seen.at - seen.since >= START;
+    return hadLasted && !names.has(name) ? [[workload, seen.since] as const] : [];
+  });
+  return new Map(gone);
 }
 
 function followCertificate(memory: KubernetesMemory, at: number): void {
