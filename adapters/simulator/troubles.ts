@@ -221,4 +221,12 @@ const systems: readonly Trouble[] = [
   },
 ];
 
-export const troubles: readonly Trouble[] = [...backups, ...disks, ...drives, ...network, ...systems, ...webTroubles, ...serviceTroubles];
+export const troubles: readonly Trouble[] = [
+  ...backups,
+  ...disks,
+  ...drives,
+  ...network,
+  ...systems,
+  ...webTroubles,
+  ...serviceTroubles,
+];
