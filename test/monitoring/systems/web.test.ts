@@ -149,6 +149,14 @@ describe('a site of the proxy', () => {
     });
   });
 
+  test('whose guest crashed is posted after a minute, and asks for nothing else while that starts again', () => {
+    const web = new Web().fails('shop', 'unreachable');
+    web.guests[102] = { status: 'stopped' };
+    expect(web.minutes(1)).toEqual(['Site DOWN: shop']);
+    web.guests[102] = {};
+    expect(web.minutes(4)).toEqual([]);
+  });
+
   test('blames the network only where the guest runs, and that of the proxy where it reaches nobody', () => {
     const web = new Web().fails('shop', 'unreachable');
     web.minutes(3);

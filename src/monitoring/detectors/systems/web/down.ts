@@ -59,7 +59,7 @@ function isProxyCutOff(all: readonly Standing[], { world }: Scene): boolean {
   return !remote.some(isReached) && new Set(missed.map(({ site }) => site.upstream?.address)).size > 1;
 }
 
-/** What every trouble of sites that are down has. While all of them are excused, nothing new is said. */
+/** What every trouble of sites that are down has. While all of them are excused or starting, nothing new is said. */
 function common(key: string, down: readonly Standing[]) {
   const names = down.map(({ site }) => site.name);
   const some = someOf(names, 2);
@@ -68,7 +68,7 @@ function common(key: string, down: readonly Standing[]) {
     severity: 'error',
     since: Math.min(...down.map(({ site }) => site.failing!.since)),
     seenAt: Math.max(...down.map(({ site }) => site.at!)),
-    after: down.every(({ excuse }) => excuse) ? 'shown' : 0,
+    after: down.some(({ isDue }) => isDue) ? 0 : 'shown',
     parts: names,
     subject: some,
     over: `${some} ${names.length === 1 ? 'answers' : 'answer'} again`,

@@ -49,7 +49,20 @@ export function excuseOf(guest: GuestName, scene: Scene): Excuse | undefined {
 /** One missed answer is nothing, however long ago the one before it was. */
 export function hasLasted(failing: Failing | undefined, at: number, excusedAt: number | undefined, scene: Scene) {
   if (!failing || failing.count < 2 || at - failing.since < shortened(PATIENCE, scene)) return false;
-  return at - (excusedAt ?? -Infinity) >= shortened(STARTING, scene);
+  return hasStarted(excusedAt, at, scene);
+}
+
+/** Whether a guest that was away until then has had its time to start its services. */
+export const hasStarted = (awayAt: number | undefined, at: number, scene: Scene): boolean =>
+  at - (awayAt ?? -Infinity) >= shortened(STARTING, scene);
+
+/** Seconds. Its sites are told before the lesser alert that the guest is down, which then joins their card quietly. */
+const CRASHED = 60;
+
+/** Of a guest that nothing excuses: whether it has been stopped for longer than HA takes to start it again. */
+export function hasCrashed({ vmid }: GuestName, scene: Scene): boolean {
+  const { guests, power } = scene.world;
+  return guests[vmid]?.status === 'stopped' && scene.at - (power.ran[vmid] ?? scene.at) >= shortened(CRASHED, scene);
 }
 
 /** A restored copy has the address of its original. Of several guests, the one that runs is behind the site. */

@@ -63,6 +63,8 @@ export interface Site extends Pick<ProxySite, 'upstream' | 'fileEnds' | 'status'
   owners?: readonly number[];
   /** The one that was last seen behind it, which may have been removed since. */
   guest?: GuestName;
+  /** When its guest was last seen stopped. */
+  stoppedAt?: number;
   /** When its guest was last moved, backed up or on a lost node. */
   excusedAt?: number;
 }

@@ -1,7 +1,7 @@
 import { guestName, someOf } from '../../guest-names.ts';
 import type { Scene, Trouble } from '../system.ts';
 import { startOffer } from './diagnosis.ts';
-import { hasLasted } from './excuses.ts';
+import { hasCrashed, hasLasted, hasStarted } from './excuses.ts';
 import { isOfProxy, type WebMemory } from './memory.ts';
 import type { ProxyStanding, Standing } from './standing.ts';
 
@@ -27,12 +27,15 @@ export function proxyTroubles(
   if (!proxy || proxy.excuse?.sort === 'off') return [];
   const { memory, excuse, guest, node } = proxy;
   const { dead, invalid, stoppedSince, excusedAt, at = scene.at } = memory;
-  // A container that is stopped is not asked, so each look at the cluster counts as an answer.
-  const failing = stoppedSince === undefined ? dead : { since: stoppedSince, count: Infinity };
-  const seenAt = stoppedSince === undefined ? at : scene.at;
-  const isDue = !excuse && hasLasted(failing, seenAt, excusedAt, scene);
+  const isStopped = stoppedSince !== undefined;
+  // A container that is stopped is not asked.
+  const seenAt = isStopped ? scene.at : at;
+  const isRipe = isStopped
+    ? hasCrashed(guest, scene) && hasStarted(excusedAt, seenAt, scene)
+    : hasLasted(dead, at, Math.max(excusedAt ?? 0, memory.awayAt ?? 0), scene);
+  const isDue = !excuse && isRipe;
   // After a start, only an answer shows that nginx is back.
-  const isUnproven = failing !== undefined || at <= (memory.awayAt ?? 0);
+  const isUnproven = isStopped || dead !== undefined || at <= (memory.awayAt ?? 0);
   const isDown = isDue || (PROXY_DOWN in posted && isUnproven);
   const isInvalid = invalid && (PROXY_CONFIG in posted || (!dead && at - invalid.since >= EDITING));
   const about = { guest, nodes: node === undefined ? [] : [node], seenAt };
@@ -46,7 +49,7 @@ export function proxyTroubles(
     severity: 'critical',
     title: `Proxy DOWN: ${name}, with all its sites`,
     means: [...means, ...(names.length > 0 ? [`Sites: ${someOf(names, 8)}`] : [])],
-    since: failing?.since,
+    since: stoppedSince ?? dead?.since,
     after: isDue ? 0 : 'shown',
     cause: `guest/${guest.vmid}`,
     subject: `proxy ${name}`,

@@ -2,7 +2,7 @@ import type { GuestName } from '../../../../core/news.ts';
 import { readAddress } from '../../../../core/web.ts';
 import { isIgnored } from '../detector.ts';
 import type { Scene } from '../system.ts';
-import { type Excuse, excuseOf, guestBehind, hasLasted, named } from './excuses.ts';
+import { type Excuse, excuseOf, guestBehind, hasCrashed, hasLasted, hasStarted, named } from './excuses.ts';
 import { isOfProxy, type ProxyMemory, type Site, sitesOf, type WebMemory } from './memory.ts';
 
 /** The proxy and each site, held against what is known of the cluster now. */
@@ -49,11 +49,18 @@ export function standings(memory: WebMemory, proxy: ProxyStanding | undefined, s
     const guest = site.guest ?? twin?.guest;
     const excuse = excuseFor(site, guest, isOfProxy(site) || twin ? proxy : undefined, scene);
     if (excuse) site.excusedAt = scene.at;
-    // What is behind a wildcard may know only some of its names, and not the one that was made up to ask it.
-    const isGuessed = site.name.startsWith('*') && site.usualStatus === undefined;
-    const isDue = !excuse && !isGuessed && hasLasted(site.failing, site.at ?? 0, site.excusedAt, scene);
-    return { site, twin, guest, excuse, isDue };
+    if (guest && scene.world.guests[guest.vmid]?.status === 'stopped') site.stoppedAt = scene.at;
+    return { site, twin, guest, excuse, isDue: !excuse && isDue(site, guest, scene) };
   });
+}
+
+function isDue(site: Site, guest: GuestName | undefined, scene: Scene): boolean {
+  const { name, failing, at = 0, excusedAt } = site;
+  // What is behind a wildcard may know only some of its names, and not the one that was made up to ask it.
+  if (!failing || (name.startsWith('*') && site.usualStatus === undefined)) return false;
+  if (guest && scene.world.guests[guest.vmid]?.status === 'stopped')
+    return hasCrashed(guest, scene) && hasStarted(excusedAt, at, scene);
+  return hasStarted(site.stoppedAt, at, scene) && hasLasted(failing, at, excusedAt, scene);
 }
 
 function twinOf({ address }: Site, { sites }: WebMemory): Site | undefined {
