@@ -11,7 +11,9 @@ import { Month, ONCALL, OPS } from './month/month.ts';
 const posted = (month: Month, channel: string): Message[] =>
   month.channels.messages.filter((one) => one.channel === channel && one.thread === undefined);
 const isReport = (message: Message): boolean => titleOf(message).startsWith('Daily report');
-const alerts = (month: Month) => posted(month, OPS).filter((one) => !isReport(one));
+/** With the node program, the bot says after each start of a node whether all on it runs again. */
+const isAllBack = (message: Message): boolean => titleOf(message).startsWith('All back after the reboot');
+const alerts = (month: Month) => posted(month, OPS).filter((one) => !isReport(one) && !isAllBack(one));
 const STARTED = 'Monitoring started: no problems on cluster off';
 
 describe('in a month', () => {
@@ -26,13 +28,26 @@ describe('in a month', () => {
     expect(alerts(month).map((one) => [titleOf(one, 0), titleOf(one)])).toEqual([
       [STARTED, STARTED],
       ['pve3 was shut down: 202 erp starts on pve1', 'Resolved: pve3 is back after its shutdown'],
+      [
+        'Certificate expires on 2026-10-20: shop.example.org',
+        'Resolved: A renewed certificate is served for shop.example.org',
+      ],
+      ['Site DOWN: wiki.example.org', 'Resolved: wiki.example.org answers again'],
       ['Disk ERRORS on pve2: /dev/sdb, 1 unreadable sector', 'No longer seen: errors of disk /dev/sdb on pve2'],
       ['ZFS disk FAULTED: ata-ST4000-pve2-B in pool tank on pve2', 'Resolved: ZFS pool tank on pve2 is ONLINE again'],
       ['Backup FAILED: 104 mail (1 of 4 on pve2)', 'Resolved: 104 mail is backed up again'],
-      ['Guest DOWN: 108 monitor on pve2', 'Resolved: 108 monitor runs again on pve2'],
+      ['Site DOWN: monitor.example.org', 'Resolved: monitor.example.org, 108 monitor'],
       ['Node UNREACHABLE: pve2', 'Resolved: pve2 is back after its failover'],
       ['NO ANSWER from cluster off', 'Resolved: Cluster off answers again, through pve1'],
     ]);
+  });
+
+  test('the certificate is told two weeks before its end, and the site that hangs within three minutes', () => {
+    const minutesLate = (title: string, due: string) =>
+      (alerts(month).find((one) => titleOf(one, 0).startsWith(title))!.at - Date.parse(due)) / 60_000;
+    // While nothing happens, the bot of this month looks each half hour.
+    expect(minutesLate('Certificate expires', '2026-10-06T18:00+02:00')).toBeLessThanOrEqual(30);
+    expect(minutesLate('Site DOWN: wiki', '2026-10-07T14:00+02:00')).toBeLessThanOrEqual(3);
   });
 
   test('people on call are woken once, by the node that died', () => {

@@ -1,5 +1,6 @@
 import type { Month } from './month.ts';
 import { People } from './people.ts';
+import { publishes, renewsWithoutReload, wikiHangs } from './sites.ts';
 
 /** A month as many have it. What is made up here are names and times; what happens is ordinary. */
 
@@ -22,6 +23,7 @@ const mail = (node: string, title: string, message: string) =>
 export async function life(month: Month): Promise<void> {
   const people = new People(month);
   nightly(month);
+  publishes(month);
   try {
     for (const part of [firstWeek, secondWeek, thirdWeek, lastWeeks]) await part(month, people);
   } finally {
@@ -70,6 +72,7 @@ async function firstWeek(month: Month, people: People): Promise<void> {
 /** A node is off on purpose, the NAS restarts, a certificate is renewed, and the bot is updated. */
 async function secondWeek(month: Month, people: People): Promise<void> {
   const { simulator } = month;
+  const reloadsNginx = renewsWithoutReload(month);
   await month.until('2026-10-06 12:00');
   await month.reboots('pve3', 60, 'shutdown');
   await month.passes(30);
@@ -82,6 +85,11 @@ async function secondWeek(month: Month, people: People): Promise<void> {
         node.certificateEnds = month.now.plus({ years: 2 }).toSeconds();
   });
   for (const node of simulator.world.nodes.values()) node.updates = ['pve-manager', 'proxmox-kernel-6.17', 'openssl'];
+
+  await month.until('2026-10-07 09:00');
+  reloadsNginx();
+  await month.until('2026-10-07 14:00');
+  await wikiHangs(month, 10);
 
   await month.until('2026-10-08 15:00');
   month.happens(12);

@@ -8,20 +8,25 @@ import { connectPbs } from '../../../adapters/proxmox/pbs.ts';
 import type { LrmMode } from '../../../adapters/simulator/cluster/state.ts';
 import { HandClock, type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import type { Notice } from '../../../adapters/simulator/notifications/index.ts';
+import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
+import { connectNodes } from '../../../adapters/ssh/cluster.ts';
 import { openStore } from '../../../adapters/store/index.ts';
 import { assemble } from '../../../src/app.ts';
 import type { Bot } from '../../../src/bot.ts';
 import { type Config, configSchema } from '../../../src/config/schema.ts';
 import { makeLog } from '../../../src/core/log.ts';
+import { sshOf } from '../../fakes/bot-world.ts';
 import { BackupServer } from './backup-server.ts';
 import { Channels } from './channel.ts';
 import { BotClock } from './clock.ts';
 import { company } from './cluster.ts';
+import { nodePrograms } from './nodes.ts';
 
 export const ZONE = 'Europe/Paris';
 export const OPS = 'C000OPS';
 export const ONCALL = 'C0ONCALL';
 const TOKEN = 'bascule@pve!operate';
+const TEMPLATE = join(import.meta.dirname, '../../../adapters/simulator/demo-site.conf');
 const SECRET = 'correct-horse-battery';
 
 /** The bot writes down each look; on a disk that would take most of the time. */
@@ -65,6 +70,8 @@ export class Month {
           token: simulator.token(TOKEN),
           fingerprints: [simulator.fingerprint],
           zone: ZONE,
+          shell: sshOf(simulator),
+          house: { proxy: { vmid: 101, template: TEMPLATE } },
           watch: { hookSecret: SECRET },
           alerts: [{ slack: OPS }, { slack: ONCALL, severity: 'critical', mentions: ['here'], digest: false }],
         },
@@ -81,7 +88,14 @@ export class Month {
 
   static async begins(at: string): Promise<Month> {
     const hand = new HandClock(DateTime.fromISO(at, { zone: ZONE }).toMillis());
-    const simulator = await startSimulator({ pve: '9.2', world: company, clock: hand, speed: 1, taskMs: 40_000 });
+    const simulator = await startSimulator({
+      pve: '9.2',
+      world: company,
+      clock: hand,
+      speed: 1,
+      taskMs: 40_000,
+      ssh: { programSha256: nodeProgramSha256() },
+    });
     const backupServer = new BackupServer(() => hand.now());
     const month = new Month(simulator, hand, backupServer, await backupServer.listen());
     for (const node of simulator.world.nodes.values()) node.certificateEnds = hand.now() / 1000 + 400 * 86_400;
@@ -118,6 +132,7 @@ export class Month {
       chats: [this.channels],
       store: await openStore(config.store as { file: string }),
       clusters: [connectProxmox({ name: 'off', urls, token, tls: { fingerprints }, clock })],
+      ssh: [connectNodes('off', nodePrograms(this.simulator), clock)],
       pbs,
       clock,
       polls: 'by hand',
