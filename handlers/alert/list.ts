@@ -1,12 +1,17 @@
 import type { Text } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { type Incident, type Silence, silenceText } from '../../src/core/incident.ts';
+import { orderLine } from '../../src/core/keep-off.ts';
 import type { Severity } from '../../src/core/news.ts';
 import { count } from '../../src/core/text/format.ts';
 import { endMoment, momentNear, said } from '../../src/core/text/said.ts';
 import { cluster, oneOf, optional } from '../parts/options.ts';
 
 const MOST = 50;
+/** The end of a longer list may be cut off, so its next step stands below the worst. */
+const SHORT = 10;
+/** The worst is looked for among so many, however old it is. */
+const ALL = 5000;
 
 export const alertList = defineCommand({
   name: 'alert list',
@@ -21,27 +26,34 @@ export const alertList = defineCommand({
   needsCluster: false,
   async answer({ state = 'open', cluster: named }, { alerts, clock, clusters, people, root, zone }) {
     const asked = named?.toLowerCase();
-    const incidents = await alerts.list({
-      ...(state === 'open' ? { states: ['open'] as const } : {}),
-      ...(asked === undefined ? {} : { cluster: asked }),
-      limit: MOST,
-    });
+    const where = asked === undefined ? {} : { cluster: asked };
     const of = clusters.filter((one) => asked === undefined || one === asked);
+    const all = await alerts.list({ ...where, states: ['open'], limit: ALL });
+    const keepOff = (await Promise.all(of.map((one) => alerts.orders(one)))).flatMap((orders) => orders.keepOff);
+    const open = worstFirst(all, new Set(keepOff.map(({ alert }) => alert)));
+    const over = state === 'all' ? await alerts.list({ ...where, states: ['resolved'], limit: MOST }) : [];
+    const incidents = [...open, ...over].slice(0, MOST);
     const silences = (await Promise.all(of.map((one) => alerts.silences(one)))).flat();
     const titles = await Promise.all(incidents.map(async (one) => (await alerts.card(one)).title));
     const names = new Map((await people()).map(({ id, name }) => [id, name]));
     const nameOf = (id: string) => names.get(id) ?? id;
-    const open = incidents.filter((one) => one.state === 'open');
     const isEvery = asked === undefined && of.length > 1;
     const bad = open.some(({ severity }) => severity === 'critical' || severity === 'error');
+    const lines = incidents.map((one, n) => incidentLine(one, titles[n]!, { isEvery, nameOf, now: clock.now(), zone }));
+    const next = incidents[0] ? [`Next: ${root}alert show id:${incidents[0].id}`] : [];
+    const isLong = lines.length > SHORT;
     return {
       title: open.length === 0 ? 'No open problems' : count(open.length, 'open problem'),
       tone: bad ? 'bad' : open.length > 0 ? 'warning' : 'good',
       lines: [
-        ...incidents.map((one, n) => incidentLine(one, titles[n]!, { isEvery, nameOf, now: clock.now(), zone })),
+        ...lines.slice(0, 1),
+        ...keepOff.map(orderLine),
+        ...(isLong ? next : []),
+        ...lines.slice(1),
+        ...(open.length > MOST ? [`and ${open.length - MOST} more, none of them worse`] : []),
         ...(isEvery ? perCluster(of, open) : []),
         ...silences.map((one) => silenceLine(one, clock.now(), zone, nameOf)),
-        ...(incidents.length > 0 ? [`Next: ${root}alert show id:${incidents[0]!.id}`] : []),
+        ...(isLong ? [] : next),
       ],
       ...(isEvery ? { footer: `One cluster: ${root}alert list cluster:${incidents[0]?.cluster ?? of[0]}` } : {}),
     };
@@ -64,6 +76,16 @@ function incidentLine(incident: Incident, title: string, { isEvery, nameOf, now,
 }
 
 const WORST: readonly Severity[] = ['critical', 'error', 'warning', 'notice', 'info'];
+
+/** Of equally grave ones first that which keeps a node off, then those that nobody has taken up, then the newest. */
+function worstFirst(open: readonly Incident[], ordering: ReadonlySet<string>): readonly Incident[] {
+  const rank = ({ severity, id, acknowledged, snoozed, held }: Incident): number => {
+    const isTakenUp = (acknowledged ?? snoozed ?? held) !== undefined;
+    const among = ordering.has(id) ? 0 : 1 + Number(isTakenUp);
+    return WORST.indexOf(severity) * 3 + among;
+  };
+  return open.toSorted((a, b) => rank(a) - rank(b) || b.openedAt - a.openedAt);
+}
 
 /** A line for each cluster, the worst first. */
 function perCluster(clusters: readonly string[], open: readonly Incident[]): readonly string[] {

@@ -1,4 +1,5 @@
 import { defineCommand } from '../../src/core/command.ts';
+import { hasStep } from '../../src/core/keep-off.ts';
 import { dateTime } from '../../src/core/text/format.ts';
 import { incident } from '../parts/options.ts';
 
@@ -17,10 +18,14 @@ export const alertShow = defineCommand({
     const found = await alerts.get(id);
     const card = await alerts.card(found);
     const { held, news, reminders, kind, key } = found;
+    // What to do now stands on the card; the steps of earlier news may be wrong by now.
     const posted = news.slice(-MOST).map((one) => {
       const at = one.endedAt ?? one.at ?? one.startedAt;
       const when = at === undefined ? '' : `${dateTime(at * 1000, zone)}  `;
-      return `${when}${one.text.split('\n').join(' / ')}`;
+      return `${when}${one.text
+        .split('\n')
+        .filter((line) => !hasStep(line))
+        .join(' / ')}`;
     });
     return {
       ...card,

@@ -119,8 +119,9 @@ export async function copiesOf(guest: Guest, { reader }: Pick<Reader, 'reader'>)
   });
 }
 
+/** A job that is disabled takes a snapshot nowhere. */
 export const targetsOf = (copies: readonly Copy[]): string =>
-  copies.map(({ job }) => `${job.id} to ${job.target}`).join(', ');
+  copies.flatMap(({ job }) => (job.disabled ? [] : [`${job.id} to ${job.target}`])).join(', ');
 
 /** For people: Proxmox itself waits ten seconds for a run to end before it gives up. */
 export function busyText(copies: readonly Copy[]): string | undefined {

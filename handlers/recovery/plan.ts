@@ -15,7 +15,8 @@ export const recoveryPlan = defineCommand({
   answer: async (_options, context): Promise<Card> => {
     const { alerts, asker, may, reader } = context;
     const state = await readState(context, may('system.show') ? await alerts.systems(reader.name) : []);
-    const card = await cardOf(await planFrom({ ...state, seenBy: asker.name }));
+    const { keepOff } = await alerts.orders(reader.name);
+    const card = await cardOf(await planFrom({ ...state, seenBy: asker.name, keepOff }));
     const broken = brokenNow(state);
     return broken.length > 0 ? { ...card, tone: 'warning', lines: [...broken, ...(card.lines ?? [])] } : card;
   },

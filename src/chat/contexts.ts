@@ -11,6 +11,7 @@ import type { ClusterConnection, Guest, VisibleCluster } from '../core/cluster.t
 import type { AskContext, Command, ReadContext, Records } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
 import type { Alerts, Incident } from '../core/incident.ts';
+import { heededReport } from '../core/keep-off.ts';
 import type { Person } from '../core/person.ts';
 import type { Resource } from '../core/policy.ts';
 import { jsonWithoutHidden } from '../core/sight.ts';
@@ -92,8 +93,10 @@ export class Contexts {
       },
       async systems(cluster) {
         const sight = await viewer.sight(cluster);
-        return incidents.systems(cluster)?.map((report) => visibleReport(report, sight));
+        const orders = await incidents.orders(cluster);
+        return incidents.systems(cluster)?.map((report) => heededReport(visibleReport(report, sight), orders));
       },
+      orders: (cluster) => incidents.orders(cluster),
       backupNights: (cluster) => incidents.backupNights(cluster),
     };
   }

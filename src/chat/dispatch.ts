@@ -14,6 +14,7 @@ import {
   shownName,
 } from '../core/command.ts';
 import { Failed, fail } from '../core/failure.ts';
+import { heededCard, heededFailure, NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
 import type { Person } from '../core/person.ts';
 import type { Verdict } from '../core/policy.ts';
 import type { NewAudit } from '../core/store.ts';
@@ -62,9 +63,16 @@ export class Dispatch {
       return await this.#read(command, asked, root);
     } catch (error) {
       const kind = 'plan' in command ? 'not-planned' : command.risk === 'read' ? 'read' : 'refused';
-      if (error instanceof Failed) await this.#turnAway(asked, kind, { failure: { ...error.failure } });
-      throw error;
+      if (!(error instanceof Failed)) throw error;
+      await this.#turnAway(asked, kind, { failure: { ...error.failure } });
+      const failure = heededFailure(error.failure, await this.#orders(asked));
+      throw failure === error.failure ? error : new Failed(failure);
     }
+  }
+
+  /** No answer and no refusal may send people to a node that an alert says must stay off. */
+  async #orders({ cluster }: Asked): Promise<NodeOrders> {
+    return cluster === undefined ? NO_ORDERS : this.#parts.incidents.orders(cluster);
   }
 
   #early(command: Command, asked: Asked): Verdict | undefined {
@@ -120,9 +128,12 @@ export class Dispatch {
     await this.#answer(command, asked, await askEvery(command, open, ask, root));
   }
 
-  #look(command: ReadCommand, { ask, cluster, parsed, person }: Asked, root: string): Promise<Answered> {
+  async #look(command: ReadCommand, asked: Asked, root: string): Promise<Answered> {
+    const { ask, cluster, parsed, person } = asked;
     const values = checkOptions(parsed, root);
-    return command.answer(values as never, this.#contexts.read(command, person, ask.place, cluster));
+    const answered = await command.answer(values as never, this.#contexts.read(command, person, ask.place, cluster));
+    // The card of an alert has heeded the orders already, and may be the one that gives them.
+    return command.needsCluster === false ? answered : heededCard(answered, await this.#orders(asked));
   }
 
   async #answer(command: ReadCommand, asked: Asked, answered: Answered): Promise<void> {

@@ -100,10 +100,10 @@ function lostNode({ world }: Simulator, audit: Audit): readonly GuideStep[] {
       happened: () => world.guest(103)?.node !== node && world.guest(103)?.running === true,
     },
     {
-      title: 'Press Disable 103-0, then Run it',
+      title: 'Press Disable replication 103-0, then Run it',
       about: `Otherwise ${node} deletes the last changes of 103 when it is back.`,
       person: 'alice',
-      press: 'Disable 103-0',
+      press: 'Disable replication 103-0',
       happened: () => world.state.jobs.get('103-0')?.disable === true,
     },
     {

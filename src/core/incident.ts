@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { BackupNights } from './backup-nights.ts';
 import type { Card } from './card.ts';
+import type { NodeOrders } from './keep-off.ts';
 import type { News, NewsKind, Severity } from './news.ts';
 import { stampTime } from './plan.ts';
 import type { KeptRecords } from './records-kept.ts';
@@ -36,6 +37,13 @@ export interface Incident {
   readonly flaps: number;
   /** The latest times that it notified again, oldest first. */
   readonly escalations?: readonly Escalation[];
+  /** The lines of its thread that ask for something. They are corrected when that is no longer right. */
+  readonly advising?: readonly AdvisingLine[];
+}
+
+export interface AdvisingLine extends Pick<News, 'text' | 'severity' | 'phase' | 'unseen' | 'node' | 'nodes'> {
+  /** Its message is known by this. */
+  readonly print: string;
 }
 
 /** A change of an open incident that is a message of its own, since nobody hears an edit. */
@@ -142,6 +150,8 @@ export interface Alerts {
   get(id: string): Promise<Incident>;
   /** Its card, without buttons. */
   card(incident: Incident): Promise<Card>;
+  /** The nodes that must stay off now. */
+  orders(cluster: string): Promise<NodeOrders>;
   /** Those that hold now. */
   silences(cluster: string): Promise<readonly Silence[]>;
   /** How the backups of each guest went, as far as monitoring saw it. */

@@ -33,6 +33,7 @@ export const NEWS_KINDS = [
   'ha-failover',
   'ha-failover-failed',
   'ha-failback',
+  'failover-cleanup',
   'planned-migration',
   'service-relocated-after-start-failure',
   'service-error',

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { Card, Offer, Text, Tone } from '../core/card.ts';
 import { ACKNOWLEDGE, type Incident } from '../core/incident.ts';
+import { heededCard, heededNews, type NodeOrders } from '../core/keep-off.ts';
 import type { News, Severity } from '../core/news.ts';
 import { dayNear } from '../core/text/format.ts';
 import { endMoment, momentNear, said, wordsOf } from '../core/text/said.ts';
@@ -12,11 +13,13 @@ import { failoverPicture } from './failover-picture.ts';
 import { isFlapping, latest, openMembers } from './group.ts';
 import { groupCard } from './group-card.ts';
 import { badGuests, isFailedBackup } from './kinds.ts';
-import { returnOffers, type Since } from './lost-changes.ts';
+import { leftToDo, returnOffers, type Since } from './lost-changes.ts';
 import { nodeSiteLines } from './node-sites.ts';
-import { recoveredCard, recoveredOf, recoverOffers } from './recovered-card.ts';
+import { recoveredCard, recoverOffers } from './recovered-card.ts';
+import { recoveredOf } from './recovered-guests.ts';
 import { isOfSystem } from './system-groups.ts';
 import { systemOffers, systemsCard } from './systems-card.ts';
+import { ordersOfOthers } from './thread-lines.ts';
 
 /** The one card of an incident, in whatever state it is. */
 
@@ -24,6 +27,8 @@ export interface CardScene extends Since {
   readonly zone: string;
   readonly nameOf: (person: string) => string;
   readonly now: number;
+  /** The nodes that must stay off, whatever this card would advise. */
+  readonly orders?: NodeOrders;
   /** When a guest was last backed up well, epoch seconds; undefined: nobody knows. */
   readonly lastGood?: (vmid: number) => number | undefined;
 }
@@ -32,13 +37,22 @@ export interface CardScene extends Since {
 const ROWS = 40;
 
 export function incidentCard(incident: Incident, scene: CardScene): Card {
+  const orders = ordersOfOthers(incident, scene.orders);
+  if (incident.state === 'resolved' || orders.keepOff.length === 0) return ownCard(incident, scene);
+  const news = incident.news.map((one) => heededNews(one, orders));
+  return heededCard(ownCard({ ...incident, news }, scene), orders);
+}
+
+function ownCard(incident: Incident, scene: CardScene): Card {
+  const needsAHand =
+    incident.state === 'resolved' && incident.key.startsWith('node/') && leftToDo(incident, scene) !== undefined;
   const { lines = [], details = [], ...body } = bodyOf(incident, scene);
   const isNext = (line: Text) => wordsOf(line).startsWith('Next: ');
   const first = lines.findIndex(isNext);
   const [meaning, next] = first < 0 ? [lines, []] : [lines.slice(0, first), lines.slice(first)];
   return {
     ...body,
-    tone: toneOf(incident),
+    tone: needsAHand ? 'warning' : toneOf(incident),
     lines: unique([
       ...meaning,
       ...nodeSiteLines(incident),
@@ -72,11 +86,12 @@ type Body = Pick<Card, 'title' | 'lines' | 'table' | 'code' | 'details' | 'pictu
 
 function bodyOf(incident: Incident, scene: CardScene): Body {
   const { zone } = scene;
-  if (failoversOf(incident).length > 0) {
+  const hasFailover = failoversOf(incident).length > 0;
+  if (hasFailover || recoveredOf(incident).length > 0) {
     const picture = failoverPicture(incident, zone);
-    return { ...failoverCard(incident, zone, scene), ...(picture ? { picture } : {}) };
+    const card = hasFailover ? failoverCard : recoveredCard;
+    return { ...card(incident, zone, scene), ...(picture ? { picture } : {}) };
   }
-  if (recoveredOf(incident).length > 0) return recoveredCard(incident, zone, scene);
   const members = withoutBackedUp(headlines(incident), incident.news);
   if (members.length > 1) return members.some(isOfSystem) ? systemsCard(members) : groupCard(incident, members);
   const news = members[0] ?? incident.news[0]!;
@@ -276,7 +291,7 @@ function helpful(incident: Incident, since: Since): readonly Offer[] {
       // Another run would only fail again.
       const verb = cause.startsWith('no common snapshot') ? 'Renew' : 'Run';
       const command = `replication ${verb.toLowerCase()}`;
-      return { label: `${verb} ${job}`, style: 'primary', command, options: { job } };
+      return { label: `${verb} replication ${job}`, style: 'primary', command, options: { job } };
     });
   }
   const away = open.filter(({ kind, incident: about }) => kind === 'storage-offline' && !about.includes('/pbs:'));

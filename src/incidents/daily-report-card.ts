@@ -1,6 +1,7 @@
 import { DateTime } from 'luxon';
 import type { Card, Text } from '../core/card.ts';
 import { type Incident, type Silence, silenceText } from '../core/incident.ts';
+import { type KeepOff, orderLine } from '../core/keep-off.ts';
 import type { News } from '../core/news.ts';
 import type { BackupCalendar } from '../core/picture.ts';
 import type { SystemReport } from '../core/systems.ts';
@@ -38,6 +39,7 @@ export interface DailyReportScene {
   /** Open, and those that were resolved since the last daily report. */
   readonly incidents: readonly Incident[];
   readonly silences: readonly Silence[];
+  readonly keepOff?: readonly KeepOff[];
   readonly vitals?: Vitals;
   /** Backups that were restored to see whether that works, since the last daily report. */
   readonly tests?: readonly BackupTest[];
@@ -58,6 +60,7 @@ export function dailyReportCard(scene: DailyReportScene): Card {
     title: `Daily report, cluster ${cluster}: ${open.length === 0 ? 'no open problems' : count(open.length, 'open problem')}`,
     tone: open.length + unseen.length === 0 ? 'good' : 'plain',
     lines: [
+      ...(scene.keepOff ?? []).map(orderLine),
       ...openLines(open, scene),
       ...endedLines(unseen, 'ended without proof', scene),
       ...backupLines(scene),

@@ -9,6 +9,7 @@ import { placeKey } from '../messages/places.ts';
 import type { KeptNights } from './backup-nights.ts';
 import { type BackupTest, type DailyReportScene, dailyReportCard, isWeekly } from './daily-report-card.ts';
 import { afterReport, blankNotes, type Notes, noted, notesSchema } from './daily-report-notes.ts';
+import type { OpenOrders } from './node-orders.ts';
 import type { IncidentParts } from './parts.ts';
 import { nextTime } from './quiet-hours.ts';
 import { routesOf } from './routes.ts';
@@ -17,10 +18,12 @@ import { routesOf } from './routes.ts';
 export class DailyReport {
   readonly #parts: IncidentParts;
   readonly #nights: KeptNights;
+  readonly #orders: OpenOrders;
   /** When each cluster's next one is due, so that a tick asks the store for nothing. */
   readonly #next = new Map<string, number>();
 
-  constructor(parts: IncidentParts, nights: KeptNights) {
+  constructor(parts: IncidentParts, nights: KeptNights, orders: OpenOrders) {
+    this.#orders = orders;
     this.#parts = parts;
     this.#nights = nights;
   }
@@ -65,6 +68,7 @@ export class DailyReport {
     const found = { cluster, zone, now, notes, incidents: [...open, ...over], silences, nameOf };
     return {
       ...found,
+      keepOff: (await this.#orders.of(cluster)).keepOff,
       tests: await this.#tests(cluster, notes.since),
       systems: this.#parts.systems?.(cluster),
       ...(oldest ? { vitals: oldest } : {}),

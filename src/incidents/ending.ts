@@ -29,7 +29,7 @@ export const ENDING_WORDS: Readonly<Record<Ending, string>> = {
 };
 
 /** The first line of a news, where it stands among others. */
-export function headline({ text, unseen }: News): string {
+export function headline({ text, unseen }: Pick<News, 'text' | 'unseen'>): string {
   const [title = ''] = text.split('\n');
   return unseen ? `${ENDING_WORDS.unseen}: ${title}` : title;
 }

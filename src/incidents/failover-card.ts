@@ -4,9 +4,22 @@ import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { clock, duration, size, zoneName } from '../core/text/format.ts';
 import { guestName, guestNames } from '../monitoring/detectors/guest-names.ts';
+import { missingFact, wayToDisks, whereDisksAre } from '../monitoring/detectors/ha/copies.ts';
 import { lossText } from '../monitoring/detectors/ha/data-loss.ts';
 import { AFTER_ERROR, ORDERED } from '../monitoring/detectors/ha/failover.ts';
-import { failbackOffers, homeward, keepLines, replicasAtRisk, type Since } from './lost-changes.ts';
+import { ENDING_WORDS } from './ending.ts';
+import {
+  failbackOffers,
+  homeward,
+  jobsToDisable,
+  keepLines,
+  leftToDo,
+  mustStayOff,
+  type Since,
+  upSince,
+  wasRemoved,
+} from './lost-changes.ts';
+import { recoveredOf } from './recovered-guests.ts';
 
 /** The card of a node whose guests HA started elsewhere: who is down, who runs where, and what was lost. */
 
@@ -23,24 +36,43 @@ export const failoversOf = ({ news }: Pick<Incident, 'news'>): readonly Failover
 
 type Body = Pick<Card, 'title' | 'lines' | 'table' | 'details'>;
 
+/** With the guests that a person started elsewhere, since those lose changes in the same way. */
+export function movesOf(incident: Pick<Incident, 'news'>): readonly Failover[] {
+  const told = incident.news.findLast(({ facts }) => Array.isArray(facts?.['recovered']));
+  if (!told) return failoversOf(incident);
+  const byHand = recoveredOf(incident).map(
+    ({ to, dataLoss, upAt, ...guest }): Failover => ({
+      ...told,
+      guest,
+      from: told.node,
+      to,
+      dataLoss,
+      endedAt: upAt,
+      facts: { byHand: true, ...(told.facts?.['fencedAt'] ? { fencedAt: told.facts['fencedAt'] } : {}) },
+    }),
+  );
+  return [...failoversOf(incident), ...byHand].sort((a, b) => a.guest.vmid - b.guest.vmid);
+}
+
+export const isByHand = ({ facts }: News): boolean => facts?.['byHand'] === true;
+
 export function failoverCard(incident: Incident, zone: string, since: Since): Body {
-  const { disabled } = since;
-  const moves = failoversOf(incident);
+  const moves = movesOf(incident);
   const from = moves[0]?.from ?? incident.key;
   const isOver = incident.state === 'resolved';
-  const failed = isOver ? [] : moves.filter(isFailed);
   const wait = isShutDown(moves) ? `Down until ${from} is back` : undefined;
   const down = isOver ? [] : downNames(incident);
+  const isKeptOff = mustStayOff(incident, since) && upSince(incident) === undefined;
   return {
-    title: isOver ? backTitle(incident, from, disabled) : openTitle(incident, moves, from),
+    title: isOver ? backTitle(incident, from, since) : openTitle(incident, moves, from),
     lines: [
       ...lossLines(moves),
-      ...failed.map(({ guest, node, to }) => `${guestName(guest)} did not start on ${node ?? to}: ${AFTER_ERROR}.`),
-      ...(isOver ? [] : moves.flatMap(diskLines)),
+      ...moves.filter(isFailed).flatMap((move) => failedLines(move, isOver)),
       ...otherLines(incident),
       ...(wait ? down.map((names) => `${wait}: ${names}`) : []),
       ...upLines(incident, from),
-      ...keepLines(incident, moves, from, zone, since),
+      ...keepLines(incident, from, zone, since),
+      ...(isOver ? [] : moves.flatMap((move) => diskLines(move, isKeptOff))),
     ],
     details: [
       ...(moves.length > LINES ? [] : moves.filter(({ endedAt }) => endedAt !== undefined).map(downTime)),
@@ -55,13 +87,22 @@ export function failoverCard(incident: Incident, zone: string, since: Since): Bo
   };
 }
 
+function failedLines(move: Failover, isOver: boolean): readonly string[] {
+  const { guest, node, to } = move;
+  const missing = missingOf(move);
+  const failed = `${guestName(guest)} did not start on ${node ?? to}`;
+  if (isOver)
+    return [`${failed}, and was not seen running since.`, ...(missing ? [whereDisksAre(guest, missing)] : [])];
+  return missing ? [] : [`${failed}: ${AFTER_ERROR}.`];
+}
+
 export const isFailed = ({ kind }: News): boolean => kind === 'ha-failover-failed';
 
 /** `Failover from ovh2: 104 mongodb DOWN, 103 nutrition runs on ovh3`. */
 function openTitle(incident: Incident, moves: readonly Failover[], from: string): string {
   const isOrdered = isShutDown(moves);
-  const failed = moves.filter(isFailed);
-  const up = moves.filter((move) => !isFailed(move));
+  const failed = moves.filter(isDown);
+  const up = moves.filter((move) => !isDown(move));
   const running = up.filter(({ endedAt }) => endedAt !== undefined);
   const starting = up.filter(({ endedAt }) => endedAt === undefined);
   const down = [...failed.map(({ guest }) => guest), ...(isOrdered ? [] : unmanagedDown(incident))];
@@ -73,28 +114,35 @@ function openTitle(incident: Incident, moves: readonly Failover[], from: string)
   return `${isOrdered ? `${from} was shut down` : `Failover from ${from}`}: ${parts.join(', ')}`;
 }
 
+/** Nothing will start it by itself: HA gave up, it has no disks, or a person has only moved it. */
+const isDown = (move: Failover): boolean =>
+  isFailed(move) || missingOf(move) !== undefined || (isByHand(move) && move.endedAt === undefined);
+
 /** Somebody switched the node off on purpose: that the others on it are down is no alarm. */
 export const isShutDown = (moves: readonly Failover[]): boolean =>
-  moves.every((move) => !isFailed(move) && move.facts?.['cause'] === ORDERED);
+  !moves.every(isByHand) &&
+  moves.every((move) => isByHand(move) || (!isFailed(move) && move.facts?.['cause'] === ORDERED));
 
 const whom = (guests: readonly { readonly vmid: number; readonly name?: string }[]): string =>
   guests.length > 2 ? `${guests.length} guests` : guests.map(guestName).join(' and ');
 
 function state(moves: readonly Failover[], one: string, many: string): string {
   const nodes = [...new Set(moves.flatMap(({ to }) => to ?? []))];
-  return `${whom(moves.map(({ guest }) => guest))} ${moves.length === 1 ? one : many} on ${nodes.join(', ')}`;
+  return `${whom(moves.map(({ guest }) => guest))} ${moves.length === 1 ? one : many} on ${nodes.join(nodes.length === 2 ? ' and ' : ', ')}`;
 }
 
-function backTitle(incident: Incident, from: string, disabled: ReadonlySet<string>): string {
-  const safe = replicasAtRisk(incident).filter(({ job }) => disabled.has(job));
-  const jobs = safe.map(({ job }) => job).join(', ');
-  if (jobs) return `${from} is back, replication ${jobs} DISABLED`;
+function backTitle(incident: Incident, from: string, since: Since): string {
+  if (wasRemoved(incident)) return `${ENDING_WORDS.unseen}: ${from} was removed from the cluster after its failover`;
+  const left = leftToDo(incident, since);
+  const failed = failoversOf(incident).filter(isFailed);
+  const down = failed.length > 0 ? [`${whom(failed.map(({ guest }) => guest))} NOT started again`] : [];
+  if (left || down.length > 0) return [`${from} is back`, ...down, ...(left ? [left] : [])].join(', ');
   return `Resolved: ${from} is back after its ${isShutDown(failoversOf(incident)) ? 'shutdown' : 'failover'}`;
 }
 
 /** Who moved, how long each was down and what it lost; and who had to wait. */
 export function costLines(incident: Incident): readonly string[] {
-  const moves = failoversOf(incident);
+  const moves = movesOf(incident);
   return [
     ...(moves.length > LINES
       ? lossLines(moves)
@@ -112,54 +160,23 @@ function downTime({ guest, to, startedAt, endedAt }: Failover): string {
   return `${guestName(guest)} was down ${duration(endedAt - startedAt)}`;
 }
 
-function lossLine({ guest, dataLoss }: Failover): string {
+function lossLine(move: Failover): string {
+  const { guest, dataLoss, to } = move;
   const loss = lossText(dataLoss);
+  if (isByHand(move)) return `${guestName(guest)}, recovered by hand on ${to}: ${loss}.`;
   return `${guestName(guest)}${/^lost (up|only)/.test(loss) ? '' : ':'} ${loss}.`;
 }
 
-const missingFact = z.object({
-  on: z.string(),
-  from: z.string(),
-  copies: z.array(z.object({ job: z.string(), node: z.string() })),
-});
+const missingOf = ({ facts }: Failover) => missingFact.safeParse(facts?.['missingDisks']).data;
 
 /** It cannot start where HA took it: where its data is, and how it gets there. */
-function diskLines({ guest, facts }: Failover): readonly string[] {
-  const missing = missingFact.safeParse(facts?.['missingDisks']).data;
-  if (!missing) return [];
-  const { on, from, copies } = missing;
-  const [copy] = copies;
-  const name = guestName(guest);
-  if (!copy)
-    return [
-      `${name} has NO disks on ${on}. Only ${from} has them.`,
-      `Next: start ${from}, and delete nothing there.`,
-      ...moveSteps(guest, on, from),
-    ];
-  const where = copies.map(({ job, node }) => `${node} has a copy (${job})`).join(', ');
-  return [
-    `${name} has NO disks on ${on}. ${where}, and ${from} has the disks themselves.`,
-    `Do not remove replication ${copies.map(({ job }) => job).join(', ')}: that deletes the copy.`,
-    `Next: start it from the copy. What changed after the last replication is only on ${from}.`,
-    ...moveSteps(guest, on, copy.node),
-  ];
-}
-
-/**
- * HA takes a guest as it finds it once that is stopped, and `disabled` alone ends the state error (pve-ha-manager 5.2).
- * A node owns the configs in its folder: only there nothing else can hold the guest (pve-guest-common 6.0).
- */
-function moveSteps({ vmid, type }: Failover['guest'], on: string, to: string): readonly string[] {
-  const folder = type === 'qemu' ? 'qemu-server' : 'lxc';
-  return [
-    `1. Datacenter → HA: set ${vmid} to disabled, and wait until its state is stopped.`,
-    `2. Run on ${on}: mv /etc/pve/nodes/${on}/${folder}/${vmid}.conf /etc/pve/nodes/${to}/${folder}/`,
-    `3. Datacenter → HA: set ${vmid} to started.`,
-  ];
+function diskLines(move: Failover, isKeptOff: boolean): readonly string[] {
+  const missing = missingOf(move);
+  return missing ? [whereDisksAre(move.guest, missing), ...wayToDisks(move.guest, missing, isKeptOff)] : [];
 }
 
 function lossLines(moves: readonly Failover[]): readonly string[] {
-  const moved = moves.filter((move) => !isFailed(move));
+  const moved = moves.filter((move) => !isFailed(move) && missingOf(move) === undefined);
   if (moves.length <= LINES) return moved.map(lossLine);
   const worst = Math.max(0, ...moved.map(({ dataLoss }) => dataLoss?.seconds?.[1] ?? 0));
   const unknown = moved.filter(({ dataLoss }) => !dataLoss?.seconds).length;
@@ -171,7 +188,7 @@ function table(moves: readonly Failover[]): NonNullable<Card['table']> {
     columns: ['Guest', 'Runs on', 'Was down', 'Changes'],
     rows: moves.map((move) => [
       guestName(move.guest),
-      isFailed(move) ? 'FAILED' : (move.to ?? ''),
+      isFailed(move) ? 'FAILED' : `${move.to ?? ''}${isByHand(move) ? ', by hand' : ''}`,
       move.endedAt === undefined || move.startedAt === undefined ? '…' : duration(move.endedAt - move.startedAt),
       lossText(move.dataLoss),
     ]),
@@ -221,8 +238,7 @@ export function downNames(incident: Pick<Incident, 'news'>): readonly string[] {
 
 /** The node is there again, and HA does not start these. */
 function upLines(incident: Incident, node: string): readonly string[] {
-  const up = incident.news.findLast(({ kind }) => /^node-(lost|back)$/.test(kind))?.facts?.['up'];
-  if (incident.state === 'resolved' || typeof up !== 'number') return [];
+  if (incident.state === 'resolved' || upSince(incident) === undefined) return [];
   return downNames(incident).map((names) => `${node} is back, but does not run yet: ${names}.`);
 }
 
@@ -267,11 +283,10 @@ function otherLines({ news, state }: Incident): readonly string[] {
 /** Six at most, so that acknowledging stays in sight; the card names them all. */
 export function disableOffers(incident: Incident, since: Since): readonly Offer[] {
   if (incident.state === 'resolved') return [];
-  const jobs = replicasAtRisk(incident)
-    .filter(({ job }) => !since.disabled.has(job))
+  const jobs = jobsToDisable(incident, since)
     .slice(0, 6)
-    .map(({ job }) => ({
-      label: `Disable ${job}`,
+    .map((job) => ({
+      label: `Disable replication ${job}`,
       style: 'danger' as const,
       command: 'replication disable',
       options: { job },

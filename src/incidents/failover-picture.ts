@@ -3,7 +3,7 @@ import type { DataLoss } from '../core/news.ts';
 import type { FailoverRow, FailoverTimeline } from '../core/picture.ts';
 import { clock, count, duration } from '../core/text/format.ts';
 import { guestName } from '../monitoring/detectors/guest-names.ts';
-import { type Failover, failoversOf, isFailed, isShutDown } from './failover-card.ts';
+import { type Failover, isByHand, isFailed, isShutDown, movesOf } from './failover-card.ts';
 
 /** What a failover cost, guest by guest, as a picture and in the same words. */
 
@@ -12,8 +12,8 @@ const ROWS = 8;
 
 /** Once nothing starts any more: until then it would be another picture every few seconds. */
 export function failoverPicture(incident: Incident, zone: string): FailoverTimeline | undefined {
-  const moves = failoversOf(incident);
-  const isOver = moves.every((move) => isFailed(move) || move.endedAt !== undefined);
+  const moves = movesOf(incident);
+  const isOver = moves.every((move) => isFailed(move) || isByHand(move) || move.endedAt !== undefined);
   const alive = moves.flatMap(({ dataLoss, startedAt }) => dataLoss?.lastAlive ?? startedAt ?? []);
   if (!isOver || alive.length === 0 || isShutDown(moves)) return undefined;
   const aliveAt = Math.min(...alive);

@@ -22,6 +22,7 @@ import { badGuests } from './kinds.ts';
 import { replicasAtRisk } from './lost-changes.ts';
 import { IncidentMessages } from './messages.ts';
 import { hasExisted, heldSinceStart, MonitoringStarted } from './monitoring-started.ts';
+import { OpenOrders } from './node-orders.ts';
 import type { Pagers } from './pagers.ts';
 import type { IncidentParts } from './parts.ts';
 import { QuietSummary } from './quiet-summary.ts';
@@ -41,6 +42,7 @@ export interface KnownGuest extends GuestMarks {
 export class Incidents implements Omit<Alerts, 'systems'> {
   readonly #parts: IncidentParts;
   readonly #messages: IncidentMessages;
+  readonly #orders: OpenOrders;
   /** By cluster: one change after the other. */
   readonly #turns = new KeyedQueue();
   readonly #monitoringStarted: MonitoringStarted;
@@ -55,10 +57,11 @@ export class Incidents implements Omit<Alerts, 'systems'> {
 
   constructor(parts: IncidentParts) {
     this.#parts = parts;
-    this.#messages = new IncidentMessages(parts);
-    this.#monitoringStarted = new MonitoringStarted(parts);
+    this.#orders = new OpenOrders(parts);
+    this.#messages = new IncidentMessages(parts, this.#orders);
+    this.#monitoringStarted = new MonitoringStarted(parts, this.#orders);
     this.#nights = new KeptNights(parts);
-    this.#dailyReport = new DailyReport(parts, this.#nights);
+    this.#dailyReport = new DailyReport(parts, this.#nights, this.#orders);
     this.#quietSummary = new QuietSummary(parts, this.#messages);
   }
 
@@ -81,14 +84,18 @@ export class Incidents implements Omit<Alerts, 'systems'> {
           const change = before && changeOf(before, incident, at);
           const isNews = change !== undefined && at >= baseline.until;
           const existed = isNews ? undefined : heldSinceStart(incident, before, baseline, at);
-          const next = withHeld(incident, existed ?? silencedBy(incident, silences));
+          const next = withHeld(
+            this.#messages.withThread(incident, told.get(incident.id) ?? []),
+            existed ?? silencedBy(incident, silences),
+          );
           await this.#save(
             change ? escalated(before, next, change, await this.#messages.placesOf(incident), at) : next,
           );
         }
         await this.#dailyReport.note(cluster, notes, at);
         await this.#nights.note(cluster, news, at);
-        for await (const { id } of eachInSlices(changed)) {
+        const concerned = await this.#alsoConcerned(cluster, [...open, ...over], changed);
+        for await (const { id } of eachInSlices([...changed, ...concerned])) {
           const incident = await store.incident(id);
           if (!incident) continue;
           await this.#messages.show(incident);
@@ -104,6 +111,16 @@ export class Incidents implements Omit<Alerts, 'systems'> {
     });
   }
 
+  /** Alerts without news whose cards change all the same: an order has come or gone, or a failover has left more to do. */
+  async #alsoConcerned(cluster: string, known: readonly Incident[], changed: readonly Incident[]) {
+    const ids = new Set(changed.map(({ id }) => id));
+    const others = known.filter(({ id }) => !ids.has(id));
+    const isOpen = ({ state }: Incident) => state === 'open';
+    const hasOtherOrders = await this.#orders.update(cluster, [...changed, ...others].filter(isOpen));
+    const hasCleanup = changed.some(({ kind }) => kind === 'failover-cleanup');
+    return others.filter((one) => (isOpen(one) ? hasOtherOrders : hasCleanup && replicasAtRisk(one).length > 0));
+  }
+
   /** Deadlines: silences and snoozes that end, quiet hours, reminders, flapping, daily reports. */
   async tick(): Promise<void> {
     for await (const cluster of eachInSlices(Object.keys(this.#parts.config.clusters)))
@@ -114,6 +131,7 @@ export class Incidents implements Omit<Alerts, 'systems'> {
   async #pass(cluster: string): Promise<void> {
     const at = this.#parts.clock.now();
     const open = await this.#parts.store.incidents({ cluster, states: ['open'], limit: 5000 });
+    await this.#orders.update(cluster, open);
     const silences = open.length > 0 ? await this.silences(cluster) : [];
     for await (const incident of eachInSlices(open))
       await this.#alone(incident.id, () => this.#look(incident, silences, at));
@@ -247,6 +265,10 @@ export class Incidents implements Omit<Alerts, 'systems'> {
   /** With an escalation, it is the card of that change alone. */
   card(incident: Incident, escalation?: Escalation) {
     return this.#messages.card(incident, escalation);
+  }
+
+  orders(cluster: string) {
+    return this.#orders.of(cluster);
   }
 
   silences(cluster: string) {

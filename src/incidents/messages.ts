@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Card } from '../core/card.ts';
-import { changesOf } from '../core/changes/of-step.ts';
 import type { Place } from '../core/chat.ts';
-import type { Escalation, Incident } from '../core/incident.ts';
+import type { AdvisingLine, Escalation, Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { canonical } from '../core/plan.ts';
 import type { StoredOffer } from '../core/store.ts';
@@ -16,15 +15,17 @@ import { endingOf, headline } from './ending.ts';
 import { isAnswered } from './escalation.ts';
 import { escalationCard, outdatedCard, stillHolds } from './escalation-card.ts';
 import { atLeast, groupOf } from './kinds.ts';
-import { replicasAtRisk, type Since } from './lost-changes.ts';
+import type { OpenOrders } from './node-orders.ts';
 import type { IncidentMessagesParts } from './parts.ts';
 import { READABLE, remindersLeft } from './reminders.ts';
 import { heldThere, type Route, routesFor, routesOf } from './routes.ts';
 import { saysWire } from './system-groups.ts';
+import { linesNow, withAdvisingLines } from './thread-lines.ts';
 
 /** An incident where it belongs: one message at each place, edited in place, and its thread. */
 export class IncidentMessages {
   readonly #parts: IncidentMessagesParts;
+  readonly #orders: OpenOrders;
   /** What each message was last wished to show, so that a tick asks nothing of the store for what stands still. */
   readonly #shows = new Map<string, string>();
   /** Resolved, but their cards still ask somebody to do something. */
@@ -32,8 +33,9 @@ export class IncidentMessages {
   /** News whose message was not there yet when they came. */
   readonly #behind = new Map<string, News[]>();
 
-  constructor(parts: IncidentMessagesParts) {
+  constructor(parts: IncidentMessagesParts, orders: OpenOrders) {
     this.#parts = parts;
+    this.#orders = orders;
   }
 
   zone(cluster: string): string {
@@ -44,35 +46,14 @@ export class IncidentMessages {
   async scene(incident: Incident): Promise<CardScene> {
     const { clock, nameOf, lastGood } = this.#parts;
     const { cluster } = incident;
-    const since = replicasAtRisk(incident).length > 0 ? await this.#since(incident) : { disabled: new Set<string>() };
     return {
       zone: this.zone(cluster),
       nameOf,
       now: clock.now(),
-      ...since,
+      ...(await this.#orders.since(incident)),
+      orders: await this.#orders.of(cluster),
       lastGood: (vmid) => lastGood?.(cluster, vmid),
     };
-  }
-
-  /** What runs of ours disabled since it opened and did not enable again, and who is back on the node. */
-  async #since(incident: Incident): Promise<Since> {
-    const { cluster, openedAt } = incident;
-    const { marks, store } = this.#parts;
-    const done = await store.requests({ states: ['done'], cluster, since: openedAt });
-    const jobs = new Map<string, boolean>();
-    const failbacks = new Map<number, boolean>();
-    for (const change of done.toReversed().flatMap(({ plan }) => changesOf(plan))) {
-      if (change.kind === 'ha' && change.failback !== undefined) failbacks.set(change.vmid, change.failback);
-      if (change.kind === 'replication' && (change.how === 'enable' || change.how === 'disable'))
-        jobs.set(change.job, change.how === 'enable');
-    }
-    const off = <T>(all: ReadonlyMap<T, boolean>) => new Set([...all].flatMap(([one, isOn]) => (isOn ? [] : [one])));
-    const home = replicasAtRisk(incident).flatMap(({ job, returns }) => {
-      const vmid = Number(job.split('-')[0]);
-      return marks?.(cluster, vmid)?.node === returns ? [vmid] : [];
-    });
-    // While the node is away, some lists still show its guests there.
-    return { disabled: off(jobs), staying: off(failbacks), home: new Set(incident.state === 'resolved' ? home : []) };
   }
 
   /** Posts it where it may be told by now, and edits it wherever it was posted. */
@@ -96,6 +77,7 @@ export class IncidentMessages {
       for (let n = 1; n <= incident.reminders; n += 1) await this.#reminder(incident, route, n, true);
     }
     await this.#showEscalations(incident, scene);
+    await this.#correctThread(incident, scene);
     if (incident.state !== 'resolved') return;
     if (offersFor(incident, scene, this.#parts.known).length > 0) this.#waiting.add(incident.id);
     else {
@@ -178,19 +160,11 @@ export class IncidentMessages {
 
   /** What came after the first word goes below the card; what comes and goes in numbers stands in its table instead. */
   async thread(incident: Incident, news: readonly News[]): Promise<void> {
-    const [first] = incident.news;
-    const isFirst = (one: News) => first !== undefined && printOf(one) === printOf(first);
-    const isShared = incident.news.some(saysWire) && incident.news.some((one) => one.incident !== incident.key);
-    const lines =
-      groupOf(incident.kind) === undefined && !isShared
-        ? news.filter((one) => !isFirst(one) && !isEcho(incident, one))
-        : [];
-    const all = [...(this.#behind.get(incident.id) ?? []), ...lines];
+    const all = [...(this.#behind.get(incident.id) ?? []), ...linesOf(incident, news)];
     this.#behind.delete(incident.id);
     if (all.length === 0) return;
     let late = false;
-    const { disabled } = await this.scene(incident);
-    const isSafe = replicasAtRisk(incident).every(({ job }) => disabled.has(job));
+    const scene = await this.scene(incident);
     for (const { place } of this.routes(incident)) {
       const message = await this.#parts.store.message(messageKey(incident.id, place));
       const { posted } = message ?? {};
@@ -201,7 +175,7 @@ export class IncidentMessages {
         await this.#parts.outbox.show(
           `${messageKey(incident.id, place)}/${printOf(one)}`,
           below,
-          this.#line(one, isSafe),
+          threadLine(incident, one, scene),
         );
     }
     if (late) this.#behind.set(incident.id, all);
@@ -212,12 +186,29 @@ export class IncidentMessages {
     if (this.#behind.has(incident.id)) await this.thread(incident, []);
   }
 
-  /** `isSafe`: somebody has done already what would keep the lost changes. */
-  #line(news: News, isSafe: boolean): Card {
-    const [, ...said] = news.text.split('\n');
-    const lines = isSafe ? said.filter((line) => !line.startsWith('Next: disable replication ')) : said;
-    const tone = toneOf({ state: news.phase === 'ends' ? 'resolved' : 'open', severity: news.severity, news: [news] });
-    return { title: headline(news), tone, ...(lines.length > 0 ? { lines } : {}) };
+  /** The incident with what its thread is about to ask for, so that this can be corrected later. */
+  withThread(incident: Incident, news: readonly News[]): Incident {
+    const lines = linesOf(incident, news).map((one) => {
+      const { text, severity, phase, unseen, node, nodes } = one;
+      return { print: printOf(one), text, severity, phase, unseen, node, nodes };
+    });
+    return withAdvisingLines(incident, lines);
+  }
+
+  /** Edits the lines of its thread whose advice is no longer right, or is right again. */
+  async #correctThread(incident: Incident, scene: CardScene): Promise<void> {
+    const { outbox, store } = this.#parts;
+    for (const line of incident.advising ?? []) {
+      const card = threadLine(incident, line, scene);
+      const text = JSON.stringify(card);
+      for (const { place } of this.#all(incident.cluster)) {
+        const key = `${messageKey(incident.id, place)}/${line.print}`;
+        if (this.#shows.get(key) === text) continue;
+        const message = await store.message(key);
+        if (message && JSON.stringify(message.card) !== text) await outbox.show(key, message.place, card);
+        this.#shows.set(key, text);
+      }
+    }
   }
 
   /**
@@ -308,6 +299,22 @@ export class IncidentMessages {
 
 const covers = (later: Escalation, earlier: Escalation): boolean =>
   earlier.members.every((member) => later.members.includes(member));
+
+/** Those of the news that are lines of its thread. */
+function linesOf(incident: Incident, news: readonly News[]): readonly News[] {
+  const [first] = incident.news;
+  const isFirst = (one: News) => first !== undefined && printOf(one) === printOf(first);
+  const isShared = incident.news.some(saysWire) && incident.news.some((one) => one.incident !== incident.key);
+  if (groupOf(incident.kind) !== undefined || isShared) return [];
+  return news.filter((one) => !isFirst(one) && !isEcho(incident, one));
+}
+
+function threadLine(incident: Incident, line: Omit<AdvisingLine, 'print'>, scene: CardScene): Card {
+  const lines = linesNow(incident, line, scene);
+  const over = line.unseen ? 'plain' : 'good';
+  const tone = line.phase === 'ends' ? over : toneOf({ state: 'open', severity: line.severity, news: [] });
+  return { title: headline(line), tone, ...(lines.length > 0 ? { lines } : {}) };
+}
 
 const mentioned = ({ mentions }: Route): Pick<Card, 'mentions'> => (mentions.length > 0 ? { mentions } : {});
 

@@ -1,11 +1,13 @@
 import { z } from 'zod';
 import type { Card } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
+import { heededCard } from '../core/keep-off.ts';
 import type { News } from '../core/news.ts';
 import { count } from '../core/text/format.ts';
 import { placeKey } from '../messages/places.ts';
 import { openMembers } from './group.ts';
 import { badGuests, type Start, stoodBefore } from './kinds.ts';
+import type { OpenOrders } from './node-orders.ts';
 import type { IncidentParts } from './parts.ts';
 import { routesOf } from './routes.ts';
 import { isOfSystem } from './system-groups.ts';
@@ -112,10 +114,12 @@ function withClockSetBack(baseline: Baseline, at: number): Baseline {
 /** The one card of a cluster that is looked at for the first time. */
 export class MonitoringStarted {
   readonly #parts: IncidentParts;
+  readonly #orders: OpenOrders;
   readonly #known = new Map<string, Baseline>();
 
-  constructor(parts: IncidentParts) {
+  constructor(parts: IncidentParts, orders: OpenOrders) {
     this.#parts = parts;
+    this.#orders = orders;
   }
 
   /** When it began and ends; it begins with the first question. */
@@ -153,7 +157,8 @@ export class MonitoringStarted {
     if (!this.#known.has(cluster) || at >= (await this.of(cluster, at)).until) return;
     const { config, outbox, size, store } = this.#parts;
     const open = await store.incidents({ cluster, states: ['open'] });
+    const card = heededCard(firstCard(cluster, open, size?.(cluster)), await this.#orders.of(cluster));
     for (const { place } of new Map(routesOf(config, cluster).map((one) => [placeKey(one.place), one])).values())
-      await outbox.show(`baseline/${cluster}/${placeKey(place)}`, place, firstCard(cluster, open, size?.(cluster)));
+      await outbox.show(`baseline/${cluster}/${placeKey(place)}`, place, card);
   }
 }

@@ -10,7 +10,7 @@ import type { GuestMarks } from './routes.ts';
 
 export interface IncidentMessagesParts {
   readonly config: Pick<Config, 'clusters' | 'slack' | 'discord'>;
-  readonly store: Pick<Store, 'message' | 'saveOffers' | 'requests'>;
+  readonly store: Pick<Store, 'message' | 'saveOffers' | 'requests' | 'incidents'>;
   readonly outbox: Pick<Outbox, 'show' | 'fate'>;
   readonly clock: { now(): number };
   /** Whether there is such a command. */

@@ -4,53 +4,40 @@ import type { Incident } from '../core/incident.ts';
 import { clock, zoneName } from '../core/text/format.ts';
 import { guestName } from '../monitoring/detectors/guest-names.ts';
 import { lossText } from '../monitoring/detectors/ha/data-loss.ts';
+import { ENDING_WORDS } from './ending.ts';
 import { downNames } from './failover-card.ts';
-import { keepLines, replicasAtRisk, type Since } from './lost-changes.ts';
+import { keepLines, leftToDo, type Since, wasRemoved } from './lost-changes.ts';
 import { outageIn } from './outage.ts';
+import { guestFact, type Recovered, recoveredOf } from './recovered-guests.ts';
 
 /** Guests of a failed node that HA leaves to people: the button that starts them elsewhere, and the card once that is done. */
 
 /** So many guests have a line of their own. */
 const LINES = 4;
 
-const guestFact = z.object({ vmid: z.number(), type: z.enum(['lxc', 'qemu']).optional(), name: z.string().optional() });
-const lossFact = z
-  .object({
-    basis: z.string(),
-    lastSync: z.number().optional(),
-    lastAlive: z.number().optional(),
-    seconds: z.tuple([z.number(), z.number()]).nullable(),
-  })
-  .transform(({ lastSync, lastAlive, ...loss }) => ({
-    ...loss,
-    ...(lastSync === undefined ? {} : { lastSync }),
-    ...(lastAlive === undefined ? {} : { lastAlive }),
-  }));
-const recoveredFact = z.array(guestFact.extend({ to: z.string(), dataLoss: lossFact.optional() }));
-type Recovered = z.output<typeof recoveredFact>[number];
-
-export function recoveredOf({ news }: Pick<Incident, 'news'>): readonly Recovered[] {
-  const said = news.findLast(({ facts }) => Array.isArray(facts?.['recovered']))?.facts?.['recovered'];
-  return recoveredFact.safeParse(said).data ?? [];
-}
-
 /** What runs where and from which copy, what the node itself still has, and how that is kept or brought over. */
 export function recoveredCard(incident: Incident, zone: string, since: Since): Pick<Card, 'title' | 'lines'> {
   const guests = recoveredOf(incident);
   const node = incident.news.find((one) => one.node !== undefined)?.node ?? incident.key.replace(/^node\//, '');
   const isOver = incident.state === 'resolved';
-  const safe = replicasAtRisk(incident).filter(({ job }) => since.disabled.has(job));
-  const paused = safe.length > 0 ? `, replication ${safe.map(({ job }) => job).join(', ')} DISABLED` : '';
   const places = guests.map((guest) => `${named(guest)} on ${guest.to}`).join(', ');
   return {
-    title: isOver ? `${node} is back${paused}` : `Node UNREACHABLE: ${node}, started elsewhere: ${places}`,
+    title: isOver ? overTitle(incident, node, since) : `Node UNREACHABLE: ${node}, started elsewhere: ${places}`,
     lines: [
       ...(guests.length > LINES ? [`Started elsewhere: ${places}.`] : guests.map((guest) => stateLine(guest, zone))),
-      ...(isOver ? [`${node} does not start ${guests.length === 1 ? 'it' : 'them'} again.`] : []),
+      ...(isOver && !wasRemoved(incident)
+        ? [`${node} does not start ${guests.length === 1 ? 'it' : 'them'} again.`]
+        : []),
       ...(isOver ? [] : downNames(incident).map((names) => `Not started elsewhere: ${names}`)),
-      ...keepLines(incident, [], node, zone, since),
+      ...keepLines(incident, node, zone, since),
     ],
   };
+}
+
+function overTitle(incident: Incident, node: string, since: Since): string {
+  if (wasRemoved(incident)) return `${ENDING_WORDS.unseen}: ${node} was removed from the cluster`;
+  const left = leftToDo(incident, since);
+  return left ? `${node} is back, ${left}` : `${node} is back`;
 }
 
 const named = ({ vmid, name }: z.output<typeof guestFact>): string => guestName({ vmid, ...(name ? { name } : {}) });

@@ -15,7 +15,7 @@ const COMES_TO: readonly (readonly [step: string, shown?: string])[] = [
   ['Restore one, then press Run it', 'Restored: /etc/nginx/nginx.conf'],
   ['Turn off ovh2'],
   ['Wait until HA has started 103 elsewhere'],
-  ['Press Disable 103-0, then Run it', 'Replication job 103-0 is disabled'],
+  ['Press Disable replication 103-0, then Run it', 'Replication job 103-0 is disabled'],
   ['Press Stop failback of 103', 'change HA of CT 103 nutrition'],
   ['Turn ovh2 on again', 'ovh2 has the lost changes of 103'],
 ];

@@ -43,7 +43,7 @@ export const cards = {
       'If it must start: first disable 103-0, 110-0 and the HA failback of 103 and 110.',
     ],
     actions: [
-      { ref: 'r7Jd0a', label: 'Disable 103-0, 110-0', style: 'danger' },
+      { ref: 'r7Jd0a', label: 'Disable replication 103-0, 110-0', style: 'danger' },
       { ref: 'r7Jd0b', label: 'Acknowledge' },
     ],
     details: ['Unreachable since 13:41:21, fenced 13:43:21', '103 and 110 were down 2 min 3 s'],

@@ -206,9 +206,9 @@ describe('the failover thread', () => {
     const job = [...world.simulator.world.state.jobs.keys()].sort()[0]!;
     const vmid = Number(job.split('-')[0]);
     await take(lost(), failover(vmid, 'robotoff', { facts: { rescue: [{ job, returns: 'ovh2' }] } }));
-    await world.vera.clicks(`Disable ${job}`);
+    await world.vera.clicks(`Disable replication ${job}`);
     await world.vera.reads('replication disable NOT ALLOWED');
-    await world.oscar.clicks(`Disable ${job}`);
+    await world.oscar.clicks(`Disable replication ${job}`);
     await world.oscar.clicks('Run it');
     await world.becomes('done', 'replication disable');
     expect(world.simulator.world.state.jobs.get(job)).toMatchObject({ disable: true });

@@ -24,8 +24,8 @@ test('a failover says who is down, who runs where, what was lost, and what the r
     'Started from replica: 103-0 of 13:37:45 CET, 110-0 of 13:37:50 CET',
   ]);
   expect(offersFor(failover, scene, () => true).map(({ label }) => label)).toEqual([
-    'Disable 103-0',
-    'Disable 110-0',
+    'Disable replication 103-0',
+    'Disable replication 110-0',
     'Acknowledge',
     'Snooze 1 h…',
     'Snooze until morning…',
@@ -61,7 +61,9 @@ test('a job that was disabled is out of danger, and so is its button', () => {
   const { lines } = incidentCard(failover, { ...scene, disabled });
   expect(lines).toContain('Disabled: 103-0. What ovh2 has of them is kept.');
   expect(lines).toContain('If it must start: first disable replication 110-0.');
-  expect(offersFor(failover, { ...scene, disabled }, () => true)[0]).toMatchObject({ label: 'Disable 110-0' });
+  expect(offersFor(failover, { ...scene, disabled }, () => true)[0]).toMatchObject({
+    label: 'Disable replication 110-0',
+  });
 });
 
 test('a guest that HA takes home deletes the lost changes, whether its job is disabled or not, and the card says so', () => {
@@ -74,7 +76,7 @@ test('a guest that HA takes home deletes the lost changes, whether its job is di
     'Disabled: 103-0, but the HA failback of 103 deletes them too: stop it as well.',
   );
   const buttons = (since: object) => offersFor(goesHome, { ...scene, ...since }, () => true).map(({ label }) => label);
-  expect(buttons({}).slice(0, 2)).toEqual(['Disable 103-0', 'Stop failback of 103']);
+  expect(buttons({}).slice(0, 2)).toEqual(['Disable replication 103-0', 'Stop failback of 103']);
   const since = { disabled: new Set(['103-0']), staying: new Set([103]) };
   expect(incidentCard(goesHome, { ...scene, ...since }).lines).toContain(
     'Disabled: 103-0. What ovh2 has of them is kept.',
@@ -91,9 +93,9 @@ test('when the node is back, the card asks to stop a failback that would delete 
   const buttons = (more: object) =>
     offersFor(over, { ...scene, disabled, ...more }, () => true).map(({ label }) => label);
   expect(lines({})).toContain('HA moves 103 there by itself. Next: stop its failback NOW.');
-  expect(buttons({})).toEqual(['Stop failback of 103', 'Restore a file of 103…', 'Enable 103-0']);
+  expect(buttons({})).toEqual(['Stop failback of 103', 'Restore a file of 103…', 'Enable replication 103-0']);
   const staying = new Set([103]);
-  expect(buttons({ staying })).toEqual(['Restore a file of 103…', 'Enable 103-0']);
+  expect(buttons({ staying })).toEqual(['Restore a file of 103…', 'Enable replication 103-0']);
   expect(lines({ staying })).toContain('After that, allow the HA failback of 103 again.');
   const home = { home: new Set([103]) };
   expect(lines(home)).toEqual(
@@ -102,7 +104,7 @@ test('when the node is back, the card asks to stop a failback that would delete 
       'Next: {root}replication enable job:103-0',
     ]),
   );
-  expect(buttons(home)).toEqual(['Enable 103-0']);
+  expect(buttons(home)).toEqual(['Enable replication 103-0']);
 });
 
 test('once nothing is kept any more, the card reminds of the failback that is still off, until somebody allows it again', () => {
@@ -151,7 +153,7 @@ test('changes that were kept are still there when the node is back, and the card
   const buttons = (...disabled: string[]) =>
     offersFor(over, { ...scene, disabled: new Set(disabled) }, () => true).map(({ label }) => label);
   expect(buttons()).toEqual([]);
-  expect(buttons('103-0')).toEqual(['Restore a file of 103…', 'Enable 103-0']);
+  expect(buttons('103-0')).toEqual(['Restore a file of 103…', 'Enable replication 103-0']);
 });
 
 test('what is not known, what failed and what was not lost is said as it is', () => {

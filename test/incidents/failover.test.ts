@@ -79,9 +79,9 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   await vera.says('alert list');
   await vera.reads('open problems', 'Failover from ovh2', 'alert show id:');
 
-  await vera.clicks('Disable 103-0');
+  await vera.clicks('Disable replication 103-0');
   await vera.reads('replication disable NOT ALLOWED');
-  await oscar.clicks('Disable 103-0');
+  await oscar.clicks('Disable replication 103-0');
   await oscar.clicks('Run it');
   await world.becomes('done', 'replication disable');
   expect(world.simulator.world.state.jobs.get('103-0')?.disable).toBeTruthy();

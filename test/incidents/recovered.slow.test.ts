@@ -27,7 +27,7 @@ test('the card of a failed node starts a guest elsewhere, and tells after its re
   await goesOn(240);
   await world.oscar.reads('Node UNREACHABLE: ovh2', 'Start 104 elsewhere…');
   await world.oscar.fills('Start 104 elsewhere…', { seen: 'power is off in the panel' });
-  await world.nina.clicks('Approve', 'start CT 104 mongodb');
+  await world.nina.clicks('Approve', 'start CT 104');
   await world.becomes('done', 'ct recover');
   await goesOn(60);
   const open = await world.oscar.reads('started elsewhere: 104 mongodb on ovh1');
@@ -35,7 +35,7 @@ test('the card of a failed node starts a guest elsewhere, and tells after its re
   expect(open).not.toContain('Start 104 elsewhere');
   await world.simulator.plug('ovh2');
   await goesOn(60);
-  const back = await world.oscar.reads('ovh2 is back, replication 104-0 DISABLED');
+  const back = await world.oscar.reads('ovh2 is back, replication 104-0 DISABLED', 'Open from');
   expect(back).toMatch(/104 mongodb was started on ovh1 from its copy of .*: lost up to .* of changes\./);
   expect(back).toContain('ovh2 does not start it again');
   expect(back).toContain('replication enable job:104-0');
@@ -43,10 +43,10 @@ test('the card of a failed node starts a guest elsewhere, and tells after its re
 
   await world.oscar.fills('Restore a file of 104…', { path: '/etc/hostname' });
   await world.oscar.reads('restore /etc/hostname of CT 104 mongodb from ovh2:live');
-  await world.oscar.clicks('Enable 104-0');
+  await world.oscar.clicks('Enable replication 104-0');
   await world.nina.clicks('Approve', 'enable replication 104-0');
   await world.becomes('done', 'replication enable');
   await goesOn(10);
   const over = await world.oscar.reads('the lost changes of 104 can no longer be recovered');
-  expect(over).not.toMatch(/Enable 104-0|Restore a file/);
+  expect(over).not.toMatch(/Enable replication 104-0|Restore a file/);
 });

@@ -93,7 +93,7 @@ test('a guest that HA took to a node without its disks: the card says where they
   expect(lines).toContain(
     '103 robotoff has NO disks on ovh3. ovh1 has a copy (103-0), and ovh2 has the disks themselves.',
   );
-  expect(lines).toContain('Do not remove replication 103-0: that deletes the copy.');
+  expect(lines).toContain('Do not remove or renew replication 103-0: that deletes the copy.');
   expect(lines).toContain('What changed after the last replication is only on ovh2.');
   expect(lines).toContain(
     [

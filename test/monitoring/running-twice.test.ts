@@ -135,7 +135,7 @@ describe('the whole bot', () => {
     const blocks = JSON.stringify(world.slack.messages(OPS).map((message) => message.blocks));
     const code = [{ type: 'text', text: 'lxc-stop -n 104 --kill' }];
     expect(blocks).toContain(`"type":"rich_text_preformatted","elements":${JSON.stringify(code)}`);
-    await world.oscar.clicks('Disable 104-0', 'Runs TWICE');
+    await world.oscar.clicks('Disable replication 104-0', 'Runs TWICE');
     await world.oscar.reads('isable replication 104-0');
     cluster.node('ovh2').strays.clear();
     for (let n = 0; n < 2; n += 1) await looks(10);

@@ -23,6 +23,7 @@ import type { Defaults } from '../../src/core/defaults.ts';
 import { Failed, type Failure } from '../../src/core/failure.ts';
 import type { Github } from '../../src/core/github.ts';
 import type { Alerts } from '../../src/core/incident.ts';
+import { NO_ORDERS } from '../../src/core/keep-off.ts';
 import type { NodeReader } from '../../src/core/nodes.ts';
 import type { Person, RoleSource } from '../../src/core/person.ts';
 import type { Intent, Plan } from '../../src/core/plan.ts';
@@ -139,6 +140,7 @@ export interface Around {
 }
 
 export const noAlerts: Alerts = {
+  orders: async () => NO_ORDERS,
   list: async () => [],
   get: async (id) => Promise.reject(new Error(`no incident ${id}`)),
   card: async ({ id }) => ({ title: id, tone: 'plain' }),

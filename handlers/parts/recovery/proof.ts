@@ -84,7 +84,7 @@ export async function proofThatOff(
   const { asker, root, zone, outage } = context;
   const known = await outage(node);
   const again = `${root}${type === 'lxc' ? 'ct' : 'vm'} recover vmid:${vmid} seen:"…"`;
-  const next = `check the power of ${node}, at the machine or in your provider's panel, and type what you saw: ${again}`;
+  const next = `look whether ${node} is off, at the machine or in your provider's panel, and type what you saw: ${again}`;
   if (seen !== undefined) {
     if (isSeenExample(seen)) fail('bad-input', { what, why: 'These are the words of the example, not yours', next });
     const seenAt = stillHolds(node, known?.aliveAt, what, next, context);

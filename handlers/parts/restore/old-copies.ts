@@ -108,7 +108,11 @@ export function copyOffers({ intent, target }: Plan<InPlaceIntent>): readonly Of
   const vmid = target.id;
   return [
     ...(alone ? [{ label: `Replicate ${vmid}…`, command: 'replication add', options: { vmid, target: '' } }] : []),
-    ...renew.map(({ id }) => ({ label: `Renew ${id}`, command: 'replication renew', options: { job: id } })),
+    ...renew.map(({ id }) => ({
+      label: `Renew replication ${id}`,
+      command: 'replication renew',
+      options: { job: id },
+    })),
     ...copies.map(({ node, storage }) => ({
       label: `Show old disks on ${node}`,
       command: 'storage space',

@@ -1,4 +1,5 @@
 import type { Card } from '../../../src/core/card.ts';
+import { orderLine } from '../../../src/core/keep-off.ts';
 import { count } from '../../../src/core/text/format.ts';
 import { more } from '../../../src/core/text/untrusted.ts';
 import { toHtml, toMarkdown } from './document.ts';
@@ -18,6 +19,7 @@ export async function cardOf(plan: Plan, changes: readonly string[] = [], since 
     title: titleOf(plan),
     tone: stuck > 0 ? 'warning' : 'plain',
     lines: [
+      ...(state.keepOff ?? []).map(orderLine),
       ...(away === '' ? [] : [`Away now: ${away}. While the bot works, start its guests with {root}ct recover.`]),
       ...changes.slice(0, SHOWN).map((change) => `Changed since ${since}: ${change}`),
       ...(changes.length > SHOWN ? [more(changes.length - SHOWN, 'line')] : []),

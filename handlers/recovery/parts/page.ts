@@ -1,3 +1,4 @@
+import { orderLine } from '../../../src/core/keep-off.ts';
 import type { Risk } from '../../../src/core/plan.ts';
 import { inSlices } from '../../../src/core/slices.ts';
 import { dateTimeWithZone, size } from '../../../src/core/text/format.ts';
@@ -46,6 +47,7 @@ export async function pageOf(plan: Plan, changes: readonly string[], since: stri
     {
       text: `Made ${dateTimeWithZone(state.at, state.zone)} from the running cluster${state.seenBy ? `, with the guests that ${state.seenBy} may see` : ''}. Guests that were moved since are on another node now: use the newest plan.`,
     },
+    ...(state.keepOff ?? []).map((order) => ({ text: [strong(orderLine(order))] })),
     ...awayNow(state),
     ...(changes.length > 0 ? [{ heading: `Changed since ${since}`, level: 2 } as const, { items: changes }] : []),
     ...first(plan),

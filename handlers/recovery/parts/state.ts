@@ -1,5 +1,6 @@
 import type { BackupPlace, GuestDetail, HaHome, Membership } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
+import type { KeepOff } from '../../../src/core/keep-off.ts';
 import { scheduleText } from '../../../src/core/pve/calendar-event.ts';
 import { isRealTime, type ReplicationHealth, replicationHealth } from '../../../src/core/pve/replication.ts';
 import { allInSlices, fewAtOnce } from '../../../src/core/slices.ts';
@@ -30,6 +31,8 @@ export interface Member {
 }
 
 export interface State {
+  /** Nodes that must stay off now, since they hold lost changes. */
+  readonly keepOff?: readonly KeepOff[];
   readonly cluster: string;
   /** Whose view of the guests it is; undefined: all that the bot sees. */
   readonly seenBy?: string;

@@ -5,6 +5,7 @@ import { type BackupsMemory, backupsDetector, backupsToAsk } from './backups/ind
 import { certificatesDetector } from './certificates.ts';
 import { linksDetector } from './corosync-links.ts';
 import { createdDetector } from './create-warnings.ts';
+import { groupsToAsk } from './ha/failback.ts';
 import { haDetector } from './ha/index.ts';
 import type { HaMemory } from './ha/memory.ts';
 import { disksToAsk } from './ha/services.ts';
@@ -67,6 +68,7 @@ export function alsoLook(parts: Parts, at: number): string[] {
   const of = <M>(watcher: Remembering<M>) => memoryOf(parts, watcher);
   return [
     ...disksToAsk(of<HaMemory>(haDetector), at),
+    ...groupsToAsk(of<HaMemory>(haDetector), at),
     ...backupsToAsk(of<BackupsMemory>(backupsDetector), at),
     ...replicationsToAsk(of<ReplicationMemory>(replicationDetector)),
     ...copiesToAsk(of(twiceDetector), at),

@@ -37,7 +37,7 @@ test('its replication is kept from deleting the old copy, and renewed when someb
   expect(card).toContain('Replication 104-0 stays DISABLED: ovh1 has a copy of the old guest, perhaps with newer data');
   world.simulator.replicationRound();
   expect(copies()).toEqual([old]);
-  await world.alice.clicks('Renew 104-0', 'Restored: 104');
+  await world.alice.clicks('Renew replication 104-0', 'Restored: 104');
   const plan = await world.alice.reads('renew replication 104-0');
   expect(plan).toContain('Deletes the copy on ovh1, then copies everything.');
   await world.nina.clicks('Approve', 'renew replication 104-0');

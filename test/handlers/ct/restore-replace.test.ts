@@ -54,7 +54,9 @@ test('a VM keeps the names of its disks, so its replication stops, and the resul
     left: [],
   });
   expect(lines).toContain('Replication 200-0 STOPS until it is renewed: the copy on ovh4 is of the old disks.');
-  expect(offers).toEqual([{ label: 'Renew 200-0', command: 'replication renew', options: { job: '200-0' } }]);
+  expect(offers).toEqual([
+    { label: 'Renew replication 200-0', command: 'replication renew', options: { job: '200-0' } },
+  ]);
 });
 
 test('is refused while it runs, is protected, or HA could start it', async () => {

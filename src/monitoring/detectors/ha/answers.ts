@@ -32,6 +32,8 @@ export interface LrmRow {
 
 export interface ServiceRow {
   readonly failback?: boolean;
+  /** Of Proxmox VE 8. */
+  readonly group?: string;
   readonly sid: string;
   readonly node: string;
   /** Absent while queued. */
@@ -91,6 +93,7 @@ const serviceRow = z.object({
   state: name,
   request_state: maybe(name),
   failback: maybe(flag),
+  group: maybe(name),
 });
 
 export const readCurrent = onceInSteps(currentIn);
@@ -115,11 +118,12 @@ function* currentIn(data: unknown): Stepwise<HaCurrent> {
       timestamp,
       masked: /\((old timestamp|detected time)/.test(status),
     })),
-    services: services.map(({ sid, node, state, failback, crm_state, request_state }) => ({
+    services: services.map(({ sid, node, state, failback, group, crm_state, request_state }) => ({
       sid,
       node,
       state,
       failback,
+      group,
       crm: crm_state,
       request: request_state,
     })),

@@ -1,58 +1,92 @@
 import { duration } from '../../../core/text/format.ts';
 import { guestName } from '../guest-names.ts';
-import { AFTER_ERROR, NEEDS_MANUAL, sayFailover } from './failover.ts';
+import type { ServiceRow } from './answers.ts';
+import { wayToDisks, whereDisksAre } from './copies.ts';
+import { AFTER_ERROR, disksToSay, NEEDS_MANUAL, sayFailover } from './failover.ts';
 import { guestOf, type Saying, type ServiceMemory } from './memory.ts';
 
 /** Services that HA gave up, or has no node for. */
 
-export function sayError(saying: Saying, sid: string, service: ServiceMemory): void {
+export function seeError(saying: Saying, sid: string, service: ServiceMemory): void {
+  delete service.errorLeftAt;
   if (service.error !== undefined) return;
-  const { at, say, world } = saying;
-  service.error = at;
+  service.error = saying.at;
   const { move } = service;
-  if (move?.kind === 'failover' && move.endedAt === undefined) {
-    move.failed = true;
-    sayFailover(saying, sid, move);
+  if (move?.kind !== 'failover' || move.endedAt !== undefined) {
+    sayError(saying, sid, service, 'opens');
     return;
   }
+  move.failed = true;
+  const { open, unsolved } = saying.memory.nodes[move.from] ?? {};
+  const trouble = open ?? unsolved;
+  if (trouble && !trouble.givenUp?.includes(sid)) trouble.givenUp = [...(trouble.givenUp ?? []), sid];
+  sayFailover(saying, sid, move);
+}
+
+export function sayError(saying: Saying, sid: string, service: ServiceMemory, phase: 'opens' | 'goes-on'): void {
+  const { say, world } = saying;
   const guest = guestOf(sid, world);
+  const missing = disksToSay(saying, sid);
+  const state =
+    world.guests[guest.vmid]?.status === 'running'
+      ? 'It was last seen running, but HA no longer protects it.'
+      : 'HA does not start it again by itself.';
   say({
     kind: 'service-error',
     severity: 'critical',
     incident: `ha/${sid}`,
-    phase: 'opens',
+    phase,
     guest,
     node: service.node,
-    at,
-    startedAt: at,
+    at: service.error!,
+    startedAt: service.error!,
     text: [
       `HA ERROR: ${guestName(guest)} on ${service.node}, HA gave up`,
-      world.guests[guest.vmid]?.status === 'running'
-        ? 'It was last seen running, but HA no longer protects it.'
-        : 'HA does not start it again by itself.',
-      `Next: ${AFTER_ERROR}.`,
+      ...(missing ? [whereDisksAre(guest, missing), ...wayToDisks(guest, missing)] : [state, `Next: ${AFTER_ERROR}.`]),
     ].join('\n'),
-    facts: { needsManual: NEEDS_MANUAL },
+    facts: { needsManual: NEEDS_MANUAL, ...(missing ? { missingDisks: missing } : {}) },
   });
 }
 
-export function endError(saying: Saying, sid: string, service: ServiceMemory): void {
+/** Seconds for which a guest may be disabled as the first step of its repair, before that is taken to be meant. */
+const REPAIR = 900;
+
+/** It has left the state error. Only a guest that runs again is well. */
+export function seeAfterError(saying: Saying, row: ServiceRow, service: ServiceMemory): void {
+  const { at, world } = saying;
+  const guest = guestName(guestOf(row.sid, world));
+  const isUp = row.crm === 'started' && row.state === 'started';
+  service.errorLeftAt ??= at;
+  if (isUp || service.move?.failed) {
+    endError(
+      saying,
+      row.sid,
+      service,
+      `${guest} is no longer in HA error, after ${duration(at - service.error!)}`,
+      true,
+    );
+  } else if ((row.request ?? 'started') !== 'started' && at - service.errorLeftAt >= REPAIR)
+    endError(saying, row.sid, service, `${guest} is set to ${row.request} in HA, and was not started again`, false);
+}
+
+export function endError(saying: Saying, sid: string, service: ServiceMemory, text: string, isWell: boolean): void {
   const { at, say, world } = saying;
-  const guest = guestOf(sid, world);
   const startedAt = service.error!;
   delete service.error;
+  delete service.errorLeftAt;
   if (service.move?.failed) return;
   say({
     kind: 'service-error',
     severity: 'critical',
     incident: `ha/${sid}`,
     phase: 'ends',
-    guest,
+    ...(isWell ? {} : { unseen: true }),
+    guest: guestOf(sid, world),
     node: service.node,
     at: startedAt,
     startedAt,
     endedAt: at,
-    text: `${guestName(guest)} is no longer in HA error, after ${duration(at - startedAt)}`,
+    text,
     facts: { needsManual: NEEDS_MANUAL },
   });
 }

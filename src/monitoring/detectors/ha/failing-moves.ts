@@ -64,18 +64,23 @@ function companion({ memory, world }: Saying, sid: string, node: string, since: 
   return undefined;
 }
 
-/** It arrived on `to`, or HA no longer tries. */
+/** It arrived on `to`, HA no longer tries, or it was removed from HA. */
 export function endTries({ at, say, world }: Saying, sid: string, service: ServiceMemory, to?: string): void {
   const { tries, node } = service;
   delete service.tries;
   delete service.target;
   if (!tries?.told) return;
   const guest = guestOf(sid, world);
+  const stays = service.missed
+    ? `${guestName(guest)} was removed from HA`
+    : `HA no longer tries to move ${guestName(guest)}: it stays on ${node}`;
   say({
     kind: 'ha-move-failing',
     severity: 'warning',
     incident: `ha/${sid}/move`,
     phase: 'ends',
+    // That it could be moved is proven only by a move.
+    ...(to ? {} : { unseen: true }),
     guest,
     node,
     from: node,
@@ -83,8 +88,6 @@ export function endTries({ at, say, world }: Saying, sid: string, service: Servi
     at,
     startedAt: tries.since,
     endedAt: at,
-    text: to
-      ? `${guestName(guest)} moved to ${to}, after ${duration(at - tries.since)}`
-      : `HA no longer tries to move ${guestName(guest)}: it stays on ${node}`,
+    text: to ? `${guestName(guest)} moved to ${to}, after ${duration(at - tries.since)}` : stays,
   });
 }

@@ -2,8 +2,9 @@ import type { DataLoss, GuestName, News, Severity } from '../../../core/news.ts'
 import { duration, sentence } from '../../../core/text/format.ts';
 import { guestName } from '../guest-names.ts';
 import { byOurClock } from '../nodes/evidence.ts';
+import { noteEndangered } from './aftermath.ts';
 import type { Task } from './answers.ts';
-import { missingDisks } from './copies.ts';
+import { type MissingDisks, missingDisks, whereDisksAre } from './copies.ts';
 import { lossByDisk, lossText, noReplica } from './data-loss.ts';
 import { guestOf, type HaMemory, type Move, type NodeMemory, type Saying } from './memory.ts';
 
@@ -112,6 +113,7 @@ export function moveOn(saying: Saying, sid: string, move: Move, to: string): voi
     move.dataLoss = dataLossOf(memory, vmid, from, to, alive);
     move.rescue = [...rescue, ...rescueOf(memory, vmid, from, to, move.dataLoss)];
     weighDisks(saying, sid, move);
+    noteEndangered(saying, from, move.rescue);
   }
   if (!move.failed) sayFailover(saying, sid, move);
 }
@@ -143,7 +145,7 @@ export function sayFailover(saying: Saying, sid: string, move: Move): void {
   const failed = move.failed === true && endedAt === undefined;
   const rescue = move.rescue?.length ? move.rescue : undefined;
   const { used, total } = saying.world.memory[to] ?? {};
-  const missing = missingDisks(saying.memory, guest.vmid, move);
+  const missing = disksToSay(saying, sid);
   const { failback } = saying.memory.services[sid] ?? {};
   saying.say({
     kind: failed ? 'ha-failover-failed' : 'ha-failover',
@@ -158,7 +160,7 @@ export function sayFailover(saying: Saying, sid: string, move: Move): void {
     ...(failed ? { node: to } : {}),
     ...(endedAt === undefined ? {} : { endedAt }),
     ...(dataLoss ? { dataLoss } : {}),
-    text: failoverText(guest, move, failed),
+    text: failoverText(guest, move, failed, missing),
     facts: {
       cause: move.cause ?? 'node lost',
       state: failed ? 'failed' : endedAt === undefined ? 'starting' : 'running',
@@ -166,7 +168,7 @@ export function sayFailover(saying: Saying, sid: string, move: Move): void {
       ...(move.tried.length > 1 || failed ? { tried: move.tried } : {}),
       ...(endedAt === undefined ? {} : { downtime: Math.max(0, endedAt - startedAt) }),
       ...(rescue ? { rescue } : {}),
-      ...(missing ? { missingDisks: { ...missing, copies: missing.copies.map((copy) => ({ ...copy })) } } : {}),
+      ...(missing ? { missingDisks: missing } : {}),
       ...(used === undefined || total === undefined ? {} : { memory: { node: to, used, total } }),
       ...(failback ? { failback } : {}),
       ...(failed ? { instead: ['ha-failover'], needsManual: NEEDS_MANUAL } : {}),
@@ -178,19 +180,35 @@ export function sayFailover(saying: Saying, sid: string, move: Move): void {
   });
 }
 
+/** Where the disks of a service are that has none; that this is said now is remembered. */
+export function disksToSay({ memory }: Saying, sid: string): MissingDisks | undefined {
+  const service = memory.services[sid];
+  const missing = service && missingDisks(memory, Number(sid.slice(3)), service);
+  if (missing) service.saidDisks = JSON.stringify(missing);
+  else delete service?.saidDisks;
+  return missing;
+}
+
 export const NEEDS_MANUAL = 'set state disabled, fix, set state started';
 
 /** HA leaves `error` only when the guest was disabled once. */
 export const AFTER_ERROR = 'under Datacenter → HA set it to disabled, fix the cause, then set it to started';
 
-function failoverText(guest: GuestName, { from, to, startedAt, endedAt, dataLoss }: Move, failed: boolean): string {
-  if (failed)
-    return [`Failover FAILED: ${guestName(guest)} from ${from}, in error on ${to}`, `Next: ${AFTER_ERROR}.`].join('\n');
+function failoverText(guest: GuestName, move: Move, failed: boolean, missing: MissingDisks | undefined): string {
+  const { from, to, startedAt, endedAt, dataLoss } = move;
+  const disks = missing ? [whereDisksAre(guest, missing), ...(missing.fromIsUp ? [`${from} is up again.`] : [])] : [];
+  if (failed) {
+    const next = missing ? 'give it to a node that has its disks, as the card of this alert says' : AFTER_ERROR;
+    return [`Failover FAILED: ${guestName(guest)} from ${from}, in error on ${to}`, ...disks, `Next: ${next}.`].join(
+      '\n',
+    );
+  }
   const where = to === from ? `back on ${from}` : `from ${from} to ${to}`;
   const how = endedAt === undefined ? 'starting' : `was down ${duration(endedAt - startedAt)}`;
   return [
     `Failover: ${guestName(guest)} ${where}, ${how}`,
-    ...(dataLoss ? [sentence(`${lossText(dataLoss)}.`)] : []),
+    ...(dataLoss && !missing ? [sentence(`${lossText(dataLoss)}.`)] : []),
+    ...disks,
   ].join('\n');
 }
 
@@ -210,6 +228,8 @@ export function sayMove(saying: Saying, sid: string, move: Move): void {
   const { from, to, startedAt, endedAt, by, live } = move;
   const off = /^(stopped|disabled)$/.test(saying.memory.services[sid]?.request ?? '');
   const done = off ? ', stopped as before' : endedAt === undefined ? '' : live ? ', live' : ', runs again';
+  const missing = move.kind === 'relocated' ? disksToSay(saying, sid) : undefined;
+  const disks = missing ? `\n${whereDisksAre(guest, missing)}` : '';
   const asked = by ? ` by ${by}` : '';
   saying.say({
     kind,
@@ -225,7 +245,7 @@ export function sayMove(saying: Saying, sid: string, move: Move): void {
     ...(move.kind === 'relocated' ? {} : { dataLoss: { basis: CLEAN, seconds: [0, 0] as const } }),
     text:
       move.kind === 'relocated'
-        ? `Start FAILED: ${guestName(guest)} on ${from}, ${endedAt === undefined ? 'HA tries' : 'now runs on'} ${to}`
+        ? `Start FAILED: ${guestName(guest)} on ${from}, ${endedAt === undefined ? 'HA tries' : 'now runs on'} ${to}${disks}`
         : `${guestName(guest)} moved ${move.kind === 'failback' ? 'back ' : ''}from ${from} to ${to}${asked}${done}`,
     facts: {
       ...(by ? { by } : {}),

@@ -4,9 +4,10 @@ import { byOurClock, seeAsked, seeLrm, seeManager, seeQuorate, seeStatus } from 
 import { judgeNodes } from '../nodes/index.ts';
 import { pathOf } from '../read.ts';
 import { wholeJobs } from '../replication/configured.ts';
-import { readJobRows } from '../replication/job.ts';
+import { type JobRow, readJobRows } from '../replication/job.ts';
 import { GUEST_CONFIG } from '../resources.ts';
 import { stepped } from '../step.ts';
+import { countMissedJobs, followAftermath } from './aftermath.ts';
 import {
   HA,
   type HaCurrent,
@@ -17,12 +18,21 @@ import {
   readTasks,
   type Task,
 } from './answers.ts';
+import { NO_VOLUME } from './copies.ts';
+import { GROUPS, seeGroups, sidOf } from './failback.ts';
 import { guestOf, type HaMemory, type NodeMemory, type Saying } from './memory.ts';
-import { seeDisks, seeServices, seeTasks } from './services.ts';
+import { reviewAllDisks, seeDisks, seeNoVolume, seeServices, seeTasks } from './services.ts';
 
 /** Nodes and HA: which node lives, which guest went where and why. Times and states of HA: docs/proxmox-behaviour.md. */
 
-const paths = ['/cluster/status', HA, '/cluster/ha/status/manager_status', '/cluster/tasks', '/cluster/replication'];
+const paths = [
+  '/cluster/status',
+  HA,
+  '/cluster/ha/status/manager_status',
+  '/cluster/tasks',
+  '/cluster/replication',
+  GROUPS,
+];
 
 /** A pause between two trusted answers after which silence proves nothing yet. */
 const PAUSE = 30;
@@ -50,6 +60,7 @@ export const haDetector: Detector<HaMemory> = {
         clusterNow,
         say: (told) => void news.push(told),
       });
+      if (observation.endpoint === GROUPS) memory.groupsAskedAt = at;
       if (answered && !frozen) seeTrusted(memory, observation, said, saying);
       // What one node tells of its guests and jobs changes nothing of who is there.
       if (!observation.endpoint.startsWith('/nodes/')) tables.delete(memory);
@@ -68,8 +79,9 @@ function seeTrusted(
   const path = pathOf(endpoint);
   if (GUEST_CONFIG.test(path)) seeDisks(saying(at), path, data);
   else if (path === '/cluster/tasks') seeTasks(saying(at), tasksIn(memory, data));
-  else if (path === '/cluster/replication') seeJobs(memory, data);
-  else if (path.startsWith('/nodes/')) seeReplicas(memory, data);
+  else if (path === '/cluster/replication') seeJobs(saying(at), data);
+  else if (path === GROUPS) seeGroups(memory, data);
+  else if (path.startsWith('/nodes/')) seeReplicas(saying(at), path.split('/')[2]!, data);
   else if (quorate === true && !isPast(memory, path, data)) {
     if (memory.quorateAt === undefined || at - memory.quorateAt > PAUSE || at < memory.quorateAt) memory.resumedAt = at;
     memory.quorateAt = at;
@@ -79,6 +91,7 @@ function seeTrusted(
     else seeHa(memory, readCurrent(data), at, saying);
     judgeNodes(saying(clusterNow(memory, at)));
   }
+  if (memory.aftermath) followAftermath(saying(at));
 }
 
 /** A node may have quorum and yet tell what others told long ago: nobody wrote since, and somebody wrote less. */
@@ -213,20 +226,43 @@ function tasksIn(memory: HaMemory, data: unknown): Task[] {
   }));
 }
 
-function seeJobs(memory: HaMemory, data: unknown): void {
+function seeJobs(saying: Saying, data: unknown): void {
   if (!Array.isArray(data)) return;
+  const { memory } = saying;
   const [told, known] = [wholeJobs(data), memory.jobs];
-  const isKnown = told.every(({ id, guest, target }) => known[id]?.guest === guest && known[id].target === target);
-  if (isKnown && told.length === Object.keys(known).length) return;
-  memory.jobs = Object.fromEntries(told.map(({ id, guest, target }) => [id, { guest, target }]));
+  const isKnown = told.every((job) => {
+    const { guest, target, disabled = false } = known[job.id] ?? {};
+    return guest === job.guest && target === job.target && disabled === isPaused(job);
+  });
+  if (!isKnown || told.length !== Object.keys(known).length) {
+    const jobOf = (job: (typeof told)[number]) => ({
+      guest: job.guest,
+      target: job.target,
+      ...(isPaused(job) ? { disabled: true as const } : {}),
+    });
+    memory.jobs = Object.fromEntries(told.map((job) => [job.id, jobOf(job)]));
+    reviewAllDisks(saying);
+  }
+  countMissedJobs(memory);
 }
 
+/** A job that is being removed deletes its copy, also if it is disabled (pve-guest-common 6.0). */
+const isPaused = ({ disable, remove_job }: Pick<JobRow, 'disable' | 'remove_job'>): boolean =>
+  disable && remove_job === undefined;
+
+/** What goes wrong on the target comes through ssh. */
+const isSourceMissing = (error = ''): boolean => NO_VOLUME.test(error) && !/\bssh\b/.test(error);
+
 /** A reversed job has last_sync 0: its forward replica, the one a failover starts from, stays remembered. */
-function seeReplicas(memory: HaMemory, data: unknown): void {
+function seeReplicas(saying: Saying, node: string, data: unknown): void {
+  const { memory } = saying;
   for (const row of readJobRows(data)) {
     const { id, guest, source, target, last_sync } = row;
     if (guest === undefined) continue;
     memory.jobs[id] ??= { guest, target };
+    if (isPaused(row)) memory.jobs[id].disabled = true;
+    else if (memory.jobs[id].disabled) delete memory.jobs[id].disabled;
+    if (row.fail_count > 0 && isSourceMissing(row.error)) seeNoVolume(saying, sidOf(memory, guest), node);
     if (last_sync <= 0) continue;
     const next = row.pid !== undefined ? row.last_try : row.disable ? 0 : row.next_sync;
     const due = next > last_sync ? next : undefined;

@@ -78,8 +78,34 @@ export interface NodeTrouble {
   movedStopped: GuestName[];
   rescue: { job: string; returns: string }[];
   moved: number;
-  /** Started elsewhere by a person, where, and what its copy there lacks. */
-  recovered?: (GuestName & { to: string; dataLoss: DataLoss })[];
+  /** Started elsewhere by a person, where, and what its copy there lacks, and since when it runs. */
+  recovered?: (GuestName & { to: string; dataLoss: DataLoss; upAt?: number })[];
+  /** Services whose failover failed, and that have not run since. */
+  givenUp?: string[];
+}
+
+/** What follows from the lost changes that a node has; it outlasts the trouble of the node. */
+export interface Aftermath {
+  jobs: Record<string, EndangeredJob>;
+  /** The texts last told: in the thread of the node, and in the alert of what is left to do. */
+  saidKept?: string;
+  saidCleanup?: string;
+  /** Why a job left without proof that it replicates again. */
+  unproven?: string;
+}
+
+export interface EndangeredJob {
+  vmid: number;
+  /** When its guest was seen elsewhere. */
+  since: number;
+  /** HA was seen to want its guest back on the node. */
+  failback?: true;
+  disabled?: boolean;
+  /** When the alert of the node was over; and whether the job was disabled then, or later. */
+  backAt?: number;
+  wasLeftDisabled?: true;
+  /** Lists of jobs in a row without it. */
+  missed?: number;
 }
 
 export interface ServiceMemory {
@@ -89,6 +115,13 @@ export interface ServiceMemory {
   request?: string;
   /** It goes home when its node is back, if a rule prefers that node. */
   failback?: boolean;
+  group?: string;
+  /** The node that it was on before, until it runs on this one. */
+  cameFrom?: string;
+  /** A start or a replication did not find its volumes on that node. */
+  noDisksOn?: string;
+  /** Where its disks were last said to be, as JSON. */
+  saidDisks?: string;
   /** Not confirmed running on this node since. */
   starting?: number;
   /** migrate or relocate first seen. */
@@ -100,6 +133,8 @@ export interface ServiceMemory {
   recoverySince?: number;
   stalled?: boolean;
   error?: number;
+  /** It is no longer in that state since then, and has not run yet. */
+  errorLeftAt?: number;
   move?: Move;
   /** Where a failover took it from. */
   home?: string;
@@ -141,7 +176,12 @@ export interface HaMemory {
    */
   replicas: Record<string, { guest: number; source?: string; target: string; lastSync: number; due?: number }>;
   /** Jobs as configured: id to guest and target. */
-  jobs: Record<string, { guest: number; target: string }>;
+  jobs: Record<string, { guest: number; target: string; disabled?: true }>;
+  /** By node. */
+  aftermath?: Record<string, Aftermath>;
+  /** The HA groups of Proxmox VE 8, as last read. */
+  groups?: Record<string, { nofailback: boolean; priorities: Record<string, number> }>;
+  groupsAskedAt?: number;
   master?: {
     node: string;
     /** As it last wrote it, by its clock; and by ours. */

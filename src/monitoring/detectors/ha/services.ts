@@ -1,11 +1,12 @@
+import { guestName } from '../guest-names.ts';
 import { nodeOf } from '../nodes/evidence.ts';
 import { isFenced, openLost } from '../nodes/index.ts';
 import { sayMovedBack } from '../nodes/news.ts';
 import { GUEST_CONFIG } from '../resources.ts';
 import type { ServiceRow, Task } from './answers.ts';
-import { missingDisks } from './copies.ts';
+import { missingDisks, NO_VOLUME } from './copies.ts';
 import { disksOf } from './data-loss.ts';
-import { endError, endRecovery, sayError, sayRecovery } from './errors.ts';
+import { endError, endRecovery, sayError, sayRecovery, seeAfterError, seeError } from './errors.ts';
 import { endTries, seeTries } from './failing-moves.ts';
 import { failoverMove, moveOn, refine, sayFailover, sayMove, weighDisks } from './failover.ts';
 import { ageOf, guestOf, type HaMemory, type Move, type Saying, type ServiceMemory } from './memory.ts';
@@ -38,17 +39,36 @@ export function seeServices(saying: Saying, services: readonly ServiceRow[]): vo
     if (there.has(sid)) continue;
     const service = memory.services[sid]!;
     service.missed = (service.missed ?? 0) + 1;
-    if (service.missed >= 2) delete memory.services[sid];
+    if (service.missed >= 2) forget(saying, sid, service);
   }
+}
+
+/** It was removed from HA, which says nothing of how the guest is. */
+function forget(saying: Saying, sid: string, service: ServiceMemory): void {
+  const text = `${guestName(guestOf(sid, saying.world))} was removed from HA`;
+  if (service.error !== undefined) endError(saying, sid, service, text, false);
+  endTries(saying, sid, service);
+  delete saying.memory.services[sid];
 }
 
 /** It runs where it ran and nothing is pending, as with nearly all at every look. */
 function isCalm(row: ServiceRow, known: ServiceMemory | undefined): boolean {
   if (row.crm !== 'started' || row.state !== 'started' || known?.crm !== 'started' || known.state !== 'started')
     return false;
-  const pending = known.move ?? known.tries ?? known.missed ?? known.error ?? known.recoverySince;
+  const pending =
+    known.move ??
+    known.tries ??
+    known.missed ??
+    known.error ??
+    known.recoverySince ??
+    known.cameFrom ??
+    known.noDisksOn;
   return (
-    pending === undefined && row.node === known.node && row.request === known.request && row.failback === known.failback
+    pending === undefined &&
+    row.node === known.node &&
+    row.request === known.request &&
+    row.failback === known.failback &&
+    row.group === known.group
   );
 }
 
@@ -62,6 +82,7 @@ function moving({ services }: Pick<HaMemory, 'services'>): (readonly [string, Se
 
 function seeService(saying: Saying, row: ServiceRow, service: ServiceMemory): void {
   if (row.node !== service.node) {
+    service.cameFrom ??= service.node;
     startMove(saying, row, service);
     endTries(saying, row.sid, service, row.node);
     service.node = row.node;
@@ -69,8 +90,14 @@ function seeService(saying: Saying, row: ServiceRow, service: ServiceMemory): vo
     delete service.leaving;
     if (service.recoverySince !== undefined) endRecovery(saying, row.sid, service);
   }
+  if (row.crm !== 'started' || row.state !== 'started') return;
+  delete service.cameFrom;
+  delete service.noDisksOn;
   const { move } = service;
-  if (move && move.endedAt === undefined && row.crm === 'started' && row.state === 'started') {
+  if (move && move.endedAt === undefined) {
+    const { open, unsolved } = saying.memory.nodes[move.from] ?? {};
+    const trouble = open ?? unsolved;
+    if (trouble?.givenUp) trouble.givenUp = trouble.givenUp.filter((sid) => sid !== row.sid);
     move.endedAt = move.live ? move.movedAt : saying.at;
     sayAny(saying, row.sid, move);
     if (move.kind === 'failover' && row.node !== move.from) service.home = move.from;
@@ -175,8 +202,9 @@ function note(saying: Saying, row: ServiceRow, service: ServiceMemory): void {
   if (!leaving) delete service.leaving;
   if (row.crm === 'started' && row.state === 'starting') service.starting ??= at;
   else if (!leaving) delete service.starting;
-  if (row.crm === 'error') sayError(saying, row.sid, service);
-  else if (service.error !== undefined) endError(saying, row.sid, service);
+  if (row.crm === 'error') seeError(saying, row.sid, service);
+  else if (service.error !== undefined) seeAfterError(saying, row, service);
+  reviewDisks(saying, row.sid, service);
   if (row.crm === 'recovery') {
     service.recoverySince ??= at;
     if (at - service.recoverySince > RECOVERY && !service.stalled) {
@@ -195,6 +223,33 @@ function note(saying: Saying, row: ServiceRow, service: ServiceMemory): void {
   else delete service.crm;
   if (row.request) service.request = row.request;
   if (row.failback !== undefined) service.failback = row.failback;
+  if (row.group) service.group = row.group;
+  else delete service.group;
+}
+
+/** Where its disks are may show before HA gives up or after it, and changes when a node returns. */
+function reviewDisks(saying: Saying, sid: string, service: ServiceMemory): void {
+  const { move, error, errorLeftAt, saidDisks } = service;
+  const isMoving = move !== undefined && move.endedAt === undefined;
+  if (!isMoving && error === undefined) return;
+  // Somebody who has moved its config is about to start it.
+  if (errorLeftAt !== undefined || (move?.failed && error === undefined && move.to !== service.noDisksOn)) return;
+  if (JSON.stringify(missingDisks(saying.memory, Number(sid.slice(3)), service)) === saidDisks) return;
+  if (isMoving && move.kind === 'failover') sayFailover(saying, sid, move);
+  else if (error !== undefined) sayError(saying, sid, service, 'goes-on');
+  else if (move?.kind === 'relocated') sayMove(saying, sid, move);
+}
+
+export function reviewAllDisks(saying: Saying): void {
+  for (const [sid, service] of Object.entries(saying.memory.services)) reviewDisks(saying, sid, service);
+}
+
+/** A start or a replication on that node has not found a volume of the guest. */
+export function seeNoVolume(saying: Saying, sid: string, node: string): void {
+  const service = saying.memory.services[sid];
+  if (service?.node !== node || (service.crm === 'started' && service.state === 'started')) return;
+  service.noDisksOn = node;
+  reviewDisks(saying, sid, service);
 }
 
 /** The config of a guest that HA took elsewhere is asked for then: seconds between two tries, and for how long. */
@@ -212,14 +267,15 @@ export function disksToAsk(memory: Pick<HaMemory, 'services'>, at: number): stri
 export function seeDisks(saying: Saying, endpoint: string, data: unknown): void {
   const [, type, vmid] = GUEST_CONFIG.exec(endpoint) ?? [];
   const sid = `${type === 'qemu' ? 'vm' : 'ct'}:${vmid}`;
-  const move = saying.memory.services[sid]?.move;
-  if (move?.kind !== 'failover' || move.disks) return;
+  const service = saying.memory.services[sid];
+  const move = service?.move;
+  if (!service || move?.kind !== 'failover' || move.disks) return;
   move.disksAskedAt = saying.at;
   const disks = disksOf(data, saying.world.storages);
   if (!disks) return;
   move.disks = disks;
-  const isNews = weighDisks(saying, sid, move) || missingDisks(saying.memory, Number(vmid), move) !== undefined;
-  if (isNews) sayFailover(saying, sid, move);
+  if (weighDisks(saying, sid, move)) sayFailover(saying, sid, move);
+  else reviewDisks(saying, sid, service);
 }
 
 /** Tasks tell finer times, who asked, and what happened while nobody looked. */
@@ -229,6 +285,9 @@ export function seeTasks(saying: Saying, tasks: readonly Task[]): void {
     const node = memory.nodes[name];
     if (node && type === 'stopall') node.stoppedAll = Math.max(node.stoppedAll ?? 0, endtime ?? starttime);
   }
+  const starts = tasks.filter(({ type }) => /^(vz|qm)start$/.test(type)).toSorted((a, b) => a.starttime - b.starttime);
+  for (const { id, type, node, status = '' } of new Map(starts.map((task) => [task.id, task])).values())
+    if (NO_VOLUME.test(status)) seeNoVolume(saying, `${type === 'qmstart' ? 'vm' : 'ct'}:${id}`, node);
   for (const [sid, service] of moving(memory)) {
     const move = service.move!;
     const vmid = Number(sid.slice(3));

@@ -201,7 +201,7 @@ function deepen(saying: Saying, node: NodeMemory, trouble: NodeTrouble, absent: 
   }
 }
 
-/** No longer a member: whatever was open is over. */
+/** No longer a member: whatever was open ends, without proof of anything. */
 function forget(saying: Saying, name: string, node: NodeMemory): void {
   const trouble = node.open ?? node.unsolved;
   if (trouble) {
@@ -210,11 +210,13 @@ function forget(saying: Saying, name: string, node: NodeMemory): void {
       severity: 'info',
       incident: `node/${name}`,
       phase: 'ends',
+      unseen: true,
       node: name,
       at: saying.at,
       startedAt: trouble.startedAt,
       endedAt: saying.at,
       text: `${name} is no longer a member of the cluster`,
+      facts: { removed: true, ...(saying.memory.aftermath?.[name] ? { followed: true } : {}) },
     } satisfies Omit<News, 'cluster'>);
   }
   delete saying.memory.nodes[name];

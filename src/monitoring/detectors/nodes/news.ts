@@ -1,6 +1,8 @@
-import type { GuestName, News } from '../../../core/news.ts';
+import type { GuestName, News, Severity } from '../../../core/news.ts';
 import { duration } from '../../../core/text/format.ts';
 import { guestName, guestNames } from '../guest-names.ts';
+import { noteEndangered } from '../ha/aftermath.ts';
+import { sidOf } from '../ha/failback.ts';
 import { dataLossOf } from '../ha/failover.ts';
 import type { NodeMemory, NodeTrouble, Saying } from '../ha/memory.ts';
 import { forgetCut, isCutOff } from './evidence.ts';
@@ -57,7 +59,7 @@ function stillDownOf({ memory, world }: Saying, name: string, { guests }: NodeTr
  * Guests that a person started elsewhere, since HA did not: their replication turns round, and would delete on this node
  * what the replica lacked (PVE 9.2).
  */
-function seeRecovered({ memory, world }: Saying, name: string, trouble: NodeTrouble): void {
+function seeRecovered({ memory, world, at }: Saying, name: string, trouble: NodeTrouble): void {
   for (const guest of trouble.stillDown) {
     const to = world.guests[guest.vmid]?.node;
     if (to === undefined || to === name) continue;
@@ -68,11 +70,31 @@ function seeRecovered({ memory, world }: Saying, name: string, trouble: NodeTrou
       if (vmid === guest.vmid && (target === to || target === name) && !trouble.rescue.some((one) => one.job === job))
         trouble.rescue.push({ job, returns: name });
   }
+  for (const guest of trouble.recovered ?? []) {
+    const { node, status } = world.guests[guest.vmid] ?? {};
+    if (node === guest.to && status === 'running') guest.upAt ??= at;
+    if (node !== name || guest.upAt !== undefined) continue;
+    // It did not start there, and was given back.
+    trouble.recovered = trouble.recovered?.filter((other) => other !== guest);
+    trouble.rescue = trouble.rescue.filter(({ job }) => !job.startsWith(`${guest.vmid}-`));
+  }
+}
+
+/** Whether HA is about to start a guest of the node from a replica, after which the node must stay off. */
+function isSoonOff({ memory }: Saying, name: string, { kind, up }: NodeTrouble): boolean {
+  if (kind !== 'node-lost' || up !== undefined || memory.disarm) return false;
+  return Object.values(memory.jobs).some(({ guest }) => {
+    const service = memory.services[sidOf(memory, guest)];
+    if (service?.node !== name || service.stalled || (service.request ?? 'started') !== 'started') return false;
+    return !/^(freeze|error)$/.test(service.crm ?? '');
+  });
 }
 
 /** Says the node's trouble as it stands, unless that was said. */
 export function sayTrouble(saying: Saying, name: string, node: NodeMemory, trouble: NodeTrouble): void {
-  if (trouble.kind === 'node-lost') seeRecovered(saying, name, trouble);
+  if (trouble.kind !== 'node-maintenance') seeRecovered(saying, name, trouble);
+  noteEndangered(saying, name, trouble.rescue);
+  const soonOff = trouble.rescue.length === 0 && isSoonOff(saying, name, trouble);
   trouble.stillDown = trouble.kind === 'node-maintenance' || trouble.up ? [] : stillDownOf(saying, name, trouble);
   const state = stateOf(node, trouble, saying.at);
   const evacuated = Object.values(node.evacuated ?? {});
@@ -88,6 +110,8 @@ export function sayTrouble(saying: Saying, name: string, node: NodeMemory, troub
     movedStopped.length,
     down,
     list(guests),
+    ...(soonOff ? ['soon off'] : []),
+    ...(trouble.recovered ?? []).map(({ upAt }) => upAt),
   ].join(' ');
   if (said !== trouble.said) {
     const opens = trouble.said === undefined;
@@ -95,20 +119,21 @@ export function sayTrouble(saying: Saying, name: string, node: NodeMemory, troub
     delete trouble.instead;
     saying.say({
       kind,
-      severity: kind !== 'node-lost' ? 'notice' : trouble.confirmed ? 'critical' : 'warning',
+      severity: severityOf(trouble),
       incident: `node/${name}`,
       phase: opens ? 'opens' : 'goes-on',
       node: name,
       at: trouble.at ?? saying.at,
       startedAt,
       guests,
-      text: textOf(saying, name, node, trouble, state),
+      text: textOf(saying, name, node, trouble, state, soonOff),
       facts: {
         state,
         ...(cause || kind === 'node-lost' ? { cause: cause ?? causeWords(node) } : {}),
         ...(kind === 'node-maintenance' ? {} : { stillDown: plain(stillDown) }),
         ...(movedStopped.length ? { movedStopped: plain(movedStopped) } : {}),
         ...(rescue.length ? { rescue } : {}),
+        ...(soonOff ? { soonOff } : {}),
         ...(trouble.recovered
           ? { recovered: trouble.recovered.map((guest) => ({ ...guest, dataLoss: { ...guest.dataLoss } })) }
           : {}),
@@ -121,6 +146,11 @@ export function sayTrouble(saying: Saying, name: string, node: NodeMemory, troub
     });
   }
   sayStalled(saying, name, node, trouble);
+}
+
+function severityOf({ kind, confirmed, recovered = [] }: NodeTrouble): Severity {
+  if (kind === 'node-lost') return confirmed ? 'critical' : 'warning';
+  return recovered.length > 0 ? 'warning' : 'notice';
 }
 
 const plain = (guests: readonly GuestName[]) => guests.map((guest) => ({ ...guest }));
@@ -138,14 +168,33 @@ function stateOf(node: NodeMemory, trouble: NodeTrouble, at: number): string {
   return trouble.confirmed ? 'lost' : 'silent';
 }
 
-function textOf(saying: Saying, name: string, node: NodeMemory, trouble: NodeTrouble, state: string): string {
-  const { kind, stillDown, cause } = trouble;
+function textOf(
+  saying: Saying,
+  name: string,
+  node: NodeMemory,
+  trouble: NodeTrouble,
+  state: string,
+  soonOff: boolean,
+): string {
+  const { kind, stillDown, cause, recovered = [] } = trouble;
+  const elsewhere = recovered.map(
+    (guest) =>
+      `${guestName(guest)} ${guest.upAt === undefined ? 'was moved to' : 'was started on'} ${guest.to} by hand.`,
+  );
   const waiting = stillDown.length > 0 ? [`Down until ${name} is back: ${guestNames(stillDown)}`] : [];
   switch (kind) {
     case 'node-reboot':
-      return `Node rebooting: ${name}\nIts guests are down until it is back: HA does not move them.`;
+      return [
+        `Node rebooting: ${name}`,
+        'Its guests are down until it is back: HA does not move them.',
+        ...elsewhere,
+      ].join('\n');
     case 'node-shutdown':
-      return [`Node ${trouble.wasAway ? 'shut down in order' : 'shutting down'}: ${name}`, ...waiting].join('\n');
+      return [
+        `Node ${trouble.wasAway ? 'shut down in order' : 'shutting down'}: ${name}`,
+        ...waiting,
+        ...elsewhere,
+      ].join('\n');
     case 'node-maintenance': {
       const moved = Object.values(node.evacuated ?? {});
       return [
@@ -159,7 +208,8 @@ function textOf(saying: Saying, name: string, node: NodeMemory, trouble: NodeTro
         unreachableTitle(saying, name, trouble, state),
         ...(cause ? [`Cause: ${cause}`] : []),
         ...guestLines(saying, name, trouble, state),
-        ...nextLine(name, trouble, state),
+        ...elsewhere,
+        ...nextLines(saying, name, trouble, state, soonOff),
       ].join('\n');
   }
 }
@@ -208,12 +258,21 @@ function guestLines(
   return alone ? [...lines, `Not managed by HA, not started elsewhere: ${alone}`] : lines;
 }
 
-function nextLine(name: string, { rescue, up }: NodeTrouble, state: string): string[] {
-  const jobs = rescue.map(({ job }) => job).join(', ');
+function nextLines(
+  { memory }: Saying,
+  name: string,
+  { rescue, up }: NodeTrouble,
+  state: string,
+  soonOff: boolean,
+): string[] {
+  const jobs = rescue.flatMap(({ job }) => (memory.jobs[job]?.disabled ? [] : [job])).join(', ');
   if (jobs && up) return [`Next: disable replication ${jobs} NOW, or it deletes the lost changes on ${name}.`];
   if (jobs) return [`Next: keep ${name} OFF. When it starts, replication ${jobs} deletes the lost changes there.`];
-  if (up) return [];
-  return [state === 'cut off' ? `Next: check the network of ${name}.` : `Next: check power and network of ${name}.`];
+  if (up || rescue.length > 0) return [];
+  const check =
+    state === 'cut off' ? `Next: check the network of ${name}.` : `Next: check power and network of ${name}.`;
+  const warning = `If it is off, do not start it yet. HA is about to start guests from their replicas, and ${name} must then stay OFF: its start deletes their newest changes.`;
+  return soonOff ? [check, warning] : [check];
 }
 
 function sayStalled(saying: Saying, name: string, node: NodeMemory, trouble: NodeTrouble): void {
@@ -270,6 +329,7 @@ export function sayBack(
   const { startedAt, kind, confirmed, moved } = trouble;
   const brief = kind === 'node-lost' && !confirmed && moved === 0;
   if (trouble.said === undefined && !brief) sayTrouble(saying, name, node, trouble);
+  noteEndangered(saying, name, trouble.rescue);
   const away = duration(at - startedAt);
   const ran = kind === 'node-lost' && moved === 0 && !node.cutSilent && isCutOff(node, at);
   saying.say({
@@ -277,6 +337,7 @@ export function sayBack(
     severity: brief ? 'warning' : 'info',
     incident: `node/${name}`,
     phase: failed ? 'goes-on' : 'ends',
+    ...(!failed && trouble.givenUp?.length ? { unseen: true } : {}),
     node: name,
     at,
     startedAt,
@@ -289,6 +350,7 @@ export function sayBack(
     facts: {
       ...(brief ? { instead: ['node-lost'] satisfies News['kind'][] } : {}),
       ...(trouble.rescue.length ? { rescue: trouble.rescue } : {}),
+      ...(saying.memory.aftermath?.[name] ? { followed: true } : {}),
       ...(failed || ran ? { stillDown: [] } : {}),
       ...(failed ? { up: at } : {}),
     },
@@ -326,7 +388,11 @@ export function leave(
     endedAt: at,
     guests: trouble.guests,
     text: `${name} has rebooted, in ${duration(at - startedAt)}`,
-    facts: { movedGuests: [], ...(trouble.instead ? { instead: trouble.instead } : {}) },
+    facts: {
+      movedGuests: [],
+      ...(saying.memory.aftermath?.[name] ? { followed: true } : {}),
+      ...(trouble.instead ? { instead: trouble.instead } : {}),
+    },
   });
   end(node, at);
 }

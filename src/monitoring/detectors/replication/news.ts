@@ -115,7 +115,8 @@ export function failing(known: Known, at: number, world: DetectorWorld): Untold[
       text: [
         `Replication ${failedText(row.fail_count)}: ${guestName(guest)} to ${target}`,
         ...(state.rootCause ? [sentence(state.rootCause)] : []),
-        exposure === undefined ? `${target} has no copy yet.` : lossIfFails(row, exposure),
+        goodCopyLine(row, state.rootCause, world) ??
+          (exposure === undefined ? `${target} has no copy yet.` : lossIfFails(row, exposure)),
         early ? 'It tries again by itself.' : nextStep(state.rootCause),
       ].join('\n'),
       facts: {
@@ -128,6 +129,13 @@ export function failing(known: Known, at: number, world: DetectorWorld): Untold[
       },
     },
   ];
+}
+
+/** HA may have put the guest on a node without its disks. Its job then fails there, and its copy is the best there is. */
+function goodCopyLine({ id, source, target }: JobRow, cause = '', { syncs }: DetectorWorld): string | undefined {
+  const from = syncs[id]?.target === target ? syncs[id].source : undefined;
+  if (!cause.startsWith('volume or storage missing') || from === undefined || from === source) return undefined;
+  return `It last ran from ${from}. If the guest is on ${source} without its disks, ${target} has the good copy: do not remove or renew this job.`;
 }
 
 export const failedText = (count: number): string => `FAILED ${count === 1 ? 'once' : `${count} times`}`;

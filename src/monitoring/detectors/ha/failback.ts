@@ -1,0 +1,47 @@
+import { z } from 'zod';
+import { flag, name, orElse, rows, text } from '../read.ts';
+import type { HaMemory } from './memory.ts';
+
+/** Whether HA takes a guest home. On Proxmox VE 9 the guest says so itself, on 8 its group does. */
+
+export const GROUPS = '/cluster/ha/groups';
+
+export const sidOf = ({ services }: Pick<HaMemory, 'services'>, vmid: number): string =>
+  services[`vm:${vmid}`] ? `vm:${vmid}` : `ct:${vmid}`;
+
+/** It is undefined for a guest that HA does not manage or has no node in mind for, and while that is not known. */
+export function failsBack(memory: HaMemory, vmid: number, home: string): boolean | undefined {
+  const service = memory.services[sidOf(memory, vmid)];
+  if (service?.failback !== undefined) return service.failback;
+  const group = memory.groups?.[service?.group ?? ''];
+  if (!service || !group) return undefined;
+  if (group.nofailback) return false;
+  // A node outside the group ranks below all that are in it (pve-ha-manager 4.0).
+  const rank = (node: string) => group.priorities[node] ?? -1;
+  return rank(home) > rank(service.node) || undefined;
+}
+
+const groupRow = z.object({ group: name, nodes: text, nofailback: orElse(flag, false) });
+
+export function seeGroups(memory: HaMemory, data: unknown): void {
+  if (!Array.isArray(data)) return;
+  const groups = rows(groupRow, data).map(({ group, nodes, nofailback }) => {
+    const ranked = nodes.split(',').map((entry) => entry.trim().split(':'));
+    const priorities = Object.fromEntries(ranked.map(([node = '', priority]) => [node, Number(priority) || 0]));
+    return [group, { nofailback, priorities }] as const;
+  });
+  memory.groups = Object.fromEntries(groups);
+}
+
+/** Seconds. */
+const ASK_AGAIN = 30;
+
+/** Groups are read only while a guest in one has changes to lose. */
+export function groupsToAsk(memory: HaMemory, at: number): string[] {
+  const jobs = Object.values(memory.aftermath ?? {}).flatMap(({ jobs }) => Object.values(jobs));
+  const isInGroup = jobs.some(({ vmid }) => {
+    const service = memory.services[sidOf(memory, vmid)];
+    return service?.group !== undefined && service.failback === undefined;
+  });
+  return isInGroup && Math.abs(at - (memory.groupsAskedAt ?? 0)) >= ASK_AGAIN ? [GROUPS] : [];
+}
