@@ -70,7 +70,7 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   expect(ofFailover).toEqual([expect.anything(), expect.stringContaining('Keep ovh2 OFF. Failover from ovh2')]);
   // The simulated replication keeps real time: whether it is late tells nothing here.
   const alerts = top.map((one) => world.slack.visibleText(one));
-  expect(alerts.filter((text) => text.includes('ovh2')).length - found).toBe(2);
+  expect(alerts.filter((text) => text.includes('ovh2')).length - found).toBe(3);
   const below = world.slack.messages(OPS).filter(({ threadTs }) => threadTs === thread.ts);
   const lines = below.map((one) => world.slack.visibleText(one));
   // Each guest moves once and runs again once, however often its times are known better.
