@@ -77,14 +77,14 @@ function translated(typed: readonly string[]): Aliases | undefined {
 /** The options that a typed word fills; undefined: it is not what stands there. */
 function optionsIn(pattern: string, word: string): readonly string[] | undefined {
   const text = /^"\{(.+)\}"$/.exec(pattern);
-  if (text) return word.includes('"') ? undefined : [`${text[1]}:"${word}"`];
+  if (text) return word.includes('"') ? undefined : [`${text[1]!}:"${word}"`];
   if (!pattern.includes('{')) return pattern === word.toLowerCase() ? [] : undefined;
   // Nothing in a value that our own parser could read as more than one word.
   const values = new RegExp(
     `^${pattern.replace('*', '\\d+').replaceAll(/\{[^}]+\}/g, '([A-Za-z0-9][A-Za-z0-9._-]*)')}$`,
   ).exec(word);
   const names = [...pattern.matchAll(/\{([^}]+)\}/g)].map((match) => match[1]);
-  return values ? names.map((name, at) => `${name}:${values[at + 1]}`) : undefined;
+  return values ? names.map((name, at) => `${name!}:${values[at + 1]!}`) : undefined;
 }
 
 /**
@@ -113,7 +113,7 @@ function knownWords(pattern: readonly string[], typed: readonly string[]): numbe
 }
 
 const gapsIn = (pattern: string): readonly string[] =>
-  [...pattern.matchAll(/\{([^}]+)\}/g)].map((match) => `${match[1]}:…`);
+  [...pattern.matchAll(/\{([^}]+)\}/g)].map((match) => `${match[1]!}:…`);
 
 function hintOf(typed: readonly string[]): Aliases | undefined {
   const hint = HINTS[typed[0]!] ?? verbAlone(typed);

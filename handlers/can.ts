@@ -26,7 +26,7 @@ export const can = defineCommand({
     if (!who)
       return fail('not-found', {
         what: 'Nothing was checked',
-        why: `Nobody here is called ${wanted}`,
+        why: `Nobody here is called ${wanted ?? 'that'}`,
         next: `see who is: ${root}person list`,
       });
     if (who.id !== asker.id && !may('can.others'))

@@ -57,7 +57,7 @@ function overview(menu: readonly MenuEntry[], { root, asker }: ReadContext): Car
       label: word,
       value: verbs.length > 0 ? verbs.join(', ') : (summaries.get(word) ?? ''),
     })),
-    footer: `${root}help ${nouns.has('ct') ? 'ct' : [...nouns.keys()].at(-1)} shows what one of them does`,
+    footer: `${root}help ${nouns.has('ct') ? 'ct' : ([...nouns.keys()].at(-1) ?? 'help')} shows what one of them does`,
     private: true,
   };
 }

@@ -157,7 +157,10 @@ class CedarJudge implements Judge {
     const final = denial(given, ({ errors }) => errors.length > 0) ?? denial(best);
     if (final) return final;
     // Of very many guests, one stands for all that the same policies hold back. Each vote is judged for all of them.
-    const alike = Map.groupBy(parts, ({ aspect, ask }) => `${aspect.action} ${ask(context).policies.toSorted()}`);
+    const alike = Map.groupBy(
+      parts,
+      ({ aspect, ask }) => `${aspect.action} ${ask(context).policies.toSorted().join()}`,
+    );
     const searched = parts.length > MOST_SEARCHED ? [...alike.values()].map(([first]) => first!) : parts;
     const needs = findNeeds(context, {
       ask: (shared) => searched.every(({ ask }) => ask(shared).allowed),

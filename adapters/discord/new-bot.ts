@@ -60,7 +60,7 @@ export function newBot(botToken: string, apiUrl: string): NewBot {
       }),
     async problemIn(server, channel) {
       const [found] = await examineChannels(rest, server, [channel]);
-      return found?.state === 'wrong' ? `${found.says}. Next: ${found.remedy}` : undefined;
+      return found?.state === 'wrong' ? `${found.says}. Next: ${found.remedy ?? 'run bascule doctor'}` : undefined;
     },
     members: (server, name) =>
       ask(async () => {

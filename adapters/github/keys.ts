@@ -137,9 +137,9 @@ const isShort = (key: SshKey): boolean => key.type === 'ssh-rsa' && (key.bits ??
 function whyWeak(key: SshKey, rules: KeyRules): string | undefined {
   if (!isShort(key)) return undefined;
   if ((key.bits ?? 0) < RSA_LEAST)
-    return `RSA of ${key.bits} bits can be broken; ${RSA_STRONG} or ssh-ed25519 is needed`;
+    return `RSA of ${key.bits ?? 'too few'} bits can be broken; ${RSA_STRONG} or ssh-ed25519 is needed`;
   if (rules.weakRsa === 'allow') return undefined;
-  return `RSA of ${key.bits} bits is weak; ${RSA_STRONG} or ssh-ed25519 is needed`;
+  return `RSA of ${key.bits ?? 'too few'} bits is weak; ${RSA_STRONG} or ssh-ed25519 is needed`;
 }
 
 const shownType = (text: string): string => cut(visible(text.slice(0, 200).split(' ', 1)[0] ?? ''), TYPE_SHOWN);

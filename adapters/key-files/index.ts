@@ -61,7 +61,7 @@ function readKey(directory: string, file: string): Buffer | undefined {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT') return undefined;
-    return refuse(file, `it cannot be read (${code})`, 'let the account that runs Bascule own it');
+    return refuse(file, `it cannot be read (${code ?? 'no reason given'})`, 'let the account that runs Bascule own it');
   }
   try {
     // A folder others may write to lets them put a key of theirs in its place.
@@ -100,7 +100,7 @@ function makeKey(directory: string, file: string, key = randomBytes(BYTES).toStr
   } catch (error) {
     refuse(
       file,
-      `it cannot be made (${(error as NodeJS.ErrnoException).code})`,
+      `it cannot be made (${(error as NodeJS.ErrnoException).code ?? 'no reason given'})`,
       'keys: in the config names its folder',
     );
   }

@@ -81,7 +81,7 @@ export class Api {
       const { metadata, items } = checked(page, jsonOf(answer.text));
       for (const one of items) all.push(checked(item, one));
       if (!metadata.continue) return all;
-      from = `&${new URLSearchParams({ continue: metadata.continue })}`;
+      from = `&${new URLSearchParams({ continue: metadata.continue }).toString()}`;
     }
     throw new Unread(502, `the list is longer than ${MOST_PAGES} pages of ${PAGE}`);
   }

@@ -78,7 +78,9 @@ async function volumes(api: Api): Promise<KubernetesFacts['volumes']> {
   );
   return attachments.flatMap(({ spec, status }) => {
     const claim = claims.get(spec.source.persistentVolumeName ?? '');
-    return status.attached && claim?.name ? [{ claim: `${claim.namespace}/${claim.name}`, node: spec.nodeName }] : [];
+    return status.attached && claim?.name
+      ? [{ claim: `${claim.namespace ?? 'default'}/${claim.name}`, node: spec.nodeName }]
+      : [];
   });
 }
 

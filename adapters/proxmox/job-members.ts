@@ -25,7 +25,7 @@ export async function changeMembers(
   if (!job || job.pool) {
     return fail('changed', {
       what: `Backup job ${id} was not changed`,
-      why: job ? `It is now a job for the pool ${job.pool}` : 'There is no such job any more',
+      why: job?.pool ? `It is now a job for the pool ${job.pool}` : 'There is no such job any more',
       next: 'see what there is: {root}backup jobs',
       sent: 'no',
     });

@@ -33,7 +33,7 @@ export function grantLine(path: string, privileges: readonly string[], token: st
   const held = [...new Set([...looking(at), ...wanted])].sort();
   return (
     `pveum role add ${role} --privs '${held.join(',')}' && ` +
-    `pveum acl modify ${at} --roles ${role} --users '${id.split('!', 1)[0]}' --tokens '${id}'`
+    `pveum acl modify ${at} --roles ${role} --users '${id.split('!', 1)[0]!}' --tokens '${id}'`
   );
 }
 

@@ -308,7 +308,7 @@ function rawLines(pairs: unknown): string | undefined {
   if (!Array.isArray(pairs)) return undefined;
   return pairs
     .filter(Array.isArray)
-    .map(([key, value]) => `${toText(key)}: ${toText(value) ?? ''}`)
+    .map(([key, value]) => `${toText(key) ?? ''}: ${toText(value) ?? ''}`)
     .join('\n');
 }
 

@@ -1,6 +1,7 @@
 import type { Clock } from '../../src/core/clock.ts';
 import type { Answer, Cluster, ProbeAnswer, TaskEnd, Trace } from '../../src/core/cluster.ts';
 import { Failed, fail, failure } from '../../src/core/failure.ts';
+import { asText } from '../../src/core/json.ts';
 import { type Call, type Effect, isApiCall, type Probe } from '../../src/core/plan.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import type { Client } from './client.ts';
@@ -58,7 +59,7 @@ export class ClusterWriter implements Cluster {
 function nothingThere(cluster: string, { path, params }: Call): never {
   return fail('refused', {
     what: `${cluster}: nothing was backed up`,
-    why: `guest ${params['vmid']} is not on ${path.split('/')[2]} any more`,
+    why: `guest ${asText(params['vmid'])} is not on ${path.split('/')[2] ?? 'its node'} any more`,
     next: 'ask again: the plan then names the node it is on now',
     sent: 'refused',
   });

@@ -128,5 +128,5 @@ export async function withSlack<T>(token: string, apiUrl: string, work: (api: Sl
 function words(error: unknown): string {
   if (!(error instanceof Failed)) throw error;
   const { why, next } = error.failure;
-  return `${why[0]?.toUpperCase()}${why.slice(1)}. Next: ${next}`;
+  return `${why.charAt(0).toUpperCase()}${why.slice(1)}. Next: ${next}`;
 }

@@ -205,7 +205,7 @@ function linesPart(lines: readonly Text[], share: number): RichElement[] {
 function factsPart(card: Card, share: number): RichElement[] {
   const facts = card.facts ?? [];
   const labels = facts.map(({ label }) => plain(label, 80, '–'));
-  const lines = facts.map(({ value }, index) => `${labels[index]}: ${words(value)}`);
+  const lines = facts.map(({ value }, index) => `${labels[index] ?? ''}: ${words(value)}`);
   const shown = fitting(lines, share, LINE_MAX, 'fact');
   const elements = shown.flatMap((line, index): types.RichTextElement[] => {
     const label = labels[index] ?? '';

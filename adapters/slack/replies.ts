@@ -165,7 +165,7 @@ async function answerAt(url: string, { text, blocks }: Rendered, type: 'ephemera
   if (status >= 500 || refusal(word)?.unsure)
     return fail('unavailable', {
       what: 'An answer may not have arrived',
-      why: `Slack answered ${word}`,
+      why: `Slack answered ${word ?? status}`,
       next: 'ask again',
       sent: 'unknown',
       status,

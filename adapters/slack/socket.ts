@@ -180,7 +180,7 @@ class SocketReceiver implements OwnReceiver {
       socket.on(sign, () => {
         link.heardAt = performance.now();
       });
-    socket.on('message', (data) => this.#hear(link, String(data), resolve));
+    socket.on('message', (data: Buffer) => this.#hear(link, String(data), resolve));
     try {
       await promise;
     } catch (error) {

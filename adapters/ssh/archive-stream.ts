@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import type { ClientChannel } from 'ssh2';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed } from '../../src/core/failure.ts';
@@ -51,7 +52,11 @@ export function brokenOff(errand: Errand, error: unknown, trouble: unknown): unk
   const [why, next, kind] =
     trouble instanceof Failed
       ? [trouble.failure.why, trouble.failure.next, trouble.failure.kind]
-      : [words(String(trouble)), 'check the log of the bot, and report this', 'internal' as const];
+      : [
+          words(inspect(trouble, { depth: 0 }).split('\n')[0]!),
+          'check the log of the bot, and report this',
+          'internal' as const,
+        ];
   return new Failed(refused(errand, `what was to be sent broke off: ${why}`, next, kind), { cause: trouble });
 }
 

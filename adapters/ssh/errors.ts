@@ -151,7 +151,7 @@ export function whyNoLogin(
       'use an OpenSSH private key without a passphrase, or an agent',
     );
   if (code !== undefined && code in reasons)
-    return new NoConnection('unavailable', `${where}: ${reasons[code]}`, 'check the address and the node', error);
+    return new NoConnection('unavailable', `${where}: ${reasons[code]!}`, 'check the address and the node', error);
   return new NoConnection(
     'unavailable',
     `${where}: ${words(error.message) || 'the connection was lost'}`,

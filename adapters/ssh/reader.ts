@@ -66,7 +66,7 @@ export function nodeReader(shell: Ssh | undefined, cluster: string, clock: Clock
     const [issue] = answer.error.issues;
     return fail('unavailable', {
       what: `${verb} got no usable answer from ${node}`,
-      why: `${issue?.path.join('.')}: ${issue?.message}`,
+      why: `${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'it has an unknown form'}`,
       next: 'install the helper that `bascule setup node` prints on that node',
       sent: 'refused',
     });

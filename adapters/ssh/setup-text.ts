@@ -1,5 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { ParsedKey } from 'ssh2';
 import ssh2 from 'ssh2';
 import { fail } from '../../src/core/failure.ts';
 import type { NodeSetup } from './setup.ts';
@@ -10,10 +11,10 @@ export function publicKeyOf(privateKey: string): string {
   if (key instanceof Error)
     return fail('bad-input', {
       what: 'The set-up was not written',
-      why: `the private key in the config cannot be read (${key.message.split('\n')[0]})`,
+      why: `the private key in the config cannot be read (${key.message.split('\n')[0]!})`,
       next: 'name its public half: --public-key id_ed25519.pub',
     });
-  const [first] = Array.isArray(key) ? key : [key];
+  const first: ParsedKey = Array.isArray(key) ? key[0] : key;
   return `${first.type} ${first.getPublicSSH().toString('base64')} bascule`;
 }
 

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { Answer } from '../../src/core/cluster.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
+import { asText } from '../../src/core/json.ts';
 import type { Json, NodeCall } from '../../src/core/plan.ts';
 import { Masker } from '../../src/core/text/mask-secrets.ts';
 import { cut, visible, visibleBlock } from '../../src/core/text/untrusted.ts';
@@ -120,7 +121,9 @@ const readers: Readonly<Record<string, Reader>> = {
   'file.undo': reader(
     z.object({ changed, back: text.nullish(), aside: text.nullish() }),
     ({ changed: moved, back, aside }) => ({
-      says: moved ? `the restored one is now ${aside}${back ? `, and ${back} is back` : ''}` : 'it was undone before',
+      says: moved
+        ? `the restored one is now ${aside ?? 'put aside'}${back ? `, and ${back} is back` : ''}`
+        : 'it was undone before',
       result: { back: back ?? null, aside: aside ?? null },
       ...alreadyUnless(moved),
     }),
@@ -168,7 +171,7 @@ export function readAnswer(answer: Json, call: NodeCall): Answer {
     throw new Failed(
       failure('in-doubt', {
         what: `Done on ${node}, details unknown: ${verb}`,
-        why: `its answer cannot be read: ${issue?.path.join('.')}: ${issue?.message}`,
+        why: `its answer cannot be read: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'it has an unknown form'}`,
         next: 'check the result on the node, then install bascule-node again: bascule setup node',
         sent: 'unknown',
       }),
@@ -193,7 +196,7 @@ export class ScriptFailed extends Failed {
     const last = log.slice(-3).join('\n');
     super(
       failure('refused', {
-        what: `Setup script FAILED in CT ${args['vmid']} on ${node}`,
+        what: `Setup script FAILED in CT ${asText(args['vmid'])} on ${node}`,
         why: `it ended with exit code ${exit}${begun}${last && `:\n${last}`}`,
         next: 'read its output in the thread, then check inside the container',
         sent: 'refused',

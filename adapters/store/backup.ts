@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { type Kysely, sql } from 'kysely';
 import { fail } from '../../src/core/failure.ts';
+import { asText } from '../../src/core/json.ts';
 import type { StoredEnrolment } from '../../src/core/second-factors.ts';
 import { enrolmentsFile, openEnrolments } from './enrolments.ts';
 import { migrate, schemaVersion } from './migrations.ts';
@@ -167,7 +168,7 @@ async function fill(tx: Kysely<Tables>, reader: AsyncIterator<string>, where: Wh
     if (line['rows'] !== undefined) {
       await flush();
       if (line['rows'] !== rows)
-        return refuse(`it must have ${line['rows']} rows, but has ${rows}`, 'take another one');
+        return refuse(`it must have ${asText(line['rows'])} rows, but has ${rows}`, 'take another one');
       await putEnrolments(where, apart);
       return rows;
     }

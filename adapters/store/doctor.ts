@@ -44,7 +44,7 @@ export function toBeMade(about: string, path: string, says: string): Finding {
     accessSync(folder, constants.W_OK | constants.X_OK);
     return { about, state: 'ok', says };
   } catch (error) {
-    const why = `${path} cannot be created: ${folder} cannot be written (${(error as NodeJS.ErrnoException).code})`;
+    const why = `${path} cannot be created: ${folder} cannot be written (${(error as NodeJS.ErrnoException).code ?? 'no reason given'})`;
     return { about, state: 'wrong', says: why, remedy: 'let the account that runs the bot write there' };
   }
 }

@@ -86,7 +86,7 @@ function haTrouble(services: readonly HaService[]): readonly string[] {
   const bad = new Set(['error', 'fence', 'recovery']);
   return services
     .filter((service) => bad.has(service.crmState ?? '') || service.state === 'error')
-    .map((service) => `HA ${service.sid} on ${service.node}: ${service.crmState ?? service.state}`);
+    .map((service) => `HA ${service.sid} on ${service.node}: ${service.crmState ?? service.state ?? 'error'}`);
 }
 
 function failing(states: readonly ReplicationState[]): readonly string[] {
@@ -108,7 +108,7 @@ function notWell(jobs: readonly ReplicationJob[], { byJob }: States, now: number
   return jobs
     .map((job) => ({ id: job.id, ...jobState(job, byJob.get(job.id), now) }))
     .filter(({ well }) => !well)
-    .map(({ id, text }) => `${id} ${text.split(':')[0]}`);
+    .map(({ id, text }) => `${id} ${text.split(':')[0]!}`);
 }
 
 function replicationText(total: number, unwell: readonly string[], { silent }: States): string {

@@ -60,7 +60,7 @@ function leftovers({ intent: { leaves = [], vmid, volumes } }: Plan<DestroyInten
   const [storage] = volumes.flatMap((volid) => /^([^:/]+):/.exec(volid)?.[1] ?? []);
   return [
     `Its replica is still on ${leaves.join(' and ')}, in the way of a new replicated ${vmid}.`,
-    `Next, to delete it: {root}storage space node:${leaves[0]}${storage ? ` storage:${storage}` : ''}`,
+    `Next, to delete it: {root}storage space node:${leaves[0] ?? 'NODE'}${storage ? ` storage:${storage}` : ''}`,
   ];
 }
 

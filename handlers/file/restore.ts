@@ -169,7 +169,7 @@ function keepsOf({ version, archive }: Restorable, closed: boolean): string {
 function rootOnly({ inPlace, owner, rootOnly: closed }: RestoreIntent): readonly string[] {
   if (!closed) return [];
   if (inPlace) return ['Only root can read the one that is kept. An undo gives it its owner and mode back.'];
-  return [`Only root can read the copy. Before it is used, give it ${owner}.`];
+  return [`Only root can read the copy. Before it is used, give it ${owner ?? 'its owner and mode'}.`];
 }
 
 function whereTo({ path, inPlace, replaces }: RestoreIntent): string {
@@ -203,7 +203,7 @@ function observed(
       label: 'Version',
       value:
         version.class === 'live'
-          ? `as it is on ${version.from.split(':')[0]}, changed ${dateTime(version.mtime * 1000, zone)}`
+          ? `as it is on ${version.from.split(':')[0]!}, changed ${dateTime(version.mtime * 1000, zone)}`
           : `${dateTime(taken * 1000, zone)}, ${span(clock.now() / 1000 - taken)} old`,
     },
     { label: 'Type', value: describe(version, weight) },

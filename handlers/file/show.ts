@@ -77,7 +77,7 @@ function factsOf(seen: Seen, zone: string): readonly Fact[] {
       ? []
       : [{ label: 'Contains', value: `${some}${entries} names, ${fileSize(bytes ?? 0)}` }]),
     ...(mode === undefined ? [] : [{ label: 'Mode', value: mode }]),
-    ...(uid === undefined ? [] : [{ label: 'Owner', value: `uid ${uid}, gid ${gid}` }]),
+    ...(uid === undefined ? [] : [{ label: 'Owner', value: `uid ${uid}, gid ${gid ?? 'unknown'}` }]),
     ...(mtime === undefined ? [] : [{ label: 'Changed', value: dateTime(mtime * 1000, zone) }]),
     ...(type === 'file' && (links ?? 1) > 1 ? [{ label: 'Hard links', value: String(links) }] : []),
   ];

@@ -2,6 +2,7 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { pathIn } from '../../src/core/effects.ts';
 import { fail } from '../../src/core/failure.ts';
+import { asText } from '../../src/core/json.ts';
 import { isNodeCall, type NodeCall, type Plan } from '../../src/core/plan.ts';
 import { nodeStep } from '../../src/core/pve/node-operations.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
@@ -176,7 +177,7 @@ async function sameContainer(
   what: string,
   next: string,
 ): Promise<Same> {
-  const guest = await reader.findGuest(String(call.args['vmid']), 'lxc');
+  const guest = await reader.findGuest(asText(call.args['vmid']), 'lxc');
   const label = guestLabel(guest);
   const { mac, protection } = await reader.guestDetail(guest);
   if (mac !== plan.target.identity)

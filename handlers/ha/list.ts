@@ -158,7 +158,7 @@ function outlook(guest: GuestDetail, { to, astray, later, doubts }: Failover, ro
       lacking.kind === 'disk'
         ? lacking.paused
           ? `${root}replication enable job:${lacking.paused}`
-          : `${root}replication add vmid:${vmid} target:${to[0]}`
+          : `${root}replication add vmid:${vmid} target:${to[0] ?? 'NODE'}`
         : `make ${vmid} able to run elsewhere: ${lacking.why}`;
     return { rank: 5, says: `${lacking.paused ? WITH_OLD_DATA : 'does NOT start'}: ${lacking.why}`, next };
   }

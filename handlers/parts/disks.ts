@@ -107,7 +107,7 @@ async function missingOn(detail: GuestDetail, { everything }: Everything): Promi
 /** A linked clone is listed with or without the disk that it is based on. */
 const isAmong = ({ volid }: Volume, disks: readonly string[]): boolean =>
   disks.some((one) => nameOf(one) === nameOf(volid));
-const nameOf = (volid: string): string => `${volid.split(':')[0]}:${volid.split('/').at(-1)!.split(':').at(-1)}`;
+const nameOf = (volid: string): string => `${volid.split(':')[0]!}:${volid.split('/').at(-1)!.split(':').at(-1)!}`;
 
 async function seesDisks(detail: GuestDetail, missing: readonly Volume[], context: Everything): Promise<boolean> {
   if (await holds(context, 'Datastore.Allocate', '/storage')) return true;

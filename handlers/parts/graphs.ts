@@ -4,7 +4,7 @@ import { PERIODS, type Period, type Sample } from '../../src/core/history.ts';
 import type { Chart, Curve } from '../../src/core/picture.ts';
 import { amount } from '../../src/core/text/curves.ts';
 import { count, dayNear } from '../../src/core/text/format.ts';
-import { oneOf, optional } from './options.ts';
+import { oneOf, optional } from './options/define.ts';
 
 /** The last day, week or month of a guest or node: a picture, and the same in words. */
 

@@ -83,6 +83,6 @@ export async function noOldDisks(
   fail('conflict', {
     what,
     why: `${node} already has ${old.join(', ')}. Replication would overwrite or delete ${old.length === 1 ? 'it' : 'them'}, and newer data may be there if a guest ${vmid} ran on ${node} before`,
-    next: `see how to check and delete old copies: {root}storage space node:${node} storage:${first.split(':')[0]}`,
+    next: `see how to check and delete old copies: {root}storage space node:${node} storage:${first.split(':')[0]!}`,
   });
 }

@@ -53,7 +53,8 @@ function foretell(membership: Membership, sides: readonly Side[]): Pick<Cut, 'sa
       ? `If the link ${sides.map(({ name }) => name).join('–')} fails`
       : `If the links between ${sides.map(({ name }) => name).join(', ')} fail`;
   const standing = sides.filter((side) => side.votes > 0);
-  if (standing.length < 2) return { says: `${fails}, nothing changes: only ${standing[0]?.name} is up.`, fatal: false };
+  if (standing.length < 2)
+    return { says: `${fails}, nothing changes: only ${standing[0]?.name ?? 'no site'} is up.`, fatal: false };
   const survivor = standing.find((side) => side.votes >= needed);
   if (survivor) {
     const others = standing.filter((side) => side !== survivor).map(({ name }) => name);

@@ -21,7 +21,7 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
   return defineCommand<RecoverOptions, RecoverIntent>({
     name: `${noun} recover`,
     summary: `Start a ${type === 'lxc' ? 'container' : 'VM'} on another node, from its replica, while its own node is off`,
-    examples: [`${noun} recover ${example} ${seen.example}`, `${noun} recover ${example}`],
+    examples: [`${noun} recover ${example} ${seen.example ?? ''}`, `${noun} recover ${example}`],
     options: {
       vmid: type === 'lxc' ? ct : vm,
       seen: optional(seen),
@@ -67,7 +67,7 @@ function result(type: GuestType, plan: Plan<RecoverIntent>, run: RunRecord): Car
     ...(jobs.length > 0 ? [`Replication ${jobs.join(', ')} ${many(jobs)} disabled, so that ${from} keeps it.`] : []),
     ...(locked ? [`Next: ${unlock}`] : []),
     ...(!locked && jobs.length > 0
-      ? [`Next: when ${from} is back, copy what you need from there, then {root}replication enable job:${jobs[0]}`]
+      ? [`Next: when ${from} is back, copy what you need from there, then {root}replication enable job:${jobs[0]!}`]
       : []),
   ]);
 }

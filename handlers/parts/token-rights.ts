@@ -79,7 +79,7 @@ function among(
 }
 
 /** `/vms` of `/vms/103`. */
-const kindOf = (path: string): string => `/${path.split('/')[1]}`;
+const kindOf = (path: string): string => `/${path.split('/')[1] ?? ''}`;
 
 /** Beside the other roles: on the guest alone it would take their place there. */
 const grant = (role: string, privileges: string, path: string, tokenId: string | undefined): string =>

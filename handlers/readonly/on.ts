@@ -32,10 +32,10 @@ export const readonlyOn = defineCommand({
       fail('bad-input', { what, why: 'for: and until: both say when it ends', next: 'use one of them' });
     const read = until === undefined ? undefined : readTime(until, { zone, now: clock.now(), side: 'future' });
     if (read && 'problem' in read)
-      return fail('bad-input', { what, why: `until: ${until} ${read.problem}`, next: 'correct it' });
+      return fail('bad-input', { what, why: `until: ${until ?? 'that time'} ${read.problem}`, next: 'correct it' });
     const end = read?.value ?? meant.end;
     if (end !== undefined && end <= clock.now())
-      fail('bad-input', { what, why: `${until} is in the past`, next: 'choose a later time' });
+      fail('bad-input', { what, why: `${until ?? 'that time'} is in the past`, next: 'choose a later time' });
     await readOnly.on(reason, seconds === undefined ? end : clock.now() + seconds * 1000);
     return {
       title: `Read-only mode ON: ${cluster ?? 'every cluster'}`,

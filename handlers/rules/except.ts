@@ -29,7 +29,7 @@ export const rulesExcept = defineCommand({
   preview: (plan) =>
     previewCard(plan, [
       `${end(plan.intent.until)} {root}rules check no longer reports it. The guest itself is not changed.`,
-      `Its notes then say why: ${plan.intent.reason}`,
+      `Its notes then say why: ${plan.intent.reason ?? 'no reason given'}`,
     ]),
   result: (plan, run) =>
     resultCard(

@@ -44,7 +44,11 @@ async function run(context: ScheduleContext): Promise<void> {
   const { request, refused } = await context.ask('ceph unset', {});
   if (!request)
     await context.tell(
-      question(noout, [`Bascule could not unset it: ${refused}`, 'It tries again in 30 min.'], context),
+      question(
+        noout,
+        [`Bascule could not unset it: ${refused ?? 'no reason given'}`, 'It tries again in 30 min.'],
+        context,
+      ),
     );
 }
 

@@ -208,7 +208,9 @@ class Watch {
 
   async #whoDecided(run: string | undefined): Promise<string> {
     const request = (await this.#context.requests(['done'])).find(({ id }) => id === run);
-    return request ? `${request.requester} decided that (run ${request.id})` : `decided in run ${run}`;
+    return request
+      ? `${request.requester} decided that (run ${request.id})`
+      : `decided in run ${run ?? 'of an earlier version'}`;
   }
 
   #who(person: string, login: string | undefined, { at }: Told): Who {

@@ -155,7 +155,7 @@ function newerOnes(
     fail('conflict', {
       what,
       why: `Its disks are on ZFS, which goes back only to the newest snapshot, and ${wanted.name} has newer ones: ${shortened(newer)}`,
-      next: `go back to ${newer.at(-1)}, or delete the newer ones first: ${root}snapshot delete vmid:${found.vmid} snapshot:${newer.at(-1)}`,
+      next: `go back to ${newer.at(-1)!}, or delete the newer ones first: ${root}snapshot delete vmid:${found.vmid} snapshot:${newer.at(-1)!}`,
     });
   }
   const but = scheduled.length > 0 ? ', but for scheduled ones' : '';

@@ -73,8 +73,8 @@ function endText({ intent }: Plan<GrantIntent>): string {
 
 function jumpText(plan: Plan<GrantIntent>): string {
   const { noJump, address, jump } = plan.intent;
-  if (jump === undefined) return `Without a jump host: ${noJump}.`;
-  return `Via jump host ${jump}, only to ${address}:22 and only until then.`;
+  if (jump === undefined) return `Without a jump host: ${noJump ?? 'none is set up'}.`;
+  return `Via jump host ${jump}, only to ${address ?? 'the container'}:22 and only until then.`;
 }
 
 function result(plan: Plan<GrantIntent>, run: RunRecord) {

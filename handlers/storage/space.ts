@@ -62,7 +62,7 @@ async function placeOf(wanted: Wanted, { reader }: ReadContext): Promise<Place> 
     what,
     why:
       fitting.length > 0
-        ? `${wanted.storage} is not active ${where}`
+        ? `${wanted.storage ?? 'The storage'} is not active ${where}`
         : `There is no ${wanted.storage ?? 'storage'} ${where} that the bot may see`,
     next:
       ids.length > 0

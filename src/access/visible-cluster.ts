@@ -223,13 +223,13 @@ function severalCalled(found: readonly Guest[], wanted: string): never {
   if (others.every((vmid) => vmid === first))
     return fail('conflict', {
       what: `Not clear which guest is meant by ${wanted}`,
-      why: `Proxmox lists ${found.length} guests with the number ${first}: ${found.map(({ name, node }) => `${name} on ${node}`).join(', ')}`,
+      why: `Proxmox lists ${found.length} guests with the number ${first ?? wanted}: ${found.map(({ name, node }) => `${name} on ${node}`).join(', ')}`,
       next: 'check them in Proxmox',
     });
   return fail('conflict', {
     what: `Several are called ${wanted}`,
     why: `${found.map(({ vmid }) => vmid).join(', ')} have that name`,
-    next: `use the number: vmid:${first}`,
+    next: `use the number: vmid:${first ?? wanted}`,
   });
 }
 
@@ -247,7 +247,7 @@ function pickGuest(guests: readonly Guest[], wanted: string, type?: Guest['type'
     if (numbered && name !== undefined && numbered.name.toLowerCase() !== name)
       return fail('bad-input', {
         what: `Which guest is meant: ${wanted}?`,
-        why: `${number} is called ${numbered.name}, not ${name}`,
+        why: `${number ?? wanted} is called ${numbered.name}, not ${name}`,
         next: `give the number or the name alone; if ${name} belongs to what follows, put that in quotes`,
       });
     if (numbered && asked !== number) return pickGuest(guests, String(number), type);

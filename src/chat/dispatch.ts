@@ -14,6 +14,7 @@ import {
   shownName,
 } from '../core/command.ts';
 import { Failed, fail } from '../core/failure.ts';
+import { asText } from '../core/json.ts';
 import { heededCard, heededFailure, NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
 import type { Person } from '../core/person.ts';
 import type { Verdict } from '../core/policy.ts';
@@ -200,7 +201,7 @@ export class Dispatch {
     const { github, planning, requests, store, judge } = this.#parts;
     const values = checkOptions(asked.parsed, root);
     const { ask } = asked;
-    const id = String(values[command.request] ?? '').trim();
+    const id = asText(values[command.request]).trim();
     const requester = asked.doubt ? (await store.request(id.toLowerCase()))?.requester : undefined;
     const person = this.#whoStops(command, asked, requester);
     const records = this.#contexts.requests(person, ask.place);
@@ -249,7 +250,7 @@ export class Dispatch {
     const { clock, incidents, judge, planning, store } = this.#parts;
     const { ask, person } = asked;
     const values = checkOptions(asked.parsed, root);
-    const named = command.incident === undefined ? undefined : String(values[command.incident] ?? '');
+    const named = command.incident === undefined ? undefined : asText(values[command.incident]);
     const incident = named === undefined ? undefined : await this.#contexts.alerts(person, ask.place).get(named);
     const cluster = incident?.cluster ?? asked.cluster ?? '';
     const scene = planning.scene(person, ask.place, cluster);

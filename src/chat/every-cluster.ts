@@ -36,7 +36,7 @@ export async function askEvery(
         : `Problems on ${bad.length} of ${count(lines.length, 'cluster')}: ${bad.join(', ')}`,
     tone: sorted[0]?.tone ?? 'plain',
     lines: sorted.map(({ cluster, says }) => `Cluster ${cluster}: ${says}`),
-    footer: `One cluster in full: ${root}${name} cluster:${sorted[0]?.cluster}`,
+    footer: `One cluster in full: ${root}${name} cluster:${sorted[0]?.cluster ?? 'NAME'}`,
     offers: sorted.slice(0, MOST_BUTTONS).map(({ cluster }) => ({
       label: `Cluster ${cluster}`,
       command: command.name,

@@ -79,7 +79,7 @@ export async function startDemo(options: DemoOptions = {}) {
     onBroken: (error) => endNow(log, error),
   });
   await bot.start();
-  simulator.notifyTo(`${bot.webhooksUrl}/hooks/pve/demo`, hookSecret);
+  simulator.notifyTo(`${bot.webhooksUrl!}/hooks/pve/demo`, hookSecret);
   return {
     url: web.url,
     simulator,

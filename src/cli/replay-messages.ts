@@ -180,7 +180,7 @@ function unposted(
   zone: string,
   marks: Parameters<typeof whyNotThere>[2],
 ): readonly string[] {
-  const said = `Not posted: ${news.kind}, ${news.text.split('\n')[0]}`;
+  const said = `Not posted: ${news.kind}, ${news.text.split('\n')[0]!}`;
   if (news.kind === 'host-back' && shown.some(({ card }) => news.text.startsWith(card.title))) return [];
   const incident = incidents.find((one) => one.news.some((other) => other.incident === news.incident));
   if (!incident) return [`${said}\n    It is only in the daily report.`];

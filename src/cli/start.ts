@@ -74,7 +74,7 @@ export async function start({ config: file, health: port }: OptionValues): Promi
   for (const remark of remarks) log.warn({ config: file }, remark);
   for (const lack of missing(config)) fail('bad-input', { what: 'Bascule did not start', ...lack });
   for (const { about, says, remedy } of withoutAlerts(config))
-    log.warn({ config: file }, `${about}: ${says}. Next: ${remedy}`);
+    log.warn({ config: file }, `${about}: ${says}. Next: ${remedy ?? 'run bascule doctor'}`);
   const opened = await openChats(config, log);
   const greeted = Promise.withResolvers<void>();
   const chats = isSeen ? opened.map((chat) => saysFirstPost(chat, config, greeted.promise)) : opened;

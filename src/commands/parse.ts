@@ -107,7 +107,11 @@ function unknownCommand(words: readonly string[], registry: Registry, root: stri
       words.length > 1
         ? `${noun} has: ${verbs.map((v) => v.slice(noun.length + 1)).join(', ')}`
         : `${noun} needs a verb: ${verbs.map((v) => v.slice(noun.length + 1)).join(', ')}`;
-    return fail('bad-input', { what, why, next: near ? `did you mean ${root}${near}?` : `try ${root}${looking}` });
+    return fail('bad-input', {
+      what,
+      why,
+      next: near ? `did you mean ${root}${near}?` : `try ${root}${looking ?? 'help'}`,
+    });
   }
   return fail('bad-input', {
     what,
@@ -144,8 +148,8 @@ export function checkOptions(parsed: Parsed, root: string): Readonly<Record<stri
   if (names.length === 0) return values;
   const isMissing = (name: string) => options[name] === undefined;
   return fail('bad-input', {
-    what: `${shownName(command)} was not run: ${names.length > 1 ? `check ${names.join(', ')}` : `${names[0]} ${isMissing(names[0]!) ? 'is missing' : 'cannot be read'}`}`,
-    why: names.map((name) => `${name}: ${wrong[name]}`).join('\n'),
+    what: `${shownName(command)} was not run: ${names.length > 1 ? `check ${names.join(', ')}` : `${names[0]!} ${isMissing(names[0]!) ? 'is missing' : 'cannot be read'}`}`,
+    why: names.map((name) => `${name}: ${wrong[name]!}`).join('\n'),
     next: typedAnew(parsed, names, root),
     parameters: wrong,
   });

@@ -200,7 +200,7 @@ class LineReader {
     if (option.schema.safeParse(this.#given[behind]).success) return false;
     let last = index;
     while (this.#tokens[last + 1] !== undefined && this.#tokens[last + 1]!.name === undefined) last += 1;
-    this.#given[behind] += ` ${this.#raw(index, last)}`;
+    this.#given[behind] = `${this.#given[behind] ?? ''} ${this.#raw(index, last)}`;
     return true;
   }
 

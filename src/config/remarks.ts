@@ -1,3 +1,4 @@
+import { asText } from '../core/json.ts';
 import { mebibytes } from '../core/text/format.ts';
 import { wholeKind } from './copied.ts';
 import { hasLoneM } from './durations.ts';
@@ -56,7 +57,7 @@ function missingPort({ path: [block, , key], value }: Written): string | undefin
 function zoneBehind({ path, value }: Written): string | undefined {
   const [, sign, hours] = (path.at(-1) === 'zone' && /^Etc\/GMT([+-])(\d+)$/i.exec(String(value))) || [];
   if (!sign || hours === '0') return undefined;
-  return `${value} is ${hours} h ${sign === '+' ? 'behind' : 'ahead of'} UTC; write a place such as Europe/Paris, which also knows summer time`;
+  return `${asText(value)} is ${hours ?? 'some'} h ${sign === '+' ? 'behind' : 'ahead of'} UTC; write a place such as Europe/Paris, which also knows summer time`;
 }
 
 function kindOfMany({ path, value }: Written): string | undefined {

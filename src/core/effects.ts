@@ -1,4 +1,4 @@
-import type { Json } from './json.ts';
+import { asText, type Json } from './json.ts';
 
 /** What the steps of a plan may do: each kind of call, as plain JSON. */
 
@@ -37,7 +37,7 @@ export type FilePath = { readonly path: string } | { readonly pathBase64: string
 
 /** The path among the arguments of a verb. */
 export const pathIn = ({ path, pathBase64 }: NodeCall['args']): FilePath =>
-  typeof path === 'string' ? { path } : { pathBase64: String(pathBase64) };
+  typeof path === 'string' ? { path } : { pathBase64: asText(pathBase64) };
 
 /** Where a file or folder is read as an archive (tar), once more when the step runs. */
 export type ArchiveSource = BackupSource | NodeSource;

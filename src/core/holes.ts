@@ -50,6 +50,6 @@ export function stamp(at: number): string {
 
 /** Epoch milliseconds of a {@link stamp}; NaN for anything else. */
 export function stampTime(text: string): number {
-  const [, y, mo, d, h, mi, s] = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/.exec(text) ?? [];
-  return Date.parse(`${y}-${mo}-${d}T${h}:${mi}:${s}Z`);
+  const stamp = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
+  return stamp.test(text) ? Date.parse(text.replace(stamp, '$1-$2-$3T$4:$5:$6Z')) : Number.NaN;
 }

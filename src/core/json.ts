@@ -10,3 +10,9 @@ export function canonical(value: unknown): string {
   }
   return JSON.stringify(value) ?? 'null';
 }
+
+/** A value of unknown type where a text is expected. Unlike `String`, it never gives `undefined` or `[object Object]`. */
+export function asText(value: unknown): string {
+  if (typeof value === 'string') return value;
+  return value === undefined || value === null ? '' : JSON.stringify(value);
+}

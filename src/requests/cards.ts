@@ -253,7 +253,7 @@ function endedCard(request: RequestRecord, scene: CardScene): Card {
   }[state as string];
   const again = `${scene.root}${typedAgain(request.command, request.options)}`;
   return {
-    title: `${result}: ${planned(plan)}`,
+    title: `${result ?? state}: ${planned(plan)}`,
     tone: 'plain',
     lines: [
       ...quoted(denier?.reason),

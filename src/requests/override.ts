@@ -173,7 +173,7 @@ export class Override {
       tone: signed ? 'good' : 'warning',
       lines: [
         `Reason: ${reason}`,
-        `The request is ${stateInWords(request.state)}${request.note ? `: ${request.note.split('\n')[0]}` : ''}`,
+        `The request is ${stateInWords(request.state)}${request.note ? `: ${request.note.split('\n')[0]!}` : ''}`,
         signed
           ? `Reviewed by ${people.nameOf(signed.by)}${note}`
           : `Next: {root}run show id:${request.id} shows what it did, then sign the review.`,

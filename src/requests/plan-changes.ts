@@ -37,7 +37,7 @@ export function planChanges(
 function compared(before: readonly string[], now: readonly string[]): readonly string[] {
   const added = now.filter((one) => !before.includes(one));
   const gone = before.filter((one) => !now.includes(one));
-  if (added.length === gone.length) return added.map((one, n) => `${one} instead of ${gone[n]}`);
+  if (added.length === gone.length) return added.map((one, n) => `${one} instead of ${gone[n]!}`);
   return [...added.map((one) => `new: ${one}`), ...gone.map((one) => `no longer: ${one}`)];
 }
 

@@ -94,7 +94,8 @@ export class Alive {
 }
 
 export function gapNotice(cluster: string, { from, until, cause }: Gap, zone: string): Notice {
-  const [began, ended] = [from, until].map((at) => clock(at / 1000, zone, until));
+  const began = clock(from / 1000, zone, until);
+  const ended = clock(until / 1000, zone, until);
   const what = {
     stopped: `Bascule was stopped at ${began}, and runs again since ${ended}.`,
     crashed: `Bascule ended without being stopped at about ${began}, and runs again since ${ended}.`,

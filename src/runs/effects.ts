@@ -54,7 +54,10 @@ async function write({ shelf, key, value }: KeepRecord, run: string, { store, cl
   const before = await store.keptRecord(shelf, key);
   if (canonical(before?.value ?? null) === canonical(value)) {
     if (before?.run === run) return { says: 'noted' };
-    return { says: value === null ? 'there was no entry' : `noted by run ${before?.run}`, already: true };
+    return {
+      says: value === null ? 'there was no entry' : `noted by run ${before?.run ?? 'of an earlier version'}`,
+      already: true,
+    };
   }
   const at = clock.now();
   await store.keepRecord({ shelf, key, value, run, at }, [

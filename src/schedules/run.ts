@@ -139,7 +139,7 @@ class Work {
     if (made.length < budget) return false;
     const zone = config.clusters[this.#cluster]?.zone ?? 'UTC';
     await notices.post(this.#cluster, {
-      key: `automation/${name}/budget/${DateTime.fromMillis(clock.now(), { zone }).toISODate()}`,
+      key: `automation/${name}/budget/${DateTime.fromMillis(clock.now(), { zone }).toFormat('yyyy-MM-dd')}`,
       card: {
         title: `Schedule PAUSED: ${name} on cluster ${this.#cluster}`,
         tone: 'warning',

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { ProbeAnswer, Trace } from '../../../src/core/cluster.ts';
+import { asText } from '../../../src/core/json.ts';
 import { fillHoles, MARKER, type Probe } from '../../../src/core/plan.ts';
 import { hasMarker } from '../../../src/core/pve/guest-config.ts';
 import type { Asker } from '../client.ts';
@@ -17,7 +18,7 @@ const LISTS = new Set(['nodes', 'resources']);
 
 /** In one spelling: lists come back in another order than they were sent, and a priority of 0 is left out. */
 function plain(key: string, value: unknown): string {
-  const text = value === undefined || value === null ? (UNSET[key] ?? '') : String(value);
+  const text = value === undefined || value === null ? (UNSET[key] ?? '') : asText(value);
   if (LISTS.has(key))
     return text
       .split(/[,;\s]+/)

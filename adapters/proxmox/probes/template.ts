@@ -17,7 +17,7 @@ export async function templateThere(
   { upid }: Timed,
 ): Promise<ProbeAnswer> {
   const task = upid ? await unlessMissing(taskState(client, upid, readUpid(upid)?.node ?? node)) : undefined;
-  if (task?.running) return answer('running', `task ${upid} still runs`, upid);
+  if (task?.running) return answer('running', `task ${upid ?? 'of the download'} still runs`, upid);
   const read = reads.content(node, volid.split(':')[0]!, 'vztmpl');
   const rows = readAs(Content, (await client.get(read)).data, client.attempt(read));
   if (!rows.some((row) => row.volid === volid)) return answer('absent', `${volid} is not on ${node}`, upid);

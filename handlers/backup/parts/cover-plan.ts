@@ -105,7 +105,7 @@ function joiningOf(asked: readonly Guest[], job: BackupJob, what: string): reado
   }
   const away = asked.find(({ node }) => job.node !== undefined && node !== job.node);
   if (away) {
-    const why = `Backup job ${job.id} only takes guests on ${job.node}, and ${guestLabel(away)} is on ${away.node}`;
+    const why = `Backup job ${job.id} only takes guests on ${job.node ?? 'its own node'}, and ${guestLabel(away)} is on ${away.node}`;
     fail('conflict', { what, why, next: 'choose another job: {root}backup jobs' });
   }
   const joining = [...new Map(asked.map((guest) => [guest.vmid, guest])).values()]

@@ -62,7 +62,11 @@ export async function nodeFor(
     return fail('no-privilege', { what, why, next });
   }
   const { kind, why } = refused.failure;
-  return fail(kind, { what, why: `${names[0]}: ${why}`, next: `${next}; or update bascule-node there` }, refused);
+  return fail(
+    kind,
+    { what, why: `${names[0] ?? 'A node'}: ${why}`, next: `${next}; or update bascule-node there` },
+    refused,
+  );
 }
 
 /** Reading back is part of the step: of two changes at once Proxmox keeps the later one only. */

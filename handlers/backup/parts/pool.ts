@@ -14,7 +14,7 @@ export async function joinPoolStep(
   what: string,
 ): Promise<PlannedStep<Call>> {
   const other = joining.find((guest) => guest.pool);
-  if (other) {
+  if (other?.pool) {
     const why = `Backup job ${job.id} takes pool ${pool}, and ${guestLabel(other)} is in pool ${other.pool}`;
     fail('conflict', { what, why, next: 'choose another job: {root}backup jobs' });
   }

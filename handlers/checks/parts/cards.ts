@@ -13,7 +13,7 @@ export const onOneNetwork = (one: NetworkCard, other: NetworkCard): boolean =>
 /** Without its prefix, and IPv6 in its shortest spelling. There is none of `dhcp`, `auto`, `manual` or a name. */
 export function plainAddress(text: string | undefined): string | undefined {
   if (!text?.includes(':')) return bareIp(text);
-  return URL.parse(`http://[${text.split('/')[0]}]`)?.hostname.slice(1, -1);
+  return URL.parse(`http://[${text.split('/')[0]!}]`)?.hostname.slice(1, -1);
 }
 
 export const plainAddresses = (texts: readonly (string | undefined)[]): readonly string[] =>

@@ -3,6 +3,7 @@ import type { CheckContext } from '../../../src/core/changes/check.ts';
 import { changesOf } from '../../../src/core/changes/of-step.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import { pathIn } from '../../../src/core/effects.ts';
+import { asText } from '../../../src/core/json.ts';
 import type { FilePath, FileVersion } from '../../../src/core/nodes.ts';
 import { perObject } from '../../../src/core/per-object.ts';
 import { type BackupSource, stamp } from '../../../src/core/plan.ts';
@@ -83,8 +84,8 @@ async function inArchive(
 ): Promise<Item | undefined> {
   if (source.kind === 'backup') return inBackup(source, context);
   const { node, args } = source;
-  const items = await itemsOf({ node, vmid, path: pathIn(args), volume: String(args['volume']) }, context);
-  return items.get(String(args['from']));
+  const items = await itemsOf({ node, vmid, path: pathIn(args), volume: asText(args['volume']) }, context);
+  return items.get(asText(args['from']));
 }
 
 async function inBackup(source: BackupSource, { everything }: CheckContext): Promise<Item> {

@@ -40,7 +40,7 @@ export function newCtPreview(plan: CreatePlan): Card {
 function downloadLines({ intent }: CreatePlan): readonly string[] {
   const from = intent.downloadFrom;
   if (!from) return [];
-  const [storage] = intent.template.split(':');
+  const storage = intent.template.split(':')[0]!;
   return [
     `${intent.templateName} is downloaded first, from ${from} to ${storage}: mostly 100 to 200 MB, so it can take some minutes.`,
   ];
@@ -100,7 +100,7 @@ function setupLines(plan: CreatePlan): readonly string[] {
 export function newCtResult(plan: CreatePlan, run: RunRecord): Card {
   const { intent } = plan;
   const { access, replicateTo, schedule, setup, start } = intent;
-  const ip = intent.address.split('/')[0];
+  const ip = intent.address.split('/')[0]!;
   const name = `CT ${intent.vmid} ${intent.hostname}`;
   return {
     ...resultCard(
@@ -125,7 +125,7 @@ export function newCtResult(plan: CreatePlan, run: RunRecord): Card {
       `${intent.address} on ${intent.bridge}, gateway ${intent.gateway}`,
       ...(replicateTo && schedule
         ? [
-            `Replicated to ${replicateTo} ${scheduleText(schedule)} (job ${intent.replicationJob}); the first run copies everything`,
+            `Replicated to ${replicateTo} ${scheduleText(schedule)} (job ${intent.replicationJob ?? `${intent.vmid}-0`}); the first run copies everything`,
           ]
         : []),
     ],
@@ -142,7 +142,7 @@ function accessLine({ people, sudo, leaseSeconds }: AccessIntent, zone: string, 
 }
 
 function loginLine(user: string, { jump }: AccessIntent, cidr: string): string {
-  const ip = cidr.split('/')[0];
+  const ip = cidr.split('/')[0]!;
   if (!jump) return `ssh ${user}@${ip}`;
   return `ssh -J ${jump.account}@${jump.host}${jump.port === 22 ? '' : `:${jump.port}`} ${user}@${ip}`;
 }

@@ -160,7 +160,7 @@ export function noWay(
 /** What to do about a backup that the bot does not carry. */
 function byHand({ storage, taken }: Version, guest: Guest, path: FilePath, { zone }: PlanContext): string {
   return (
-    `in the GUI: storage ${storage}, Backups, ${guestLabel(guest)} of ${dateTime(taken * 1000, zone)}, File Restore, download ${typedPath(path)}; ` +
+    `in the GUI: storage ${storage ?? 'of the backup'}, Backups, ${guestLabel(guest)} of ${dateTime(taken * 1000, zone)}, File Restore, download ${typedPath(path)}; ` +
     `copy it to ${guest.node} and, there, pct push ${guest.vmid} <file> ${shownPath(path)}.restored`
   );
 }

@@ -24,7 +24,7 @@ export async function outsideBindMounts<T>(
   if (!mount) return looking;
   return fail('unavailable', {
     what,
-    why: `The bot cannot look into bind mounts, so ${shownPath(path)} may well exist. ${mount.point} in ${guestLabel(guest)} is ${mount.source} of ${guest.node} (${mount.key}), which Proxmox leaves out of snapshots, replicas and backups`,
+    why: `The bot cannot look into bind mounts, so ${shownPath(path)} may well exist. ${mount.point ?? mount.key} in ${guestLabel(guest)} is ${mount.source} of ${guest.node} (${mount.key}), which Proxmox leaves out of snapshots, replicas and backups`,
     next: `check on ${guest.node} whether ${mount.source} has snapshots or backups of its own`,
   });
 }

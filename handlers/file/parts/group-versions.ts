@@ -131,7 +131,7 @@ export function contentNames(versions: readonly Version[]): readonly string[] {
       older += 1;
       names.set(number, `older ${older}`);
     }
-    return `${names.get(number)}${version.source === 'backup' ? '?' : ''}`;
+    return `${names.get(number)!}${version.source === 'backup' ? '?' : ''}`;
   });
 }
 
@@ -167,7 +167,7 @@ const namesOf = ({ sha256, identity }: Version): string[] => [
 ];
 
 /** Backups tell whole seconds. */
-const looks = ({ size, mtime }: Version): string => `looks ${size} ${Math.floor(mtime ?? 0)}`;
+const looks = ({ size, mtime }: Version): string => `looks ${size ?? 'unknown'} ${Math.floor(mtime ?? 0)}`;
 const looksLike = (backup: Version, other: Version): boolean => other.type === 'file' && looks(backup) === looks(other);
 
 /**

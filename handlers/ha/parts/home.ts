@@ -103,7 +103,7 @@ export function moveByHa(
   if (best.length === 0 || guest.status === 'stopped') return { risks: [], causes: [] };
   const how = guest.type === 'lxc' ? 'It is down until it has arrived.' : 'It goes on running.';
   return {
-    risks: [{ code: `ha-moves:${best[0]}`, says: `HA moves it to ${best.join(' or ')} at once. ${how}` }],
+    risks: [{ code: `ha-moves:${best[0]!}`, says: `HA moves it to ${best.join(' or ')} at once. ${how}` }],
     causes: best.map((target) => ({ kind: 'move', vmid: guest.vmid, target, running: true })),
   };
 }

@@ -27,7 +27,7 @@ export function drainPreview(plan: Plan<DrainIntent>): Card {
   const which = moves.some(({ guest }) => guest === null) ? 'its guests' : count(moves.length, 'guest');
   const [how, ...why] = paceOf(plan, `Moves ${which}`);
   return previewCard(plan, [
-    ...(moves.length > 0 ? [`${how} You can stop it at any time.`, ...why] : ['No guest has to move.']),
+    ...(moves.length > 0 ? [`${how ?? ''} You can stop it at any time.`, ...why] : ['No guest has to move.']),
     quiet === null
       ? 'When it goes off, that is posted as usual.'
       : `While ${node} is off, that raises no alarm ${quiet}. If it is still off then, it alarms.`,

@@ -60,7 +60,7 @@ function verdictOn(
   const { networks, volumes } = guest.setup;
   const runs = canRunOn(guest, node, known);
   // A bridge that is not there needs no right.
-  const cards = networks.filter(({ bridge }) => !runs.against.some(({ code }) => code === `bridge:${bridge}`));
+  const cards = networks.filter(({ bridge }) => !runs.against.some(({ code }) => code === `bridge:${bridge ?? ''}`));
   const right = byRightToUse(cards, { ...known, listed: known.bridges.get(node.name) ?? [] });
   // How much a restore writes follows from its archive, and not from the sizes of the disks.
   return together([...right, runs, ...(archived ? [] : byRoom(volumes, node.name, known))]);
@@ -94,7 +94,7 @@ function byRoom(volumes: readonly Volume[], node: string, { storages }: Equipmen
     const free = storages.get(node)?.find(({ id }) => id === storage)?.free;
     const needs = disks.reduce((sum, { volid }) => sum + (Number(volid.split(':')[1]) || 0) * GIB, 0);
     if (free === undefined || needs <= free) return FINE;
-    const why = `Its disks need ${size(needs)}, and ${storage} of ${node} has ${size(free)} free`;
-    return obstacle(`room:${storage}`, why, `free space on ${node}`);
+    const why = `Its disks need ${size(needs)}, and ${storage ?? 'the storage'} of ${node} has ${size(free)} free`;
+    return obstacle(`room:${storage ?? 'the storage'}`, why, `free space on ${node}`);
   });
 }

@@ -32,7 +32,7 @@ export const needsProcessor = (guest: GuestDetail): boolean => movesAlive(guest)
 export function byProcessor(guest: GuestDetail, node: string, { processors }: Surroundings): Verdict {
   if (!needsProcessor(guest)) return FINE;
   const [here, there] = [processors.get(guest.node), processors.get(node)];
-  const type = `Its CPU type is "${guest.cpuType}"`;
+  const type = `Its CPU type is "${guest.cpuType ?? 'host'}"`;
   if (here === undefined || there === undefined)
     return doubt('processor-unknown', `${type}. If ${node} has another processor than ${guest.node}, it may crash.`);
   if (here === there) return FINE;

@@ -82,8 +82,8 @@ const byMedium = ({ key, volid }: Volume): Verdict =>
 function byKind({ key, storage, volid, base, owner }: Volume, guest: GuestDetail, here: readonly Storage[]): Verdict {
   const type = here.find(({ id }) => id === storage)?.type;
   if (type !== undefined && !COPIED.has(type)) {
-    const why = `Disks on ${storage} (${type}) cannot be copied to another node`;
-    return obstacle(`kind:${storage}`, why, 'move the disk to another storage first, in Proxmox');
+    const why = `Disks on ${storage ?? 'its storage'} (${type}) cannot be copied to another node`;
+    return obstacle(`kind:${storage ?? 'its storage'}`, why, 'move the disk to another storage first, in Proxmox');
   }
   if (base !== undefined) {
     const why = `${volid} is a linked clone, which needs the template on its node`;
@@ -145,7 +145,9 @@ function bySnapshots(
     return !['zfspool', 'btrfs'].includes(kind) && !(type === 'qemu' && volid.endsWith('.qcow2'));
   });
   if (!stuck) return [];
-  return [{ code: 'snapshots', why: `It has snapshots on ${stuck.storage}, which cannot be moved`, next }];
+  return [
+    { code: 'snapshots', why: `It has snapshots on ${stuck.storage ?? 'its storage'}, which cannot be moved`, next },
+  ];
 }
 
 function byRoom(into: Place['into'], there: readonly Storage[], node: string): readonly Verdict[] {

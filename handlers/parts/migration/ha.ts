@@ -30,7 +30,7 @@ export function byHa(guest: GuestDetail, node: Node, around: Around): readonly O
     return [{ code: 'ha-error', why: 'HA gave up on it (state "error") and ignores every command', next }];
   }
   if (!takesGuests(node)) {
-    const why = `HA starts nothing on ${node.name} now (state "${node.hastate}")`;
+    const why = `HA starts nothing on ${node.name} now (state "${node.hastate ?? 'unknown'}")`;
     const isEmptied = node.hastate === 'maintenance';
     const next = isEmptied ? `end its maintenance: {root}node return node:${node.name}` : 'wait until that has ended';
     return [{ code: 'ha-node', why, next }];

@@ -24,7 +24,7 @@ interface Spec<T> {
 
 /** A required option. */
 export function option<T>(spec: Spec<T>): Option<T> {
-  const name = spec.example.split(':')[0];
+  const name = spec.example.split(':')[0]!;
   const such = spec.example.endsWith('…') ? '' : `, for example ${spec.example}`;
   const schema = z.string({ error: `${name} is missing${such}` }).transform((text, context) => {
     const trimmed = spec.takes === 'line' ? text.trim() : plain(text);
@@ -80,7 +80,7 @@ export function oneOf<const T extends string>(
   choices: readonly T[],
   spec: Pick<Spec<T>, 'summary' | 'example'>,
 ): Option<T> {
-  const name = spec.example.split(':')[0];
+  const name = spec.example.split(':')[0]!;
   const words = () => new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(choices);
   const read = (text: string): Reading<T> => {
     const value = choices.find((choice) => choice === text.toLowerCase());

@@ -103,7 +103,7 @@ export function result(plan: Plan<ResizeIntent>, run: RunRecord): Answered {
   const { intent, target } = plan;
   const waits = waiting(plan, run);
   const atOnce = keysOf(intent).filter((key) => !waits.includes(key));
-  const disk = intent.bytes === undefined ? [] : [`${intent.disk} ${size(intent.bytes)}`];
+  const disk = intent.bytes === undefined ? [] : [`${intent.disk ?? 'disk'} ${size(intent.bytes)}`];
   const done = [...inWords(intent, atOnce), ...disk].join(', ');
   const label = guestLabel({ type: isMachine(plan) ? 'qemu' : 'lxc', vmid: Number(target.id), name: target.name });
   if (waits.length === 0) return resultCard(`Resized: ${label} has ${done}`, run, partition(plan));

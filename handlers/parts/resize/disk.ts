@@ -46,7 +46,7 @@ export function chooseDisk({ node, type, volumes }: GuestDetail, wanted: string 
   if (disk && others.length === 0) return disk;
   return fail('bad-input', {
     what,
-    why: disk ? `It has ${disks.length} disks` : `It has no disk ${wanted}`,
+    why: disk ? `It has ${disks.length} disks` : `It has no disk ${wanted ?? 'that can be resized'}`,
     next: `say which one: ${disks.map(described).join('; ')}`,
   });
 }
@@ -69,7 +69,7 @@ export async function newDisk(
   if (!storage?.active)
     return fail('unavailable', {
       what,
-      why: `Its storage ${disk.storage} is not active on ${guest.node}`,
+      why: `Its storage ${disk.storage ?? disk.key} is not active on ${guest.node}`,
       next: 'check the storage in Proxmox',
     });
   const bytes = wish.mib * 1024 ** 2;

@@ -24,7 +24,7 @@ export async function readArchive(
         {
           what,
           why: `The backup is encrypted, and ${node} does not have its key`,
-          next: `an admin puts the key on ${node}: Datacenter → Storage → ${volid.split(':')[0]} → Encryption; or choose a node that has it`,
+          next: `an admin puts the key on ${node}: Datacenter → Storage → ${volid.split(':')[0]!} → Encryption; or choose a node that has it`,
         },
         error,
       );

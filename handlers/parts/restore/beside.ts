@@ -201,7 +201,7 @@ async function nameFor(
   const [, day, month] = date(at * 1000, zone)
     .toLowerCase()
     .split(' ');
-  const base = `${guest.name.toLowerCase().replaceAll('.', '-').slice(0, 45)}-backup-${day}${month}`;
+  const base = `${guest.name.toLowerCase().replaceAll('.', '-').slice(0, 45)}-backup-${day!}${month!}`;
   const names = new Set((await everything.guests()).map(({ name }) => name.toLowerCase()));
   const isFree = (name: string) => !names.has(name) && !reserved.has(`hostname/${reader.name}/${name}`);
   const before = previous?.intent.name;

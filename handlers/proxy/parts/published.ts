@@ -11,6 +11,6 @@ export async function publishedFact({ vmid }: Guest, context: PlanContext): Prom
   if ('failed' in proxy) return [{ label: 'Web sites', value: `cannot be read: ${proxy.failed}` }];
   const domains = proxy.value.seen.sites.filter(({ guest }) => guest === vmid).map(({ domain }) => domain);
   if (domains.length === 0) return [];
-  const value = `${domains.join(', ')}: still published after that. To remove it: {root}proxy remove domain:${domains[0]}`;
+  const value = `${domains.join(', ')}: still published after that. To remove it: {root}proxy remove domain:${domains[0]!}`;
   return [{ label: 'Web sites', value }];
 }

@@ -41,7 +41,7 @@ export const titleOf = ({ state }: Plan): string => `Recovery plan: cluster ${st
 
 export async function pageOf(plan: Plan, changes: readonly string[], since: string): Promise<readonly Block[]> {
   const { state, nodes, sites } = plan;
-  const ofNode = (outage: Outage) => part(`If ${outage.down[0]} fails`, outage, state);
+  const ofNode = (outage: Outage) => part(`If ${outage.down[0] ?? 'a node'} fails`, outage, state);
   return [
     { heading: titleOf(plan), level: 1 },
     {
@@ -229,7 +229,7 @@ function stuckPart({ stuck }: Outage): readonly Block[] {
       : []),
     ...restored.map(
       ({ member, to, lines = [] }): Block => ({
-        title: [strong(label(member)), `, typed on ${to}`],
+        title: [strong(label(member)), `, typed on ${to ?? 'another node'}`],
         lines: asTyped(lines),
       }),
     ),

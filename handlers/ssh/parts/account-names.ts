@@ -16,7 +16,7 @@ const NAME = /^[a-z_][a-z0-9_-]{0,31}$/;
 /** Why a text cannot be the name of somebody's Linux account; undefined when it can. */
 export function nameFlaw(name: string): string | undefined {
   if (name.length > 32) return `${name} has ${name.length} characters, Linux takes 32`;
-  if (/^[0-9-]/.test(name)) return `${name} begins with ${name[0]}, and an account begins with a letter or _`;
+  if (/^[0-9-]/.test(name)) return `${name} begins with ${name.charAt(0)}, and an account begins with a letter or _`;
   if (!NAME.test(name)) return 'an account name has lower-case letters, digits, _ and -';
   if (!/[a-z]/.test(name)) return `${name} has no letter`;
   if (TAKEN.has(name) || name.startsWith('systemd')) return `${name} is an account or group of the system`;

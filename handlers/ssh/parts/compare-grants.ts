@@ -86,7 +86,9 @@ function ofGrant(grant: Grant, user: CtUser | undefined, now: number): readonly 
   const ours = user?.keys.filter(({ marker }) => marker === markerOf(grant)) ?? [];
   if (!holds(grant, now)) {
     const left = ours.length > 0 ? `, ${count(ours.length, 'key')} still there` : '';
-    return [finding('ended', vmid, `${label}: access of ${person} ended ${grant.until}${left}`, { grant })];
+    return [
+      finding('ended', vmid, `${label}: access of ${person} ended ${grant.until ?? 'earlier'}${left}`, { grant }),
+    ];
   }
   if (!user) return [finding('lost', vmid, `${label}: the account of ${person} is missing`, { grant })];
   const troubles = user.troubles.map((why) => finding('unseen', vmid, `${label}: ${why}`, { grant }));

@@ -31,11 +31,11 @@ function insideLine(ending: Ending, now: number, zone: string): string {
   const { jump, ...grant } = ending.grant;
   const way = jump !== undefined && ending.wayStays === undefined;
   const label = labelOf(ending);
-  if (when === 'gone') return `${label}: ${why}${way ? '; jump host access ends' : ''}`;
+  if (when === 'gone') return `${label}: ${why ?? 'it is out of reach'}${way ? '; jump host access ends' : ''}`;
   if (when === 'later') {
     const latest = grant.until !== undefined && stampTime(grant.until) > now;
     const end = latest ? `, at the latest ${stampText(grant.until!, zone)}` : '';
-    return `${label}: ${why}. ${way ? 'Jump host access ends now, the' : 'The'} keys of ${grant.user} end once it runs${end}`;
+    return `${label}: ${why ?? 'it is out of reach'}. ${way ? 'Jump host access ends now, the' : 'The'} keys of ${grant.user} end once it runs${end}`;
   }
   if (ending.absent)
     return `${label}: the account ${grant.user} no longer exists${way ? '; jump host access ends' : ''}`;
@@ -59,5 +59,5 @@ export const someWaits = ({ risks }: Plan): boolean => risks.some(({ code }) => 
 
 export const laterRisk = (ending: Ending) => ({
   code: 'stopped',
-  says: `The keys in ${labelOf(ending)} stay until the bot can reach it (${ending.why}).`,
+  says: `The keys in ${labelOf(ending)} stay until the bot can reach it (${ending.why ?? 'it is out of reach'}).`,
 });

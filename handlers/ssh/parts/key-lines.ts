@@ -32,7 +32,7 @@ function endOption(ends: Ends): readonly string[] {
 /** The end that a line's options have, as a stamp; undefined: none, or none in UTC. */
 export function endIn(options = ''): string | undefined {
   const [, day, time] = /expiry-time="(\d{8})(\d{6}Z)"/.exec(options) ?? [];
-  return day && `${day}T${time}`;
+  return day && `${day}T${time!}`;
 }
 
 /** `[options] type base64 marker`, as the node agent takes it. `key` is `type base64`. */

@@ -1,4 +1,5 @@
 import type { Guest } from '../../../src/core/cluster.ts';
+import { asText } from '../../../src/core/json.ts';
 import type { CtUser } from '../../../src/core/nodes.ts';
 import { isKeepRecord, type Json, type NodeCall, type PlannedStep, type UndoCall } from '../../../src/core/plan.ts';
 import { nodeStep, nodeUndo, recordStep } from '../../../src/core/pve/node-operations.ts';
@@ -148,7 +149,7 @@ export function grantSteps(access: Access, granting: Granting = {}): readonly Pl
   );
 }
 
-const where = ({ node, args }: NodeCall): string => `${node}/${args['user']}/${args['marker']}`;
+const where = ({ node, args }: NodeCall): string => `${node}/${asText(args['user'])}/${asText(args['marker'])}`;
 
 /** An account that was there before stays, with the sudo it had. A home that somebody left is never deleted. */
 function accountUndo(access: Access, { account, before }: Granting, label: string): UndoCall {

@@ -40,7 +40,11 @@ export function accountText(name: string, seen: Seen, now: number, zone: string)
 }
 
 function headline(name: string, { user, grant, person }: Seen): string {
-  const whose = grant ? `: ${person} (github ${grant.login})` : user?.ours ? ': made by Bascule' : ': made by hand';
+  const whose = grant
+    ? `: ${person ?? grant.login} (github ${grant.login})`
+    : user?.ours
+      ? ': made by Bascule'
+      : ': made by hand';
   const sudo = user ? user.sudo : (grant?.sudo ?? false);
   return `${name}${name === 'root' ? '' : whose}${sudo && name !== 'root' ? ', SUDO' : ''}`;
 }
@@ -86,7 +90,7 @@ function keyLine(key: CtKey, grant: Grant | undefined, now: number, zone: string
   const ends = endsText(key, now, zone);
   if (!key.ours) return `! ${what}${key.comment ? ` (${key.comment})` : ''}: added by hand, ${ends}`;
   if (!grant || key.marker !== markerOf(grant))
-    return `! ${what}: marked as ours (${key.marker}), but not in our records; ${ends}`;
+    return `! ${what}: marked as ours (${key.marker ?? 'without a name'}), but not in our records; ${ends}`;
   const agreed = grant.until === undefined ? undefined : stampTime(grant.until);
   return agreed === end ? `  ${what}` : `! ${what}: ${ends}, but something else was granted`;
 }

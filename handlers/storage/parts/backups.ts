@@ -23,9 +23,9 @@ export async function backupsOf(
   const isGone = !guest && vmid !== undefined ? await attempt(() => context.reader.vmidFree(vmid)) : undefined;
   const gone = isGone && 'value' in isGone && isGone.value;
   const label = guest
-    ? `${vmid} ${guest.name}`
+    ? `${vmid ?? 'a guest'} ${guest.name}`
     : gone
-      ? `${vmid}, which ${storage.shared ? 'is not in this cluster' : 'no longer exists'}`
+      ? `${vmid ?? 'a guest'}, which ${storage.shared ? 'is not in this cluster' : 'no longer exists'}`
       : `${vmid ?? 'unknown guests'}`;
   return [
     {

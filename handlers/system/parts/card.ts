@@ -78,7 +78,7 @@ const some = (all: readonly string[], most: number, mark = ''): readonly string[
 const asLines = ({ columns, rows }: Table): readonly string[] =>
   rows.map((row) =>
     row
-      .flatMap((cell, at) => (cell ? [`${at === 0 ? columns[at] : columns[at]?.toLowerCase()} ${cell}`] : []))
+      .flatMap((cell, at) => (cell ? [`${(at === 0 ? columns[at] : columns[at]?.toLowerCase()) ?? ''} ${cell}`] : []))
       .join(', '),
   );
 

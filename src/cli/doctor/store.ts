@@ -45,7 +45,7 @@ function anchorFile(file: string | undefined): Finding[] {
     accessSync(existsSync(file) ? file : dirname(file), constants.W_OK);
     return [fine(about, `${file} can be written`)];
   } catch (error) {
-    const says = `${file} cannot be written (${(error as NodeJS.ErrnoException).code})`;
+    const says = `${file} cannot be written (${(error as NodeJS.ErrnoException).code ?? 'no reason given'})`;
     return [wrong(about, says, 'make its folder, and let the account of the bot write there')];
   }
 }

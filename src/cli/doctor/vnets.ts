@@ -20,7 +20,7 @@ export async function vnetFindings(about: string, token: string, reader: Cluster
     return [...new Set(barred.flatMap(({ bridge }) => bridge ?? []))];
   });
   return [...Map.groupBy(uses.flat(), (vnet) => vnet)].map(([vnet, { length }]) => {
-    const path = `/sdn/zones/${zones.get(vnet)}/${vnet}`;
+    const path = `/sdn/zones/${zones.get(vnet) ?? 'ZONE'}/${vnet}`;
     return {
       about,
       state: 'warning',

@@ -33,7 +33,7 @@ export const missingTokens = (file: string): Step => ({
       const path = ['clusters', name, 'token'];
       if (!isMissing(draft, path)) continue;
       talk.say(
-        `\nThe token of cluster ${name} is missing: ${variableAt(draft, path)} is neither in the environment nor in the file beside the config. Paste the token below if you still have it, or make a new one.`,
+        `\nThe token of cluster ${name} is missing: ${variableAt(draft, path) ?? 'its variable'} is neither in the environment nor in the file beside the config. Paste the token below if you still have it, or make a new one.`,
       );
       await newToken(talk, draft, { name, entry, changes: !readonly && !entry.readonly });
       talk.say(`Connected to cluster ${name}.`);

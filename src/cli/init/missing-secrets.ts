@@ -1,3 +1,4 @@
+import { asText } from '../../core/json.ts';
 import type { Draft, Step } from './parts.ts';
 
 /** Secrets that the config names and that are nowhere: the config came from another machine, or `bascule.env` is gone. */
@@ -6,7 +7,7 @@ const VARIABLE = /^\s*\$\{\s*env\s*:\s*(\w+)\s*\}\s*$/i;
 
 /** The variable that a setting of the config is taken from. */
 export const variableAt = (draft: Draft, path: readonly string[]): string | undefined =>
-  VARIABLE.exec(String(draft.get(path) ?? ''))?.[1];
+  VARIABLE.exec(asText(draft.get(path)))?.[1];
 
 export const isMissing = (draft: Draft, path: readonly string[]): boolean =>
   variableAt(draft, path) !== undefined && draft.reveal(draft.get(path)) === undefined;

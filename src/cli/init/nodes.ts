@@ -47,7 +47,7 @@ export async function findNodes(connection: ClusterConnection, url: string, trus
   const rows = ((await connection.look('/cluster/status')).data ?? []) as readonly Row[];
   const nodes = rows.filter(({ type }) => type === 'node');
   const here = nodes.find(({ local }) => Number(local) === 1);
-  const time = here && (await connection.look(`/nodes/${here.name}/time`));
+  const time = here && (await connection.look(`/nodes/${here.name ?? 'localhost'}/time`));
   const authority = here?.name ? authorityIn(await certificates(connection, here.name)) : undefined;
   const reached = await Promise.all([
     reach([url, ...(here?.ip ? [beside(url, here.ip)] : [])], here?.name ?? url, authority, trust.fingerprints?.[0]),

@@ -8,7 +8,7 @@ export function readToken(text: string): { readonly token: string } | { readonly
   // A narrow terminal breaks the line anywhere.
   const whole = text.replaceAll(/\s+/g, '');
   const line = last(text, `${ID}["']?\\s*[=:]\\s*["']?${SECRET}`) ?? last(whole, `${ID}=${SECRET}`);
-  if (line) return { token: `${line[1]}=${line[2]}` };
+  if (line) return { token: `${line[1]!}=${line[2]!}` };
   // The table of `pveum user token add`.
   const [id, secret] = [last(text, ID)?.[1], last(whole, SECRET)?.[1]];
   if (id && secret) return { token: `${id}=${secret}` };

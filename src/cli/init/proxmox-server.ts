@@ -72,7 +72,7 @@ function reasonFor(url: string, code: string): string {
   if (code === 'ENETUNREACH' || code === 'EHOSTUNREACH')
     return `There is no way from this machine to ${hostname}. Check its network, or the VPN to your nodes.`;
   if (code === 'ETIMEDOUT')
-    return `${at} does not answer. Check that the node is on, and that no firewall keeps this machine from port ${at.split(':').at(-1)}.`;
+    return `${at} does not answer. Check that the node is on, and that no firewall keeps this machine from port ${at.split(':').at(-1)!}.`;
   if (code === 'EPROTO' || code.startsWith('ERR_SSL'))
     return `${at} does not speak https. Check the port: Proxmox uses ${PORT}.`;
   return `${at} did not show a certificate (${code}).`;

@@ -50,7 +50,7 @@ export const proxmox: Step = {
     talk.say(`Connected to cluster ${name} through ${count(found.urls.length, 'node')}.`);
     for (const problem of found.without) talk.say(problem);
     for (const { about, state, says, remedy } of clocks)
-      if (state === 'wrong') talk.say(`\nWrong ${about}: ${says}. Next: ${remedy}`);
+      if (state === 'wrong') talk.say(`\nWrong ${about}: ${says}. Next: ${remedy ?? 'run bascule doctor'}`);
     if (fingerprints)
       talk.say(
         'It knows them by the fingerprints of their certificates. After a renewal, write the new one into the config: docs/setup-proxmox.md shows how.',
@@ -181,7 +181,7 @@ async function tooFew(connection: ClusterConnection, changes: boolean, replicate
 export function wordsOf(error: unknown): string {
   if (!(error instanceof Failed)) return (error as Error).message;
   const { why, next } = error.failure;
-  return `${why[0]?.toUpperCase()}${why.slice(1)}${/[.!?]$/.test(why) ? '' : '.'} Next: ${withRoot(next, '')}`;
+  return `${why.charAt(0).toUpperCase()}${why.slice(1)}${/[.!?]$/.test(why) ? '' : '.'} Next: ${withRoot(next, '')}`;
 }
 
 /** A name for people to type; one that is taken gets a number. */

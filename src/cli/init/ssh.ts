@@ -185,7 +185,7 @@ async function refusals(
           const findings = await examineNode(node, opened, { account, sudo: house.ssh.sudo });
           return findings
             .filter(({ state }) => state === 'wrong')
-            .map(({ about, says, remedy }) => `${about}: ${says}. Next: ${remedy}`);
+            .map(({ about, says, remedy }) => `${about}: ${says}. Next: ${remedy ?? 'run bascule doctor'}`);
         } catch (error) {
           const isAway = error instanceof Failed && error.failure.kind === 'unavailable';
           if (isAway) away.push(node);

@@ -41,7 +41,7 @@ export function openTalk({ flags, say, env, terminal, answers }: TalkOptions): T
       say(`${question.asks}: ${before}, as before`);
       return before;
     }
-    if (changed) say(`You answered ${before} before. ${changed}`);
+    if (changed) say(`You answered ${before ?? 'something else'} before. ${changed}`);
     const typed = await ask(question, isSecret, terminal);
     if (!isSecret) answers.keep(question.name, question.remember ?? typed);
     return typed;

@@ -1,3 +1,4 @@
+import { asText } from '../../core/json.ts';
 import { callPager, type Pager } from '../../incidents/pager-call.ts';
 import type { Draft, Talk } from './parts.ts';
 
@@ -42,7 +43,7 @@ Paste one of these. A test alert goes there at once.
     }),
   });
   const rang = await talk.confirm({ name: 'pager-rang', asks: 'The test alert was sent. Did it ring?', initial: true });
-  const slack = String(draft.get(['slack', 'command']) ?? '/pve');
+  const slack = asText(draft.get(['slack', 'command']) ?? '/pve');
   const root = draft.get(['discord', 'guild']) === undefined ? `${slack} ` : '/';
   if (!rang)
     talk.say(

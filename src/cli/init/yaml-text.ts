@@ -46,7 +46,7 @@ export function withSetting(text: string, path: readonly string[], value: unknow
   return fail('bad-input', {
     what: 'The config was not changed',
     why: `${path.join('.')} is written in a way that only a person can change, for example with * and &`,
-    next: `write this there yourself, then go on: ${path.at(-1)}: ${flow(value)}`,
+    next: `write this there yourself, then go on: ${path.at(-1) ?? ''}: ${flow(value)}`,
   });
 }
 

@@ -80,7 +80,7 @@ export function testPolicies(text: string, file: string, parts: TestingParts): r
   if (!read.success) {
     const [issue] = read.error.issues;
     const at = issue?.path.map((part) => (typeof part === 'number' ? `case ${part + 1}` : String(part))).join(', ');
-    return refuse(file, `${at ? `${at}: ` : ''}${issue?.message}`);
+    return refuse(file, `${at ? `${at}: ` : ''}${issue?.message ?? 'it has an unknown form'}`);
   }
   return read.data.map((one) => {
     const wrong = against(one, answer(one, file, parts));

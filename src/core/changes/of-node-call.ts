@@ -1,6 +1,6 @@
 import { type Effect, type NodeCall, pathIn } from '../effects.ts';
 import { fail } from '../failure.ts';
-import type { Json } from '../json.ts';
+import { asText, type Json } from '../json.ts';
 import type { Change } from './change.ts';
 import { accessByAccount, accessByKeys } from './of-access.ts';
 import { ofHaRule } from './of-ha-rule.ts';
@@ -16,7 +16,7 @@ const restoreFile = (call: NodeCall): readonly Change[] => [
     kind: 'restore-file',
     path: pathIn(call.args),
     inPlace: call.args['overwrite'] === true,
-    from: call.archive ?? String(call.args['from']),
+    from: call.archive ?? asText(call.args['from']),
   },
 ];
 
@@ -31,7 +31,7 @@ const inHa =
 function haRule({ args }: NodeCall): readonly Change[] {
   const { rule, group, nodes, strict, guests } = args;
   const sids = Array.isArray(guests) ? guests.map(String) : undefined;
-  return [ofHaRule(String(rule ?? group), textOf(nodes), strict === true, sids)];
+  return [ofHaRule(asText(rule ?? group), textOf(nodes), strict === true, sids)];
 }
 
 const inProxy = (call: NodeCall): readonly Change[] => [{ ...guestOf(call), kind: 'web', as: 'proxy' }];
@@ -46,7 +46,7 @@ const VERBS: Readonly<Record<string, (call: NodeCall, before?: Effect) => readon
     {
       ...guestOf(call),
       kind: 'resize-disk',
-      disk: String(call.args['disk']),
+      disk: asText(call.args['disk']),
       bytes: Number(call.args['mib']) * 1024 ** 2,
     },
   ],
@@ -55,9 +55,9 @@ const VERBS: Readonly<Record<string, (call: NodeCall, before?: Effect) => readon
   'ct.user.ensure': (call, before) => [{ ...guestOf(call), kind: 'access', how: accessByAccount(call, before) }],
   'ct.user.remove': (call) => [{ ...guestOf(call), kind: 'access', how: 'end' }],
   'file.restore': restoreFile,
-  'file.undo': (call) => [{ ...guestOf(call), kind: 'undo-file', run: String(call.args['run']) }],
+  'file.undo': (call) => [{ ...guestOf(call), kind: 'undo-file', run: asText(call.args['run']) }],
   'file.unpack': restoreFile,
-  'guest.adopt': (call) => [{ ...guestOf(call), kind: 'recover', from: String(call.args['from']), target: call.node }],
+  'guest.adopt': (call) => [{ ...guestOf(call), kind: 'recover', from: asText(call.args['from']), target: call.node }],
   'ha.add': inHa('add'),
   'ha.group': haRule,
   'ha.remove': inHa('remove'),

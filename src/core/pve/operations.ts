@@ -192,7 +192,7 @@ export function addReplicationStep(
         settle: copyGone(id),
       },
     ],
-    byHand: [`ssh root@${target} zfs list -o name | grep -e -${id.split('-')[0]}-disk-`],
+    byHand: [`ssh root@${target} zfs list -o name | grep -e -${id.split('-')[0]!}-disk-`],
   };
 }
 

@@ -1,3 +1,4 @@
+import { asText } from '../json.ts';
 import { type Call, MARKER, type PlannedStep } from '../plan.ts';
 import { apiPath, backupStep, type GuestRef, guestLabel } from './operations.ts';
 
@@ -26,7 +27,7 @@ export function restoreStep(guest: GuestRef, volid: string, params: Call['params
     byHand: [
       `ssh root@${node} ${tool} unlock ${vmid}`,
       `ssh root@${node} ${tool} destroy ${vmid} --purge 1`,
-      `ssh root@${node} pvesm list ${params['storage']} --vmid ${vmid}`,
+      `ssh root@${node} pvesm list ${asText(params['storage'])} --vmid ${vmid}`,
     ],
   };
 }

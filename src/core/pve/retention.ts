@@ -48,7 +48,7 @@ export const keepText = (keep: Keep): string =>
   keep === 'all'
     ? 'all'
     : KEEP_KINDS.flatMap((kind) =>
-        keep[kind] ? [kind === 'last' ? `the last ${keep.last}` : `${keep[kind]} ${kind}`] : [],
+        keep[kind] ? [kind === 'last' ? `the last ${keep[kind]}` : `${keep[kind]} ${kind}`] : [],
       ).join(', ');
 
 /** What two backups of the same hour, day … have in common, in the time of the node. */

@@ -10,4 +10,4 @@ export function hasRight(rights: Rights, path: string, privilege: string): boole
 
 /** The end of a `pveum acl modify` line. A token has only the rights that its user has too, so both are named. */
 export const grantedTo = (tokenId = 'USER@REALM!TOKEN'): string =>
-  `--users ${tokenId.split('!', 1)[0]} --tokens '${tokenId}'`;
+  `--users ${tokenId.split('!', 1)[0]!} --tokens '${tokenId}'`;

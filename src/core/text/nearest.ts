@@ -19,7 +19,7 @@ export function nearest(typed: string, candidates: readonly string[]): string | 
 /** Wrong, missing and extra letters; two neighbours that changed places are one typo. */
 function typos(typed: string, candidate: string): number {
   const swapped = [...typed.slice(1)].map((_, n) =>
-    distance(`${typed.slice(0, n)}${typed[n + 1]}${typed[n]}${typed.slice(n + 2)}`, candidate),
+    distance(`${typed.slice(0, n)}${typed.charAt(n + 1)}${typed.charAt(n)}${typed.slice(n + 2)}`, candidate),
   );
   return Math.min(distance(typed, candidate), ...swapped.map((one) => one + 1));
 }

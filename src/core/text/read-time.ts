@@ -91,7 +91,7 @@ function dateOf(
     return { day: today.plus({ days: days[word as keyof typeof days] }), rest: typed.slice(word.length).trimStart() };
   const [slashed] = /^\d{1,2}\/\d{1,2}(?:\/\d{2,4})?/.exec(typed) ?? [];
   if (slashed !== undefined)
-    return `may be two dates: write ${slashed} with the year first, as in ${today.toISODate()}`;
+    return `may be two dates: write ${slashed} with the year first, as in ${today.toFormat('yyyy-MM-dd')}`;
   const iso = /^(?<year>\d{4})(?<mark>[-/.])(?<month>\d{1,2})\k<mark>(?<day>\d{1,2})(?= |$)/.exec(typed);
   const dotted = /^(?<day>\d{1,2})\.(?<month>\d{1,2})\.(?<year>\d{4})?(?= |$)/.exec(typed);
   const named =
@@ -131,7 +131,7 @@ function timeOf(typed: string): Parts['time'] | undefined {
 }
 
 function momentOf({ day, repeats, time }: Parts, { zone, now, side }: Around): DateTime | string {
-  if (!time && side === 'future') return `names no time of day: write ${day!.toISODate()} 18:00`;
+  if (!time && side === 'future') return `names no time of day: write ${day!.toFormat('yyyy-MM-dd')} 18:00`;
   const today = DateTime.fromMillis(now, { zone }).startOf('day');
   const at = (day ?? today).set(time ?? {});
   const [step, wrongSide] = [repeats ?? (day ? 0 : 1), side === 'past' ? at.toMillis() > now : at.toMillis() <= now];

@@ -14,7 +14,7 @@ const PICTURE = /(?<=[\p{Emoji}])[\uFE0E\uFE0F]/gu;
 export const isPlain = (text: string): boolean => !SPECIAL.test(text);
 const SPECIAL = /[^ -~·…→]/;
 
-const spelled = (character: string): string => `\\u{${character.codePointAt(0)?.toString(16).toUpperCase()}}`;
+const spelled = (character: string): string => `\\u{${character.codePointAt(0)!.toString(16).toUpperCase()}}`;
 
 function spell(text: string, keep: string): string {
   if (isPlain(text)) return text;
