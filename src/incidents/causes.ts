@@ -1,6 +1,6 @@
 import type { News } from '../core/news.ts';
 import { badGuests, groupOf, isFailedBackup } from './kinds.ts';
-import { haveOneWire } from './system-groups.ts';
+import { haveOneWire, saysWire } from './system-groups.ts';
 
 /** Which troubles have one cause, as far as can be seen. They share a card, and people are notified once. */
 
@@ -54,6 +54,8 @@ function reasonOf(news: News): string {
 }
 
 function beganTogether(one: News, other: News): boolean {
+  // What a wire can explain is judged by the wire alone.
+  if (saysWire(one) || saysWire(other)) return false;
   const [first, second] = [one.startedAt ?? one.at, other.startedAt ?? other.at];
   return one.kind === other.kind && first !== undefined && second !== undefined && Math.abs(first - second) < ONE_LOOK;
 }

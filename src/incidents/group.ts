@@ -172,15 +172,15 @@ const takesIn = (incident: Incident, news: News, at: number): boolean =>
   incident.state === 'open' &&
   incident.held === undefined &&
   !incident.news.some(isDamage) &&
-  !wouldHide(incident, news, at);
+  !wouldHide(incident, news, at) &&
+  // Of more members than are kept, the end would be missed.
+  (incident.news.length < MEMBERS || latest(incident.news).length < MEMBERS);
 
 function sameWire(known: readonly Incident[], news: News, at: number): Incident | undefined {
   if (!isOnWire(news)) return undefined;
-  return known.find((incident) => {
-    const members = takesIn(incident, news, at) ? latest(incident.news) : [];
-    // Of more members than are kept, the end would be missed.
-    return members.length < MEMBERS && members.some((one) => one.phase !== 'ends' && haveOneWire(one, news));
-  });
+  return known.find(
+    (incident) => takesIn(incident, news, at) && openMembers(incident).some((one) => haveOneWire(one, news)),
+  );
 }
 
 function failedFor(known: readonly Incident[], news: News): Incident | undefined {

@@ -88,6 +88,22 @@ describe.each(alerts)('%s', (kind) => {
     expect(textOf(card)).not.toMatch(/resolved/i);
   });
 
+  test('does not ask to start a node that must stay off', async () => {
+    const rescue = [{ job: '103-0', returns: 'ovh2' }];
+    const guest = { vmid: 103, name: 'shop' };
+    const ofNode = { incident: 'node/ovh2', node: 'ovh2' };
+    await night.hears(
+      trouble('node-lost', 'ovh2', ofNode),
+      trouble('ha-failover', 'ovh2', { ...ofNode, phase: 'goes-on', guest, from: 'ovh2', to: 'ovh3', facts: { rescue } }),
+    );
+    await night.passes(1);
+    night.told();
+    await night.hears(trouble(kind, 'alpha', { text: 'Trouble with alpha\nNext: bring back ovh2.' }));
+    const { chat, phone } = night.told();
+    expect({ chat, phone }).toEqual({ chat: once('keep ovh2 OFF'), phone: once('keep ovh2 OFF') });
+    expect([...chat, ...phone].join()).not.toContain('bring back');
+  });
+
   // Each node, and the quorum, has a thread of its own.
   if (groupOf(kind) === undefined) return;
   test('a storm with one cause is one card and one call', async () => {

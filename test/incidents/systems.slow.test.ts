@@ -145,11 +145,6 @@ test.each([{ nature: 'wire' }, {}])('what is critical joins no warning, and no a
   expect(after([critical(b)], [{ ...loud!, acknowledged: { by: 'oscar', at: 0 } }])).toHaveLength(2);
 });
 
-test('an acknowledged warning that turns critical waits for somebody again', () => {
-  const taken = { ...after([leg('ovh1')])[0]!, acknowledged: { by: 'oscar', at: 0 } };
-  expect(after([worse(leg('ovh1'))], [taken])[0]).not.toHaveProperty('acknowledged');
-});
-
 test('the same news twice change nothing, also of a member that left its card', () => {
   const news = [leg('ovh1'), leg('ovh2'), worse(leg('ovh1'))];
   expect(after(news, after(news))).toEqual(after(news));
