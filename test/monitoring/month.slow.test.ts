@@ -12,8 +12,9 @@ const posted = (month: Month, channel: string): Message[] =>
   month.channels.messages.filter((one) => one.channel === channel && one.thread === undefined);
 const isReport = (message: Message): boolean => titleOf(message).startsWith('Daily report');
 /** With the node program, the bot says after each start of a node whether all on it runs again. */
-const isAllBack = (message: Message): boolean => titleOf(message).startsWith('All back after the reboot');
+const isAllBack = (message: Message): boolean => titleOf(message).startsWith('All back after the ');
 const alerts = (month: Month) => posted(month, OPS).filter((one) => !isReport(one) && !isAllBack(one));
+const KEEP_OFF = 'Keep pve2 OFF. Failover from pve2: 104 mail and 108 monitor DOWN, 103 db starts on pve3';
 const STARTED = 'Monitoring started: no problems on cluster off';
 
 describe('in a month', () => {
@@ -33,11 +34,14 @@ describe('in a month', () => {
         'Resolved: A renewed certificate is served for shop.example.org',
       ],
       ['Site DOWN: wiki.example.org', 'Resolved: wiki.example.org answers again'],
+      ['NOT monitored: cluster off', 'NOT monitored: cluster off'],
       ['Disk ERRORS on pve2: /dev/sdb, 1 unreadable sector', 'No longer seen: errors of disk /dev/sdb on pve2'],
       ['ZFS disk FAULTED: ata-ST4000-pve2-B in pool tank on pve2', 'Resolved: ZFS pool tank on pve2 is ONLINE again'],
       ['Backup FAILED: 104 mail (1 of 4 on pve2)', 'Resolved: 104 mail is backed up again'],
       ['Site DOWN: monitor.example.org', 'Resolved: monitor.example.org, 108 monitor'],
       ['Node UNREACHABLE: pve2', 'Resolved: pve2 is back after its failover'],
+      ['WORSE: Node UNREACHABLE: pve2', 'WORSE: Node UNREACHABLE: pve2'],
+      [KEEP_OFF, 'Resolved: pve2 is back after its failover'],
       ['NO ANSWER from cluster off', 'Resolved: Cluster off answers again, through pve1'],
     ]);
   });
@@ -50,12 +54,12 @@ describe('in a month', () => {
     expect(minutesLate('Site DOWN: wiki', '2026-10-07T14:00+02:00')).toBeLessThanOrEqual(3);
   });
 
-  test('people on call are woken once, by the node that died', () => {
+  test('people on call are woken by the node that died, and by the order to keep it off', () => {
     expect(
       posted(month, ONCALL)
         .filter(woke)
         .map((one) => titleOf(one, 0)),
-    ).toEqual(['Node UNREACHABLE: pve2']);
+    ).toEqual(['Node UNREACHABLE: pve2', KEEP_OFF]);
   });
 
   test('every morning has its report, which tells of reboots, moves and updates that were no alarm', () => {
