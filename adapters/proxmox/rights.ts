@@ -19,6 +19,12 @@ export const WATCH: Role = {
 /** Proxmox shows the backups of a guest only to those who may also make some. */
 export const BACKUPS: Role = { name: 'BasculeBackups', path: '/vms', privileges: ['VM.Audit', 'VM.Backup'] };
 
+/**
+ * Reads how full the disks in VMs are, on Proxmox VE 9. On 8 that takes VM.Monitor, which is root in every VM, and so is
+ * never given.
+ */
+export const AGENTS: Role = { name: 'BasculeAgents', path: '/vms', privileges: ['VM.Audit', 'VM.GuestAgent.Audit'] };
+
 /** One for each storage with backups, never one with disks of guests: there it could restore a backup over a guest. */
 export const backupStorage = (storage: string): Role => ({
   name: 'BasculeBackupStorage',

@@ -1,5 +1,5 @@
 import type { Needing } from './command-privileges.ts';
-import { BACKUPS, backupStorage, changingRoles, type Role, WATCH } from './rights.ts';
+import { AGENTS, BACKUPS, backupStorage, changingRoles, type Role, WATCH } from './rights.ts';
 
 /** What `bascule init` has pasted into a root shell of any node: role, user and token, and one line to paste back. */
 
@@ -28,6 +28,8 @@ export function setupBlock(changes: readonly Needing[], replicates = false): str
     `SECRET=$(pveum user token add ${USER} "$NAME" --privsep 1 --output-format json | sed -E 's/.*"value" *: *"([^"]*)".*/\\1/')`,
     ...granted([WATCH]),
     ...(changes.length > 0 ? bothVersions(changes, replicates) : seeBackups()),
+    '# How full the disks in VMs are. Proxmox VE 8 has no right that only reads this.',
+    `case "$(pveversion)" in pve-manager/8*) ;; *) ${granted([AGENTS]).join('; ')} ;; esac`,
     'printf \'\\nPaste this line where bascule init asks for it:\\n%s=%s\\n\' "$ID" "$SECRET"',
     '} </dev/null',
     'BASCULE_END',

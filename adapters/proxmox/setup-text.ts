@@ -1,6 +1,6 @@
 import { shownName } from '../../src/core/command.ts';
 import { isOnRequest, lacks, type Needing, privilegesFor } from './command-privileges.ts';
-import { BACKUPS, backupStorage, changingRoles, roleLine, WATCH } from './rights.ts';
+import { AGENTS, BACKUPS, backupStorage, changingRoles, roleLine, WATCH } from './rights.ts';
 
 /** `bascule setup pve`: what an administrator pastes on a node so that Proxmox VE speaks to the bot. Touches nothing. */
 export interface PveSetup {
@@ -47,7 +47,7 @@ export function pveSetupText({ cluster, url, hasSecret, reachable, changes, majo
           `# ! ${url} cannot be reached from the nodes: set hooks: with a host and publicUrl, and print this again.`,
         ]),
     '',
-    '# 1. Rights: looking only. The same on PVE 8 and 9.',
+    '# 1. Rights: looking only.',
     roleLine(WATCH),
     `pveum user add bascule@pve --comment 'Bascule, the chat bot'`,
     'pveum user token add bascule@pve watch --privsep 1',
@@ -60,6 +60,7 @@ export function pveSetupText({ cluster, url, hasSecret, reachable, changes, majo
     roleLine(backupStorage('NAS')),
     `pveum acl modify /vms --roles BasculeBackups --users 'bascule@pve' --tokens 'bascule@pve!watch'`,
     `pveum acl modify /storage/NAS --roles BasculeBackupStorage --users 'bascule@pve' --tokens 'bascule@pve!watch'`,
+    ...agentsText(major),
     ...changesText(changes, major, replicates),
     '',
     '# 2. The target. Type the secret when you are asked: it stays out of the history and of this text.',
@@ -95,6 +96,16 @@ export function pveSetupText({ cluster, url, hasSecret, reachable, changes, majo
   ].join('\n');
 }
 
+function agentsText(major: number): readonly string[] {
+  if (major < 9)
+    return ['#    Disks in VMs are read by the program on the nodes. Do not give VM.Monitor: it is root in every VM.'];
+  return [
+    '#    How full the disks in VMs are, from their guest agents. Proxmox VE 8 does not know this right:',
+    roleLine(AGENTS),
+    `pveum acl modify ${AGENTS.path} --roles ${AGENTS.name} --users 'bascule@pve' --tokens 'bascule@pve!watch'`,
+  ];
+}
+
 /** The second token, and one role for each place it works on. */
 function changesText(changes: readonly Needing[], major: number, replicates: boolean): readonly string[] {
   const wanted = changes.filter((command) => !isOnRequest(command));
@@ -117,6 +128,7 @@ function changesText(changes: readonly Needing[], major: number, replicates: boo
     ...roles.map(roleLine),
     'pveum user token add bascule@pve operate --privsep 1',
     `pveum acl modify / --roles BasculeWatch --tokens 'bascule@pve!operate'`,
+    ...(major >= 9 ? [`pveum acl modify ${AGENTS.path} --roles ${AGENTS.name} --tokens 'bascule@pve!operate'`] : []),
     ...roles.map(
       ({ name, path }) =>
         `pveum acl modify ${path} --roles ${name} --users 'bascule@pve' --tokens 'bascule@pve!operate'`,

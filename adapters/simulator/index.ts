@@ -6,6 +6,7 @@ import { cephRoutes } from './api/ceph.ts';
 import { clusterRoutes } from './api/cluster.ts';
 import { fileRestoreRoutes } from './api/file-restore.ts';
 import { guestRoutes } from './api/guest.ts';
+import { guestAgentRoutes } from './api/guest-agent.ts';
 import { haRoutes } from './api/ha.ts';
 import { healthRoutes } from './api/health.ts';
 import { historyRoutes } from './api/history.ts';
@@ -117,6 +118,7 @@ export const routes = (certificates?: Certificates): Route[] => [
   ...historyRoutes,
   ...vzdumpRoutes,
   ...qemuRoutes,
+  ...guestAgentRoutes,
   ...resizeRoutes,
   ...qemuRestoreRoutes,
   ...fileRestoreRoutes,

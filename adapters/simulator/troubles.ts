@@ -7,6 +7,7 @@ import { addShare, isShareHanging, setShareHanging } from './systems/shares.ts';
 import { addTunnels, isTunnelUp, setTunnel } from './systems/vpn.ts';
 import { drives } from './troubles/drives.ts';
 import { serviceTroubles } from './troubles/services.ts';
+import { spaceTroubles } from './troubles/space.ts';
 import type { Trouble } from './troubles/trouble.ts';
 import { webTroubles } from './troubles/web.ts';
 
@@ -224,6 +225,7 @@ const systems: readonly Trouble[] = [
 export const troubles: readonly Trouble[] = [
   ...backups,
   ...disks,
+  ...spaceTroubles,
   ...drives,
   ...network,
   ...systems,

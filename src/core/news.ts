@@ -285,6 +285,8 @@ export interface DetectorWorld {
   readonly power: Readonly<Record<'ran' | 'stops', Readonly<Record<number, number>>>>;
   /** Each as it was last judged. */
   readonly systems: readonly SystemReport[];
+  /** A storage has one alert for being full and for being away, which ends only when it is neither. */
+  storageAlert(id: string): { readonly isFull: boolean; readonly isOffline: boolean };
 }
 
 export interface MonitoringLimits {

@@ -26,7 +26,8 @@ export function slowestPaces(pace: Pace): Record<SystemName, number> {
     kubernetes: pace.systems,
     nodes: slow,
     backups: Math.max(slow, BACKUPS_PACE),
-    space: slow,
+    // Its report is as old as the list of guests and storages, which is read at least every ten minutes.
+    space: 600,
     web: pace.systems,
     services: pace.systems,
     copies: slow,

@@ -136,6 +136,20 @@ test('a vnet in use that the token may not use is named, with the line that gran
   ]);
 });
 
+test('a token that may not ask guest agents is told what it misses, and never to take VM.Monitor', async ({
+  onTestFinished,
+}) => {
+  const role = simulator.world.state.roles.get('BasculeOperate')!;
+  const before = role.privs;
+  role.privs = before.filter((privilege) => privilege !== 'VM.GuestAgent.Audit');
+  onTestFinished(() => {
+    role.privs = before;
+  });
+  const { clusters, people } = site();
+  const { lines } = await examined({ clusters, people });
+  expect(lines).toContainEqual(expect.stringMatching(/^WARN .*a disk in a VM fills.*'VM.Audit,VM.GuestAgent.Audit'/));
+});
+
 test('second factors that a policy asks for and nobody has are told before the night they are needed', async () => {
   const { clusters, people } = site();
   const strict = await examined({ clusters, people, policy: { preset: 'strict' } });

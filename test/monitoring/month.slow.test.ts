@@ -43,6 +43,10 @@ describe('in a month', () => {
       ['WORSE: Node UNREACHABLE: pve2', 'WORSE: Node UNREACHABLE: pve2'],
       [KEEP_OFF, 'Resolved: pve2 is back after its failover'],
       ['NO ANSWER from cluster off', 'Resolved: Cluster off answers again, through pve1'],
+      [
+        'Disk full in about 12 hours: 104 mail, 22 GiB of 40 GiB',
+        'Resolved: Disk of 104 mail has space again: 40 % full, 16 GiB of 40 GiB',
+      ],
     ]);
   });
 

@@ -1,5 +1,5 @@
 import type { Guest } from '../cluster/state.ts';
-import { guestDigest, guestName, sidOf } from '../cluster/world.ts';
+import { guestDigest, guestName, sidOf, type World } from '../cluster/world.ts';
 import { type Call, may } from './call.ts';
 
 /** How a guest looks in the lists and status answers. Loads are invented, but steady for each guest. */
@@ -23,6 +23,23 @@ export function diskSize(guest: Guest, key?: string): number {
   return bytesOf(/(?:^|,)size=([^,]+)/.exec(String(first ?? ''))?.[1] ?? '0');
 }
 
+/** Bytes of a freshly installed system. */
+export const INSTALLED = 149_487_616;
+
+export const usedOn = (guest: Guest, disk: string): number =>
+  Math.min(diskSize(guest, disk), guest.filled?.[disk] ?? INSTALLED);
+
+export const storageOf = (guest: Guest, disk: string): string | undefined =>
+  /^(\w[\w.-]*):/.exec(String(guest.config[disk]))?.[1];
+
+/** A disk of a container on ZFS is only as large as its pool lets it be. Only disks that were filled play that. */
+export function fillOf(world: World, guest: Guest, disk: string): { used: number; total: number } {
+  const [used, size] = [usedOn(guest, disk), diskSize(guest, disk)];
+  const storage = world.state.storages.get(storageOf(guest, disk) ?? '');
+  if (guest.filled?.[disk] === undefined || storage?.type !== 'zfspool') return { used, total: size };
+  return { used, total: Math.min(size, used + storage.total - world.used(guest.node, storage)) };
+}
+
 /** Of a VM; a container without `cores` has all of its node. */
 export const processors = ({ config }: Guest): number => Number(config.sockets ?? 1) * Number(config.cores ?? 1);
 
@@ -33,7 +50,7 @@ function loadOf(guest: Guest, now: number) {
   const maxmem = memoryMiB(guest) * 1024 ** 2;
   return {
     cpu: running ? ((guest.vmid * 7919) % 97) / 1000 : 0,
-    disk: guest.kind === 'lxc' && guest.config.rootfs !== undefined ? Math.min(diskSize(guest), 149_487_616) : 0,
+    disk: guest.kind === 'lxc' && guest.config.rootfs !== undefined ? usedOn(guest, 'rootfs') : 0,
     diskread: 0,
     diskwrite: 0,
     maxdisk: diskSize(guest),
@@ -108,6 +125,7 @@ export function resourceRow(call: Call, guest: Guest): Record<string, unknown> {
   return {
     ...id,
     ...load,
+    ...(shown.running && guest.filled?.['rootfs'] !== undefined && { maxdisk: fillOf(world, guest, 'rootfs').total }),
     maxcpu: guest.kind === 'lxc' ? Number(guest.config.cores ?? node.cores) : processors(guest),
     name: guestName(guest),
     status: shown.running ? 'running' : 'stopped',

@@ -10,9 +10,10 @@ import { flag, node, text } from './verify.ts';
 function pools(call: Call): unknown[] {
   const storages = call.world.storagesOf(call.node.name, call.state).filter(({ type }) => type === 'zfspool');
   return storages.map((storage) => {
-    const alloc = call.world.used(call.node.name, storage);
+    const besides = call.node.besides?.get(storage.id) ?? 0;
+    const [alloc, size] = [call.world.used(call.node.name, storage) + besides, storage.total + besides];
     const health = call.node.pools?.get(storage.id) ?? 'ONLINE';
-    return { name: storage.id, size: storage.total, alloc, free: storage.total - alloc, frag: 4, dedup: 1, health };
+    return { name: storage.id, size, alloc, free: size - alloc, frag: 4, dedup: 1, health };
   });
 }
 

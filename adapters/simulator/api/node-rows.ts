@@ -1,8 +1,12 @@
 import type { NodeState } from '../cluster/state.ts';
 import { type Call, may } from './call.ts';
 
-const rootTotal = 270_553_174_016;
-const rootUsed = 36_777_775_104;
+/** The folder of the storage `local` lies on the root disk. */
+function rootDisk({ state, world }: Call, node: NodeState): { used: number; total: number } {
+  const local = state.storages.get('local');
+  if (local?.type !== 'dir') return { used: 36_777_775_104, total: 270_553_174_016 };
+  return { used: world.used(node.name, local), total: local.total };
+}
 
 const nodeMemory = (call: Call, node: NodeState): number => {
   const guests = [...call.world.state.guests.values()].filter((guest) => guest.node === node.name && guest.running);
@@ -34,17 +38,18 @@ export function nodeRow(
     ...(list === 'resources' ? { 'cgroup-mode': 2 } : { ssl_fingerprint: fingerprint }),
   };
   if (!may(call, `/nodes/${node.name}`, 'Sys.Audit')) return base;
+  const root = rootDisk(call, node);
   const hastate = list === 'resources' ? call.state.ha.manager.nodeStatus[node.name] : undefined;
   return {
     ...base,
     maxcpu: node.cores,
     maxmem: node.memory,
-    maxdisk: rootTotal,
+    maxdisk: root.total,
     ...(hastate !== undefined && { hastate }),
     ...(online && {
       cpu: nodeLoad(call, node),
       mem: nodeMemory(call, node),
-      disk: rootUsed,
+      disk: root.used,
       uptime: Math.max(1, Math.floor((call.world.clock.now() - node.bootedAt) / 1000)),
     }),
   };
@@ -59,6 +64,7 @@ export function nodeStatus(call: Call): Record<string, unknown> {
   const newer = world.pve === '9.2';
   const used = nodeMemory(call, node);
   const load = nodeLoad(call, node);
+  const root = rootDisk(call, node);
   const release = kernels[world.pve];
   const version = '#1 SMP PREEMPT_DYNAMIC PMX';
   return {
@@ -84,7 +90,7 @@ export function nodeStatus(call: Call): Record<string, unknown> {
     pveversion: managers[world.pve],
     ksm: { shared: 0 },
     memory: { total: node.memory, used, free: node.memory - used, ...(newer && { available: node.memory - used }) },
-    rootfs: { total: rootTotal, used: rootUsed, free: rootTotal - rootUsed, avail: rootTotal - rootUsed },
+    rootfs: { total: root.total, used: root.used, free: root.total - root.used, avail: root.total - root.used },
     swap: { total: 0, used: 0, free: 0 },
   };
 }

@@ -18,6 +18,7 @@ const guestWork = [
 /** What Bascule's own tokens hold; 8.4 has no VM.Replicate and wants Datastore.Allocate on /storage instead. */
 export function basculeRights(pve: '8.4' | '9.2'): Pick<WorldSpec, 'users' | 'roles' | 'tokens' | 'acl'> {
   const replicate = pve === '9.2' ? ['VM.Replicate'] : [];
+  const agents = pve === '9.2' ? ['VM.GuestAgent.Audit'] : [];
   const grants = [
     { path: '/', role: 'BasculeRead' },
     { path: '/vms', role: 'BasculeOperate' },
@@ -31,8 +32,8 @@ export function basculeRights(pve: '8.4' | '9.2'): Pick<WorldSpec, 'users' | 'ro
       { userid: 'nobody@pve', comment: 'Has no rights' },
     ],
     roles: [
-      { id: 'BasculeRead', privs: reader },
-      { id: 'BasculeOperate', privs: [...guestWork, ...replicate] },
+      { id: 'BasculeRead', privs: [...reader, ...agents] },
+      { id: 'BasculeOperate', privs: [...guestWork, ...replicate, ...agents] },
       {
         id: 'BasculeStorage',
         privs: [

@@ -38,6 +38,10 @@ export interface Guest {
   startFails?: string;
   /** Its node has not reported it since it came, which takes up to 10 s: the list of the cluster shows it as stopped. */
   unreported?: boolean;
+  /** By the key of a disk, the bytes that are used inside it. */
+  filled?: Record<string, number>;
+  /** Its guest agent is configured, and does not answer. */
+  isAgentSilent?: boolean;
 }
 
 export interface ReplicationJob {
@@ -256,6 +260,8 @@ export interface NodeState {
   lrmMode?: LrmMode | undefined;
   /** Health of ZFS pools that are not ONLINE. */
   pools?: Map<string, string>;
+  /** By pool: bytes in data sets beside its storage. The pool is larger by as much. */
+  besides?: Map<string, number>;
   /** By pool: disks that ZFS has given up. */
   faulted?: Map<string, string>;
   /** By pool: errors in its data that no copy could mend. */

@@ -6,6 +6,7 @@ import type { Questions } from '../systems/question.ts';
 import { sanQuestions } from '../systems/san.ts';
 import { servicesQuestions } from '../systems/services.ts';
 import { sharesQuestions } from '../systems/shares.ts';
+import { spaceQuestions } from '../systems/space.ts';
 import { vpnQuestions } from '../systems/vpn.ts';
 import { webQuestions } from '../systems/web.ts';
 import { badInput, bytesOf, oneLine } from './answer.ts';
@@ -20,6 +21,7 @@ const questions: Questions = {
   ...sharesQuestions,
   ...poolsQuestions,
   ...drivesQuestions,
+  ...spaceQuestions,
   ...hostsQuestions,
   ...webQuestions,
   ...servicesQuestions,

@@ -54,8 +54,8 @@ export const SYSTEMS: Readonly<Record<SystemName, Known>> = {
   },
   space: {
     title: 'Space',
-    words: 'df full fill',
-    foundBy: 'It is read through Proxmox.',
+    words: 'df du full fill quota',
+    foundBy: 'How full storages, pools and disks are is read through Proxmox, with Datastore.Audit and VM.Audit.',
   },
   web: {
     title: 'Web sites',

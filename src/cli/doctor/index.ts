@@ -19,6 +19,7 @@ import { certificateOf } from '../init/proxmox-server.ts';
 import { missing } from '../start.ts';
 import { chatChecks } from './chats.ts';
 import { type Check, examine, fine, wrong } from './check.ts';
+import { agentFindings } from './guest-agents.ts';
 import { kubernetesChecks } from './kubernetes.ts';
 import { keptChecks } from './store.ts';
 import { vnetFindings } from './vnets.ts';
@@ -158,6 +159,7 @@ async function clusterFindings(name: string, entry: ClusterConfig, config: Confi
         ),
     ...ofCommands,
     ...vnets,
+    ...(held.size === 0 ? [] : await agentFindings(`${name}: token`, entry, held, version.major, reader)),
     ...(await examineClocks(reader)).map((found) => ({ ...found, about: `${name}: ${found.about}` })),
   ];
 }

@@ -18,6 +18,7 @@ import { copiesToAsk, twiceDetector } from './running-twice.ts';
 import { type GuestsMemory, guestsDetector, guestsToAsk } from './stopped-guests.ts';
 import { judgingCephAtOnce, olderCephIncident } from './systems/ceph/released.ts';
 import { systemDetectors } from './systems/index.ts';
+import { tellingStoragesAsReleased } from './systems/space/released.ts';
 import { storageDetector } from './systems/storage.ts';
 import { poolsToAsk, zfsDetector } from './systems/zfs/index.ts';
 import { updatesDetector, versionsToAsk } from './updates.ts';
@@ -39,7 +40,7 @@ export const otherDetectors: readonly Detector[] = [
   pbsDetector,
   certificatesDetector,
   updatesDetector,
-  ...systemDetectors.map(judgingCephAtOnce),
+  ...systemDetectors.map(judgingCephAtOnce).map(tellingStoragesAsReleased),
   olderCephIncident,
   noAnswerDetector,
 ].map((one) => one as unknown as Detector);

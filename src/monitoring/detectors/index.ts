@@ -9,6 +9,8 @@ import type { HaMemory } from './ha/memory.ts';
 import { quorumDetector } from './quorum.ts';
 import { type GuestsMemory, guestsDetector } from './stopped-guests.ts';
 import { systemAsks, systemReports } from './systems/index.ts';
+import { isToldAsFull } from './systems/space/released.ts';
+import { isToldAsOffline } from './systems/storage.ts';
 
 /**
  * The watch: memory × observation → memory × news, with no clock and no wire. Memory is plain JSON and changes in place;
@@ -193,6 +195,10 @@ class World implements DetectorWorld {
 
   get systems() {
     return systemReports(this.#parts);
+  }
+
+  storageAlert(id: string) {
+    return { isFull: isToldAsFull(this.#parts, id), isOffline: isToldAsOffline(this.#parts, id) };
   }
 
   get #ha() {

@@ -28,6 +28,8 @@ const guestRow = z.object({
   pool: maybe(name),
   tags: maybe(text),
   uptime: maybe(num),
+  disk: maybe(num),
+  maxdisk: maybe(num),
 });
 export type GuestRow = z.output<typeof guestRow>;
 
@@ -38,6 +40,8 @@ const nodeRow = z.object({
   uptime: maybe(num),
   mem: maybe(num),
   maxmem: maybe(num),
+  disk: maybe(num),
+  maxdisk: maybe(num),
 });
 
 /** Type and vmid of a guest whose config was asked for. */
@@ -53,3 +57,11 @@ export const nodeRows = once((data): readonly z.output<typeof nodeRow>[] => rows
 export function onlineNodes(data: unknown): Record<string, boolean> {
   return Object.fromEntries(nodeRows(data).map(({ node, status }) => [node, status === 'online']));
 }
+
+/** A shared storage is one storage, on however many nodes: by its id, and the others by node/id. */
+export const storageGroups = (all: readonly StorageRow[]): Map<string, StorageRow[]> =>
+  Map.groupBy(all, (row) => (row.shared ? row.storage : `${row.node}/${row.storage}`));
+
+/** Whether the list that was asked for would have every row of this type. */
+export const listsAll = (endpoint: string, type: 'storage' | 'node'): boolean =>
+  (/[?&]type=(\w+)/.exec(endpoint)?.[1] ?? type) === type;

@@ -62,6 +62,7 @@ test('it makes a token that reads, and sees the backups where no disks of guests
       ['/vms', 'BasculeBackups'],
       ['/storage/local', 'BasculeBackupStorage'],
       ['/storage/NAS', 'BasculeBackupStorage'],
+      ['/vms', 'BasculeAgents'],
     ].map(([path, role]) => `pveum acl modify ${path} --roles ${role} --users bascule@pve --tokens bascule@pve!watch`),
   );
 });
@@ -85,6 +86,12 @@ test('a token for changes has only privileges that the version of the node knows
   expect(operate('9.2.11')).toContain('VM.Replicate');
   expect(operate('8.4.21')).toContain('VM.PowerMgmt');
   expect(operate('8.4.21')).not.toContain('VM.Replicate');
+});
+
+test('on Proxmox VE 8 no token may ask guest agents, since that right is root in every VM there', () => {
+  const { stdout, calls } = paste(setupBlock([]), { pve: '8.4.21' });
+  expect(readToken(stdout)).toHaveProperty('token');
+  expect(calls.join('\n')).not.toMatch(/VM\.Monitor|GuestAgent/);
 });
 
 test('when Proxmox refuses a step, no line comes that could be pasted', () => {

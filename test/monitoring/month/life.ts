@@ -1,3 +1,4 @@
+import { fillDisk } from '../../../adapters/simulator/systems/space.ts';
 import type { Month } from './month.ts';
 import { People } from './people.ts';
 import { publishes, renewsWithoutReload, wikiHangs } from './sites.ts';
@@ -16,6 +17,27 @@ function nightly(month: Month): void {
   });
 }
 
+const GIB = 1024 ** 3;
+
+/** Every night the database writes a dump for an hour, which is deleted in the morning. Its disk has 80 GiB. */
+function dumps(month: Month): void {
+  month.everyMinute.push(({ hour, minute }) => {
+    const dumped = hour === 1 ? minute / 60 : Number(hour >= 2 && hour < 6);
+    fillDisk(month.simulator.world.guest(103)!, 'rootfs', Math.round((40 + 25 * dumped) * GIB));
+  });
+}
+
+/** Somebody leaves the debug log of the mail server on. Its 40 GiB would be full at 21:00; at 14:00 it is deleted. */
+async function logFills(month: Month): Promise<void> {
+  const mail = month.simulator.world.guest(104)!;
+  await month.until('2026-10-28 05:00');
+  for (let halfHours = 0; halfHours < 18; halfHours++) {
+    fillDisk(mail, 'rootfs', (16 + 0.75 * halfHours) * GIB);
+    await month.passes(30);
+  }
+  fillDisk(mail, 'rootfs', 16 * GIB);
+}
+
 /** What smartd and ZED write to root, as Proxmox forwards it. */
 const mail = (node: string, title: string, message: string) =>
   ({ type: 'system-mail', severity: 'unknown', title, message, fields: { hostname: node } }) as const;
@@ -24,6 +46,7 @@ export async function life(month: Month): Promise<void> {
   const people = new People(month);
   nightly(month);
   publishes(month);
+  dumps(month);
   try {
     for (const part of [firstWeek, secondWeek, thirdWeek, lastWeeks]) await part(month, people);
   } finally {
@@ -189,5 +212,6 @@ async function lastWeeks(month: Month, people: People): Promise<void> {
   await month.reboots('pve1', 5, 'maintenance');
   await month.passes(20);
   await month.reboots('pve2', 5, 'maintenance');
+  await logFills(month);
   await month.until('2026-10-31 12:00');
 }

@@ -53,6 +53,7 @@ class Cluster {
       cluster: 'off',
       trouble: {},
       power: { ran: {}, stops: {} },
+      storageAlert: () => ({ isFull: false, isOffline: false }),
       nodes,
       systems,
       limits: { ...DEFAULT_LIMITS, withAgent },

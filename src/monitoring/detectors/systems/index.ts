@@ -10,6 +10,7 @@ import { poolsSystem } from './pools/index.ts';
 import { sanSystem } from './san/index.ts';
 import { servicesSystem } from './services/index.ts';
 import { sharesSystem } from './shares/index.ts';
+import { spaceSystem } from './space/index.ts';
 import type { Ask, Scene, System } from './system.ts';
 import { vpnSystem } from './vpn/index.ts';
 import { webSystem } from './web/index.ts';
@@ -22,6 +23,7 @@ const systems: readonly System[] = [
   sharesSystem,
   poolsSystem,
   drivesSystem,
+  spaceSystem,
   cephSystem,
   kubernetesSystem,
   servicesSystem,

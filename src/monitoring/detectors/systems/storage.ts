@@ -2,16 +2,20 @@ import { z } from 'zod';
 import type { Detector, DetectorWorld, News, Severity, Step } from '../../../core/news.ts';
 import { sentence, size } from '../../../core/text/format.ts';
 import { maybe, name, num, pathOf, rows, text } from '../read.ts';
-import { onlineNodes, type StorageRow, storageRows } from '../resources.ts';
+import { listsAll, onlineNodes, type StorageRow, storageGroups, storageRows } from '../resources.ts';
 import { stepped } from '../step.ts';
 import { type Absence, isHabit } from './habit.ts';
 import { isToldAsShare } from './shares/trouble.ts';
+import { storageKey } from './space/memory.ts';
+import { storageGone } from './space/words.ts';
 
-/** Storages: nearly full, gone, well again. A shared one is one storage, on however many nodes. */
+/** Storages that are away, and back again. How full they are is judged in `space`, under the same alert. */
 
 export interface StorageMemory {
-  /** By key, the severity told. */
+  /** By key, the severity that an earlier version told. `space` takes these over, or they end here. */
   full: Record<string, Severity>;
+  /** Keys with an open alert that the last list did not have. */
+  missed?: string[];
   /** By key, by node: since when it is away, and how often that was seen. */
   away: Record<string, Record<string, { since: number; looks: number }>>;
   /** By key, the nodes told. */
@@ -37,20 +41,83 @@ export const storageDetector: Detector<StorageMemory> = {
         ? serverAnswers(memory, via, read ? undefined : { status, error }, { at, world, online: {} })
         : [];
       if (!read) return server;
-      const told = pbs ? datastores(data, via) : storageRows(data);
-      const online = onlineNodes(data);
-      const news = pbs ? [...server, ...brokenDatastores(memory, data, via, at)] : [];
-      for (const [key, group] of byKey(told)) {
-        const filled = group.find(({ disk, maxdisk }) => disk !== undefined && (maxdisk ?? 0) > 0);
-        if (filled) news.push(...filling(memory, key, filled, at, world));
-        if (!pbs) news.push(...availability(memory, key, group, { at, world, online }));
+      const listed = storageGroups(pbs ? datastores(data, via) : storageRows(data));
+      const look = { at, world, online: onlineNodes(data) };
+      const news = pbs ? [...server, ...brokenDatastores(memory, data, via, look)] : [];
+      for (const [key, group] of listed) {
+        if (key in memory.full) news.push(...toldEarlier(memory, key, group, look));
+        if (!pbs) news.push(...availability(memory, key, group, look));
       }
-      return news;
+      const isOfThisList = (key: string) =>
+        pbs ? key.startsWith(`${via}/`) : !key.startsWith('pbs:') || world.limits.systems.hasPbs === false;
+      const isWhole = pbs || (data.length > 0 && listsAll(endpoint, 'storage'));
+      return isWhole ? [...news, ...unlisted(memory, isOfThisList, listed, look)] : news;
     });
   },
 };
 
-const usage = z.object({ store: name, used: num, total: num });
+/** `parts`: the watchers' memories by name. */
+export const isToldAsOffline = (parts: Readonly<Record<string, object>>, key: string): boolean =>
+  (parts[storageDetector.name] as StorageMemory | undefined)?.offline[key] !== undefined;
+
+type Untold = Omit<News, 'cluster'>;
+
+const isFull = (memory: StorageMemory, key: string, { world }: Look): boolean =>
+  key in memory.full || world.storageAlert(key).isFull;
+
+/** The end of an absence. Where the storage is also full, its card goes on and says that again. */
+function absenceEnds(
+  memory: StorageMemory,
+  key: string,
+  end: Pick<News, 'text' | 'facts' | 'node' | 'unseen'>,
+  look: Look,
+): Untold {
+  delete memory.offline[key];
+  const { unseen: _, ...said } = end;
+  const common = { kind: 'storage-ok', severity: 'info', incident: `storage/${key}`, at: look.at } as const;
+  if (!isFull(memory, key, look)) return { ...common, ...end, phase: 'ends' };
+  const troubles = look.world.systems.flatMap((report) => report.troubles);
+  const full = troubles.find((trouble) => trouble.key === storageKey(key));
+  if (!full) return { ...common, ...said, phase: 'goes-on' };
+  const text = [full.title, ...full.means, `Next: ${full.next}`].join('\n');
+  return { ...common, ...said, kind: 'storage-full', severity: full.severity, phase: 'goes-on', text };
+}
+
+/** Proxmox lists no storage that is disabled. One list without it is not enough: pvestatd may be restarting. */
+function unlisted(
+  memory: StorageMemory,
+  isOfThisList: (key: string) => boolean,
+  listed: ReadonlyMap<string, unknown>,
+  { at, world }: Look,
+): Untold[] {
+  const before = memory.missed ?? [];
+  const open = Object.keys({ ...memory.full, ...memory.offline, ...memory.away });
+  const missing = open.filter((key) => isOfThisList(key) && !listed.has(key));
+  memory.missed = [...before.filter((key) => !isOfThisList(key)), ...missing.filter((key) => !before.includes(key))];
+  return missing
+    .filter((key) => before.includes(key))
+    .flatMap((key): Untold[] => {
+      const wasTold = key in memory.full || key in memory.offline;
+      for (const byKey of [memory.full, memory.offline, memory.away]) delete byKey[key];
+      if (!wasTold || world.storageAlert(key).isFull) return [];
+      const facts = { storage: key.split('/').at(-1)! };
+      const text = storageGone(key);
+      return [
+        {
+          kind: 'storage-ok',
+          severity: 'info',
+          phase: 'ends',
+          unseen: true,
+          incident: `storage/${key}`,
+          at,
+          text,
+          facts,
+        },
+      ];
+    });
+}
+
+const usage = z.object({ store: name, used: maybe(num), total: maybe(num) });
 
 /** A PBS tells its datastores in its own words. */
 function datastores(data: unknown, via: string): StorageRow[] {
@@ -98,9 +165,10 @@ const unusable = z.object({ store: name, total: maybe(num), error: maybe(text) }
 const ON_PURPOSE = /maintenance mode/i;
 
 /** A datastore that the server cannot open has no sizes, but the reason (PBS 3.2). */
-function brokenDatastores(memory: StorageMemory, data: unknown, via: string, at: number): Omit<News, 'cluster'>[] {
+function brokenDatastores(memory: StorageMemory, data: unknown, via: string, look: Look): Untold[] {
+  const { at } = look;
   const server = via.replace(/^pbs:/, '');
-  return rows(unusable, data).flatMap(({ store, total, error }): Omit<News, 'cluster'>[] => {
+  return rows(unusable, data).flatMap(({ store, total, error }): Untold[] => {
     const key = `${via}/${store}`;
     const isKnown = key in memory.offline;
     const common = { incident: `storage/${key}`, at };
@@ -114,7 +182,7 @@ function brokenDatastores(memory: StorageMemory, data: unknown, via: string, at:
         'Backups to it fail, and nothing can be restored from it.',
         `Next: check on ${server} that its disk or share is mounted.`,
       ];
-      const phase = memory.full[key] ? 'goes-on' : 'opens';
+      const phase = isFull(memory, key, look) ? 'goes-on' : 'opens';
       return [
         {
           kind: 'storage-offline',
@@ -126,24 +194,9 @@ function brokenDatastores(memory: StorageMemory, data: unknown, via: string, at:
         },
       ];
     }
-    if (!isKnown || total === undefined) return [];
-    delete memory.offline[key];
-    const phase = memory.full[key] ? 'goes-on' : 'ends';
-    return [
-      {
-        kind: 'storage-ok',
-        severity: 'info',
-        phase,
-        text: `Datastore ${store} on ${server} is available again`,
-        ...common,
-        facts,
-      },
-    ];
+    if (!isKnown || error || !total) return [];
+    return [absenceEnds(memory, key, { text: `Datastore ${store} on ${server} is available again`, facts }, look)];
   });
-}
-
-function byKey(told: readonly StorageRow[]): Map<string, StorageRow[]> {
-  return Map.groupBy(told, (row) => (row.shared ? row.storage : `${row.node}/${row.storage}`));
 }
 
 /** Where it is, as people say it. */
@@ -151,66 +204,28 @@ function placeName(row: StorageRow): string {
   return row.shared ? row.storage : `${row.storage} on ${row.node}`;
 }
 
-const LEVELS: readonly Severity[] = ['warning', 'error', 'critical'];
-
-function levelOf(used: number, { storageFull }: DetectorWorld['limits']): Severity | undefined {
-  const rest = 1 - storageFull;
-  if (used < storageFull) return undefined;
-  if (used >= 1 - rest / 10) return 'critical';
-  return used >= 1 - rest / 2 ? 'error' : 'warning';
-}
-
-/** Percent from which on nothing more can be written. */
-const FULL = 99.5;
-
-/** What a full one stops, by what it is for. */
-function failsNow({ content }: StorageRow): string[] {
-  const holds = content.split(',');
-  const stops = [
-    ...(holds.includes('images') || holds.includes('rootdir') ? ['Guests on it cannot write, and may stop.'] : []),
-    ...(holds.includes('backup') ? ['Backups to it fail.'] : []),
+/** An alert that was open at the upgrade ends here, unless `space` has told of it since. */
+function toldEarlier(memory: StorageMemory, key: string, group: readonly StorageRow[], { at, world }: Look): Untold[] {
+  const row = group.find(
+    ({ status, disk, maxdisk = 0 }) => status === 'available' && disk !== undefined && maxdisk > 0,
+  );
+  const { disk = 0, maxdisk = 0 } = row ?? {};
+  const hasRoom = row !== undefined && disk / maxdisk < world.limits.storageFull - world.limits.hysteresis;
+  const isTakenOver = world.storageAlert(key).isFull;
+  if (hasRoom || isTakenOver) delete memory.full[key];
+  if (!hasRoom || isTakenOver || memory.offline[key]) return [];
+  return [
+    {
+      kind: 'storage-ok',
+      severity: 'info',
+      phase: 'ends',
+      incident: `storage/${key}`,
+      ...(row.shared ? {} : { node: row.node }),
+      at,
+      text: `Storage ${placeName(row)} has space again: ${size(disk)} of ${size(maxdisk)} used`,
+      facts: { storage: row.storage, shared: row.shared },
+    },
   ];
-  return stops.length > 0 ? [stops.join(' ')] : [];
-}
-
-function filling(
-  memory: StorageMemory,
-  key: string,
-  row: StorageRow,
-  at: number,
-  { limits }: DetectorWorld,
-): Omit<News, 'cluster'>[] {
-  const used = row.disk! / row.maxdisk!;
-  const level = levelOf(used, limits);
-  const told = memory.full[key];
-  if (!level && !told) return [];
-  const percent = Math.round(used * 1000) / 10;
-  const common = {
-    incident: `storage/${key}`,
-    ...(row.shared ? {} : { node: row.node }),
-    at,
-    facts: { storage: row.storage, shared: row.shared, percent, used: row.disk!, total: row.maxdisk! },
-  };
-  const amount = `${size(row.disk!)} of ${size(row.maxdisk!)}`;
-  if (level && (!told || LEVELS.indexOf(level) > LEVELS.indexOf(told))) {
-    memory.full[key] = level;
-    const text =
-      percent >= FULL
-        ? [`Storage FULL: ${placeName(row)}, ${size(row.maxdisk!)}`, ...failsNow(row), 'Next: free space on it.']
-        : [
-            `Storage ${percent} % full: ${placeName(row)}, ${amount}`,
-            'Next: free space on it, before backups and guests fail.',
-          ];
-    return [
-      { kind: 'storage-full', severity: level, phase: told ? 'goes-on' : 'opens', text: text.join('\n'), ...common },
-    ];
-  }
-  if (told && used < limits.storageFull - limits.hysteresis) {
-    delete memory.full[key];
-    const text = `Storage ${placeName(row)} has space again: ${percent} % full, ${amount}`;
-    return [{ kind: 'storage-ok', severity: 'info', phase: memory.offline[key] ? 'goes-on' : 'ends', text, ...common }];
-  }
-  return [];
 }
 
 interface Look {
@@ -220,12 +235,7 @@ interface Look {
 }
 
 /** `unknown` is what a dead node's storages say, too: only nodes that are well can miss a storage. */
-function availability(
-  memory: StorageMemory,
-  key: string,
-  group: readonly StorageRow[],
-  look: Look,
-): Omit<News, 'cluster'>[] {
+function availability(memory: StorageMemory, key: string, group: readonly StorageRow[], look: Look): Untold[] {
   if (!memory.away[key] && !memory.offline[key] && group.every(({ status }) => status === 'available')) return [];
   const { at, world, online } = look;
   if (!memory.offline[key] && isToldAsShare(group[0]!.storage, world)) {
@@ -253,15 +263,16 @@ function availability(
   if (!told && absence && gone.length > 0 && isHabit(absence, since, at)) return [];
   const row = group[0]!;
   const common = { incident: `storage/${key}`, ...(row.shared ? {} : { node: row.node }), at };
-  if (nodes.length > (told?.length ?? 0)) {
-    memory.offline[key] = nodes;
+  if (nodes.some((node) => !told?.includes(node))) {
+    memory.offline[key] = [...new Set([...(told ?? []), ...nodes])].sort();
     const everywhere = seen.length > 0 && nodes.length === seen.length;
     const where = row.shared ? (everywhere ? ' on every node' : ` on ${nodes.join(', ')}`) : '';
     return [
       {
         kind: 'storage-offline',
         severity: everywhere ? 'error' : 'warning',
-        phase: told || memory.full[key] ? 'goes-on' : 'opens',
+        phase: told || isFull(memory, key, look) ? 'goes-on' : 'opens',
+        parts: nodes,
         startedAt: Math.min(...gone.map(([, { since }]) => since)),
         text: [
           `Storage NOT AVAILABLE: ${placeName(row)}${where}`,
@@ -273,18 +284,17 @@ function availability(
       },
     ];
   }
-  if (told && seen.length > 0 && Object.keys(away).length === 0) {
-    delete memory.offline[key];
-    return [
-      {
-        kind: 'storage-ok',
-        severity: 'info',
-        phase: memory.full[key] ? 'goes-on' : 'ends',
-        text: `Storage ${placeName(row)} is available again`,
-        facts: { storage: row.storage, shared: row.shared, nodes: told },
-        ...common,
-      },
-    ];
-  }
-  return [];
+  // A node that missed it and has gone away since says nothing of the storage.
+  const isOutOfSight = group.some((one) => told?.includes(one.node) && !well(one));
+  if (!told || seen.length === 0 || Object.keys(away).length > 0 || isOutOfSight) return [];
+  const dropped = told.filter((node) => !group.some((one) => one.node === node));
+  const end =
+    dropped.length > 0
+      ? {
+          text: `storage ${row.storage} on ${dropped.join(', ')}, where it is no longer enabled`,
+          unseen: true as const,
+        }
+      : { text: `Storage ${placeName(row)} is available again` };
+  const facts = { storage: row.storage, shared: row.shared, nodes: told };
+  return [absenceEnds(memory, key, { ...end, ...(row.shared ? {} : { node: row.node }), facts }, look)];
 }

@@ -1,0 +1,109 @@
+import { diskSize, fillOf, INSTALLED, storageOf, usedOn } from '../api/guest-rows.ts';
+import type { Guest } from '../cluster/state.ts';
+import type { World } from '../cluster/world.ts';
+import { badInput } from '../node-agent/answer.ts';
+import { type Check, flag, vmid } from '../node-agent/fields.ts';
+import { allows } from '../node-agent/ranges.ts';
+import type { Questions } from './question.ts';
+
+/** How full the disks of guests are inside. Whatever fills them here is a log. */
+
+/** `disk`: its key in the config, such as `rootfs`, `mp0` or `scsi0`. Without bytes it is as it was installed. */
+export function fillDisk(guest: Guest, disk: string, bytes?: number): void {
+  const { [disk]: _, ...others } = guest.filled ?? {};
+  guest.filled = bytes === undefined ? others : { ...others, [disk]: bytes };
+}
+
+/** What the agent of a VM answers: its disks, and a snap that is always full. */
+export function fileSystemsOf(guest: Guest): unknown[] {
+  const disks = Object.keys(guest.config).filter((key) => /^(scsi|virtio)\d+$/.test(key) && diskSize(guest, key) > 0);
+  const snap = { name: 'loop0', mountpoint: '/snap/core22/1380', type: 'squashfs', disk: [] };
+  return [
+    ...disks.sort().map((key, n) => ({
+      name: `sd${String.fromCharCode(97 + n)}1`,
+      mountpoint: n === 0 ? '/' : `/srv/${key}`,
+      type: 'ext4',
+      disk: [{ serial: `0QEMU_QEMU_HARDDISK_drive-${key}` }],
+      'used-bytes': usedOn(guest, key),
+      'total-bytes': diskSize(guest, key),
+    })),
+    { ...snap, 'used-bytes': 77_856_768, 'total-bytes': 77_856_768 },
+  ];
+}
+
+function disksOf(world: World, guest: Guest) {
+  return Object.keys(guest.config)
+    .filter((key) => /^(rootfs|mp\d+)$/.test(key) && !/,ro=1/.test(String(guest.config[key])))
+    .flatMap((volume) => {
+      const storage = storageOf(guest, volume);
+      const path = /,mp=([^,]+)/.exec(String(guest.config[volume]))?.[1] ?? '/';
+      const { used, total } = fillOf(world, guest, volume);
+      return storage ? [{ volume, storage, path, used, free: total - used, reserved: 0 }] : [];
+    });
+}
+
+function vmOf(guest: Guest | undefined) {
+  if (guest && guest.config.agent === undefined) return { state: 'none' };
+  const answers = guest?.running && !guest.lock && !guest.isAgentSilent;
+  return answers ? { state: 'ok', result: fileSystemsOf(guest) } : { state: 'silent' };
+}
+
+const vmids: Check<number[]> = (name, value) =>
+  Array.isArray(value) && value.length <= 8
+    ? value.map((one) => vmid(name, one))
+    : badInput(`${name} is not a list of at most 8 guests`);
+
+const guestsOn = (world: World, node: string, kind: Guest['kind']): Guest[] =>
+  [...world.state.guests.values()].filter((guest) => guest.node === node && guest.kind === kind);
+
+export const spaceQuestions: Questions = {
+  volumes: {
+    since: '1.4.0',
+    answer({ world, node }, _fields, config) {
+      const running = guestsOn(world, node, 'lxc').filter((guest) => guest.running && allows(config, guest.vmid));
+      const containers = running.map((guest) => ({ vmid: guest.vmid, disks: disksOf(world, guest) }));
+      return { state: 'ok', facts: { containers } };
+    },
+  },
+  filesystems: {
+    since: '1.4.0',
+    needs: { vmids },
+    answer({ world, node }, fields, config) {
+      const here = guestsOn(world, node, 'qemu');
+      const vms = (fields['vmids'] as number[]).map((asked) => ({
+        vmid: asked,
+        ...(allows(config, asked) ? vmOf(here.find((guest) => guest.vmid === asked)) : { state: 'refused' }),
+      }));
+      return { state: 'ok', facts: { vms } };
+    },
+  },
+  holders: {
+    since: '1.4.0',
+    needs: { vmids, root: flag },
+    answer({ world, node }, fields, config) {
+      const pools = world
+        .storagesOf(node, world.state)
+        .filter(({ type }) => type === 'zfspool')
+        .map((storage) => {
+          const volumes = world.volumesOn(node, storage.id);
+          const sum = (some: typeof volumes) => some.reduce((bytes, { used }) => bytes + used, 0);
+          const guests = [...Map.groupBy(volumes, (volume) => volume.vmid ?? 0)]
+            .filter(([owner]) => allows(config, owner))
+            .map(([owner, own]) => ({ vmid: owner, bytes: sum(own) }));
+          const rest = world.used(node, storage) - sum(volumes) + (world.node(node).besides?.get(storage.id) ?? 0);
+          const sets = [{ name: `${storage.id}/exports`, bytes: Math.max(0, rest) }];
+          return { name: storage.id, snapshots: 0, guests: guests.slice(0, 10), sets };
+        });
+      const local = world.state.storages.get('local');
+      const root =
+        fields['root'] && local ? [{ name: '/var/log', bytes: Math.max(0, world.used(node, local) - local.used) }] : [];
+      const containers = guestsOn(world, node, 'lxc')
+        .filter((guest) => (fields['vmids'] as number[]).includes(guest.vmid) && allows(config, guest.vmid))
+        .map((guest) => ({
+          vmid: guest.vmid,
+          folders: [{ name: '/var/log', bytes: Math.max(0, usedOn(guest, 'rootfs') - INSTALLED) }],
+        }));
+      return { state: 'ok', facts: { pools, root, containers } };
+    },
+  },
+};

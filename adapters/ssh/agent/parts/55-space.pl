@@ -1,0 +1,180 @@
+
+# ---- the questions about space: how full the disks of guests are, and what takes the space ----------------------------
+
+$PROGRAM{qm} = '/usr/sbin/qm';
+$PROGRAM{du} = '/usr/bin/du';
+
+my $SPACE_AT_ONCE = 16;
+my $SPACE_GUESTS  = 8;
+
+# Only these folders are measured, so no name that somebody chose ever leaves a container. None lies inside another.
+my @SPACE_FOLDERS = qw(/var/log /tmp /var/tmp /var/cache /var/backups /var/spool /var/lib/mysql /var/lib/postgresql
+  /var/lib/mongodb /root /var/lib/docker /var/www /srv /opt /home);
+my @SPACE_NODE_FOLDERS = qw(/var/log /var/lib/vz/dump /var/lib/vz/template /var/lib/vz/images /tmp /var/tmp /var/cache
+  /usr/lib/modules /root /home);
+
+sub space_vmids {
+    my ($name, $value) = @_;
+    bad_input("$name is not a list of at most $SPACE_GUESTS guests") if ref $value ne 'ARRAY' || @{$value} > $SPACE_GUESTS;
+    return [map { a_vmid($name, $_) } @{$value}];
+}
+
+# The disks that Proxmox manages for a container and that it may write to. A bind mount is a folder of the node.
+sub space_disks {
+    my ($config) = @_;
+    my @disks;
+    for my $volume (sort grep { /\A(?:rootfs|mp[0-9]{1,3})\z/x } keys %{ $config->{now} }) {
+        my $value = $config->{now}{$volume};
+        my ($storage) = $value =~ /(?:\A|(?:\A|,)volume=)([A-Za-z][\w.-]*):/x or next;
+        my ($path) = $volume eq 'rootfs' ? ('/') : $value =~ m{(?:\A|,)mp=(/[^,\0]*?)/*(?:,|\z)}x or next;
+        push @disks, { volume => $volume, storage => $storage, path => $path } if $value !~ /(?:\A|,)ro=(?:1|on|yes|true)(?:,|\z)/x;
+    }
+    return @disks;
+}
+
+# Nothing runs in the container: the node looks through the root of its first process, at what is mounted there now.
+sub space_of_container {
+    my ($vmid) = @_;
+    my $info = command('lxc-info', ['-n', $vmid, '-p', '-H'], { wait => 3, limit => 4096 });
+    my ($pid) = $info->{out} =~ /\A\s*([0-9]{1,9})\s*\z/x or absent('it does not run');
+    my %mounted = map { s/\\([0-3][0-7]{2})/chr oct $1/gerx => 1 } (file_text("/proc/$pid/mountinfo") // '') =~ /^(?:[^ ]+[ ]){4}([^ ]+)/gmx;
+    my @disks = grep { $mounted{ $_->{path} } } space_disks(guest_config($vmid)) or unreadable('none of its disks is mounted');
+    my @lines = split /\n/x, printed('stat', ['-f', '-c', '%S %b %f %a', '--', map { "$ROOT/proc/$pid/root$_->{path}" } @disks], { wait => 3 });
+    for my $disk (@disks) {
+        my ($unit, $blocks, $free, $available) = (shift @lines // '') =~ /\A([0-9]+)[ ]([0-9]+)[ ]([0-9]+)[ ]([0-9]+)\z/x or unreadable('stat printed something else');
+        @{$disk}{qw(used free reserved)} = map { $_ > 0 ? $unit * $_ : 0 } $blocks - $free, $available, $free - $available;
+        $disk->{$_} = one_line($disk->{$_}) for qw(volume storage path);
+    }
+    return \@disks;
+}
+
+sub space_volumes {
+    my $config = node_config();
+    opendir my $folder, $GUESTS or unreadable("$GUESTS: $!");
+    my @waiting = sort { $a <=> $b } grep { may_touch($config, $_) } map { /\A([1-9][0-9]{2,8})[.]conf\z/x } readdir $folder;
+    my $end = Time::HiRes::time() + $QUESTION_WAIT / 2;
+    my @containers;
+    while (my @some = splice @waiting, 0, $SPACE_AT_ONCE) {
+        my %work;
+        for my $vmid (@some) { $work{"volumes of $vmid"} = sub { space_of_container($vmid) } }
+        my $answers = Time::HiRes::time() < $end ? apart(\%work, $QUESTION_WAIT / 4) : {};
+        for my $vmid (@some) {
+            my $answer = $answers->{"volumes of $vmid"} // { state => 'hangs' };
+            push @containers, { vmid => 0 + $vmid, $answer->{facts} ? (disks => $answer->{facts}) : () } if $answer->{state} ne 'absent';
+        }
+    }
+    return { containers => \@containers };
+}
+
+# Of what the agent says, only these columns are handed on, each cut to one short line.
+sub space_file_system {
+    my ($said) = @_;
+    my @serials = map { ref eq 'HASH' && !ref $_->{serial} ? $_->{serial} // '' : '' } ref $said->{disk} eq 'ARRAY' ? @{ $said->{disk} } : ();
+    return {
+        disk => [map { { serial => one_line(bytes_of($_)) } } splice @serials, 0, 2],
+        (map { $_ => one_line(bytes_of($said->{$_})) } grep { defined $said->{$_} && !ref $said->{$_} } qw(name mountpoint type)),
+        (map { $_ => scalar bytes_number($said->{$_}) } qw(used-bytes total-bytes)),
+    };
+}
+
+# A locked VM may be frozen for its backup, and its agent is needed to thaw it.
+sub space_of_vm {
+    my ($vmid) = @_;
+    my $config = (file_text("/etc/pve/qemu-server/$vmid.conf") // absent('it is not on this node')) =~ s/^\[.*//msrx;
+    return { state => 'none' } if $config !~ /^agent:/mx;
+    return { state => 'silent' } if $config =~ /^lock:/mx;
+    my $said = printed('qm', ['guest', 'cmd', $vmid, 'get-fsinfo'], { wait => $QUESTION_WAIT * 0.7, limit => 524_288 });
+    my $list = eval { JSON::PP->new->utf8->max_depth(8)->decode($said) };
+    return { state => 'silent' } if ref $list ne 'ARRAY';
+    my @disks = grep { ref eq 'HASH' && ($_->{type} // '') ne 'squashfs' } @{$list};
+    return { state => 'ok', result => [map { space_file_system($_) } splice @disks, 0, 100] };
+}
+
+sub space_filesystems {
+    my ($args) = @_;
+    my $config = node_config();
+    my %work;
+    for my $vmid (grep { may_touch($config, $_) } @{ $args->{vmids} }) { $work{"agent of $vmid"} = sub { space_of_vm($vmid) } }
+    my $answers = apart(\%work, $QUESTION_WAIT * 0.8);
+    my @vms;
+    for my $vmid (@{ $args->{vmids} }) {
+        my $answer = $answers->{"agent of $vmid"};
+        push @vms, { vmid => $vmid, %{ $answer ? $answer->{facts} // { state => 'silent' } : { state => 'refused' } } };
+    }
+    return { vms => \@vms };
+}
+
+# The ten largest of {name => bytes}, as pairs.
+sub space_largest {
+    my ($bytes) = @_;
+    my @names = sort { $bytes->{$b} <=> $bytes->{$a} || $a cmp $b } keys %{$bytes};
+    return map { [$_, $bytes->{$_}] } splice @names, 0, 10;
+}
+
+# Each data set counts without those below it. Guests that this node does not allow are left out.
+sub space_pools {
+    my ($config) = @_;
+    my (%guests, %sets, %snapshots);
+    for my $line (split /\n/x, printed('zfs', ['list', '-Hp', '-t', 'filesystem,volume', '-o', 'name,used,usedbychildren,usedbysnapshots'])) {
+        my ($name, $used, $children, $held) = $line =~ /\A([^\t]+)\t([0-9]+)\t([0-9]+)\t([0-9]+)\z/x or next;
+        my ($pool) = split m{/}x, $name;
+        my ($vmid) = $name =~ m{/(?:subvol|basevol|vm|base)-([1-9][0-9]{2,8})-}x;
+        $snapshots{$pool} += $held;
+        if    (!defined $vmid)            { $sets{$pool}{$name} = $used - $children }
+        elsif (may_touch($config, $vmid)) { $guests{$pool}{$vmid} += $used - $children }
+    }
+    return [map { {
+        name      => one_line($_),
+        snapshots => $snapshots{$_},
+        guests    => [map { { vmid => 0 + $_->[0], bytes => $_->[1] } } space_largest($guests{$_} // {})],
+        sets      => [map { { name => substr(one_line($_->[0]), 0, 200), bytes => $_->[1] } } space_largest($sets{$_} // {})],
+    } } sort keys %snapshots];
+}
+
+# du prints each folder when it is done with it, so what it said before its time ran out still counts.
+sub space_folders {
+    my ($said, @folders) = @_;
+    my %kib = reverse $said->{out} =~ /^([0-9]{1,15})\t(.+)$/gmx;
+    return [map { { name => $_, bytes => 1024 * $kib{$_} } } grep { $kib{$_} } @folders];
+}
+
+# Those of the folders that are neither at nor below one of these mount points.
+sub space_outside {
+    my ($folders, @mounts) = @_;
+    my @outside;
+    for my $folder (@{$folders}) { push @outside, $folder if !grep { $_ ne '/' && index("$folder/", "$_/") == 0 } @mounts }
+    return @outside;
+}
+
+sub space_container_folders {
+    my ($vmid) = @_;
+    my $now = must_run($vmid)->{now};
+    my @folders = space_outside(\@SPACE_FOLDERS, map { $now->{$_} =~ m{(?:\A|,)mp=(/[^,]*?)/*(?:,|\z)}x } grep { /\Amp[0-9]/x } keys %{$now});
+    return space_folders(inside($vmid, ['du', '-skx', @folders], { wait => $QUESTION_WAIT * 0.4, limit => 65_536 }), @folders);
+}
+
+# On ZFS the folder of the storage local is a data set of its own, which shares the space of the root disk.
+sub space_node_folders {
+    my @mounts = map { m{\A(?:[^ ]+[ ]){4}([^ ]+)[ ].*[ ]-[ ](?!zfs[ ]rpool/)}x } split /\n/x, file_text('/proc/self/mountinfo') // '';
+    my @folders = space_outside(\@SPACE_NODE_FOLDERS, @mounts);
+    my $said = command('du', ['-skx', '--', map { "$ROOT$_" } @folders], { wait => $QUESTION_WAIT * 0.4, limit => 65_536 });
+    return space_folders({ out => $said->{out} =~ s/\t\Q$ROOT\E/\t/grx }, @folders);
+}
+
+sub space_holders {
+    my ($args) = @_;
+    my $config = node_config();
+    my @vmids = grep { may_touch($config, $_) } @{ $args->{vmids} };
+    my %work = ('holders of pools' => sub { space_pools($config) }, $args->{root} ? ('holders of root' => \&space_node_folders) : ());
+    for my $vmid (@vmids) { $work{"holders of $vmid"} = sub { space_container_folders($vmid) } }
+    my $answers = apart(\%work, $QUESTION_WAIT * 0.75);
+    return {
+        pools      => $answers->{'holders of pools'}{facts} // [],
+        root       => $answers->{'holders of root'}{facts} // [],
+        containers => [map { { vmid => 0 + $_, folders => $answers->{"holders of $_"}{facts} // [] } } @vmids],
+    };
+}
+
+$QUESTION{volumes}     = { run => \&space_volumes };
+$QUESTION{filesystems} = { args => { vmids => [\&space_vmids, 1] }, run => \&space_filesystems };
+$QUESTION{holders}     = { args => { vmids => [\&space_vmids, 1], root => [\&a_flag, 1] }, run => \&space_holders };

@@ -1,0 +1,22 @@
+import { grantLine } from '../../../adapters/proxmox/missing-privileges.ts';
+import type { ClusterConfig } from '../../config/schema.ts';
+import type { ClusterReader } from '../../core/cluster.ts';
+import type { Finding } from '../../core/finding.ts';
+
+const RIGHT = 'VM.GuestAgent.Audit';
+
+/** Where there are VMs, monitoring reads their disks with this right on Proxmox VE 9, or else through the nodes. */
+export async function agentFindings(
+  about: string,
+  { token, shell, watch }: ClusterConfig,
+  held: ReadonlyMap<string, ReadonlySet<string>>,
+  major: number,
+  reader: ClusterReader,
+): Promise<Finding[]> {
+  // A role on /vms replaces the one on /, so the right counts only where it arrives at guests.
+  const isHeld = [...held].some(([path, privileges]) => path.startsWith('/vms') && privileges.has(RIGHT));
+  if (major < 9 || isHeld || shell || !watch.enabled) return [];
+  if (!(await reader.guests()).some(({ type }) => type === 'qemu')) return [];
+  const says = `no ${RIGHT} on /vms: no alert comes when a disk in a VM fills`;
+  return [{ about, state: 'warning', says, remedy: grantLine('/vms', [RIGHT], token) }];
+}

@@ -1,0 +1,122 @@
+import type { Severity } from '../../../../core/news.ts';
+import {
+  DAY,
+  type Forecast,
+  fillOf,
+  forecastOf,
+  type History,
+  HOUR,
+  type Level,
+  pastWith,
+  type TrendName,
+} from './history.ts';
+
+/** One thing that can fill up: how full it is, and whether that is worth an alert. */
+
+export interface Gauge extends History {
+  readonly alarm?: Alarm;
+  /** The alarm before, and its worst step. */
+  readonly earlier?: { readonly from: number; readonly to: number; readonly step: number };
+  /** When its size last fell, as that of a ZFS data set does when the pool runs out. */
+  readonly shrankAt?: number;
+}
+
+export interface Alarm {
+  readonly since: number;
+  /** Which of the steps it has reached. It is {@link BELOW} where only its pace is wrong. */
+  readonly step: number;
+  /** When it was last that full. */
+  readonly stepAt: number;
+  readonly severity: Severity;
+  /** The numbers of the card, which are renewed only when they have changed much. */
+  readonly said: Level;
+  readonly forecast?: Forecast;
+}
+
+export const BELOW = -1;
+
+/** Each step says which part of the space above the limit is used: with a limit of 90 %, 0.5 is 95 %. */
+type Steps = readonly (readonly [part: number, Severity])[];
+
+export const STORAGE_STEPS: Steps = [
+  [0, 'warning'],
+  [0.5, 'error'],
+  [0.9, 'critical'],
+];
+
+/** Many disks stand at 95 % for years, so that is still a warning. */
+export const DISK_STEPS: Steps = [
+  [0, 'warning'],
+  [0.5, 'warning'],
+  [0.8, 'error'],
+  [0.95, 'critical'],
+];
+
+export interface Rule {
+  /** Fractions, as in the limits of monitoring. */
+  readonly limit: number;
+  readonly hysteresis: number;
+  readonly steps: Steps;
+  readonly trends: readonly TrendName[];
+}
+
+/** From here on nothing more can be written. */
+export const isFull = (level: Level): boolean => fillOf(level) >= 0.9945;
+
+export function measured(before: Gauge | undefined, now: Level, rule: Rule): Gauge {
+  const history = { at: now.at, used: now.used, total: now.total, past: pastWith(before, now) };
+  const alarm = alarmOf(history, before?.alarm, rule);
+  const ended = before?.alarm && !alarm ? { from: before.alarm.since, to: now.at, step: before.alarm.step } : undefined;
+  const earlier = ended ?? before?.earlier;
+  const shrankAt = before && now.total < 0.995 * before.total ? now.at : before?.shrankAt;
+  const gauge: { -readonly [K in keyof Gauge]: Gauge[K] } = history;
+  if (alarm) gauge.alarm = alarm;
+  if (earlier && now.at - earlier.to < 4 * DAY) gauge.earlier = earlier;
+  if (shrankAt && now.at - shrankAt < DAY) gauge.shrankAt = shrankAt;
+  return gauge;
+}
+
+/** It was told once that this disk is as full at this hour, and was cleaned up afterwards. */
+export function isAsEveryDay({ alarm, earlier, at }: Gauge): boolean {
+  if (!alarm || !earlier || alarm.severity === 'critical' || alarm.forecast) return false;
+  const { from, to, step } = earlier;
+  const days = DAY * Math.round((alarm.since - from) / DAY);
+  const isSameHours = days > 0 && to - from < DAY && alarm.since >= from + days - HOUR && at <= to + days + HOUR;
+  return isSameHours && alarm.step <= step;
+}
+
+/** Seconds before it is full from which a forecast is an error. */
+const SOON = 2 * HOUR;
+
+function alarmOf(history: History, before: Alarm | undefined, rule: Rule): Alarm | undefined {
+  const { at, used, total } = history;
+  const forecast = isFull(history) ? undefined : forecastOf(history, rule.trends, before?.forecast?.trend);
+  const { step, stepAt } = stepOf(history, before, rule);
+  if (step === BELOW && !forecast) return undefined;
+  if (before?.step === step && isAsSaid(before, history, forecast)) return { ...before, stepAt };
+  const byFill = rule.steps[step]?.[1] ?? 'warning';
+  const isSoon = forecast !== undefined && forecast.left <= SOON;
+  const severity = isSoon && byFill === 'warning' ? 'error' : byFill;
+  return { since: before?.since ?? at, step, stepAt, severity, said: { at, used, total }, forecast };
+}
+
+/** A step is left only after a day and a night below it, so that what goes up and down is told once. */
+function stepOf(now: Level, before: Alarm | undefined, { limit, hysteresis, steps }: Rule) {
+  // Rounded, since 0.9 + 0.05 is a little more than 0.95.
+  const fill = fillOf(now) + 1e-9;
+  const step = steps.findLastIndex(([part]) => fill >= limit + part * (1 - limit));
+  if (!before || step >= before.step || fill < limit - hysteresis) return { step, stepAt: now.at };
+  const isCritical = before.severity === 'critical';
+  if (now.at - before.stepAt < (isCritical ? HOUR / 4 : 26 * HOUR)) return before;
+  return { step: isCritical ? before.step - 1 : Math.max(step, 0), stepAt: now.at };
+}
+
+function isAsSaid({ said, forecast: told }: Alarm, now: Level, forecast: Forecast | undefined): boolean {
+  if (isFull(now) && !isFull(said)) return false;
+  if (told && forecast) {
+    const isNowSoon = forecast.left <= SOON && told.left > SOON;
+    return !isNowSoon && Math.abs(forecast.left - told.left) < Math.max(told.left / 3, HOUR);
+  }
+  if (told || forecast) return false;
+  return now.at - said.at < HOUR || Math.abs(fillOf(now) - fillOf(said)) < 0.02;
+}

@@ -1,0 +1,82 @@
+import type { Readings } from '../readings.ts';
+import type { Gauge } from './gauge.ts';
+import type { Holders } from './holders.ts';
+
+/** What is kept of everything that can fill up. */
+
+export interface StorageGauge extends Gauge {
+  readonly storage: string;
+  /** A shared storage has none. */
+  readonly node?: string;
+  /** As Proxmox names it: `zfspool`. */
+  readonly type: string;
+  readonly content: string;
+  /** The last list did not have it. */
+  isMissed?: true;
+  /** It is not available on a node that is online. */
+  isAway?: boolean;
+}
+
+export interface DiskGauge extends Gauge {
+  /** Where it is mounted. The root disk of a container has none. */
+  readonly path?: string;
+  /** Its name in the config of the guest, where that is known: `mp0`, `scsi1`. */
+  readonly volume?: string;
+}
+
+export interface Answer {
+  readonly at: number;
+  /** `none`: the VM has no agent. `refused`: whoever asked may not. */
+  readonly state: 'ok' | 'none' | 'silent' | 'refused';
+}
+
+export interface GuestSpace {
+  /** By `rootfs` or `mp0` for a container, and by `fs:/var` for a VM. */
+  readonly disks: Record<string, DiskGauge>;
+  /** By disk of a container, as the program on its node says: its storage, and the bytes that only root may use. */
+  volumes?: Record<string, { readonly storage: string; readonly reserved: number }>;
+  /** What came of the last question to the agent of a VM, through Proxmox and through the program on its node. */
+  byApi?: Answer;
+  byNode?: Answer;
+  stoppedAt?: number;
+}
+
+export interface SpaceMemory {
+  /** By id where it is shared, otherwise by node/id. */
+  readonly storages: Record<string, StorageGauge>;
+  /** By node, by name. */
+  readonly pools: Record<string, Record<string, Gauge>>;
+  /** By node. */
+  readonly roots: Record<string, Gauge>;
+  readonly guests: Record<number, GuestSpace>;
+  /** By storage, its ZFS pool. */
+  poolOf: Record<string, string>;
+  /** By node, how the question about the disks of its containers went. */
+  readonly volumes: Readings<true>;
+  /** By node, what takes the space there. */
+  readonly holders: Record<string, Holders>;
+  /** By the key of each trouble, the keys of what was too full under it. Only those can prove its end. */
+  told: Record<string, readonly string[]>;
+  seenAt?: number;
+}
+
+export const blank: SpaceMemory = {
+  storages: {},
+  pools: {},
+  roots: {},
+  guests: {},
+  poolOf: {},
+  volumes: {},
+  holders: {},
+  told: {},
+};
+
+export const storageKey = (id: string): string => `space/storage/${id}`;
+export const poolKey = (node: string, pool: string): string => `space/pool/${node}/${pool}`;
+export const rootKey = (node: string): string => `space/root/${node}`;
+export const diskKey = (vmid: number | string, disk: string): string => `space/guest/${vmid}/${disk}`;
+
+export function guestSpace(memory: SpaceMemory, vmid: number): GuestSpace {
+  memory.guests[vmid] ??= { disks: {} };
+  return memory.guests[vmid];
+}

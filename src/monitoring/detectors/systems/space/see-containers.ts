@@ -1,0 +1,77 @@
+import { z } from 'zod';
+import type { Observation } from '../../../../core/news.ts';
+import { ignoringTag } from '../../by-tag.ts';
+import { guestRows } from '../../resources.ts';
+import { keep, nextReading, nodeQuestion } from '../readings.ts';
+import type { Scene } from '../system.ts';
+import { measured } from './gauge.ts';
+import { fillOf, HOUR } from './history.ts';
+import { guestSpace, type SpaceMemory } from './memory.ts';
+import { diskRule } from './rules.ts';
+import { levelOf } from './see-storages.ts';
+
+/** The disks of containers: the root disk from Proxmox, and the others from the program on the node. */
+
+/** With more guests than this, a root disk is remembered only once it is a quarter full. */
+const MANY = 500;
+const WORTH_KEEPING = 0.25;
+
+export function seeRootDisks(memory: SpaceMemory, { data }: Observation, { at, world }: Scene): void {
+  const all = guestRows(data);
+  for (const { vmid, type, status, disk, maxdisk = 0 } of all) {
+    if (type !== 'lxc' || status !== 'running') continue;
+    const known = memory.guests[vmid];
+    const level = levelOf(at, disk, maxdisk - (known?.volumes?.['rootfs']?.reserved ?? 0));
+    if (!level || (!known?.disks['rootfs'] && all.length > MANY && fillOf(level) < WORTH_KEEPING)) continue;
+    if (ignoringTag('space', vmid, world)) continue;
+    const { disks } = guestSpace(memory, vmid);
+    disks['rootfs'] = measured(disks['rootfs'], level, diskRule(world, vmid));
+  }
+}
+
+/** A guest that is stopped for a shorter time is restarted, backed up or moved, and its disk is as full afterwards. */
+const STOPPED = HOUR;
+
+export function forgetGuests(memory: SpaceMemory, { at, world }: Scene): void {
+  for (const key of Object.keys(memory.guests)) {
+    const vmid = Number(key);
+    const [guest, known] = [world.guests[vmid], memory.guests[vmid]!];
+    if (guest?.status === 'stopped') known.stoppedAt ??= at;
+    else if (known.stoppedAt) known.stoppedAt = undefined;
+    const isOff = at - (known.stoppedAt ?? at) >= STOPPED;
+    if (!guest || isOff || ignoringTag('space', vmid, world)) delete memory.guests[vmid];
+  }
+}
+
+const bytes = z.number().nonnegative();
+const volume = z.object({
+  volume: z.string().regex(/^(rootfs|mp\d{1,3})$/),
+  path: z.string(),
+  storage: z.string(),
+  used: bytes,
+  free: bytes,
+  reserved: bytes,
+});
+/** A container that did not answer in time has no `disks`. */
+const volumes = z.object({ containers: z.array(z.object({ vmid: z.int(), disks: z.array(volume).optional() })) });
+
+export function seeVolumes(memory: SpaceMemory, seen: Observation, { at, world }: Scene): void {
+  keep(
+    memory.volumes,
+    volumes.transform(() => true as const),
+    seen,
+  );
+  const { node } = nodeQuestion(seen.endpoint)!;
+  for (const { vmid, disks: listed } of nextReading(undefined, volumes, seen).good?.facts.containers ?? []) {
+    const isMoved = (world.guests[vmid]?.node ?? node) !== node;
+    if (!listed || isMoved || ignoringTag('space', vmid, world)) continue;
+    const known = guestSpace(memory, vmid);
+    known.volumes = Object.fromEntries(listed.map(({ volume, storage, reserved }) => [volume, { storage, reserved }]));
+    for (const disk of Object.keys(known.disks))
+      if (disk !== 'rootfs' && !known.volumes[disk]) delete known.disks[disk];
+    for (const { volume, path, used, free } of listed) {
+      const level = volume === 'rootfs' ? undefined : levelOf(at, used, used + free);
+      if (level) known.disks[volume] = { ...measured(known.disks[volume], level, diskRule(world, vmid)), path, volume };
+    }
+  }
+}

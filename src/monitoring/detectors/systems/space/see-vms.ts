@@ -1,0 +1,105 @@
+import { z } from 'zod';
+import type { Observation } from '../../../../core/news.ts';
+import { ignoringTag } from '../../by-tag.ts';
+import { maybe, name, num, orElse, rows, text } from '../../read.ts';
+import { ANSWERED, nodeQuestion } from '../readings.ts';
+import type { Scene } from '../system.ts';
+import { measured } from './gauge.ts';
+import { type Answer, guestSpace, type SpaceMemory } from './memory.ts';
+import { diskRule } from './rules.ts';
+import { levelOf } from './see-storages.ts';
+
+/** The file systems of VMs, as their guest agents tell them. Root in the VM can make its agent say anything. */
+
+export const AGENT = /^\/nodes\/[^/]+\/qemu\/(\d+)\/agent\/get-fsinfo$/;
+
+const fileSystem = z.object({
+  name: orElse(text, ''),
+  mountpoint: name,
+  type: orElse(text, ''),
+  'used-bytes': maybe(num),
+  'total-bytes': maybe(num),
+  disk: maybe(z.array(z.object({ serial: maybe(text) }))),
+});
+type FileSystem = z.output<typeof fileSystem>;
+
+/** The agent does not say what is read-only. These types always are, and so are always full, or they are no disks. */
+const NO_DISK =
+  /^(squashfs|iso9660|udf|cdfs|cd9660|erofs|cramfs|romfs|overlay|(dev)?tmpfs|devfs|nfs4?|cifs|fuse\..*)$/i;
+/** Windows also lists its recovery partitions, which are full by design and have no drive letter. */
+const MOUNTED = /^(\/|[A-Za-z]:)/;
+
+const MOST_READ = 1000;
+const MOST_KEPT = 16;
+const LONGEST_PATH = 80;
+
+/** One for each device, under the shortest of its paths. The data sets of a ZFS pool share their free space. */
+function devicesOf(listed: readonly FileSystem[]) {
+  const disks = listed
+    .filter(({ type, mountpoint }) => !NO_DISK.test(type) && MOUNTED.test(mountpoint))
+    .sort((a, b) => a.mountpoint.length - b.mountpoint.length || (a.mountpoint < b.mountpoint ? -1 : 1));
+  const deviceOf = (one: FileSystem) => (one.type === 'zfs' ? one.name.split('/')[0] : one.name) || one.mountpoint;
+  return [...Map.groupBy(disks, deviceOf).values()].slice(0, MOST_KEPT).map((mounts) => {
+    const { mountpoint, disk = [], 'used-bytes': own = 0, 'total-bytes': total = 0 } = mounts[0]!;
+    const dataSets = new Map(mounts.map((one) => [one.name, one['used-bytes'] ?? 0]));
+    const used = dataSets.size > 1 ? [...dataSets.values()].reduce((sum, one) => sum + one) : own;
+    return {
+      path: mountpoint.replace(/\p{C}/gu, '?').slice(0, LONGEST_PATH),
+      // QEMU makes the serial number of a SCSI disk from its name in the config.
+      volume: disk.length === 1 ? /drive-(scsi\d{1,2})$/.exec(disk[0]!.serial ?? '')?.[1] : undefined,
+      used,
+      total: total > 0 ? used + total - own : 0,
+    };
+  });
+}
+
+/** Returns whether the answer could be read. What is listed without sizes keeps those that it had. */
+function seeFileSystems(memory: SpaceMemory, vmid: number, result: unknown, { at, world }: Scene): boolean {
+  const devices = devicesOf(rows(fileSystem, Array.isArray(result) ? result.slice(0, MOST_READ) : []));
+  if (!devices.some(({ used, total }) => levelOf(at, used, total))) return false;
+  const { disks } = guestSpace(memory, vmid);
+  for (const key of Object.keys(disks)) if (!devices.some(({ path }) => key === `fs:${path}`)) delete disks[key];
+  for (const { path, volume, used, total } of devices) {
+    const level = levelOf(at, used, total);
+    if (level) disks[`fs:${path}`] = { ...measured(disks[`fs:${path}`], level, diskRule(world, vmid)), path, volume };
+  }
+  return true;
+}
+
+export function seeAgent(
+  memory: SpaceMemory,
+  vmid: number,
+  { status, data, error = '' }: Observation,
+  scene: Scene,
+): void {
+  if (ignoringTag('space', vmid, scene.world)) return;
+  const result = status === 200 ? (data as { result?: unknown } | null | undefined)?.result : undefined;
+  const state = seeFileSystems(memory, vmid, result, scene) ? 'ok' : failureOf(status, error);
+  guestSpace(memory, vmid).byApi = { at: scene.at, state };
+}
+
+function failureOf(status: number, error: string): Answer['state'] {
+  if (status === 403) return 'refused';
+  return /no qemu guest agent configured/i.test(error) ? 'none' : 'silent';
+}
+
+const throughNode = z.object({
+  vms: z.array(
+    z.object({ vmid: z.int(), state: z.enum(['ok', 'none', 'silent', 'refused']), result: z.unknown().optional() }),
+  ),
+});
+
+export function seeAgentsOfNode(memory: SpaceMemory, seen: Observation, scene: Scene): void {
+  const { at, world } = scene;
+  const answer = seen.status === 200 ? throughNode.safeParse(seen.data).data : undefined;
+  for (const { vmid, state, result } of answer?.vms ?? []) {
+    if (ignoringTag('space', vmid, world)) continue;
+    const isUnread = state === 'ok' && !seeFileSystems(memory, vmid, result, scene);
+    guestSpace(memory, vmid).byNode = { at, state: isUnread ? 'silent' : state };
+  }
+  if (answer) return;
+  const { node } = nodeQuestion(seen.endpoint)!;
+  const state = seen.status === ANSWERED.refused ? 'refused' : 'silent';
+  for (const [vmid, known] of Object.entries(memory.guests))
+    if (known.byApi?.state === 'refused' && world.guests[Number(vmid)]?.node === node) known.byNode = { at, state };
+}

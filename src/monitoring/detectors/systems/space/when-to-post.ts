@@ -1,0 +1,19 @@
+import type { Scene, Trouble } from '../system.ts';
+import { type Gauge, isAsEveryDay } from './gauge.ts';
+import type { SpaceMemory } from './memory.ts';
+
+/** Seconds that a card waits for the node to say what takes the space. */
+const FOR_HOLDERS = 25;
+
+/** `node` is the one that can say what takes the space of these gauges. */
+export function whenToPost(
+  full: readonly Gauge[],
+  node: string | undefined,
+  { holders }: SpaceMemory,
+  { world }: Scene,
+): Trouble['after'] {
+  if (full.every(isAsEveryDay)) return 'shown';
+  if (node === undefined || !world.limits.withAgent.includes(node)) return 0;
+  const since = Math.min(...full.map(({ alarm }) => alarm!.since));
+  return (holders[node]?.at ?? 0) >= since ? 0 : FOR_HOLDERS;
+}
