@@ -55,7 +55,9 @@ export const alertList = defineCommand({
         ...silences.map((one) => silenceLine(one, clock.now(), zone, nameOf)),
         ...(isLong ? [] : next),
       ],
-      ...(isEvery ? { footer: `One cluster: ${root}alert list cluster:${incidents[0]?.cluster ?? of[0]}` } : {}),
+      ...(isEvery
+        ? { footer: `One cluster: ${root}alert list cluster:${incidents[0]?.cluster ?? of[0] ?? 'NAME'}` }
+        : {}),
     };
   },
 });
@@ -99,7 +101,7 @@ function perCluster(clusters: readonly string[], open: readonly Incident[]): rea
     .map(({ cluster, own, worst }) =>
       own.length === 0
         ? `Cluster ${cluster}: no open problem`
-        : `Cluster ${cluster}: ${count(own.length, 'open problem')}, ${WORST[worst]}`,
+        : `Cluster ${cluster}: ${count(own.length, 'open problem')}, ${WORST[worst]!}`,
     );
 }
 

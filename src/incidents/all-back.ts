@@ -25,13 +25,14 @@ export async function postAllBack(
   const now = clock.now();
   const [title = '', ...lines] = text.split('\n');
   const card: Card = { title, lines, tone: facts?.['allBack'] ? 'good' : 'plain', footer: `Cluster ${cluster}` };
-  const post = (place: Place) => outbox.show(`back/${cluster}/${node}/${startedAt}/${placeKey(place)}`, place, card);
+  const post = (place: Place) =>
+    outbox.show(`back/${cluster}/${node ?? ''}/${startedAt ?? 0}/${placeKey(place)}`, place, card);
   if (facts?.['overSsh']) {
     const opposite = fold([], [{ ...news, severity: 'warning', phase: 'opens' }], now).changed[0]!;
     for (const route of messages.routes(opposite)) if (messages.mayPost(opposite, route, now)) await post(route.place);
     return;
   }
-  const alert = recent.find(({ key }) => key === `node/${node}`);
+  const alert = recent.find(({ key }) => key === `node/${node ?? ''}`);
   if (!alert) return;
   for (const { place } of messages.routes(alert)) {
     const { posted } = (await store.message(messageKey(alert.id, place))) ?? {};

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { Card, Offer, Text, Tone } from '../core/card.ts';
 import { ACKNOWLEDGE, type Incident } from '../core/incident.ts';
+import { asText } from '../core/json.ts';
 import { heededCard, heededNews, type NodeOrders } from '../core/keep-off.ts';
 import type { News, Severity } from '../core/news.ts';
 import { dayNear } from '../core/text/format.ts';
@@ -280,13 +281,13 @@ function helpful(incident: Incident, since: Since): readonly Offer[] {
   if (first.length > 0) return first;
   if (incident.kind === 'backup-not-covered') {
     const vmids = [...new Set(open.flatMap(badGuests).map(({ vmid }) => vmid))];
-    const label = vmids.length === 1 ? `Add ${vmids[0]} to a backup job` : `Add all ${vmids.length} to a backup job`;
+    const label = vmids.length === 1 ? `Add ${vmids[0]!} to a backup job` : `Add all ${vmids.length} to a backup job`;
     return vmids.length === 0
       ? []
       : [{ label, style: 'primary', command: 'backup cover', options: { vmid: vmids.join(',') } }];
   }
   if (/^replication-(failed|overdue|never-run)$/.test(incident.kind)) {
-    const jobs = new Map(open.flatMap(({ facts, jobId }) => (jobId ? [[jobId, String(facts?.['rootCause'])]] : [])));
+    const jobs = new Map(open.flatMap(({ facts, jobId }) => (jobId ? [[jobId, asText(facts?.['rootCause'])]] : [])));
     return [...jobs].slice(0, 3).map(([job, cause]) => {
       // Another run would only fail again.
       const verb = cause.startsWith('no common snapshot') ? 'Renew' : 'Run';

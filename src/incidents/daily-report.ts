@@ -102,7 +102,7 @@ export class DailyReport {
       // The picture names every guest: not where only some of them are anybody's business.
       const { backups, ...others } = scene;
       const shown = tags.length + pools.length > 0 ? others : { ...others, backups };
-      if (digest) await outbox.show(`digest/${cluster}/${day}/${placeKey(place)}`, place, dailyReportCard(shown));
+      if (digest) await outbox.show(`digest/${cluster}/${day ?? ''}/${placeKey(place)}`, place, dailyReportCard(shown));
     }
   }
 

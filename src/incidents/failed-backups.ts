@@ -1,4 +1,5 @@
 import type { Offer } from '../core/card.ts';
+import { asText } from '../core/json.ts';
 import type { News } from '../core/news.ts';
 import { guestName, guestNames } from '../monitoring/detectors/guest-names.ts';
 import { badGuests, isFailedBackup } from './kinds.ts';
@@ -42,10 +43,10 @@ const BUTTONS = 3;
 export function backupOffers(open: readonly News[]): readonly Offer[] {
   const full = open.filter(({ kind }) => kind === 'storage-full');
   const spaces = full.slice(0, BUTTONS).map(({ facts, node }) => ({
-    label: `Show what fills ${facts?.['storage'] ?? 'it'}`,
+    label: `Show what fills ${asText(facts?.['storage']) || 'it'}`,
     style: 'primary' as const,
     command: 'storage space',
-    options: { storage: String(facts?.['storage'] ?? ''), ...(node ? { node } : {}) },
+    options: { storage: asText(facts?.['storage']), ...(node ? { node } : {}) },
   }));
   const isHopeless = (error = '') =>
     full.length > 0 && !error.startsWith('Hook script') && /no space|out of space|quota/i.test(error);

@@ -90,7 +90,7 @@ export function failoverCard(incident: Incident, zone: string, since: Since): Bo
 function failedLines(move: Failover, isOver: boolean): readonly string[] {
   const { guest, node, to } = move;
   const missing = missingOf(move);
-  const failed = `${guestName(guest)} did not start on ${node ?? to}`;
+  const failed = `${guestName(guest)} did not start on ${node ?? to ?? 'another node'}`;
   if (isOver)
     return [`${failed}, and was not seen running since.`, ...(missing ? [whereDisksAre(guest, missing)] : [])];
   return missing ? [] : [`${failed}: ${AFTER_ERROR}.`];
@@ -156,14 +156,14 @@ export function costLines(incident: Incident): readonly string[] {
 }
 
 function downTime({ guest, to, startedAt, endedAt }: Failover): string {
-  if (startedAt === undefined || endedAt === undefined) return `${guestName(guest)} starts on ${to}`;
+  if (startedAt === undefined || endedAt === undefined) return `${guestName(guest)} starts on ${to ?? 'another node'}`;
   return `${guestName(guest)} was down ${duration(endedAt - startedAt)}`;
 }
 
 function lossLine(move: Failover): string {
   const { guest, dataLoss, to } = move;
   const loss = lossText(dataLoss);
-  if (isByHand(move)) return `${guestName(guest)}, recovered by hand on ${to}: ${loss}.`;
+  if (isByHand(move)) return `${guestName(guest)}, recovered by hand on ${to ?? 'another node'}: ${loss}.`;
   return `${guestName(guest)}${/^lost (up|only)/.test(loss) ? '' : ':'} ${loss}.`;
 }
 

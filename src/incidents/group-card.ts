@@ -1,5 +1,6 @@
 import type { Card, Table } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
+import { asText } from '../core/json.ts';
 import type { News, NewsKind } from '../core/news.ts';
 import { sentence } from '../core/text/format.ts';
 import { guestName, someOf } from '../monitoring/detectors/guest-names.ts';
@@ -98,7 +99,7 @@ export function titleOfNews({ kind, facts }: News): string {
 }
 
 function subjects(news: News): readonly string[] {
-  if (isOfSystem(news)) return [String(news.facts?.['subject'])];
+  if (isOfSystem(news)) return [asText(news.facts?.['subject'])];
   if (news.kind.startsWith('link-')) return [news.incident.replace('link/', 'corosync link ')];
   const guests = isCause(news) ? [] : badGuests(news);
   if (guests.length > 0) return guests.map(guestName);

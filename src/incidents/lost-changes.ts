@@ -185,7 +185,7 @@ const failbackOff = (vmids: readonly number[]): readonly string[] =>
     ? []
     : [
         `HA failback of ${someOf(vmids.map(String), MOST)} is still OFF: HA does not move ${vmids.length === 1 ? 'it' : 'them'} home.`,
-        `Next: {root}ha set vmid:${vmids[0]} failback:yes`,
+        `Next: {root}ha set vmid:${vmids[0]!} failback:yes`,
       ];
 
 function afterReturn(
@@ -217,13 +217,13 @@ function afterReturn(
           `${guests(moved)} moved back to ${node}, which deleted the lost changes there. ${someOf(moved, MOST)} is still disabled.`,
         ]
       : []),
-    ...(kept.length === 0 && stopped.length > 0 ? [`Next: {root}replication enable job:${stopped[0]}`] : []),
+    ...(kept.length === 0 && stopped.length > 0 ? [`Next: {root}replication enable job:${stopped[0]!}`] : []),
     ...(kept.length > 0
       ? [
           `${node} has the lost changes of ${guests(kept)} until ${someOf(kept, MOST)} runs or the guest moves there.`,
           ...(leaving.length > 0
             ? [`HA moves ${someOf(leaving.map(String), MOST)} there by itself. Next: stop its failback NOW.`]
-            : [`Next: copy what you need from ${node}, then {root}replication enable job:${kept[0]}`]),
+            : [`Next: copy what you need from ${node}, then {root}replication enable job:${kept[0]!}`]),
           ...(paused.length > 0 ? [`After that, allow the HA failback of ${someOf(paused, MOST)} again.`] : []),
         ]
       : []),

@@ -94,7 +94,7 @@ export class OpenOrders {
     if (!news.some(({ facts }) => facts?.['followed'] === true)) return undefined;
     const { cleanups } = await this.#knownOf(cluster);
     const isOfThisOutage = ({ news: [first] }: Incident) =>
-      `node/${first?.from}` === key && (first?.startedAt ?? 0) * 1000 <= resolvedAt;
+      `node/${first?.from ?? ''}` === key && (first?.startedAt ?? 0) * 1000 <= resolvedAt;
     return lastKept(cleanups.find(isOfThisOutage)?.news ?? []);
   }
 }

@@ -48,7 +48,9 @@ async function post(url: string, json: object, signal: AbortSignal | undefined):
     return statusCode < 300 ? undefined : `it answered HTTP ${statusCode}`;
   } catch (error) {
     const { code, name } = error as { code?: string; name?: string };
-    return name === 'TimeoutError' ? 'it did not answer within 10 s' : `it cannot be reached (${code ?? name})`;
+    return name === 'TimeoutError'
+      ? 'it did not answer within 10 s'
+      : `it cannot be reached (${code ?? name ?? 'no reason given'})`;
   }
 }
 

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { Card, Offer } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
+import { asText } from '../core/json.ts';
 import { clock, zoneName } from '../core/text/format.ts';
 import { guestName } from '../monitoring/detectors/guest-names.ts';
 import { lossText } from '../monitoring/detectors/ha/data-loss.ts';
@@ -55,7 +56,7 @@ function stateLine(guest: Recovered, zone: string): string {
 /** Three at most: elsewhere once the node has been silent for long, and where they are when it is back. */
 export function recoverOffers({ news, state }: Incident): readonly Offer[] {
   const last = news.findLast(({ kind }) => /^node-(lost|back|shutdown|reboot|maintenance)$/.test(kind));
-  const there = last?.kind === 'node-lost' ? String(last.facts?.['state']) : '';
+  const there = last?.kind === 'node-lost' ? asText(last.facts?.['state']) : '';
   if (state === 'resolved' || !/^(lost|fencing|fenced|up)$/.test(there)) return [];
   const down = z.array(guestFact).safeParse(last?.facts?.['stillDown']).data ?? [];
   if (there === 'up')

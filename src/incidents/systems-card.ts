@@ -84,7 +84,7 @@ function causeOf(bad: readonly News[]): { title: string; why: string; next: stri
     };
   const isOneKind = wired.every(({ kind }) => kind === wired[0]!.kind);
   // Addresses and links fall silent behind a cut tunnel too; the leg of a bond does not.
-  const legs = wired.filter(({ incident, node }) => incident.startsWith(`network/${node}/`));
+  const legs = wired.filter(({ incident, node }) => incident.startsWith(`network/${node ?? ''}/`));
   if (legs.length === 0 && wired.some(({ kind }) => kind === 'vpn-trouble'))
     return {
       title: 'Likely the VPN',
@@ -96,9 +96,9 @@ function causeOf(bad: readonly News[]): { title: string; why: string; next: stri
   if (nodes.length === 1 && wired.some(isEverywhere)) return undefined;
   if (nodes.length === 1)
     return {
-      title: `Likely the network of ${nodes[0]}`,
-      why: why(`a cable, network card or switch port of ${nodes[0]}`),
-      next: `check the cables and switch ports of ${nodes[0]} first.`,
+      title: `Likely the network of ${nodes[0]!}`,
+      why: why(`a cable, network card or switch port of ${nodes[0]!}`),
+      next: `check the cables and switch ports of ${nodes[0]!} first.`,
     };
   return {
     title: 'Likely the network',

@@ -54,7 +54,7 @@ async function ofDatastore(server: PbsConnection, store: string): Promise<HostBa
   if (spaces.length > MOST_NAMESPACES) throw new Unread(`it has more than ${MOST_NAMESPACES} namespaces`);
   for (const { ns } of spaces) {
     const where = `PBS ${server.name}, ${store}${ns && `/${ns}`}`;
-    const path = `/admin/datastore/${store}/groups${ns && `?${new URLSearchParams({ ns })}`}`;
+    const path = `/admin/datastore/${store}/groups${ns && `?${new URLSearchParams({ ns }).toString()}`}`;
     // The manifest is written last: without it the backup has not finished.
     const whole = (await read(server, path, groups)).filter(
       (group) => group['backup-type'] === 'host' && group.files.includes('index.json.blob'),

@@ -132,7 +132,7 @@ function troubleOf({ via, status, data, error }: Observation): string | undefine
 function standstill(ha: HaSight, { via, data }: Observation): string | undefined {
   const { quorate, master, lrms, services } = readCurrent(data);
   if (quorate === undefined) return `${via}: its answer does not say whether there is quorum`;
-  const stamps = hash('sha1', [master, ...lrms].map((one) => `${one?.node} ${one?.timestamp}`).join());
+  const stamps = hash('sha1', [master, ...lrms].map((one) => `${one?.node ?? ''} ${one?.timestamp ?? ''}`).join());
   const moved = !ha.stamps.includes(stamps);
   ha.stamps = [stamps, ...ha.stamps.filter((one) => one !== stamps)].slice(0, PASTS);
   const busy = services.some(({ request }) => request !== undefined && request !== 'ignored');

@@ -70,7 +70,7 @@ function judged(memory: VotesMemory, at: number, say: Say, isUndone = true): Vot
         ]),
     ...(changed.length > 0
       ? [
-          `Votes CHANGED: ${changed.map((node) => `${node} has ${now[node]}, had ${expected[node]}`).join('; ')}`,
+          `Votes CHANGED: ${changed.map((node) => `${node} has ${now[node] ?? 'none'}, had ${expected[node] ?? 'none'}`).join('; ')}`,
           needed(now),
         ]
       : []),

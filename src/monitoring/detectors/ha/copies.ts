@@ -64,7 +64,7 @@ function isTakenFromItsDisks(
 /** Where its data is. */
 export function whereDisksAre(guest: GuestName, { on, from, copies }: MissingDisks): string {
   const none = `${guestName(guest)} has NO disks on ${on}.`;
-  if (copies.length === 0) return `${none} Only ${from} has them.`;
+  if (copies.length === 0) return `${none} Only ${from ?? 'its old node'} has them.`;
   const where = copies.map(({ job, node, isUnsure }) => `${node} ${isUnsure ? 'should have' : 'has'} a copy (${job})`);
   return `${none} ${where.join(', ')}${from ? `, and ${from} has the disks themselves` : ''}.`;
 }
@@ -81,8 +81,8 @@ export function wayToDisks(guest: GuestName, missing: MissingDisks, mustStayOff 
     return [...keep, `Next: start it from the copy on ${copy.node}.${lacks}`, ...moveSteps(guest, on, copy.node)];
   }
   const first = mustStayOff
-    ? `${guest.vmid} must wait for ${from}. Once the lost changes there are safe and it is up:`
-    : `Next: start ${from}, and delete nothing there.`;
+    ? `${guest.vmid} must wait for ${from ?? 'its old node'}. Once the lost changes there are safe and it is up:`
+    : `Next: start ${from ?? 'its old node'}, and delete nothing there.`;
   return [first, ...moveSteps(guest, on, from!)];
 }
 

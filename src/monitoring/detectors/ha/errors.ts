@@ -66,7 +66,13 @@ export function seeAfterError(saying: Saying, row: ServiceRow, service: ServiceM
       true,
     );
   } else if ((row.request ?? 'started') !== 'started' && at - service.errorLeftAt >= REPAIR)
-    endError(saying, row.sid, service, `${guest} is set to ${row.request} in HA, and was not started again`, false);
+    endError(
+      saying,
+      row.sid,
+      service,
+      `${guest} is set to ${row.request ?? 'stopped'} in HA, and was not started again`,
+      false,
+    );
 }
 
 export function endError(saying: Saying, sid: string, service: ServiceMemory, text: string, isWell: boolean): void {

@@ -266,7 +266,7 @@ export function disksToAsk(memory: Pick<HaMemory, 'services'>, at: number): stri
 
 export function seeDisks(saying: Saying, endpoint: string, data: unknown): void {
   const [, type, vmid] = GUEST_CONFIG.exec(endpoint) ?? [];
-  const sid = `${type === 'qemu' ? 'vm' : 'ct'}:${vmid}`;
+  const sid = `${type === 'qemu' ? 'vm' : 'ct'}:${vmid!}`;
   const service = saying.memory.services[sid];
   const move = service?.move;
   if (!service || move?.kind !== 'failover' || move.disks) return;

@@ -68,14 +68,14 @@ const CAUSES: readonly (readonly [RegExp, (ends: Ends, found: RegExpExecArray) =
     /no route to host|connection (refused|timed out)|network is unreachable/i,
     ({ target }) => `no connection to ${target}`,
   ],
-  [/volume '([^']+)' already exists/i, ({ target }, found) => `volume ${found[1]} already exists on ${target}`],
+  [/volume '([^']+)' already exists/i, ({ target }, found) => `volume ${found[1]!} already exists on ${target}`],
   [/dataset is busy|target is busy/i, ({ target }) => `dataset busy on ${target}`],
-  [/destination '?([^' ]+)'? exists/i, ({ target }, found) => `volume ${found[1]} already exists on ${target}`],
+  [/destination '?([^' ]+)'? exists/i, ({ target }, found) => `volume ${found[1]!} already exists on ${target}`],
   [/destination .* has been modified/i, ({ target }) => `dataset on ${target} was changed there`],
   [/encrypted dataset .* may not be sent/i, () => 'its dataset is encrypted: Proxmox cannot replicate that'],
   [
     /storage '([^']+)' is not available on node '([^']+)'/i,
-    (_, found) => `storage ${found[1]} is not available on ${found[2]}`,
+    (_, found) => `storage ${found[1]!} is not available on ${found[2]!}`,
   ],
   [/dataset does not exist|no such (volume|storage)|storage '[^']*' does not exist/i, missingPart],
   [/i\/o error|input\/output error|pool.*suspended/i, () => 'I/O error in the pool'],
@@ -103,7 +103,7 @@ export function nextStep(cause = ''): string {
   const [, away] = /^no connection to (.+)$/.exec(cause) ?? [];
   if (away) return `Next: check power and network of ${away}.`;
   const [, volume, target] = /^volume (.+) already exists on (.+)$/.exec(cause) ?? [];
-  if (volume) return `Next: if nothing uses ${volume} on ${target}, rename or delete it there, then run it again.`;
+  if (volume) return `Next: if nothing uses ${volume} on ${target!}, rename or delete it there, then run it again.`;
   if (/^no common snapshot/.test(cause))
     return 'Next: {root}replication renew deletes the old copy there, and copies everything.';
   return 'Next: read its log in Proxmox, under Replication.';

@@ -135,7 +135,7 @@ export function failing(known: Known, at: number, world: DetectorWorld): Untold[
 function goodCopyLine({ id, source, target }: JobRow, cause = '', { syncs }: DetectorWorld): string | undefined {
   const from = syncs[id]?.target === target ? syncs[id].source : undefined;
   if (!cause.startsWith('volume or storage missing') || from === undefined || from === source) return undefined;
-  return `It last ran from ${from}. If the guest is on ${source} without its disks, ${target} has the good copy: do not remove or renew this job.`;
+  return `It last ran from ${from}. If the guest is on ${source ?? 'another node'} without its disks, ${target} has the good copy: do not remove or renew this job.`;
 }
 
 export const failedText = (count: number): string => `FAILED ${count === 1 ? 'once' : `${count} times`}`;

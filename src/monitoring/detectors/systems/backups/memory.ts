@@ -65,7 +65,7 @@ export function remember(memory: BackupsMemory, seen: Observation, { world }: Sc
   const vmid = world.limits.systems.backups?.storeGuest;
   if (source || vmid === undefined || seen.status !== 200 || !Array.isArray(seen.data)) return;
   const [, node, storage] = ARCHIVES.exec(seen.endpoint)!;
-  const place = `${world.storages[storage!]?.shared ? '' : node}/${storage}`;
+  const place = `${world.storages[storage!]?.shared ? '' : node!}/${storage!}`;
   const times = rows(archive, seen.data).flatMap((one) => (one.vmid === vmid ? [one.ctime] : []));
   if (times.length > 0) memory.guest[place] = { vmid, at: Math.max(...times) };
   else delete memory.guest[place];

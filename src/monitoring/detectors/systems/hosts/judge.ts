@@ -72,7 +72,7 @@ export function judge(memory: HostsMemory, scene: Scene): Judged | undefined {
   const [many, how] = states.find(([some]) => some > 0) ?? [];
   return {
     ...judgeVersions(memory, scene),
-    state: many ? `${many} of ${nodes.length} ${how}` : `${count(nodes.length, 'node')} online`,
+    state: many ? `${many} of ${nodes.length} ${how ?? 'not OK'}` : `${count(nodes.length, 'node')} online`,
     seenAt: Math.min(scene.at, ...nodes.flatMap((node) => (members[node]!.online && memory.up[node]?.at) || [])),
     troubles: away.length > 0 ? [unreachable(away, scene), ...troubles] : troubles,
     ended,

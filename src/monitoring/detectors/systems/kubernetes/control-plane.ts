@@ -77,7 +77,7 @@ function snapshot({ snapshots }: KubernetesMemory, { world }: Scene): Trouble | 
     severity: 'warning',
     title: 'Kubernetes etcd snapshot TOO OLD',
     means: [`If etcd is lost now, ${span(at - facts.newest)} of changes are lost.`],
-    next: `check why ${facts.by} takes no snapshots.`,
+    next: `check why ${facts.by ?? 'etcd'} takes no snapshots.`,
     subject: 'etcd snapshot',
     over: 'Kubernetes has a new etcd snapshot',
     seenAt: at,

@@ -82,7 +82,7 @@ function unknownOf(memory: KubernetesMemory): string[] {
 function linesOf({ pods, certificate, snapshots }: KubernetesMemory, at: number): string[] {
   const only = pods?.good?.facts.namespaces;
   const { newest, by } = snapshots?.good?.facts ?? {};
-  const last = newest === undefined ? 'none found' : `${span(Math.max(0, at - newest))} ago, by ${by}`;
+  const last = newest === undefined ? 'none found' : `${span(Math.max(0, at - newest))} ago, by ${by ?? 'etcd'}`;
   return [
     ...(only ? [`Only pods in ${someOf(only, 5)} are monitored.`] : []),
     ...(certificate && certificate.ends > at ? [`API certificate: ${span(certificate.ends - at)} left.`] : []),

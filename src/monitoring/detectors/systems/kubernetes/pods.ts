@@ -34,7 +34,7 @@ export function podTroubles(memory: KubernetesMemory): Trouble[] {
     return {
       key: `kubernetes/pods/${workload}`,
       ...words,
-      commands: name ? [`kubectl -n ${namespace} ${look} ${name}`] : [],
+      commands: name ? [`kubectl -n ${namespace ?? 'default'} ${look} ${name}`] : [],
       subject: `pods of ${workload}`,
       over: `No Kubernetes pod of ${workload} fails any more`,
       since,

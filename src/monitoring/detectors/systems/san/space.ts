@@ -107,7 +107,7 @@ function groupFilling(group: Group, levelOf: LevelOf): Trouble[] {
     {
       key,
       severity: 'warning',
-      title: `Volume group nearly FULL: ${name}${nodes.length === 1 ? ` on ${nodes[0]}` : ''}`,
+      title: `Volume group nearly FULL: ${name}${nodes.length === 1 ? ` on ${nodes[0]!}` : ''}`,
       means: [`${size(free)} of ${size(group.size)} are free. Guests keep running; new or larger disks may not fit.`],
       next: 'remove unused disks, or add a volume to the group.',
       nodes,
@@ -136,7 +136,7 @@ function stopped(one: ThinPool): Trouble[] {
       severity: 'critical',
       nature: 'data',
       title: `Thin pool STOPPED: ${pool}`,
-      means: [`${STOPPED[health]} Guests on it cannot write new data.`],
+      means: [`${STOPPED[health] ?? 'It has stopped.'} Guests on it cannot write new data.`],
       next: health === 'D' ? 'make it larger with lvextend.' : 'stop its guests, then repair it as man lvmthin says.',
       commands: ['lvs -a'],
       nodes: [node],

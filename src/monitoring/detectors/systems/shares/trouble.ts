@@ -58,7 +58,7 @@ function needs(share: Share, bad: readonly View[], jobs: readonly BackupJob[], {
 
 function cause({ source, views }: Share, state: State, where: string): { says: string; next: string } {
   const server = /^\/\/([^/]+)|^(.+?):\//.exec(source ?? '');
-  const named = server ? `server ${server[1] ?? server[2]}` : 'its server';
+  const named = server ? `server ${server[1] ?? server[2]!}` : 'its server';
   if (state === 'stale')
     return { says: `The export on ${named} has changed.`, next: `unmount it on ${where}, and mount it again.` };
   const works = views.filter(({ isOk }) => isOk).map(({ node }) => node);

@@ -29,7 +29,7 @@ function timesOf(broken: readonly End[]) {
   };
 }
 
-export const meshKey = ({ nodes }: Mesh): string => `vpn/between/${nodes[0]}`;
+export const meshKey = ({ nodes }: Mesh): string => `vpn/between/${nodes[0] ?? ''}`;
 
 /** One trouble, however many ends see it. */
 export function meshTrouble(mesh: Mesh, memory: VpnMemory, scene: Scene): VpnTrouble | undefined {
