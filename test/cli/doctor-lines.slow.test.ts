@@ -136,9 +136,7 @@ test('a vnet in use that the token may not use is named, with the line that gran
   ]);
 });
 
-test('a token that may not ask guest agents is told what it misses, and never to take VM.Monitor', async ({
-  onTestFinished,
-}) => {
+test('a token that may not ask guest agents is told what it misses', async ({ onTestFinished }) => {
   const role = simulator.world.state.roles.get('BasculeOperate')!;
   const before = role.privs;
   role.privs = before.filter((privilege) => privilege !== 'VM.GuestAgent.Audit');

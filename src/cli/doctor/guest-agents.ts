@@ -13,8 +13,9 @@ export async function agentFindings(
   major: number,
   reader: ClusterReader,
 ): Promise<Finding[]> {
-  // A role on /vms replaces the one on /, so the right counts only where it arrives at guests.
-  const isHeld = [...held].some(([path, privileges]) => path.startsWith('/vms') && privileges.has(RIGHT));
+  // A role on /vms replaces the one on /. A token for some guests only has nothing on /vms itself.
+  const onSome = [...held].some(([path, privileges]) => path.startsWith('/vms/') && privileges.has(RIGHT));
+  const isHeld = held.get('/vms')?.has(RIGHT) ?? onSome;
   if (major < 9 || isHeld || shell || !watch.enabled) return [];
   if (!(await reader.guests()).some(({ type }) => type === 'qemu')) return [];
   const says = `no ${RIGHT} on /vms: no alert comes when a disk in a VM fills`;
