@@ -1,8 +1,10 @@
 import type { Card } from '../src/core/card.ts';
 import type { Membership } from '../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../src/core/command.ts';
+import type { Incident } from '../src/core/incident.ts';
 import type { QuorumFacts } from '../src/core/nodes.ts';
 import { count, timeOfDay } from '../src/core/text/format.ts';
+import { type DownLink, linksAlerted, linksDown } from './parts/corosync-links.ts';
 import { attempt } from './parts/guests.ts';
 import { cluster, optional, yesNo } from './parts/options.ts';
 import { linkCut, spareNodes } from './parts/quorum.ts';
@@ -19,8 +21,14 @@ export const quorum = defineCommand({
   everyCluster: true,
   async answer({ details }, context) {
     const begun = beginEarly(context);
-    const membership = await context.reader.membership();
-    return card(membership, await votesOf(membership, begun, context), details ?? false, context);
+    const { reader, alerts } = context;
+    const [membership, open] = await Promise.all([
+      reader.membership(),
+      attempt(() => alerts.list({ cluster: reader.name, states: ['open'] })),
+    ]);
+    const votes = await votesOf(membership, begun, context);
+    const down = downLinks(membership, votes, 'value' in open ? open.value : []);
+    return card({ membership, votes, down }, details ?? false, context);
   },
 });
 
@@ -60,18 +68,41 @@ async function votesOf({ members }: Membership, begun: Begun | undefined, contex
   return Promise.race([answer, late]);
 }
 
-function card(membership: Membership, votes: Votes, details: boolean, { reader, sites, zone }: ReadContext): Card {
+function downLinks(membership: Membership, votes: Votes, open: readonly Incident[]): DownLink[] {
+  if (!('facts' in votes) || !votes.facts.links) return linksAlerted(open, undefined);
+  const seen = linksDown(votes.node, votes.facts, membership);
+  return [...seen, ...linksAlerted(open, votes.node).filter(({ link }) => !seen.some((one) => one.link === link))];
+}
+
+/** A link that is down changes no vote, so without this line the card would seem to vouch for them. */
+function linkLines({ membership, votes, down }: Found): string[] {
+  if (down.length > 0) return down.map(({ says }) => says);
+  if (membership.members.length <= 1 || !membership.quorate) return [];
+  if ('kind' in votes) return ['Corosync links are not checked: that needs SSH access to a node.'];
+  if ('failed' in votes || !votes.facts.links) return ['Corosync links are UNKNOWN: no node told them.'];
+  return [];
+}
+
+interface Found {
+  readonly membership: Membership;
+  readonly votes: Votes;
+  readonly down: readonly DownLink[];
+}
+
+function card(found: Found, details: boolean, { reader, sites, zone }: ReadContext): Card {
+  const { membership, votes, down } = found;
   const cut = linkCut(membership, sites);
   // What corosync itself says decides, whatever the API believes.
   const blocked = 'facts' in votes && (votes.facts.blocked || !votes.facts.quorate) ? votes.node : undefined;
-  const next = blocked ? NETWORK : nextStep(membership);
+  const next = blocked ? NETWORK : (nextStep(membership) ?? repair(down));
   return {
-    title: blocked ? `NO quorum on ${blocked}: cluster ${reader.name}` : titleOf(membership, reader.name),
-    tone: blocked ? 'bad' : toneOf(membership),
+    title: blocked ? `NO quorum on ${blocked}: cluster ${reader.name}` : titleOf(found, reader.name),
+    tone: blocked ? 'bad' : toneOf(found),
     lines: [
       [votesText(membership), unreachable(membership), qdevice(membership, votes)]
         .filter((part) => part !== '')
         .join(' '),
+      ...linkLines(found),
       ...trust(membership),
       ...decided(membership, votes),
       ...(cut ? [cut.says] : []),
@@ -87,7 +118,7 @@ function card(membership: Membership, votes: Votes, details: boolean, { reader, 
   };
 }
 
-function titleOf(membership: Membership, cluster: string): string {
+function titleOf({ membership, down }: Found, cluster: string): string {
   const { asked, members, quorate } = membership;
   if (!quorate)
     return members.filter(({ online }) => online).length <= 1 && members.length > 1
@@ -95,7 +126,8 @@ function titleOf(membership: Membership, cluster: string): string {
       : `NO quorum: cluster ${cluster}`;
   if (members.length <= 1) return `Quorum OK, this host is alone: cluster ${cluster}`;
   const spare = spareNodes(membership);
-  return `Quorum OK, can lose ${spare === 0 ? 'NO more nodes' : count(spare, 'more node')}: cluster ${cluster}`;
+  const but = down.length > 0 ? `, but ${count(down.length, 'link')} DOWN` : '';
+  return `Quorum OK${but}, can lose ${spare === 0 ? 'NO more nodes' : count(spare, 'more node')}: cluster ${cluster}`;
 }
 
 /** `3 of 4 votes, 3 needed.` */
@@ -132,6 +164,9 @@ function nextStep({ cutOff, members, quorate }: Membership): string | undefined 
   const down = members.filter(({ online }) => !online).map(({ name }) => name);
   return down.length > 0 ? `bring ${down.join(', ')} back` : undefined;
 }
+
+const repair = ([first]: readonly DownLink[]): string | undefined =>
+  first && `repair link ${first.link} before another one fails too`;
 
 /** Where corosync's own count says something else than the API, which puts it together from who is online, it decides. */
 function decided({ expected, needed, present }: Membership, votes: Votes): readonly string[] {
@@ -178,12 +213,12 @@ const membersTable = ({ members }: QuorumFacts): Card['table'] => ({
   ]),
 });
 
-function toneOf(membership: Membership): Card['tone'] {
+function toneOf({ membership, down }: Found): Card['tone'] {
   if (!membership.quorate) return 'bad';
   const alone = membership.members.length <= 1;
   const weak = !alone && spareNodes(membership) === 0;
   const lost = membership.cutOff.length > 0 || membership.members.some((member) => !member.online);
-  return weak || lost || membership.qdevice?.connected === false ? 'warning' : 'good';
+  return weak || lost || down.length > 0 || membership.qdevice?.connected === false ? 'warning' : 'good';
 }
 
 /** Whether the answer can be believed, and what follows when there is no quorum: measured on Proxmox VE 9.1. */

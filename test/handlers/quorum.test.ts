@@ -2,8 +2,9 @@ import { describe, expect, test } from 'vitest';
 import type { Card } from '../../src/core/card.ts';
 import type { Site } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import type { Incident } from '../../src/core/incident.ts';
 import type { QuorumFacts } from '../../src/core/nodes.ts';
-import { answerOf } from '../views/ask.ts';
+import { answerOf, noAlerts } from '../views/ask.ts';
 import { fakeNodes, quorumFacts } from '../views/fake-nodes.ts';
 import { type FakeWorld, fourNodes } from '../views/fake-view.ts';
 
@@ -28,6 +29,7 @@ describe('quorum', () => {
       tone: 'warning',
       lines: [
         '3 of 4 votes, 3 needed. Unreachable: ovh2. No QDevice.',
+        'Corosync links are not checked: that needs SSH access to a node.',
         'If the link Roubaix–Strasbourg fails, both sides lose quorum, and nodes with active HA guests reset within 60 s.',
         'Next: bring ovh2 back',
       ],
@@ -84,6 +86,40 @@ describe('quorum', () => {
       const more = await onNodes(async () => quorumFacts(), { details: 'yes' });
       expect(more.table?.rows).toContainEqual(['ovh1 (asked)', '1', 'A,V,NMW']);
       expect(more.table?.rows).toContainEqual(['Qdevice', '1', '-']);
+    });
+
+    const withLink = (...cut: number[]) =>
+      quorumFacts({
+        links: [0, 1].map((link) => ({
+          link,
+          peers: [1, 3, 4].map((nodeid) => ({ nodeid, connected: link === 0 || !cut.includes(nodeid) })),
+        })),
+      });
+
+    test.each([
+      [[1], 'Corosync link 1 is DOWN between ovh2 and ovh1.'],
+      [[1, 3, 4], 'Corosync link 1 is DOWN between ovh2 and every other node.'],
+    ])('a link that is down to %j is shown, and the card is not green', async (cut, says) => {
+      const card = await onNodes(async () => withLink(...cut));
+      expect(card).toMatchObject({ title: expect.stringContaining('but 1 link DOWN'), tone: 'warning' });
+      expect(card.lines).toEqual(expect.arrayContaining([says, 'Next: repair link 1 before another one fails too']));
+    });
+
+    test('links that work need no word, and those that no node tells are unknown', async () => {
+      const whole = await onNodes(async () => withLink());
+      expect([whole.tone, text(whole).includes('link')]).toEqual(['good', false]);
+      expect(text(await onNodes(async () => quorumFacts()))).toContain('Corosync links are UNKNOWN');
+    });
+
+    test.each([
+      ['ovh3–ovh4', 'warning'],
+      ['ovh2–ovh4', 'good'],
+    ])('an open alert of the link %s counts only where the asked node cannot know better', async (pair, tone) => {
+      const facts = { link: 1, between: [pair] };
+      const news = [{ kind: 'link-down', incident: 'link/1', phase: 'opens', text: 'Corosync link 1 DOWN', facts }];
+      const alerts = { ...noAlerts, list: async () => [{ news } as unknown as Incident] };
+      const nodes = fakeNodes(['ovh2'], { quorumFacts: async () => withLink() });
+      expect((await answerOf('quorum', {}, fourNodes(), { nodes, alerts })).tone).toBe(tone);
     });
 
     test('activity blocked is the decisive fact, whatever the API believes', async () => {
