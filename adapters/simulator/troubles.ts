@@ -6,6 +6,7 @@ import { addBonds, isBondLegUp, setBondLeg } from './systems/network.ts';
 import { addShare, isShareHanging, setShareHanging } from './systems/shares.ts';
 import { addTunnels, isTunnelUp, setTunnel } from './systems/vpn.ts';
 import { drives } from './troubles/drives.ts';
+import { externalCephDisk } from './troubles/external-ceph.ts';
 import { serviceTroubles } from './troubles/services.ts';
 import { spaceTroubles } from './troubles/space.ts';
 import type { Trouble } from './troubles/trouble.ts';
@@ -204,6 +205,7 @@ const systems: readonly Trouble[] = [
     isWell: ({ world }) => cephDisk(world) === 'ok',
     ...ofSystem(addCeph, (world, isWell) => setCephDisk(world, isWell ? 'ok' : 'full')),
   },
+  externalCephDisk,
   {
     id: 'tunnel',
     label: 'VPN between the two sites',

@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { addCeph, cephOf, setCephDisk, setCephFlag } from '../../adapters/simulator/systems/ceph.ts';
+import { setExternalCeph } from '../../adapters/simulator/systems/external-ceph.ts';
 import { cephNooutEnd } from '../../handlers/schedules/ceph-noout.ts';
 import { OPS, openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
 
@@ -48,6 +49,17 @@ test('a full disk is posted once with what it means, and resolved when there is 
   setCephDisk(world.simulator.world, 'ok');
   await goesOn(6);
   await world.oscar.reads('Resolved', 'Ceph reads and writes all data again');
+});
+
+test('an external Ceph beside the own one is found by its storage, and its dead disk is posted and resolved', async () => {
+  await open({ ssh: true, watch: true, simulator: { speed: 1 } });
+  await goesOn(1);
+  setExternalCeph(world.simulator.world, 'disk down');
+  await goesOn(4);
+  await world.oscar.reads('External Ceph “rented”: 1 of 6 disks DOWN', 'osd.5 on ceph3');
+  setExternalCeph(world.simulator.world, 'ok');
+  await goesOn(6);
+  await world.oscar.reads('Resolved', 'External Ceph “rented” is OK again');
 });
 
 test('an incident that was open at an upgrade keeps its card, and is resolved there', async () => {

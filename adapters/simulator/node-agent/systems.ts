@@ -1,4 +1,5 @@
 import { drivesQuestions } from '../systems/drives.ts';
+import { externalCephQuestions } from '../systems/external-ceph.ts';
 import { hostsQuestions } from '../systems/hosts.ts';
 import { networkQuestions } from '../systems/network.ts';
 import { poolsQuestions } from '../systems/pools.ts';
@@ -18,6 +19,7 @@ const questions: Questions = {
   ...networkQuestions,
   ...vpnQuestions,
   ...sanQuestions,
+  ...externalCephQuestions,
   ...sharesQuestions,
   ...poolsQuestions,
   ...drivesQuestions,

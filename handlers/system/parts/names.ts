@@ -15,7 +15,7 @@ export const SYSTEMS: Readonly<Record<SystemName, Known>> = {
   ceph: {
     title: 'Ceph',
     words: 'osd osds rbd cephfs',
-    foundBy: 'It is found where Proxmox manages it, and the bot’s token has Sys.Audit.',
+    foundBy: 'It is found where Proxmox manages it and the bot’s token has Sys.Audit, or where a storage has monhost.',
   },
   san: {
     title: 'SAN',

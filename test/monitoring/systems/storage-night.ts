@@ -71,4 +71,4 @@ export class Night {
   }
 }
 
-const isOfStorage = ({ kind }: { kind: string }) => /^(san|share|zfs|storage)-/.test(kind);
+const isOfStorage = ({ kind }: { kind: string }) => /^(ceph|san|share|zfs|storage)-/.test(kind);

@@ -17,12 +17,13 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-const config = (folder: string, port: number): string => `[global]
+const config = (folder: string, port: number, auth: string): string => `[global]
 fsid = ${randomUUID()}
 mon_host = v2:127.0.0.1:${port}
-auth_cluster_required = none
-auth_service_required = none
-auth_client_required = none
+auth_cluster_required = ${auth}
+auth_service_required = ${auth}
+auth_client_required = ${auth}
+${auth === 'none' ? '' : `keyring = ${folder}/keyring`}
 auth_allow_insecure_global_id_reclaim = false
 ms_mon_client_mode = crc
 run_dir = ${folder}
@@ -60,9 +61,19 @@ export class CephDaemons {
   readonly #folder = mkdtempSync(join(tmpdir(), 'bascule-ceph-'));
   readonly #config = join(this.#folder, 'ceph.conf');
   readonly #running = new Map<string, ChildProcess>();
+  readonly #withKeys: boolean;
+  /** Of the monitor, as `monhost` of a storage has it. */
+  address = '';
+
+  constructor({ withKeys = false } = {}) {
+    this.#withKeys = withKeys;
+  }
 
   async open(): Promise<void> {
-    writeFileSync(this.#config, config(this.#folder, await freePort()));
+    const port = await freePort();
+    this.address = `127.0.0.1:${port}`;
+    writeFileSync(this.#config, config(this.#folder, port, this.#withKeys ? 'cephx' : 'none'));
+    if (this.#withKeys) await this.#makeKeys();
     for (const name of ['mon.a', 'mgr.a', 'osd.0', 'osd.1', 'osd.2']) mkdirSync(join(this.#folder, name));
     await this.#run('ceph-mon', '--mkfs -i a');
     this.start('mon.a');
@@ -79,6 +90,19 @@ export class CephDaemons {
 
   ceph(words: string): Promise<string> {
     return this.#run('ceph', words);
+  }
+
+  /** Returns its keyring. */
+  async addUser(name: string, ...rights: string[]): Promise<string> {
+    return this.#run('ceph', `auth get-or-create client.${name}`, ...rights);
+  }
+
+  async #makeKeys(): Promise<void> {
+    const keyring = join(this.#folder, 'keyring');
+    const rights = ['mon', 'mgr', 'osd', 'mds'].flatMap((daemon) => ['--cap', daemon, 'allow *']);
+    writeFileSync(keyring, '');
+    for (const name of ['mon.', 'client.admin', 'mgr.a', 'osd.0', 'osd.1', 'osd.2'])
+      await this.#run('ceph-authtool', `${keyring} --gen-key -n ${name}`, ...rights);
   }
 
   start(name: string): void {
@@ -98,8 +122,9 @@ export class CephDaemons {
     rmSync(this.#folder, { recursive: true, force: true });
   }
 
-  async #run(program: string, words: string): Promise<string> {
+  async #run(program: string, words: string, ...more: string[]): Promise<string> {
     const limit = { timeout: 60_000, killSignal: 'SIGKILL' } as const;
-    return (await promisify(execFile)(`/usr/bin/${program}`, ['-c', this.#config, ...words.split(' ')], limit)).stdout;
+    return (await promisify(execFile)(`/usr/bin/${program}`, ['-c', this.#config, ...words.split(' '), ...more], limit))
+      .stdout;
   }
 }

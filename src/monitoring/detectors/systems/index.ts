@@ -1,5 +1,6 @@
 import type { SystemReport } from '../../../core/systems.ts';
 import { backupsSystem } from './backups/index.ts';
+import { externalCephSystem } from './ceph/external/index.ts';
 import { cephSystem } from './ceph/index.ts';
 import { detectorOf, isIgnored, memoryName, type SystemMemory } from './detector.ts';
 import { drivesSystem } from './drives/index.ts';
@@ -25,6 +26,7 @@ const systems: readonly System[] = [
   drivesSystem,
   spaceSystem,
   cephSystem,
+  externalCephSystem,
   kubernetesSystem,
   servicesSystem,
   backupsSystem,

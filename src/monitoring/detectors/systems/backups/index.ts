@@ -26,7 +26,7 @@ const GRACE = 86_400;
 const STATES = ['missing', 'unknown', 'stated', 'found'] as const;
 type Rated = Need & { readonly state: (typeof STATES)[number]; readonly where?: string };
 
-const hasCeph = ({ world }: Scene): boolean => world.systems.some(({ system }) => system === 'ceph');
+const hasCeph = ({ world }: Scene): boolean => world.systems.some(({ title }) => title === 'Ceph');
 
 export const backupsSystem: System<BackupsMemory> = {
   system: 'backups',

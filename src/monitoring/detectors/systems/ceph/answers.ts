@@ -13,6 +13,7 @@ const counts = z.object({ num_osds: num, num_up_osds: num, num_in_osds: num });
 const daemons = maybe(z.array(z.object({ name })));
 
 const answer = z.object({
+  fsid: maybe(text),
   health: z.object({ status: z.enum(['HEALTH_OK', 'HEALTH_WARN', 'HEALTH_ERR']), checks: z.record(text, check) }),
   // Nautilus nests the map once more.
   osdmap: z.union([counts, z.object({ osdmap: counts }).transform(({ osdmap }) => osdmap)]),
@@ -38,6 +39,7 @@ export function readStatus(data: unknown) {
   const all = Object.entries(health.checks).sort(([a], [b]) => (a < b ? -1 : 1));
   const monitors = monmap?.mons?.map(({ name }) => name) ?? quorum;
   return {
+    id: read.fsid,
     health: health.status,
     checks: all.filter(([, { muted }]) => !muted).map(([code, one]) => readCheck(code, one)),
     muted: all.filter(([, { muted }]) => muted).map(([code]) => code),

@@ -1,6 +1,8 @@
 import { count } from '../../../../core/text/format.ts';
 import { someOf } from '../../guest-names.ts';
 import { checkOf, type Disk, groupsThatAre, type Status } from './answers.ts';
+import type { DeadDisk } from './dead-disks.ts';
+import { machineOf, type Place } from './place.ts';
 
 /** Ceph's checks in plain words, the gravest first. Its own verdict misleads: unusable data can be a mere HEALTH_WARN. */
 
@@ -12,7 +14,16 @@ export interface Finding {
   readonly command?: string;
   /** Seconds; as Ceph's own alert rules wait. */
   readonly after: number;
+  /** Each new one notifies. */
+  readonly parts: readonly string[];
+  /** The checks of Ceph that tell of it. */
+  readonly codes: readonly string[];
+  /** Of Proxmox. */
   readonly nodes?: readonly string[];
+  /** Disks or monitors are down. */
+  readonly isDown?: true;
+  /** Its next step is to bring back what is down. */
+  readonly needsNodes?: true;
   /** A dead switch does that too. */
   readonly wire?: true;
 }
@@ -20,6 +31,11 @@ export interface Finding {
 type Check = Status['checks'][number];
 
 const SPACE = 'ceph osd df';
+/** Seconds that a disk may take to restart. */
+export const DISK_WAIT = 300;
+
+/** The pages of Proxmox show only the Ceph that it runs. */
+const onPage = ({ isExternal }: Place, page: string): string => (isExternal ? '' : ` in Proxmox, ${page}`);
 
 function named({ disks, says }: Check, tree: readonly Disk[]): string {
   const hosts = new Map(tree.map(({ name, host }) => [name, host]));
@@ -28,11 +44,11 @@ function named({ disks, says }: Check, tree: readonly Disk[]): string {
 }
 
 /** Why guests cannot read or write. */
-export function standstills(status: Status, tree: readonly Disk[]): Finding[] {
+export function standstills(status: Status, tree: readonly Disk[], place: Place): Finding[] {
   const [disk, pool, files] = ['OSD_FULL', 'POOL_FULL', 'MDS_ALL_DOWN'].map((code) => checkOf(status, code));
   const full = disk ?? pool;
   return [
-    unusable(status),
+    unusable(status, place),
     full && {
       state: `${disk ? 'disk' : 'pool'} FULL, writes stop`,
       means: `Guests hang when they write to a full pool. Full: ${named(full, tree)}.`,
@@ -40,12 +56,16 @@ export function standstills(status: Status, tree: readonly Disk[]): Finding[] {
         ? 'add a disk, or delete what is not needed. Do not reboot guests that hang.'
         : 'raise the quota of the pool, or delete what is not needed.',
       command: disk ? SPACE : 'ceph df detail',
+      parts: ['full'],
+      codes: [full.code],
       after: 0,
     },
     files && {
       state: 'CephFS is DOWN',
       means: 'No metadata server is active: files on CephFS cannot be read or written.',
-      next: 'start a metadata server in Proxmox, Node → Ceph → CephFS.',
+      next: `start a metadata server${onPage(place, 'Node → Ceph → CephFS')}.`,
+      parts: ['CephFS'],
+      codes: [files.code],
       after: 0,
     },
     status.flags.some((flag) => flag.startsWith('pause')) && {
@@ -53,19 +73,24 @@ export function standstills(status: Status, tree: readonly Disk[]): Finding[] {
       means: 'Somebody set the flag pause. Guests with disks on Ceph hang.',
       next: 'if the work is done, unset it.',
       command: 'ceph osd unset pause',
+      parts: ['pause'],
+      codes: [],
       after: 0,
     },
   ].flatMap((one) => one || []);
 }
 
-function unusable(status: Status): Finding | undefined {
+function unusable(status: Status, place: Place): Finding | undefined {
   const isStuck = groupsThatAre(status, 'NOT usable') > 0;
   const isSaid = checkOf(status, 'PG_AVAILABILITY') !== undefined;
   if (!isStuck && !isSaid) return undefined;
   return {
     state: 'some data CANNOT be used',
     means: 'Guests hang when they read or write that data.',
-    next: 'bring back the disks or nodes that are down. Do not destroy a disk: it may hold the last copy.',
+    next: `bring back the disks or ${machineOf(place)}s that are down. Do not destroy a disk: it may hold the last copy.`,
+    parts: ['unusable data'],
+    codes: ['PG_AVAILABILITY'],
+    needsNodes: true,
     // One sign alone also shows for a moment when a disk or a manager restarts.
     after: isStuck && isSaid ? 0 : 100,
   };
@@ -77,24 +102,52 @@ export function loss(status: Status): Finding | undefined {
     state: 'some data may be LOST',
     means: 'No running disk has the newest copy of some objects. Guests that need them hang.',
     next: 'bring back every disk that is down, before you mark anything as lost.',
+    parts: [],
+    codes: ['OBJECT_UNFOUND'],
+    needsNodes: true,
     after: 0,
   };
 }
 
-function disksDown(check: Check, { osds, flags }: Status, tree: readonly Disk[]): Finding {
-  const copying = flags.includes('noout') ? ' noout is set, so Ceph makes no new copies.' : '';
+function downText(disks: readonly DeadDisk[]): string {
+  const names = disks.flatMap(({ name, host }) => (name ? `${name}${host ? ` on ${host}` : ''}` : []));
+  const nameless = disks.length - names.length;
+  return someOf([...names, ...(nameless > 0 ? [count(nameless, names.length > 0 ? 'other disk' : 'disk')] : [])], 4);
+}
+
+export function disksDown(disks: readonly DeadDisk[], { osds, flags }: Status, place: Place): Finding {
+  const out = disks.filter(({ isOut }) => isOut).length;
+  const which = disks.length === 1 ? 'it' : `${out} of them`;
+  const means = [
+    `Down: ${downText(disks)}.`,
+    ...(out > 0 ? [`Ceph has marked ${which} out, and no longer warns of that.`] : []),
+    ...(out < disks.length && flags.includes('noout') ? ['noout is set, so Ceph makes no new copies.'] : []),
+  ];
   return {
-    state: `${osds.total - osds.up} of ${count(osds.total, 'disk')} DOWN`,
-    means: `Down: ${named(check, tree)}.${copying}`,
-    next: 'start or replace the disk in Proxmox, Node → Ceph → OSD. Stop no other node now.',
+    state: `${disks.length} of ${count(osds.total, 'disk')} DOWN${out === disks.length ? ' and out' : ''}`,
+    means: means.join(' '),
+    next: `start or replace the disk${onPage(place, 'Node → Ceph → OSD')}. Stop no other ${machineOf(place)} now.`,
     command: 'ceph osd tree down',
-    after: 300,
-    nodes: [...new Set(check.disks.flatMap(({ host }) => host ?? []))],
+    after: DISK_WAIT,
+    parts: disks.map(({ part }) => part),
+    codes: ['OSD_DOWN'],
+    nodes: place.isExternal ? [] : [...new Set(disks.flatMap(({ host }) => host ?? []))],
+    isDown: true,
     wire: true,
   };
 }
 
-function monitorsDown(_: Check, { monitors: { names, quorum, total } }: Status): Finding {
+/** A finding of one check. Its part is its state, unless it has others. */
+type Worded = Omit<Finding, 'parts' | 'codes'> & Partial<Pick<Finding, 'parts'>>;
+
+interface Context {
+  readonly status: Status;
+  readonly tree: readonly Disk[];
+  readonly place: Place;
+}
+
+function monitorsDown(_: Check, { status, place }: Context): Worded {
+  const { names, quorum, total } = status.monitors;
   const away = names.filter((name) => !quorum.includes(name));
   const spare = quorum.length - Math.floor(total / 2) - 1;
   const margin =
@@ -102,15 +155,17 @@ function monitorsDown(_: Check, { monitors: { names, quorum, total } }: Status):
   return {
     state: `${total - quorum.length} of ${count(total, 'monitor')} DOWN`,
     means: `${away.length > 0 ? `Monitor down: ${someOf(away, 3)}. ` : ''}${margin}`,
-    next: 'start the monitor in Proxmox, Node → Ceph → Monitor.',
+    next: `start the monitor${onPage(place, 'Node → Ceph → Monitor')}.`,
     after: 300,
-    nodes: away,
+    // They are counted, since Ceph's own status does not name those that are down.
+    parts: Array.from({ length: Math.max(1, total - quorum.length) }, (_, number) => `monitor ${number + 1}`),
+    nodes: place.isExternal ? [] : away,
+    isDown: true,
     wire: true,
   };
 }
 
-const KNOWN: readonly (readonly [RegExp, (check: Check, status: Status, tree: readonly Disk[]) => Finding])[] = [
-  [/^OSD_DOWN$/, disksDown],
+const KNOWN: readonly (readonly [RegExp, (check: Check, context: Context) => Worded])[] = [
   [/^MON_DOWN$/, monitorsDown],
   [
     /^(PG_DAMAGED|OSD_SCRUB_ERRORS)$/,
@@ -123,7 +178,7 @@ const KNOWN: readonly (readonly [RegExp, (check: Check, status: Status, tree: re
   ],
   [
     /^(OSD|POOL|PG)_(NEAR|BACKFILL|RECOVERY)_?FULL$/,
-    (check, _, tree) => ({
+    (check, { tree }) => ({
       state: 'nearly full',
       means: `Nearly full: ${named(check, tree)}. Writes stop as soon as one disk is full.`,
       next: 'add a disk, or delete what is not needed.',
@@ -133,46 +188,47 @@ const KNOWN: readonly (readonly [RegExp, (check: Check, status: Status, tree: re
   ],
   [
     /^(SLOW_OPS|REQUEST_(SLOW|STUCK)|MDS_SLOW_\w+|OSD_SLOW_PING_\w+)$/,
-    ({ says }) => ({
+    ({ says }, { place }) => ({
       state: 'slow requests',
       means: `Guests may be slow or hang. Ceph says: ${says}`,
-      next: 'check the disks that Ceph names, and the storage network: {root}system show network',
+      next: `check the disks that Ceph names, and ${place.isExternal ? 'its network.' : 'the storage network: {root}system show network'}`,
       after: 100,
       wire: true,
     }),
   ],
   [
     /^MGR_DOWN$/,
-    () => ({
+    (_, { place }) => ({
       state: 'no manager',
       means: 'Guests do not need a manager, but without one the figures of Ceph are out of date.',
-      next: 'start a manager in Proxmox, Node → Ceph → Monitor.',
+      next: `start a manager${onPage(place, 'Node → Ceph → Monitor')}.`,
       after: 300,
     }),
   ],
   [
     /^PG_DEGRADED$/,
-    () => ({
+    (_, { place }) => ({
       state: 'copies are missing',
       means: 'Another failure could stop guests.',
-      next: 'stop no node until all copies are back. Progress: {root}system show ceph',
+      next: `stop no ${machineOf(place)} until all copies are back. Progress: {root}system show ceph`,
       after: 900,
     }),
   ],
 ];
 
-/** Standstills, losses, flags and advice say these. */
+/** Dead disks, standstills, losses, flags and advice say these. */
 const ELSEWHERE =
-  /^(PG_AVAILABILITY|(OSD|POOL)_FULL|MDS_ALL_DOWN|OBJECT_UNFOUND|OSD(MAP)?_FLAGS|OSD_UPGRADE_FINISHED|DAEMON_OLD_VERSION)$/;
+  /^(OSD_DOWN|PG_AVAILABILITY|(OSD|POOL)_FULL|MDS_ALL_DOWN|OBJECT_UNFOUND|OSD(MAP)?_FLAGS|OSD_UPGRADE_FINISHED|DAEMON_OLD_VERSION)$/;
 const OF_DISKS_DOWN = /^(PG_DEGRADED|OSD_[A-Z]+_DOWN)$/;
 
 /** What is wrong while guests go on. A check that Bascule does not know is shown in Ceph's words. */
-export function weaknesses(status: Status, tree: readonly Disk[]): Finding[] {
-  const isDown = checkOf(status, 'OSD_DOWN');
+export function weaknesses(status: Status, tree: readonly Disk[], place: Place, isDown: boolean): Finding[] {
   const checks = status.checks.filter(({ code }) => !ELSEWHERE.test(code) && !(isDown && OF_DISKS_DOWN.test(code)));
   const known = KNOWN.flatMap(([codes, finding]) => {
-    const check = checks.find(({ code }) => codes.test(code));
-    return check ? [finding(check, status, tree)] : [];
+    const matching = checks.filter(({ code }) => codes.test(code));
+    if (!matching[0]) return [];
+    const worded = finding(matching[0], { status, tree, place });
+    return [{ parts: [worded.state], ...worded, codes: matching.map(({ code }) => code) }];
   });
   const isUnexplained = status.health !== 'HEALTH_OK' && status.checks.length + status.muted.length === 0;
   const others = isUnexplained
@@ -183,7 +239,9 @@ export function weaknesses(status: Status, tree: readonly Disk[]): Finding[] {
     ...others.map(({ code, says, isError }) => ({
       state: code.slice(0, 30),
       means: `Ceph says: ${says}`,
-      next: 'check it in Proxmox, Datacenter → Ceph.',
+      next: place.isExternal ? 'read the details of this check.' : 'check it in Proxmox, Datacenter → Ceph.',
+      parts: [code],
+      codes: [code],
       after: isError ? 0 : 900,
     })),
   ];

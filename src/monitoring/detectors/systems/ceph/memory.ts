@@ -1,23 +1,15 @@
-import { LONGEST_NOOUT } from '../../../../core/ceph.ts';
 import type { Observation } from '../../../../core/news.ts';
 import { pathOf } from '../../read.ts';
 import type { Ask, Scene } from '../system.ts';
-import { checkOf, type Disk, groupsThatAre, readDisks, readStatus, type Status } from './answers.ts';
+import { type Disk, readDisks, readStatus, type Status } from './answers.ts';
+import { type Course, type Good, goodAfter } from './state.ts';
 
 /** Whom to ask about Ceph, and what a call that fails means. */
 
 export interface CephMemory {
-  /** The last status that could be read. `rate`: objects copied a second, over some minutes. */
-  good?: {
-    at: number;
-    endpoint: string;
-    node: string;
-    status: Status;
-    rate: number;
-    isFirst: boolean;
-    /** Flags are set, and no disk was down. */
-    idleFlagsSince?: number;
-  };
+  /** With who gave it. */
+  good?: Good & { endpoint: string; node: string };
+  course?: Course;
   /** Since then, by endpoint. */
   failed: Record<string, Failure>;
   tree?: { disks: Disk[]; during: string };
@@ -39,8 +31,6 @@ const OF_CLUSTER = '/cluster/ceph/status';
 const ofNode = (node: string) => `/nodes/${node}/ceph/status`;
 /** Seconds between two searches for a Ceph where there was none. */
 const SEARCH = 3600;
-/** Seconds: later than the end of any `ceph noout`. */
-export const FORGOTTEN = LONGEST_NOOUT + 3600;
 
 export const isStatus = (endpoint: string): boolean =>
   /^\/(cluster|nodes\/[^/]+)\/ceph\/status$/.test(pathOf(endpoint));
@@ -102,28 +92,11 @@ const isOnCeph = (row: { readonly plugintype?: unknown } | null): boolean =>
   row?.plugintype === 'rbd' || row?.plugintype === 'cephfs';
 
 function seeStatus(memory: CephMemory, status: Status, { endpoint, via, at }: Observation): void {
-  const { good } = memory;
-  // A manager that restarts knows nothing for a while, which mends nothing.
-  if (good && groupsThatAre(good.status, 'NOT usable') > 0)
-    for (const group of status.groups) if (group.are === 'not reported') group.are = 'NOT usable';
-  const rate = good?.rate && status.toCopy > 0 ? good.rate * 0.8 + status.rate * 0.2 : status.rate;
+  const { good, tree } = memory;
   const node = /^\/nodes\/([^/]+)/.exec(endpoint)?.[1] ?? via;
-  memory.good = {
-    at,
-    endpoint,
-    node,
-    status,
-    rate,
-    isFirst: !good,
-    idleFlagsSince: idleFlags(good?.idleFlagsSince, status, at),
-  };
+  const disks = tree?.during === situation(status) ? tree.disks : undefined;
+  memory.good = { ...goodAfter(good, status, at, disks), endpoint, node };
   memory.failed = {};
-}
-
-/** A disk that is down means work, unless the flags were forgotten before. */
-function idleFlags(since: number | undefined, status: Status, at: number): number | undefined {
-  if (!checkOf(status, 'OSDMAP_FLAGS') && !checkOf(status, 'OSD_FLAGS')) return undefined;
-  return since === undefined || (checkOf(status, 'OSD_DOWN') && at - since < FORGOTTEN) ? at : since;
 }
 
 function seeFailure(memory: CephMemory, seen: Observation, scene: Scene): void {
@@ -146,6 +119,7 @@ function seeFailure(memory: CephMemory, seen: Observation, scene: Scene): void {
   if (!good || !witnesses(good, scene).every((one) => failed[one]?.is === 'absent')) return;
   memory.good = undefined;
   memory.tree = undefined;
+  memory.course = undefined;
 }
 
 function failureIs({ status, error = '' }: Observation): Failure['is'] {

@@ -31,7 +31,8 @@ export const olderCephIncident: Detector<{ told?: string; waits?: true }> = {
   frozen: true,
   wants: isStatus,
   see(memory, { at }, world) {
-    const report = memory.told === undefined ? undefined : world.systems.find(({ system }) => system === 'ceph');
+    const report =
+      memory.told === undefined ? undefined : world.systems.find(({ title }) => title === cephSystem.title);
     if (!report || report.state === 'unknown') return { memory, news: [] };
     const [gravest] = report.troubles;
     if (gravest) return { memory: gravest.key === 'ceph' && !memory.waits ? {} : { ...memory, waits: true }, news: [] };

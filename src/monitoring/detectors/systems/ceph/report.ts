@@ -3,6 +3,7 @@ import type { SystemAdvice } from '../../../../core/systems.ts';
 import { count, duration, percent, size } from '../../../../core/text/format.ts';
 import { someOf } from '../../guest-names.ts';
 import { checkOf, type Disk, groupsThatAre, type Status } from './answers.ts';
+import { machineOf, type Place } from './place.ts';
 
 /** What `system show ceph`, `rules check` and `recovery plan` say besides the troubles. */
 
@@ -30,7 +31,7 @@ export function linesOf(status: Status, rate: number): string[] {
     files?.ranks.length && `CephFS: ${someOf(files.ranks, 3)}, ${files.spares} on standby`,
     groups.length && `Placement groups: ${groups.join(', ')}`,
     flags.length && `Flags: ${flags.join(', ')}`,
-    checkOf(status, 'OSD_FLAGS') && 'Single disks or nodes have flags.',
+    checkOf(status, 'OSD_FLAGS') && 'Single disks or hosts have flags.',
     muted.length && `Muted in Ceph: ${someOf(muted, 4)}`,
   ].flatMap((line) => line || []);
 }
@@ -52,7 +53,8 @@ export function tableOf(disks: readonly Disk[]): Table {
   };
 }
 
-export function adviceOf(status: Status, disks: readonly Disk[]): SystemAdvice[] {
+export function adviceOf(status: Status, disks: readonly Disk[], place: Place): SystemAdvice[] {
+  const { key, name: ceph } = place;
   const running = disks.filter(({ up, runs }) => up && runs);
   const versions = [...new Set(running.map(({ runs }) => runs!))].sort();
   const old = running
@@ -62,28 +64,28 @@ export function adviceOf(status: Status, disks: readonly Disk[]): SystemAdvice[]
   return [
     total > 0 &&
       total < 3 && {
-        key: 'ceph/few-monitors',
-        says: `Ceph has ${count(total, 'monitor')}: it stops when one fails.`,
-        next: 'run monitors on three nodes.',
+        key: `${key}/few-monitors`,
+        says: `${ceph} has ${count(total, 'monitor')}: it stops when one fails.`,
+        next: `run monitors on three ${machineOf(place)}s.`,
       },
     status.manager?.spares === 0 && {
-      key: 'ceph/one-manager',
-      says: 'Ceph has no manager on standby.',
-      next: 'create one on another node.',
+      key: `${key}/one-manager`,
+      says: `${ceph} has no manager on standby.`,
+      next: `create one on another ${machineOf(place)}.`,
     },
     (versions.length > 1 || checkOf(status, 'DAEMON_OLD_VERSION')) && {
-      key: 'ceph/versions',
-      says: `Ceph runs in several versions${versions.length > 1 ? `: ${someOf(versions, 3)}` : ''}.`,
+      key: `${key}/versions`,
+      says: `${ceph} runs in several versions${versions.length > 1 ? `: ${someOf(versions, 3)}` : ''}.`,
       next: 'finish the upgrade in this order: monitors, managers, disks, metadata servers.',
     },
     old.length > 0 && {
-      key: 'ceph/restart',
+      key: `${key}/restart`,
       says: `Not restarted since Ceph was updated: ${someOf(old, 4)}.`,
       next: 'restart them node by node, each time when Ceph is OK.',
     },
     checkOf(status, 'OSD_UPGRADE_FINISHED') && {
-      key: 'ceph/release',
-      says: 'The last step of a Ceph upgrade is missing.',
+      key: `${key}/release`,
+      says: `${ceph} lacks the last step of its upgrade.`,
       next: 'run ceph osd require-osd-release with the name of the new release.',
     },
   ].flatMap((one) => one || []);
@@ -92,10 +94,10 @@ export function adviceOf(status: Status, disks: readonly Disk[]): SystemAdvice[]
 /** `19.2.3` of `19.2.3-pve1`. */
 const release = (version: string) => version.split('-')[0];
 
-export function recoveryOf({ monitors: { names, total }, osds }: Status): string[] {
+export function recoveryOf({ monitors: { names, total }, osds }: Status, { name }: Place): string[] {
   const which = names.length === total ? ` (${names.toSorted().join(', ')})` : '';
   return [
-    `Ceph has ${count(osds.total, 'disk')}${total > 0 ? ` and needs ${Math.floor(total / 2) + 1} of its ${count(total, 'monitor')}${which}` : ''}.`,
+    `${name} has ${count(osds.total, 'disk')}${total > 0 ? ` and needs ${Math.floor(total / 2) + 1} of its ${count(total, 'monitor')}${which}` : ''}.`,
     'After an outage: the storage network, the monitors, then the disks. Start guests when ceph -s shows all placement groups active.',
     'Never destroy a disk that is down while data cannot be used: it may hold the last copy.',
   ];

@@ -61,7 +61,8 @@ export function missingOf(reboot: Reboot, { node, troubles }: Checked): Missing[
   const all = [
     // Ceph has one trouble for all its warnings, which is as old as the oldest.
     ...troubles.filter(
-      ({ since, key, nodes }) => since >= reboot.leftAt - GOING_DOWN || (key === 'ceph' && nodes?.includes(node)),
+      ({ since, key, nodes }) =>
+        since >= reboot.leftAt - GOING_DOWN || (/^ceph(\/disks)?$/.test(key) && nodes?.includes(node)),
     ),
     ...(down > 0 ? [guests] : []),
   ]

@@ -31,7 +31,7 @@ export function judge(memory: HostsMemory, scene: Scene): Judged | undefined {
   const ofOthers = othersByNode(scene);
   // A corosync link or the health of Ceph is every node's. Its flags are set for the reboot on purpose.
   const ofAll = (ofOthers.get(NO_NODE) ?? []).filter(
-    ({ system, key }) => system === 'network' || (system === 'ceph' && key !== 'ceph/flags'),
+    ({ system, key }) => system === 'network' || (system === 'ceph' && !/^ceph\/(flags|external)\b/.test(key)),
   );
   const before = scene.world.systems.find(({ system }) => system === 'nodes')?.troubles;
   const began = new Map(before?.map(({ key, since }) => [key, since]));

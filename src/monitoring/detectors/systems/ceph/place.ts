@@ -1,0 +1,13 @@
+/** Which Ceph a card is about. */
+export interface Place {
+  /** Of its warnings, and the first part of its other keys. */
+  readonly key: string;
+  /** It begins a sentence. */
+  readonly name: string;
+  /** It runs on other machines: neither the pages of Proxmox, nor its nodes, nor the bot's commands help there. */
+  readonly isExternal: boolean;
+}
+
+export const OWN: Place = { key: 'ceph', name: 'Ceph', isExternal: false };
+
+export const machineOf = ({ isExternal }: Place): string => (isExternal ? 'machine' : 'node');
