@@ -7,10 +7,10 @@ import { OPS, openWorld, type World } from '../fakes/bot-world.ts';
 let world: World;
 afterEach(() => world?.close());
 
-async function goesOn(seconds: number): Promise<void> {
-  for (let passed = 0; passed < seconds; passed += 10) {
-    world.clock.passes(10_000);
-    world.tasks.passes(10_000);
+async function goesOn(seconds: number, step = 10): Promise<void> {
+  for (let passed = 0; passed < seconds; passed += step) {
+    world.clock.passes(step * 1000);
+    world.tasks.passes(step * 1000);
     world.simulator.haRound();
     await world.polls();
     await world.bot.incidents.tick();
@@ -40,12 +40,14 @@ test('one order holds on every card until the changes are safe, and what is left
   expect(await answerTo('quorum')).toContain('do not start ovh2 yet');
   await world.alice.reads('Node UNREACHABLE: ovh2', 'If it is off, do not start it yet');
 
-  await goesOn(330);
+  await goesOn(160);
   await world.oscar.clicks('Start 104 elsewhere');
   await world.nina.clicks('Approve', 'start CT 104');
   await world.becomes('done', 'ct recover');
-  await goesOn(70);
+  // Ceph waits as long as a reboot may take.
+  await goesOn(900, 25);
   dump('fenced');
+  await answerTo('system show ceph');
   await world.alice.reads('Ceph', 'Next: keep ovh2 OFF');
   await world.alice.reads('Failover from ovh2', '104 mongodb, recovered by hand on ovh1: lost up to');
   for (const command of [
