@@ -1,4 +1,5 @@
 import { defineCommand } from '../../src/core/command.ts';
+import { orderLine } from '../../src/core/keep-off.ts';
 import { SYSTEM_NAMES } from '../../src/core/systems.ts';
 import { count } from '../../src/core/text/format.ts';
 import { SYSTEMS } from './parts/names.ts';
@@ -16,18 +17,20 @@ export const systemList = defineCommand({
   risk: 'read',
   everyCluster: true,
   async answer(_options, context) {
-    const { mayRun, monitoring, reader, root } = context;
+    const { alerts, mayRun, monitoring, reader, root } = context;
     const all = await standings(context);
     if (!all) return notLooked(context, 'Systems');
     const unwell = all.filter(({ grade }) => grade !== 'well');
     const toShow = mayRun('system show') ? [...Map.groupBy(unwell, ({ report }) => report.system)] : [];
     const missing = SYSTEM_NAMES.filter((name) => !all.some(({ report }) => report.system === name));
     const why = Map.groupBy(missing, (name) => (monitoring?.ignored.includes(name) ? 'Ignored' : 'Not found'));
+    const { keepOff } = await alerts.orders(reader.name);
     return {
       title: `${titleOf(all, unwell)}: cluster ${reader.name}`,
       tone: TONES[all[0]?.grade ?? 'unknown'],
       lines: [
         ...all.map(({ report, says }) => `${report.title}: ${says}`),
+        ...keepOff.map(orderLine),
         ...(toShow[0] ? [`Next: ${root}system show system:${toShow[0][0]}`] : []),
         ...(all.length === 0 ? [`Next: ${root}system show system:nodes says what it takes`] : []),
       ],

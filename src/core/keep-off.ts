@@ -102,7 +102,11 @@ function linked(text: Text, { keepOff }: NodeOrders): Text {
 }
 
 const wordsOn = ({ title, lines = [], facts = [], table }: Card): string =>
-  [title, ...[...lines, ...facts.map(({ value }) => value)].map(wordsOf), ...(table?.rows.flat() ?? [])].join('\n');
+  [
+    title,
+    ...[...lines, ...facts.flatMap(({ label, value }) => [label, value])].map(wordsOf),
+    ...(table?.rows.flat() ?? []),
+  ].join('\n');
 
 function heededLine(line: string, orders: NodeOrders, concerns: readonly string[]): string {
   const found = STEP.exec(line);

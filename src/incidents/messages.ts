@@ -236,23 +236,24 @@ export class IncidentMessages {
     const { state, acknowledged, openedAt, remindedAt } = incident;
     const { nameOf } = this.#parts;
     const left = remindersLeft(incident);
+    const scene = await this.scene(incident);
+    const { title, tone } = incidentCard(incident, scene);
+    const over = tone === 'warning' ? 'It is over, but something is left to do' : 'It is resolved';
     const lines =
       state === 'resolved'
-        ? [endingOf(incident) === 'unseen' ? 'It is no longer seen' : 'It is resolved']
+        ? [endingOf(incident) === 'unseen' ? 'It is no longer seen' : over]
         : acknowledged
           ? [`Acknowledged by ${nameOf(acknowledged.by)}`]
           : [
               'Nobody has acknowledged it yet.',
               left > 0 ? `${count(left, 'more reminder')} will follow.` : 'This is the last reminder.',
             ];
-    const scene = await this.scene(incident);
-    const { title } = incidentCard(incident, scene);
     const open = duration(((remindedAt ?? openedAt) - openedAt) / 1000);
     const quiet = state === 'resolved' || acknowledged !== undefined;
     const alert = { says: `alert ${incident.id}`, to: { alert: incident.id } };
     const card: Card = {
       title: quiet ? title : `STILL OPEN after ${open}: ${withoutAge(title)}`,
-      tone: toneOf(incident),
+      tone,
       lines: [...lines, said`Details: ${alert}`],
       ...mentioned(route),
     };

@@ -1,4 +1,3 @@
-import { appendFileSync } from 'node:fs';
 import { afterEach, expect, test } from 'vitest';
 import { addCeph } from '../../adapters/simulator/systems/ceph.ts';
 import { OPS, openWorld, type World } from '../fakes/bot-world.ts';
@@ -19,14 +18,11 @@ async function goesOn(seconds: number, step = 10): Promise<void> {
 }
 
 const everything = () => world.slack.messages(OPS).map((one) => world.slack.visibleText(one));
-const dump = (name: string) =>
-  appendFileSync('/tmp/advice-dump.txt', `\n######## ${name}\n${everything().join('\n---\n')}`);
 
 async function answerTo(command: string): Promise<string> {
   const before = world.alice.sees().length;
   await world.alice.says(command);
   await expect.poll(() => world.alice.sees().length).toBeGreaterThan(before);
-  appendFileSync('/tmp/advice-dump.txt', `\n>>>> ${command}\n${world.alice.sees().at(-1)}`);
   return world.alice.sees().at(-1)!;
 }
 
@@ -46,8 +42,6 @@ test('one order holds on every card until the changes are safe, and what is left
   await world.becomes('done', 'ct recover');
   // Ceph waits as long as a reboot may take.
   await goesOn(900, 25);
-  dump('fenced');
-  await answerTo('system show ceph');
   await world.alice.reads('Ceph', 'Next: keep ovh2 OFF');
   await world.alice.reads('Failover from ovh2', '104 mongodb, recovered by hand on ovh1: lost up to');
   for (const command of [
@@ -59,10 +53,9 @@ test('one order holds on every card until the changes are safe, and what is left
     'recovery plan',
     'node reboot ovh2',
   ])
-    expect.soft(await answerTo(command), command).toMatch(/keep ovh2 OFF/i);
-  expect.soft((await answerTo('alert list')).split('\n').slice(0, 3).join()).toContain('Failover from ovh2');
-  const alerts = () => everything().filter((text) => !text.includes('do not start ovh2 yet'));
-  expect.soft(alerts().join('\n')).not.toMatch(/bring back ovh2|bring ovh2 back|check power and network of ovh2/);
+    expect(await answerTo(command), command).toMatch(/keep ovh2 OFF/i);
+  expect((await answerTo('alert list')).split('\n').slice(0, 3).join()).toContain('Failover from ovh2');
+  expect(everything().join('\n')).not.toMatch(/bring back ovh2|bring ovh2 back|check power and network of ovh2/);
 
   simulator.world.state.jobs.get('103-0')!.disable = true;
   await goesOn(70);
@@ -71,16 +64,16 @@ test('one order holds on every card until the changes are safe, and what is left
   await goesOn(20);
   await world.alice.reads('Failover from ovh2', 'ovh2 may be started now');
   await world.alice.reads('Ceph', 'Next: bring back ovh2');
-  expect.soft(everything().join('\n')).not.toMatch(/deletes the lost changes|it deletes the changes/);
+  expect(everything().join('\n')).not.toMatch(/deletes the lost changes|it deletes the changes/);
 
   await simulator.plug('ovh2');
   await goesOn(70);
   await world.restart();
   await goesOn(20);
-  dump('back');
   await world.alice.reads('ovh2 is back, replication 103-0, 104-0 DISABLED', '104 mongodb, recovered by hand');
   expect(await answerTo('alert list')).toContain('replication of 103 nutrition, 104 mongodb is DISABLED');
   for (const job of ['103-0', '104-0']) simulator.world.state.jobs.get(job)!.disable = false;
+  await simulator.replicationRound();
   await goesOn(140);
   expect(await answerTo('alert list')).toContain('HA failback of 103 nutrition is OFF');
   simulator.world.state.ha.resources.get('ct:103')!.failback = 1;

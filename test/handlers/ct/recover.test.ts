@@ -82,7 +82,7 @@ describe('the plan', () => {
     const seen = 'The provider panel says it is powered off.';
     const refusal = await refusalOf('vm recover', { vmid: '200', seen }, off(), { nodes: nodes() });
     expect(refusal.why).toBe('These are the words of the example, not yours');
-    expect(refusal.next).toContain('check the power of ovh3');
+    expect(refusal.next).toContain('look whether ovh3 is off');
   });
 
   test('made again before its run, it does not rely on what was seen of another node, or before this one was back', async () => {
