@@ -25,7 +25,7 @@ import { Notices } from './messages/notices.ts';
 import type { Outbox } from './messages/outbox.ts';
 import { RequestMessages } from './requests/messages.ts';
 import { Override } from './requests/override.ts';
-import { Planning } from './requests/planning.ts';
+import { Planning, type PlanningParts } from './requests/planning.ts';
 import { Requests } from './requests/requests.ts';
 
 /** What a bot is given. */
@@ -62,7 +62,7 @@ export interface BotParts {
 export type RequestSide = ReturnType<typeof requestSide>;
 
 /** From who somebody is and may do, to their request and its card. */
-export function requestSide(parts: BotParts, outbox: Outbox) {
+export function requestSide(parts: BotParts, outbox: Outbox, systems: PlanningParts['systems']) {
   const { config, chats, store, clock, log, defaults, github } = parts;
   const clusters = new Map(parts.clusters.map((connection) => [connection.name, connection]));
   const ssh = new Map(parts.ssh.map((connection) => [connection.cluster, connection]));
@@ -76,7 +76,7 @@ export function requestSide(parts: BotParts, outbox: Outbox) {
   const factor = (person: string) => secondFactor.enrolled(person);
   const { checks } = parts;
   const looking = { readOnly, config, store, judge, checks, clusters, ssh, defaults, github, people, clock, factor };
-  const planning = new Planning(looking);
+  const planning = new Planning({ ...looking, systems });
   const override = new Override({ config, store, people, planning, outbox, clock });
   const messages = new RequestMessages({ config, store, people, registry, planning, override, outbox, clock, log });
   const requests = new Requests({ override, config, store, people, planning, messages, clock });

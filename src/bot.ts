@@ -98,7 +98,7 @@ export class Bot {
       limit: config.undelivered * 1000,
       elsewhere: elsewhere(config),
     });
-    const side = requestSide(parts, outbox);
+    const side = requestSide(parts, outbox, (cluster) => this.incidents.systems(cluster));
     const { people, planning, messages, requests, notices } = side;
     this.outbox = outbox;
     this.requests = requests;

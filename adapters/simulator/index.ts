@@ -39,6 +39,7 @@ import { Simulation } from './simulation.ts';
 import { Simulator } from './simulator.ts';
 import type { SshOptions, SshSide } from './ssh-nodes.ts';
 import { addCeph } from './systems/ceph.ts';
+import { addSyncoid } from './systems/copies.ts';
 import { addBonds } from './systems/network.ts';
 import { addSan } from './systems/san.ts';
 import { addShare } from './systems/shares.ts';
@@ -134,7 +135,7 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
   const faults = new Faults();
   const effects = new Effects();
   if (options.pbs) addPbs(world);
-  if (options.systems) for (const add of [addCeph, addBonds, addTunnels, addShare, addSan, addSites]) add(world);
+  if (options.systems) for (const add of [addCeph, addBonds, addTunnels, addShare, addSan, addSites, addSyncoid]) add(world);
   if (options.past) addHiddenSnapshots(world);
   const github = options.github ? await (await import('./github.ts')).startGithub() : undefined;
   const disks = new Disks(world, options.past ? ({ vmid }) => handMade(vmid, github) : undefined);

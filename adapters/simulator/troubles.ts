@@ -5,6 +5,7 @@ import { addCeph, cephDisk, setCephDisk } from './systems/ceph.ts';
 import { addBonds, isBondLegUp, setBondLeg } from './systems/network.ts';
 import { addShare, isShareHanging, setShareHanging } from './systems/shares.ts';
 import { addTunnels, isTunnelUp, setTunnel } from './systems/vpn.ts';
+import { copies } from './troubles/copies.ts';
 import { drives } from './troubles/drives.ts';
 import { externalCephDisk } from './troubles/external-ceph.ts';
 import { serviceTroubles } from './troubles/services.ts';
@@ -226,6 +227,7 @@ const systems: readonly Trouble[] = [
 
 export const troubles: readonly Trouble[] = [
   ...backups,
+  ...copies,
   ...disks,
   ...spaceTroubles,
   ...drives,

@@ -10,6 +10,7 @@ import type {
   ReplicationState,
 } from '../../src/core/cluster.ts';
 import type { Answered, ReadContext } from '../../src/core/command.ts';
+import { copiedDisks, isSearched, standingOf } from '../../src/core/copies.ts';
 import { Failed } from '../../src/core/failure.ts';
 import type { Period } from '../../src/core/history.ts';
 import { perObject } from '../../src/core/per-object.ts';
@@ -20,6 +21,7 @@ import { newestGood, notBackedUp } from './backups.ts';
 import { knownNode } from './checks.ts';
 import { graphCard, graphOffers } from './graphs.ts';
 import { haSid } from './risks.ts';
+import { copiesSeenBy } from './seen-copies.ts';
 
 /** Lists and details of containers and VMs, which differ in little. */
 
@@ -102,6 +104,8 @@ export async function showGuest(
   ]);
   const now = context.clock.now() / 1000;
   const status = statusOf(guest, offline);
+  const seen = await copiesSeenBy(context);
+  const sent = standingOf(copiedDisks(guest, seen), now, isSearched(guest, seen));
   return {
     title: `${guestLabel(guest)}: ${status} on ${guest.node}`,
     tone: status.startsWith('unknown') || guest.lock ? 'warning' : status === 'running' ? 'good' : 'plain',
@@ -110,6 +114,7 @@ export async function showGuest(
       ...configuration(detail),
       { label: 'HA', value: describe(services, (all) => haText(all, guest)) },
       { label: 'Replication', value: describe(jobs, (all) => replicationText(all, states, guest, now)) },
+      ...(sent ? [{ label: 'ZFS copy', value: `${sent.state === 'old' ? 'LATE: ' : ''}${sent.says}` }] : []),
       { label: 'Backup', value: describe(backups, (all) => backupText(all, now)) },
       ...(guest.lock ? [{ label: 'Lock', value: guest.lock }] : []),
       ...(guest.pool ? [{ label: 'Pool', value: guest.pool }] : []),

@@ -1,5 +1,6 @@
 import type { Card } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
+import { copiesSeenBy } from '../parts/seen-copies.ts';
 import { cardOf } from './parts/card.ts';
 import { planFrom } from './parts/page.ts';
 import { readState } from './parts/state.ts';
@@ -14,7 +15,8 @@ export const recoveryPlan = defineCommand({
   risk: 'read',
   answer: async (_options, context): Promise<Card> => {
     const { alerts, asker, may, reader } = context;
-    const state = await readState(context, may('system.show') ? await alerts.systems(reader.name) : []);
+    const systems = may('system.show') ? await alerts.systems(reader.name) : [];
+    const state = await readState(context, systems, await copiesSeenBy(context));
     const { keepOff } = await alerts.orders(reader.name);
     const card = await cardOf(await planFrom({ ...state, seenBy: asker.name, keepOff }));
     const broken = brokenNow(state);

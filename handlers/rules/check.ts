@@ -1,6 +1,7 @@
 import { type Answered, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { SystemReport } from '../../src/core/systems.ts';
 import { count } from '../../src/core/text/format.ts';
+import { copiesSeenBy } from '../parts/seen-copies.ts';
 import { addressLines } from './parts/address-lines.ts';
 import { type Checked, canFix } from './parts/breaches.ts';
 import { isBroken, offersFor, tableOf } from './parts/cards.ts';
@@ -20,7 +21,11 @@ export const rulesCheck = defineCommand({
   async answer(_options, context) {
     // Who can log in where is not for everybody who sees the cluster.
     const seesLogins = context.may('ssh.who');
-    const [look, nodes] = await Promise.all([lookForFixes(context), seesLogins ? lookAtNodes(context) : NOTHING]);
+    const copies = await copiesSeenBy(context);
+    const [look, nodes] = await Promise.all([
+      lookForFixes({ ...context, copies }),
+      seesLogins ? lookAtNodes(context) : NOTHING,
+    ]);
     const systems = context.may('system.show') ? advised(await context.alerts.systems(context.reader.name)) : [];
     return cardOf(look, nodes, await addressLines(look, context), systems, context);
   },

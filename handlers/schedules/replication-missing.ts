@@ -1,11 +1,11 @@
 import { DateTime } from 'luxon';
 import { z } from 'zod';
 import type { Offer } from '../../src/core/card.ts';
+import { seenCopies } from '../../src/core/copies.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
-import { count } from '../../src/core/text/format.ts';
-import { missingCopies, type NoCopy } from '../replication/parts/missing.ts';
+import { missingCopies, missingTitle, type NoCopy, unsureLines } from '../replication/parts/missing.ts';
 import { usualTarget } from '../replication/parts/obstacle.ts';
 
 export const replicationMissingWeekly = defineSchedule({
@@ -59,7 +59,8 @@ async function look(context: ScheduleContext): Promise<void> {
   const only = isListOld || isDue ? undefined : watched;
   if (only?.size === 0) return context.remember({ ...memory, ha });
   // Where there is one node, nobody can have a copy elsewhere.
-  const found = (await reader.nodes()).length < 2 ? [] : await missingCopies(context, only);
+  const found =
+    (await reader.nodes()).length < 2 ? [] : await missingCopies(context, seenCopies(context.systems), only);
   const open = await underHa(found, memory, context);
   const unread = found.filter(({ state }) => state === 'unknown').map(({ guest }) => guest.vmid);
   const seen = ha.filter((vmid) => memory.ha.includes(vmid) || !unread.includes(vmid));
@@ -101,11 +102,11 @@ function haNotice({ guest, canAdd, isByChoice, says }: NoCopy, context: Schedule
     : `${remedy}, or take it out of HA: ${root}ha remove vmid:${guest.vmid}`;
   return {
     card: {
-      title: `HA without a copy: ${guestLabel(guest)} is only on ${guest.node}`,
+      title: `HA without a replica: ${guestLabel(guest)} can start only on ${guest.node}`,
       tone: 'warning',
       lines: [
         `If ${guest.node} fails, HA moves it to another node, where it cannot start: its disks are not there.`,
-        ...(canAdd ? [] : [says]),
+        ...(canAdd && says.startsWith('NO ') ? [] : [says]),
         `Next: ${next}`,
       ],
     },
@@ -133,10 +134,11 @@ async function post(
     whole: true,
     key,
     card: {
-      title: `${count(listed.length, 'guest')} without a current copy on another node: cluster ${cluster}`,
+      title: missingTitle(listed, cluster),
       tone: 'warning',
       lines: [
         'If its node fails, such a guest is down until the node is back, or loses data.',
+        ...unsureLines(listed, seenCopies(context.systems)),
         ...lines.slice(0, MOST_LINES),
         ...(lines.length > MOST_LINES ? [`and ${lines.length - MOST_LINES} more`] : []),
       ],

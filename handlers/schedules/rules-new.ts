@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { Offer } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
+import { seenCopies } from '../../src/core/copies.ts';
 import { giveWay } from '../../src/core/give-way.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
 import { count } from '../../src/core/text/format.ts';
@@ -105,7 +106,7 @@ async function look(
   readonly isSure: (id: string, replication?: boolean) => boolean;
 }> {
   const [guests, nodes, listed] = await Promise.all([
-    lookAtGuests(context, due),
+    lookAtGuests({ ...context, copies: seenCopies(context.systems) }, due),
     lookAtNodes(context),
     context.reader.guests(),
   ]);
@@ -137,7 +138,7 @@ async function look(
 async function withoutRefused(fresh: readonly Subject[], context: ScheduleContext): Promise<readonly Subject[]> {
   const ids = new Set(fresh.map(({ id }) => id));
   const guests = (await context.reader.guests()).filter(({ vmid }) => ids.has(String(vmid)));
-  const { checked } = await lookForFixes(context, guests);
+  const { checked } = await lookForFixes({ ...context, copies: seenCopies(context.systems) }, guests);
   const refused = new Set(
     checked.flatMap(({ guest, breaches }) =>
       breaches.flatMap(({ rule, obstacle }) => (obstacle === undefined ? [] : `${guest.vmid} ${rule}`)),

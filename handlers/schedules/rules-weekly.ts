@@ -1,3 +1,4 @@
+import { seenCopies } from '../../src/core/copies.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
 import { dateTime } from '../../src/core/text/format.ts';
 import { isBroken, offersFor, openText, tableOf } from '../rules/parts/cards.ts';
@@ -16,7 +17,10 @@ export const rulesWeekly = defineSchedule({
 /** Where nothing is wrong there is nothing to read. */
 async function run(context: ScheduleContext): Promise<void> {
   const { clock, cluster, root, tell, zone } = context;
-  const [guests, nodes] = await Promise.all([lookForFixes(context), lookAtNodes(context)]);
+  const [guests, nodes] = await Promise.all([
+    lookForFixes({ ...context, copies: seenCopies(context.systems) }),
+    lookAtNodes(context),
+  ]);
   const broken = guests.checked.filter(isBroken);
   const open = nodes.checked.filter(({ breaches }) => breaches.length > 0);
   const systems = advised(context.systems);

@@ -83,7 +83,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Crea
       node: found.node,
       snapshot: name,
       description: wanted.description ?? '',
-      copies: targetsOf(copies),
+      copies: targetsOf(copies.filter(({ job }) => !job.disabled)),
     },
     guards: [
       { code: `snapshot-free:${name}`, says: `it has no snapshot ${name}` },

@@ -16,9 +16,9 @@ export function connectSsh(config: Config, clock: Clock, log: Log, wires: Clock 
 }
 
 export function sshOf(shell: NonNullable<ClusterConfig['shell']>, clock: Clock, log: Log): Ssh {
-  const { key, agent, jump, nodes, user } = shell;
+  const { key, agent, jump, nodes, copyHosts, user } = shell;
   return openSsh({
-    nodes,
+    nodes: { ...copyHosts, ...nodes },
     user,
     ...(key === undefined ? {} : { key }),
     ...(agent === undefined ? {} : { agent }),

@@ -50,6 +50,9 @@ function crossCheckCluster(config: Config, { alerts, channels, house, shell }: C
       if (platform in place && !config[platform]) wrong.push(`alerts: it needs ${platform}: in the config`);
   for (const place of alerts) if ('web' in place) wrong.push('alerts: web works only in the demo');
   const { jump } = house.ssh;
+  for (const name of Object.keys(shell?.copyHosts ?? {}))
+    if (Object.hasOwn(shell?.nodes ?? {}, name))
+      wrong.push(`shell.copyHosts: ${name} is in shell.nodes too. Copies on nodes are found without it`);
   if (jump && !Object.hasOwn(shell?.nodes ?? {}, jump.node))
     wrong.push(`house.ssh.jump.node: ${jump.node} is not in shell.nodes, so the bot cannot give anybody access there`);
   const schedule = readSchedule(house.ct.replicateSchedule);

@@ -58,14 +58,22 @@ const hostKeys = z
 const port = z.int().min(1).max(65535).default(22).describe('SSH port.');
 const account = z.string().regex(/^[a-z_][a-z0-9_-]{0,31}$/, 'must be an account name');
 
+const machine = z.strictObject({ host: z.string().describe('Name or address.'), port, hostKeys });
+
 const shell = z
   .strictObject({
     user: account.default('bascule').describe('Account of the bot on the nodes. `bascule setup node` creates it.'),
     key: secret('Private key, for example ${file:id_ed25519}.').optional(),
     agent: z.string().optional().describe('Socket of an SSH agent, instead of key.'),
     nodes: z
-      .record(z.string(), z.strictObject({ host: z.string().describe('Name or address.'), port, hostKeys }))
-      .describe('The nodes, by their names in Proxmox. The bot connects to no others over SSH.'),
+      .record(z.string(), machine)
+      .describe('The nodes, by their names in Proxmox. The bot connects only to these, and to copyHosts.'),
+    copyHosts: z
+      .record(z.string().regex(/^[A-Za-z0-9][\w.-]*$/, 'must be letters, digits, dots and dashes'), machine)
+      .optional()
+      .describe(
+        'Machines outside the cluster that hold ZFS copies of its guests, by name. They need the node program.',
+      ),
     jump: z
       .strictObject({ host: z.string().describe('Name or address.'), port, user: account, hostKeys })
       .optional()

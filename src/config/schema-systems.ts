@@ -4,6 +4,7 @@ import { MOST_UNITS, UNIT_NAME } from '../core/services.ts';
 import { GUEST_CHECKS } from '../core/systems.ts';
 import { readAddress } from '../core/web.ts';
 import { counted } from './counted.ts';
+import { longDuration } from './durations.ts';
 import { secret } from './schema-secret.ts';
 
 const word = z.string().trim().min(1);
@@ -70,6 +71,9 @@ const serviceRule = z
 const tagSettings = z.strictObject({
   ignore: z.array(z.enum(GUEST_CHECKS)).default([]).describe('What is not checked for guests with this tag.'),
   diskFull: counted('%', z.int().min(50).max(99)).optional().describe('Instead of watch.diskFull.'),
+  copyTooOld: longDuration(
+    'How old a copy by syncoid or zfs send may get. Without it: its own rhythm decides.',
+  ).optional(),
 });
 
 const webAddress = word

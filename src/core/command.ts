@@ -4,6 +4,7 @@ import type { Card, Offer } from './card.ts';
 import type { MenuEntry } from './chat.ts';
 import type { Clock } from './clock.ts';
 import type { ClusterReader, Guest, GuestDetail, VisibleCluster } from './cluster.ts';
+import type { SeenCopies } from './copies.ts';
 import type { Defaults } from './defaults.ts';
 import type { Github } from './github.ts';
 import type { Alerts, AlertWriter, Incident, TestSent } from './incident.ts';
@@ -283,6 +284,8 @@ export interface PlanContext<I extends Intent = AnyIntent> extends AskContext {
   readonly heldBack?: HeldBack;
   readonly nodes: NodeReader;
   readonly kept: KeptRecords;
+  /** Those that Proxmox does not make, of all guests: only what concerns a guest of the plan may be shown. */
+  readonly copies?: SeenCopies;
   /** Of a node that is away; undefined: monitoring has never missed it. */
   outage(node: string): Promise<Outage | undefined>;
   /** What was done before (`file undo`); only what the asker may see. */

@@ -313,6 +313,8 @@ export interface MonitoringLimits {
   readonly sites: readonly Site[];
   /** Nodes that can be asked over SSH. */
   readonly withAgent: readonly string[];
+  /** By name, the addresses of machines outside the cluster that hold copies. It is undefined where there is no config. */
+  readonly copyHosts?: Readonly<Record<string, string>>;
 }
 
 /** What is remembered of a cluster, and the news that came of it and that nobody has taken yet. */

@@ -30,6 +30,6 @@ export function slowestPaces(pace: Pace): Record<SystemName, number> {
     space: 600,
     web: pace.systems,
     services: pace.systems,
-    copies: slow,
+    copies: Math.max(pace.systems, pace.health),
   };
 }

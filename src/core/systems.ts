@@ -1,4 +1,5 @@
 import type { Table } from './card.ts';
+import type { SeenCopies } from './copies.ts';
 import type { Json } from './json.ts';
 import type { ServiceRule } from './services.ts';
 import type { Severity } from './severity.ts';
@@ -83,6 +84,8 @@ export interface SystemReport {
   readonly advice?: readonly SystemAdvice[];
   /** For `recovery plan`: how it is built, what it bears, what comes first after an outage. Nothing that changes by itself. */
   readonly recovery?: readonly string[];
+  /** For the commands that say whether a guest has a copy. */
+  readonly copies?: SeenCopies;
   /** Only who may see a guest gets the entries that are marked as its own. */
   readonly marks?: { readonly [list in 'lines' | 'unknown' | 'recovery' | 'rows']?: GuestMarks };
 }
@@ -96,6 +99,8 @@ export interface TagSettings {
   readonly ignore?: readonly GuestCheck[];
   /** Percent. */
   readonly diskFull?: number;
+  /** Seconds. */
+  readonly copyTooOld?: number;
 }
 
 /** What the config says of them, without secrets. */

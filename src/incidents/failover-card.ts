@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { Card, Offer } from '../core/card.ts';
+import { SENT_COPY } from '../core/copies.ts';
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { clock, duration, size, zoneName } from '../core/text/format.ts';
@@ -78,6 +79,7 @@ export function failoverCard(incident: Incident, zone: string, since: Since): Bo
       ...(moves.length > LINES ? [] : moves.filter(({ endedAt }) => endedAt !== undefined).map(downTime)),
       ...(isOver ? wasDownLines(incident) : []),
       ...(wait ? [] : down.map((names) => `Not managed by HA, not started elsewhere: ${names}`)),
+      ...(down.length > 0 ? sentCopyLines(incident) : []),
       ...timesLine(moves, from, zone),
       ...replicaLine(moves, zone),
       ...memoryLine(moves),
@@ -95,6 +97,12 @@ function failedLines(move: Failover, isOver: boolean): readonly string[] {
     return [`${failed}, and was not seen running since.`, ...(missing ? [whereDisksAre(guest, missing)] : [])];
   return missing ? [] : [`${failed}: ${AFTER_ERROR}.`];
 }
+
+const sentCopyLines = ({ news }: Incident): readonly string[] =>
+  news
+    .findLast(({ text }) => text.includes(SENT_COPY))
+    ?.text.split('\n')
+    .filter((line) => line.startsWith(SENT_COPY)) ?? [];
 
 export const isFailed = ({ kind }: News): boolean => kind === 'ha-failover-failed';
 

@@ -9,7 +9,8 @@ const ABOUT_GUESTS: readonly SystemName[] = ['space', 'web', 'services', 'copies
 
 export function visibleReport(report: SystemReport, sight: Sight): SystemReport {
   if (!sight.isLimited) return report;
-  const { marks = {}, table, ...rest } = report;
+  const { marks = {}, table, copies, ...rest } = report;
+  const copied = Object.entries(copies?.guests ?? {});
   const isAboutGuests = ABOUT_GUESTS.includes(report.system);
   const isHidden = (vmid: number | null | undefined) => typeof vmid === 'number' && sight.hides(vmid);
   const isFree = (text: string) => !isAboutGuests || !namesHidden(text, sight);
@@ -24,6 +25,7 @@ export function visibleReport(report: SystemReport, sight: Sight): SystemReport 
     ...rest,
     state: isStateOfAll ? stateOf(troubles) : report.state,
     troubles,
+    copies: copies && { ...copies, guests: Object.fromEntries(copied.filter(([vmid]) => !sight.hides(Number(vmid)))) },
     lines: own(report.lines, marks.lines),
     unknown: own(report.unknown, marks.unknown),
     recovery: own(report.recovery, marks.recovery),

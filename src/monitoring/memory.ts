@@ -174,6 +174,7 @@ const limitsOf = ({ watch, sites, shell }: Config['clusters'][string], systems: 
   systems,
   sites: Object.entries(sites).map(([name, nodes]) => ({ name, nodes })),
   withAgent: Object.keys(shell?.nodes ?? {}),
+  copyHosts: Object.fromEntries(Object.entries(shell?.copyHosts ?? {}).map(([name, { host }]) => [name, host])),
   storageFull: watch.storageFull / 100,
   diskFull: watch.diskFull / 100,
   driveWorn: watch.driveWorn,

@@ -27,6 +27,7 @@ import type { Place } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection, ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
 import type { ChangeCommand, PlanContext, Records } from '../core/command.ts';
+import { seenCopies } from '../core/copies.ts';
 import type { Defaults } from '../core/defaults.ts';
 import { fail } from '../core/failure.ts';
 import type { Github } from '../core/github.ts';
@@ -37,6 +38,7 @@ import type { Circumstances, HeldBack, Judge, Need, Resource, Verdict } from '..
 import { guestLabel } from '../core/pve/operations.ts';
 import { type RequestRecord, reasonOf, type Vote } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
+import type { SystemReport } from '../core/systems.ts';
 import { noNodes } from '../runs/no-nodes.ts';
 import { outageOf } from './outages.ts';
 import { refusedPart } from './refused-part.ts';
@@ -56,6 +58,8 @@ export interface PlanningParts {
   readonly people: People;
   readonly readOnly: ReadOnly;
   readonly clock: Clock;
+  /** As monitoring last saw them. */
+  readonly systems?: (cluster: string) => readonly SystemReport[] | undefined;
   /** Whose second factors count. */
   readonly factor: PlanContext['factor'];
 }
@@ -194,6 +198,7 @@ export class Planning {
       ...(who.previous ? { previous: who.previous } : {}),
       ...(who.person.automation ? { heldBack: this.heldBack(who.person, who.place, who.cluster) } : {}),
       nodes: this.nodes(who.cluster),
+      copies: seenCopies(this.#parts.systems?.(who.cluster)),
       outage: (node) => outageOf(store, who.cluster, node),
       kept,
       records: this.records(who.person, who.place),

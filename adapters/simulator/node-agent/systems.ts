@@ -1,3 +1,4 @@
+import { copiesQuestions } from '../systems/copies.ts';
 import { drivesQuestions } from '../systems/drives.ts';
 import { externalCephQuestions } from '../systems/external-ceph.ts';
 import { hostsQuestions } from '../systems/hosts.ts';
@@ -27,6 +28,7 @@ const questions: Questions = {
   ...hostsQuestions,
   ...webQuestions,
   ...servicesQuestions,
+  ...copiesQuestions,
 };
 
 function anObject(name: string, value: unknown): Readonly<Record<string, unknown>> {

@@ -34,6 +34,17 @@ export function linesToStart({ vmid, type, from, to, jobs }: Moved): readonly st
   ];
 }
 
+/** HA moves only the configuration: it goes to where the disks are. HA looks every 10 s whether it is disabled. */
+export function moveInHa({ type, vmid }: Pick<Moved, 'type' | 'vmid'>, to: string): readonly string[] {
+  const set = `ha-manager set ${type === 'lxc' ? 'ct' : 'vm'}:${vmid} --state`;
+  return [
+    `${set} disabled`,
+    'sleep 30',
+    `mv ${folderOf('*', type)}/${vmid}.conf ${folderOf(to, type)}/`,
+    `${set} started`,
+  ];
+}
+
 export interface Restored extends Moved {
   /** Storage of its backups, and the one for its disks. */
   readonly backups: string;

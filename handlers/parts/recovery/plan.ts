@@ -1,5 +1,6 @@
 import type { Guest, Node, ReplicationJob } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import { copiedDisks, standingOf } from '../../../src/core/copies.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { GuestType, NodeCall, PlannedStep, Risk } from '../../../src/core/plan.ts';
 import { nodeStep, nodeUndo } from '../../../src/core/pve/node-operations.ts';
@@ -115,6 +116,13 @@ async function chooseCopy(
   const best = await bestCopy(guest, whole, copies, what, context);
   if (best) return { copy: best, newer: newerThan(best, copies, jobs, from) };
   const lacks = possible.map(({ node, missing }) => `${node} lacks ${missing.join(', ')}`);
+  const sent = standingOf(copiedDisks(guest, context.copies), context.clock.now() / 1000);
+  if (sent)
+    return fail('conflict', {
+      what,
+      why: `The bot starts only replicas of Proxmox, and it has none. By zfs send: ${sent.says}`,
+      next: `bring ${from} back; if that is impossible, {root}recovery plan says what to type`,
+    });
   return fail('conflict', {
     what,
     why: `No other node has a copy of all its disks: ${lacks.join('; ')}`,

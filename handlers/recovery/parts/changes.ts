@@ -10,12 +10,14 @@ export type Entries = Readonly<Record<string, { readonly says: string /** Of its
 const markOf = (lines: readonly string[]): string =>
   createHash('sha256').update(lines.join('\n')).digest('base64url').slice(0, 12);
 
+const withoutTimes = (text: string): string => text.replace(/, made \w+ \d+ \w+ \d\d:\d\d/g, '');
+
 /** Times are left out: they differ with every look. */
 export async function entriesOf({ state, nodes }: Plan): Promise<Entries> {
   const fates = nodes.flatMap(({ byHa, byHand, stuck }) => [
     ...byHa.map(({ member, to }) => ({ member, says: `HA starts it on ${to.join(' or ')}`, lines: [] })),
     ...byHand.map(({ member, to, lines }) => ({ member, says: `started by hand on ${to}`, lines })),
-    ...stuck.map(({ member, why, lines = [] }) => ({ member, says: `must wait, since ${why}`, lines })),
+    ...stuck.map(({ member, why, lines = [] }) => ({ member, says: `must wait, since ${withoutTimes(why)}`, lines })),
   ]);
   return Object.fromEntries([
     ...(await inSlices(fates, (some) =>

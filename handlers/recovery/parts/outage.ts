@@ -1,9 +1,11 @@
 import type { Node } from '../../../src/core/cluster.ts';
+import { copiedDisks, isSearched } from '../../../src/core/copies.ts';
 import type { Risk } from '../../../src/core/plan.ts';
 import { failover, type Holdings, type Landing, landings, takesGuests } from '../../parts/failover.ts';
 import { restarted } from '../../parts/fit/arrival.ts';
 import { canRunOn } from '../../parts/fit/can-run.ts';
 import { linesToRestore, linesToStart } from '../../parts/recovery/by-hand.ts';
+import { fromSent } from './from-sent.ts';
 import type { Member, State } from './state.ts';
 
 /** What happens to every guest when some nodes fail at once. */
@@ -26,6 +28,8 @@ export interface ByHand {
   readonly lines: readonly string[];
   /** How old its disks may be there; undefined: they are shared. */
   readonly copy?: string;
+  /** It is a copy that Proxmox has not made. */
+  readonly isSent?: true;
   /** What may keep it from starting there. */
   readonly doubts: readonly Risk[];
 }
@@ -73,12 +77,20 @@ export function foresee(state: State): (down: readonly string[]) => Outage {
     const left = emptiest.filter((node) => !isDown(node)).slice(0, TRIED);
     const fates = inOrder(down.flatMap((node) => byNode.get(node) ?? [])).map((member) => {
       const jobs = jobsOf.get(member.detail.vmid) ?? [];
-      const tried = new Set([...left, ...jobs.map(({ target }) => target), ...(member.home?.nodes ?? []).map(nameOf)]);
+      const holders = copiedDisks(member.detail, state.sent).flatMap(({ copies }) => copies.map(({ host }) => host));
+      const tried = new Set([
+        ...left,
+        ...holders,
+        ...jobs.map(({ target }) => target),
+        ...(member.home?.nodes ?? []).map(nameOf),
+      ]);
       const nodes = [...tried].flatMap((name): readonly Node[] => {
         const node = nodeOf.get(name);
         return node ? [isDown(name) ? { ...node, online: false } : node] : [];
       });
-      const fate = fateOf(member, { ...holdings, nodes, jobs }, room, state.disarmed);
+      const near = { ...holdings, nodes, jobs };
+      const usually = fateOf(member, near, room, state.disarmed);
+      const fate = usually.kind === 'stuck' ? withSent(usually, near, room, down, state) : usually;
       const to = typeof fate.to === 'string' ? fate.to : fate.to?.[0];
       if (to !== undefined) room.set(to, (room.get(to) ?? 0) - (member.detail.memoryTotal ?? 0));
       return fate;
@@ -123,9 +135,28 @@ function fateOf(member: Member, holdings: Holdings, room: ReadonlyMap<string, nu
   return { kind: 'hand', member, to: best, lines, doubts, ...(copy ? { copy } : {}) };
 }
 
+/** One that no replica of Proxmox helps may have a copy by syncoid. */
+function withSent(
+  stuck: Stuck,
+  holdings: Holdings,
+  room: ReadonlyMap<string, number>,
+  down: readonly string[],
+  state: State,
+): Fate {
+  const { member, why } = stuck;
+  const targets = byRoom(holdings.nodes.filter(takesGuests).map(nameOf), room);
+  const found = fromSent(member, { holdings, targets, down }, state);
+  if (found && 'lines' in found) return { kind: 'hand', member, isSent: true, ...found };
+  if (found) return { ...stuck, why: found.why };
+  if (why !== NO_COPY || isSearched(member.detail, state.sent)) return stuck;
+  return { ...stuck, why: 'no other node has a replica of its disks, and copies by zfs send are unknown' };
+}
+
+const NO_COPY = 'no other node has a copy of its disks';
+
 function whyNot(others: readonly Landing[]): string {
   if (others.length === 0) return 'no other node is up';
-  if (others.every(({ lacks }) => lacks?.kind === 'disk')) return 'no other node has a copy of its disks';
+  if (others.every(({ lacks }) => lacks?.kind === 'disk')) return NO_COPY;
   return [...new Set(others.flatMap(({ lacks }) => lacks?.why ?? []))].slice(0, 3).join('; ');
 }
 

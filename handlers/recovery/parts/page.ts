@@ -2,7 +2,7 @@ import { orderLine } from '../../../src/core/keep-off.ts';
 import type { Risk } from '../../../src/core/plan.ts';
 import { inSlices } from '../../../src/core/slices.ts';
 import { dateTimeWithZone, size } from '../../../src/core/text/format.ts';
-import { asTyped, folderOf } from '../../parts/recovery/by-hand.ts';
+import { asTyped, moveInHa } from '../../parts/recovery/by-hand.ts';
 import { backupPart } from './backup-part.ts';
 import { botPart } from './bot-part.ts';
 import { type Block, code, strong, type Text, type Word } from './document.ts';
@@ -180,7 +180,7 @@ function haPart({ byHa }: Outage): readonly Block[] {
       .map(
         ({ member, astray, better }): Block => ({
           title: [strong(label(member)), ` cannot start on ${nodesText(astray)}. Only if HA has moved it there:`],
-          lines: asTyped(moveInHa(member, better)),
+          lines: asTyped(moveInHa(member.detail, better)),
         }),
       ),
   ];
@@ -190,17 +190,6 @@ const doubtsText = (doubts: readonly Risk[]): string => doubts.map(({ says }) =>
 
 const nodesText = (nodes: readonly string[]): string =>
   nodes.length > 5 ? `one of ${nodes.length} nodes` : nodes.join(' or ');
-
-/** HA moves only the configuration: it goes to where the disks are. HA looks every 10 s whether it is disabled. */
-function moveInHa({ detail: { type, vmid } }: Member, to: string): readonly string[] {
-  const set = `ha-manager set ${type === 'lxc' ? 'ct' : 'vm'}:${vmid} --state`;
-  return [
-    `${set} disabled`,
-    'sleep 30',
-    `mv ${folderOf('*', type)}/${vmid}.conf ${folderOf(to, type)}/`,
-    `${set} started`,
-  ];
-}
 
 function stuckPart({ stuck }: Outage): readonly Block[] {
   if (stuck.length === 0) return [];
@@ -247,7 +236,7 @@ function handPart({ byHand }: Outage, { membership }: State): readonly Block[] {
     const ip = membership.members.find(({ name }) => name === node)?.address ?? node;
     return [
       { heading: `Type on ${node}`, level: 3 },
-      { text: ['Log in: ', code(`ssh root@${ip}`), ...(own.some(({ copy }) => copy) ? AGE : [])] },
+      { text: ['Log in: ', code(`ssh root@${ip}`), ...(own.some(({ copy, isSent }) => copy && !isSent) ? AGE : [])] },
       ...own.map(
         ({ member, lines, copy, doubts }): Block => ({
           title: [strong(label(member)), ` (${copy ?? 'shared disks, nothing is lost'})${doubtsText(doubts)}`],
@@ -268,7 +257,7 @@ function whenBack({ nodes }: Plan): readonly Block[] {
     ...astray.map(
       ({ member }): Block => ({
         title: [strong(label(member)), `: HA has moved it away from its disks. When ${member.detail.node} is back:`],
-        lines: asTyped(moveInHa(member, member.detail.node)),
+        lines: asTyped(moveInHa(member.detail, member.detail.node)),
       }),
     ),
   ];

@@ -1,5 +1,6 @@
 import type { BackupPlace, GuestDetail, HaHome, Membership } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
+import { type SeenCopies, seenCopies } from '../../../src/core/copies.ts';
 import type { KeepOff } from '../../../src/core/keep-off.ts';
 import { scheduleText } from '../../../src/core/pve/calendar-event.ts';
 import { isRealTime, type ReplicationHealth, replicationHealth } from '../../../src/core/pve/replication.ts';
@@ -53,11 +54,14 @@ export interface State {
   /** Why the storages for backups could not be read. */
   readonly placesUnread?: string;
   readonly systems: readonly SystemReport[];
+  /** The copies that Proxmox does not make. */
+  readonly sent?: SeenCopies;
 }
 
 export async function readState(
   { reader, clock: { now }, zone, sites, bot }: Sources,
   systems: State['systems'] = [],
+  sent = seenCopies(systems),
 ): Promise<State> {
   const guests = await reader.guests();
   const [membership, services, homes, manager, holdings, places] = await Promise.all([
@@ -95,6 +99,7 @@ export async function readState(
     sites: sites.map(({ name, nodes }) => ({ name, nodes: nodes.filter((node) => isMember(membership, node)) })),
     bot,
     systems,
+    sent,
     members: needed.map(({ detail, unread }): Member => {
       const { vmid } = detail;
       const service = serviceOf(detail, services);

@@ -1,8 +1,17 @@
 import type { Guest, GuestDetail, Storage } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
+import {
+  type CopiedDisk,
+  type CopyStanding,
+  copiedDisks,
+  isSearched,
+  noCopyOf,
+  type SeenCopies,
+  standingOf,
+} from '../../../src/core/copies.ts';
 import { isRealTime, replicationHealth } from '../../../src/core/pve/replication.ts';
 import { allInSlices } from '../../../src/core/slices.ts';
-import { span } from '../../../src/core/text/format.ts';
+import { count, span } from '../../../src/core/text/format.ts';
 import { attempt } from '../../parts/guests.ts';
 import { serviceOf } from '../../parts/risks.ts';
 import { obstacleToReplication, usualTarget } from './obstacle.ts';
@@ -11,7 +20,7 @@ import { obstacleToReplication, usualTarget } from './obstacle.ts';
 export interface NoCopy {
   readonly guest: Guest;
   readonly isHa: boolean;
-  /** `old`: it has a replication job, but no current copy. */
+  /** `old`: it has a replication job or a copy, but no current one. */
   readonly state: 'none' | 'old' | 'unknown';
   /** `NO copy`, `copy is 3 d old`, `unknown: …` */
   readonly says: string;
@@ -19,11 +28,15 @@ export interface NoCopy {
   readonly canAdd: boolean;
   /** Its disks are on a storage that cannot be replicated, which somebody has chosen. */
   readonly isByChoice?: true;
+  /** It may have a copy by syncoid that the bot cannot see. */
+  readonly isUnsure?: true;
 }
 
-/** Those under HA first: HA starts them elsewhere, copy or not. `only`: of these guests, not of all. */
+/** Those under HA first: HA starts them elsewhere, copy or not, and only from a replica of Proxmox.
+ * `only`: of these guests, not of all. */
 export async function missingCopies(
   { reader, clock, defaults }: Pick<ReadContext, 'reader' | 'clock' | 'defaults'>,
+  seen: SeenCopies | undefined,
   only?: ReadonlySet<number>,
 ): Promise<readonly NoCopy[]> {
   const now = clock.now() / 1000;
@@ -54,9 +67,23 @@ export async function missingCopies(
   const [lookAt, detailOf] = [new Map(looks), new Map(details)];
   const rows = await allInSlices(guests, async (guest): Promise<readonly NoCopy[]> => {
     const isHa = serviceOf(guest, services) !== undefined;
-    const row = (state: NoCopy['state'], says: string, canAdd = false) => [{ guest, isHa, state, says, canAdd }];
+    const searched = isSearched(guest, seen);
+    const row = (state: NoCopy['state'], says: string, more: Partial<NoCopy> = {}): NoCopy[] => [
+      {
+        guest,
+        isHa,
+        state,
+        says,
+        canAdd: false,
+        ...(state === 'none' && !searched ? { isUnsure: true } : {}),
+        ...more,
+      },
+    ];
+    const copied = copiedDisks(guest, seen);
+    const sent = standingOf(copied, now, searched);
     const look = lookAt.get(guest.node);
-    if (!look) return row('unknown', `unknown: ${guest.node} is unreachable`);
+    if (!look) return row('unknown', `${sent ? `${sent.says};` : 'unknown:'} ${guest.node} is unreachable`);
+    if (sent?.state === 'current' && !isHa) return [];
     const own = jobsOf.get(guest.vmid) ?? [];
     if (own.length > 0) {
       if ('failed' in look.states) return row('unknown', `unknown: ${look.states.failed}`);
@@ -69,18 +96,47 @@ export async function missingCopies(
       const isCurrent = each.some(
         ({ health, lastSync }) => health === 'ok' || (health === 'running' && isRealTime(lastSync)),
       );
-      return isCurrent ? [] : row('old', oldText(Math.max(...each.map(({ lastSync }) => lastSync)), now));
+      if (!isCurrent) return row('old', oldText(Math.max(...each.map(({ lastSync }) => lastSync)), now));
+      const leftOut = copied.filter(({ excluded }) => excluded);
+      const rest = standingOf(leftOut, now, searched);
+      if (leftOut.length === 0 || rest?.state === 'current') return [];
+      if (rest && rest.state !== 'partly') return row(rest.state, `what replication leaves out: ${rest.says}`);
+      const bare = leftOut.filter(({ copies }) => copies.length === 0);
+      return row('old', `replicated, but ${noCopyOf(bare, searched)}`, { isByChoice: true });
     }
     const disks = localDisks(guest, detailOf.get(guest.vmid)!, look.storages);
     if ('unread' in disks) return row('unknown', `unknown: ${disks.unread}`);
     if (!disks.isLocal) return [];
-    if (disks.why)
-      return [{ guest, isHa, state: 'none', says: `NO copy: ${disks.why}`, canAdd: false, isByChoice: true }];
+    const lack = lackText(sent, copied, searched);
+    if (disks.why) return row('none', `${lack}: ${disks.why}`, { isByChoice: true });
+    // Then the job that sends it needs a look, and not a second way of copying.
+    if (sent && !isHa && sent.state !== 'current') return row(sent.state === 'partly' ? 'none' : sent.state, sent.says);
     const obstacle = await obstacleToReplication(disks.detail, usualTarget(defaults, guest.node), reader);
-    return obstacle === undefined ? row('none', 'NO copy', true) : row('none', `NO copy: ${obstacle}`);
+    return obstacle === undefined ? row('none', lack, { canAdd: true }) : row('none', `${lack}: ${obstacle}`);
   });
   return rows.flat().toSorted((a, b) => Number(b.isHa) - Number(a.isHa) || a.guest.vmid - b.guest.vmid);
 }
+
+function lackText(sent: CopyStanding | undefined, disks: readonly CopiedDisk[], searched: boolean): string {
+  if (sent?.state === 'partly') return sent.says;
+  if (sent) return `${sent.says}, but HA needs a replica`;
+  if (!searched) return 'NO replica';
+  return disks.some(({ isCopiedBeside }) => isCopiedBeside) ? 'NO copy but on its own node' : 'NO copy';
+}
+
+/** Why the list may name guests that have a copy. */
+export function unsureLines(found: readonly NoCopy[], seen: SeenCopies | undefined): readonly string[] {
+  if (!found.some(({ isUnsure }) => isUnsure)) return [];
+  if (!seen) return ['Copies by syncoid or zfs send are UNKNOWN: they are seen only by monitoring with SSH access.'];
+  const where =
+    seen.unread.length > 0
+      ? `on ${seen.unread.slice(0, 3).join(', ')}${seen.unread.length > 3 ? ' and more' : ''}`
+      : 'for some guests';
+  return [`Copies by syncoid or zfs send are UNKNOWN ${where}: {root}system show copies`];
+}
+
+export const missingTitle = (found: readonly NoCopy[], cluster: string): string =>
+  `${count(found.length, 'guest')} without a ${found.some(({ isUnsure }) => isUnsure) ? 'known ' : ''}current copy on another node: cluster ${cluster}`;
 
 const oldText = (lastSync: number, now: number): string =>
   isRealTime(lastSync) ? `copy is ${span(now - lastSync)} old` : 'not copied yet';

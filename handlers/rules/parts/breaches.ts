@@ -88,14 +88,26 @@ function addressOf({ networks, vmid }: GuestDetail, pattern: string): Breach | u
 
 const byGuest = perObject((jobs: Known['jobs']) => Map.groupBy(jobs, ({ guest }) => guest));
 
+/** The job that sends such a copy is not the bot's to change. */
+const SENT = {
+  old: 'its ZFS copy is old',
+  partly: 'its ZFS copy lacks a disk',
+  unknown: 'its ZFS copy cannot be seen',
+};
+
 /** Only ZFS disks of a node itself can be replicated. */
-function replicationOf({ vmid, node, volumes }: GuestDetail, { jobs, storages }: Known): Breach | undefined {
+function replicationOf(guest: GuestDetail, { jobs, storages, services, sent }: Known): Breach | undefined {
+  const { vmid, node, volumes } = guest;
   const local = (storages.get(node) ?? []).filter(({ shared, type }) => !shared && type === 'zfspool');
   if (!volumes.some(({ replicate, storage }) => replicate && local.some(({ id }) => id === storage))) return undefined;
   const own =
     byGuest(jobs)
       .get(vmid)
       ?.filter(({ removing }) => !removing) ?? [];
+  // HA starts a guest only from a replica of Proxmox.
+  const copy = own.length === 0 && !serviceOf(guest, services) ? sent?.(guest) : undefined;
+  if (copy?.state === 'current') return undefined;
+  if (copy) return { rule: 'replication', says: SENT[copy.state], fixable: false };
   if (own.length === 0) return { rule: 'replication', says: 'not replicated', fixable: true };
   // Somebody may have disabled it to save what only the other node still has: that is for people to decide.
   return own.every(({ disabled }) => disabled)

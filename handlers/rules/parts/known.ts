@@ -7,6 +7,7 @@ import type {
   Storage,
   VisibleCluster,
 } from '../../../src/core/cluster.ts';
+import type { CopyStanding } from '../../../src/core/copies.ts';
 import { fewAtOnce } from '../../../src/core/slices.ts';
 import { jobsIfSeen } from '../../parts/backups.ts';
 import { attempt } from '../../parts/guests.ts';
@@ -23,6 +24,8 @@ export interface Known {
   readonly backups: readonly BackupJob[] | undefined;
   /** By node; one that did not answer has none. Empty, without asking, where no guest can lack replication. */
   readonly storages: ReadonlyMap<string, readonly Storage[]>;
+  /** How its copy by syncoid or zfs send stands, where one was seen. */
+  readonly sent?: (guest: Guest) => CopyStanding | undefined;
 }
 
 /** `replicates`: the rules ask for replication. `only`: these guests instead of all. */

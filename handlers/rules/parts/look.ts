@@ -1,4 +1,5 @@
 import type { Guest } from '../../../src/core/cluster.ts';
+import { copiedDisks, isSearched, standingOf } from '../../../src/core/copies.ts';
 import type { Defaults } from '../../../src/core/defaults.ts';
 import { inSlices } from '../../../src/core/slices.ts';
 import { count, dateTime } from '../../../src/core/text/format.ts';
@@ -21,8 +22,10 @@ export async function lookForFixes(around: Around, only?: readonly Guest[]): Pro
   return { ...look, checked: await withObstacles(look.checked, look.known.backups, around) };
 }
 
-export async function lookAtGuests({ reader, defaults, clock, zone }: Around, only?: readonly Guest[]): Promise<Look> {
-  const known = await readKnown(reader, replicates(defaults), only);
+export async function lookAtGuests(around: Around, only?: readonly Guest[]): Promise<Look> {
+  const { reader, defaults, clock, zone, copies } = around;
+  const sent = (guest: Guest) => standingOf(copiedDisks(guest, copies), clock.now() / 1000, isSearched(guest, copies));
+  const known = { ...(await readKnown(reader, replicates(defaults), only)), sent };
   const today = dateTime(clock.now(), zone).slice(0, 10);
   const all = await inSlices(known.guests, (some) => some.map((guest) => checkGuest(guest, defaults, known, today)));
   const checked = all.toSorted((a, b) => b.breaches.length - a.breaches.length || a.guest.vmid - b.guest.vmid);

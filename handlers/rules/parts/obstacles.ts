@@ -1,12 +1,15 @@
 import type { BackupJob, GuestDetail } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
+import type { SeenCopies } from '../../../src/core/copies.ts';
 import { allInSlices } from '../../../src/core/slices.ts';
 import { isOpenToAll } from '../../backup/parts/cover-plan.ts';
 import { mayChange } from '../../backup/parts/job-changes.ts';
 import { obstacleToReplication, usualTarget } from '../../replication/parts/obstacle.ts';
 import type { Breach, Checked } from './breaches.ts';
 
-export type Around = Pick<ReadContext, 'reader' | 'nodes' | 'defaults' | 'clock' | 'zone'>;
+export type Around = Pick<ReadContext, 'reader' | 'nodes' | 'defaults' | 'clock' | 'zone'> & {
+  readonly copies?: SeenCopies;
+};
 
 /** Notes on each breach why `rules fix` would be refused for it, so that no button leads only to a refusal. */
 export async function withObstacles(

@@ -70,7 +70,7 @@ export const SYSTEMS: Readonly<Record<SystemName, Known>> = {
   copies: {
     title: 'Copies',
     words: 'copy syncoid sanoid',
-    foundBy: `They are found by the snapshots that two nodes share. ${BY_SSH}`,
+    foundBy: `Copies by syncoid or zfs send are found by the snapshots that two machines share. ${BY_SSH}`,
   },
 };
 

@@ -1,5 +1,6 @@
 import { isOnRequest, lacks } from '../../../adapters/proxmox/command-privileges.ts';
 import { grantLine } from '../../../adapters/proxmox/missing-privileges.ts';
+import { connectNodes } from '../../../adapters/ssh/cluster.ts';
 import { examineNode } from '../../../adapters/ssh/doctor.ts';
 import { automations, commands } from '../../../handlers/index.ts';
 import { lintPolicies } from '../../../policies/index.ts';
@@ -55,6 +56,7 @@ export async function doctor(file: string, tell: (line: string) => void = print)
       ...entry.urls.map((url) => addressCheck(name, url, config)),
       clusterCheck(name, entry, config),
       ...nodeChecks(name, entry),
+      ...copyHostChecks(name, entry),
       ...kubernetesChecks(name, entry),
     ]),
     ...Object.keys(config.pbs).map((name) => pbsCheck(name, config)),
@@ -203,6 +205,26 @@ function nodeChecks(cluster: string, entry: ClusterConfig): Check[] {
         return await examineNode(node, opened, { account: shell.user, sudo: house.ssh.sudo, ...jump });
       } finally {
         await opened.close();
+      }
+    },
+  }));
+}
+
+/** Such a machine is asked one question, so nothing else of its set-up matters. */
+function copyHostChecks(cluster: string, { shell }: ClusterConfig): Check[] {
+  if (!shell) return [];
+  return Object.keys(shell.copyHosts ?? {}).map((host) => ({
+    about: `copies on ${host}`,
+    async look() {
+      const about = `copies on ${host}`;
+      const { reader, close } = connectNodes(cluster, sshOf(shell, systemClock, makeLog('silent')), systemClock);
+      try {
+        const { copies } = await reader.systemFacts(host, { copies: {} });
+        if (copies?.state === 'ok') return [fine(about, 'its snapshots can be read')];
+        const remedy = 'check ZFS there, and run what `bascule setup node --script` prints, as root';
+        return [{ about, state: 'warning', says: copies?.why ?? 'it gave no answer', remedy }];
+      } finally {
+        await close();
       }
     },
   }));

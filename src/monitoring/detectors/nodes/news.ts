@@ -1,3 +1,4 @@
+import { copiedDisks, isSearched, SENT_COPY, seenCopies, standingOf } from '../../../core/copies.ts';
 import type { GuestName, News, Severity } from '../../../core/news.ts';
 import { duration } from '../../../core/text/format.ts';
 import { guestName, guestNames } from '../guest-names.ts';
@@ -208,6 +209,7 @@ function textOf(
         unreachableTitle(saying, name, trouble, state),
         ...(cause ? [`Cause: ${cause}`] : []),
         ...guestLines(saying, name, trouble, state),
+        ...copyLines(saying, name, trouble),
         ...elsewhere,
         ...nextLines(saying, name, trouble, state, soonOff),
       ].join('\n');
@@ -256,6 +258,21 @@ function guestLines(
     return [...lines, `HA will start ${guestNames(managed)} on another node after fencing${but}.`];
   }
   return alone ? [...lines, `Not managed by HA, not started elsewhere: ${alone}`] : lines;
+}
+
+/** Of more guests, the recovery plan tells. */
+const COPY_LINES = 5;
+
+/** Copies that Proxmox has not made, of the guests that nobody starts elsewhere, as they were when the node went. */
+function copyLines({ world }: Saying, node: string, { stillDown, startedAt, up }: NodeTrouble): string[] {
+  const seen = seenCopies(world.systems);
+  const lines = stillDown.flatMap((guest) => {
+    const placed = { vmid: guest.vmid, node };
+    const sent = standingOf(copiedDisks(placed, seen), startedAt, isSearched(placed, seen));
+    return sent ? [`${SENT_COPY}${guestName(guest)}: ${sent.says}.`] : [];
+  });
+  if (lines.length === 0 || up !== undefined) return [];
+  return [...lines.slice(0, COPY_LINES), `${SENT_COPY}what to type for such a copy is in {root}recovery plan`];
 }
 
 function nextLines(

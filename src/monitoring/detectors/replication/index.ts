@@ -172,12 +172,13 @@ function listed(memory: ReplicationMemory, data: unknown, at: number): Untold[] 
       severity: 'info',
       incident: incidentOf(id),
       phase: known.open ? 'ends' : 'note',
+      ...(known.open ? { unseen: true } : {}),
       jobId: id,
       guest: { vmid: known.row.guest ?? Number(id.split('-')[0]) },
       ...(source ? { from: source } : {}),
       to: target,
       at,
-      text: `Replication removed: ${id} to ${target}`,
+      text: known.open ? `Replication ${id} to ${target} was removed` : `Replication removed: ${id} to ${target}`,
     });
   }
   return news;

@@ -4,7 +4,7 @@ import { duration, sentence } from '../../../core/text/format.ts';
 import { guestName } from '../guest-names.ts';
 import { labelled, readNotification } from '../notification-text.ts';
 import { isOutOfReach, nextStep, rootCause } from './job.ts';
-import { failedText, guestOf, incidentOf, type Known, type Untold } from './news.ts';
+import { causeOf, failedText, guestOf, incidentOf, type Known, type Untold } from './news.ts';
 
 /** The mail that PVE sends of a failing replication, at failure 1, 2, 3, then 48, 96 …; never of a recovery. */
 
@@ -121,6 +121,7 @@ export function mailed(memory: MailMemory, observation: Observation, world: Dete
       severity: 'error',
       incident: incidentOf(mail.jobId),
       phase: grave ? 'opens' : 'note',
+      ...causeOf(mail.rootCause, mail.from),
       ...fact,
       text: [
         `Replication ${failedText(mail.failCount)}: ${job}`,

@@ -110,6 +110,7 @@ export function failing(known: Known, at: number, world: DetectorWorld): Untold[
       kind: 'replication-failed',
       severity: 'error',
       phase: early ? 'note' : before ? 'goes-on' : 'opens',
+      ...causeOf(state.rootCause, row.source),
       ...rest,
       guest,
       text: [
@@ -136,6 +137,13 @@ function goodCopyLine({ id, source, target }: JobRow, cause = '', { syncs }: Det
   const from = syncs[id]?.target === target ? syncs[id].source : undefined;
   if (!cause.startsWith('volume or storage missing') || from === undefined || from === source) return undefined;
   return `It last ran from ${from}. If the guest is on ${source ?? 'another node'} without its disks, ${target} has the good copy: do not remove or renew this job.`;
+}
+
+/** Jobs that fail for the same reason share a card. A reason that names no node is one of the node that runs them. */
+export function causeOf(reason: string | undefined, source = ''): Pick<News, 'cause'> {
+  if (reason === undefined) return {};
+  const isOfNamedNode = /^(out of space on|no connection to|command over SSH to|no quorum)/.test(reason);
+  return { cause: `replication/${isOfNamedNode ? '' : `${source}/`}${reason}` };
 }
 
 export const failedText = (count: number): string => `FAILED ${count === 1 ? 'once' : `${count} times`}`;
@@ -179,12 +187,15 @@ function recovered(known: Known, at: number, world: DetectorWorld, state: string
   const { guest, ...rest } = about(row, at, world);
   const job = `Replication of ${guestName(guest)} to ${row.target}`;
   const age = duration(nowOf(row, at, world) - row.last_sync);
-  const how = state === 'ok' ? `works again, last run ${age} ago` : `is ${state.replace('-', ' ')}`;
+  const how =
+    state === 'ok' ? `works again, last run ${age} ago` : `is ${state.replace('-', ' ')}, and makes no more copies`;
   return [
     {
       kind: 'replication-recovered',
       severity: 'info',
       phase: 'ends',
+      // A job that was disabled or is being removed has not run.
+      ...(state === 'ok' ? {} : { unseen: true }),
       ...rest,
       guest,
       startedAt: open!.at,
@@ -206,6 +217,7 @@ function late(known: Known, at: number, world: DetectorWorld, round: number): Un
   return [
     {
       kind: 'replication-overdue',
+      ...causeOf('late', row.source),
       severity: 'warning',
       phase: 'opens',
       ...rest,

@@ -191,10 +191,11 @@ function shown(
 }
 
 function reportOf({ system, title }: System, found: Judged, troubles: SystemTrouble[], scene: Scene): SystemReport {
-  const { state, seenAt, commands, advice = [] } = found;
+  const { state, seenAt, commands, copies, advice = [] } = found;
   return {
     ...reportParts(found),
     ...(commands ? { commands } : {}),
+    ...(copies ? { copies } : {}),
     state,
     seenAt,
     system,

@@ -2,6 +2,7 @@ import type { SystemReport } from '../../../core/systems.ts';
 import { backupsSystem } from './backups/index.ts';
 import { externalCephSystem } from './ceph/external/index.ts';
 import { cephSystem } from './ceph/index.ts';
+import { copiesSystem } from './copies/index.ts';
 import { detectorOf, isIgnored, memoryName, type SystemMemory } from './detector.ts';
 import { drivesSystem } from './drives/index.ts';
 import { hostsSystem } from './hosts/index.ts';
@@ -30,6 +31,7 @@ const systems: readonly System[] = [
   kubernetesSystem,
   servicesSystem,
   backupsSystem,
+  copiesSystem,
   hostsSystem,
   webSystem,
 ];

@@ -1,0 +1,218 @@
+
+# ---- the question about copies: the guids of snapshots, which zfs send carries along under any name -------------------
+
+$PROGRAM{zpool} = '/usr/sbin/zpool';
+
+# A series is the snapshots of a data set whose names differ only in their digits. The newest four of the two liveliest
+# tell their rhythm. Of a few others only the newest is dated.
+my $COPIES_RHYTHM = 4;
+my $COPIES_LIVELY = 2;
+my $COPIES_SERIES = 6;
+
+# A copy that lags is found by older snapshots of the guest's disk: so many of each series, and so many of the whole node.
+my $COPIES_OLDER     = 50;
+my $COPIES_ALL_OLDER = 30_000;
+
+my $COPIES_AT_ONCE = 2000;
+my $COPIES_NAME    = qr{[A-Za-z0-9_.:/ -]{1,255}}x;
+
+# Calls $each with the columns of every line while zfs prints them, since all of them may be too many to keep.
+sub copies_listed {
+    my ($arguments, $end, $each, $codes) = @_;
+    my $rest = '';
+    my $take = sub {
+        my @lines = split /\n/x, $rest . $_[0], -1;
+        $rest = pop @lines;
+        $each->(split /\t/x) for @lines;
+        return length $rest < 65_536;
+    };
+    my $wait = $end - Time::HiRes::time();
+    fault('in-doubt', 'nothing was read', 'zfs takes too long to list the snapshots', 'try again') if $wait <= 0;
+    printed('zfs', ['list', '-Hp', @{$arguments}], { wait => $wait, take => $take, codes => $codes });
+    return;
+}
+
+# [type, id, {setting => value}] of each section of a file of Proxmox.
+sub copies_sections {
+    my ($path) = @_;
+    my @sections;
+    for my $section (split /^(?=[a-z]+:)/mx, file_text($path) // '') {
+        my ($type, $id) = $section =~ /\A([a-z]+):[ \t]*(\S+)/x or next;
+        push @sections, [$type, $id, { $section =~ /^[ \t]+([\w-]+)[ \t]*(.*?)[ \t]*$/gmx }];
+    }
+    return @sections;
+}
+
+# By id: {pool} of ZFS, {shared} where every node sees it.
+sub copies_storages {
+    my %storages;
+    for my $section (copies_sections('/etc/pve/storage.cfg')) {
+        my ($type, $id, $said) = @{$section};
+        my $shared = $type =~ /\A(?:iscsi|iscsidirect|nfs|cifs|rbd|cephfs|glusterfs|zfs|drbd)\z/x || ($said->{shared} // '0') ne '0';
+        $storages{$id} = { shared => $shared, pool => $type eq 'zfspool' ? $said->{pool} : undef };
+    }
+    return \%storages;
+}
+
+# By path: [type, source]. The folders themselves are not touched, since a share may hang.
+sub copies_mounts {
+    my %mounts;
+    for my $line (split /\n/x, file_text('/proc/self/mountinfo') // '') {
+        my @fields = $line =~ m{\A(?:[^ ]+[ ]){4}([^ ]+)[ ].*?[ ]-[ ]([^ ]+)[ ]([^ ]*)[ ]}x or next;
+        my ($path, @what) = map { s/\\([0-3][0-7]{2})/chr oct $1/gerx } @fields;
+        $mounts{$path} = \@what;
+    }
+    return \%mounts;
+}
+
+# What a folder or device of the node lies on; nothing where every node sees it.
+sub copies_bound {
+    my ($path, $mounts) = @_;
+    return { dataset => $1 } if $path =~ m{\A/dev/zvol/(.+)\z}x;
+    return {} if $path =~ m{\A/dev/}x;
+    while (!$mounts->{ $path || '/' }) { $path =~ s{/[^/]*\z}{}x or return {} }
+    my ($type, $source) = @{ $mounts->{ $path || '/' } };
+    return if $type =~ /\A(?:nfs4?|cifs|smb3|ceph|fuse[.].+|tmpfs)\z/x;
+    return $type eq 'zfs' ? { dataset => $source, mountpoint => one_line($path || '/') } : {};
+}
+
+# One line of a guest's config as a disk that only this node has, or nothing.
+sub copies_disk {
+    my ($key, $value, $storages, $mounts) = @_;
+    my %said = map { /\A([a-z]+)=(.*)\z/x ? ($1, $2) : (volume => $_) } split /,/x, $value;
+    my $source = $said{volume} // $said{file} // return;
+    return if ($said{media} // '') eq 'cdrom' || ($said{shared} // '0') ne '0' || $source =~ /cloudinit/x;
+    my %disk = (key => $key, source => one_line($source));
+    if ($source =~ m{\A/}x) {
+        my $bound = copies_bound($source, $mounts) or return;
+        return { %disk, %{$bound}, excluded => true() };
+    }
+    # A linked clone names its base first.
+    my ($id, $volume) = $source =~ m{\A([^:]+):(?:.*/)?([^/]+)\z}x or return;
+    my $storage = $storages->{$id} // {};
+    return if $storage->{shared};
+    $disk{dataset}  = "$storage->{pool}/$volume" if defined $storage->{pool};
+    $disk{excluded} = true() if ($said{replicate} // '1') eq '0';
+    return \%disk;
+}
+
+sub copies_guests {
+    my ($storages) = @_;
+    my $mounts = copies_mounts();
+    my @guests;
+    for my $folder (qw(/etc/pve/lxc /etc/pve/qemu-server)) {
+        for my $vmid (map { /\A([0-9]{3,9})[.]conf\z/x } folder_names($folder)) {
+            my $config = (file_text("$folder/$vmid.conf") // '') =~ s/^\[.*//msrx;
+            my %lines = $config =~ /^(rootfs|(?:mp|scsi|virtio|sata|ide|efidisk|tpmstate)[0-9]{1,3}):[ ]*(.+?)[ ]*$/gmx;
+            push @guests, { vmid => 0 + $vmid, disks => [map { copies_disk($_, $lines{$_}, $storages, $mounts) } sort keys %lines] };
+        }
+    }
+    return @guests;
+}
+
+# By data set: {series => {name => [[place, guid, snapshot], …]}, newest, replicated}, each series with its oldest first.
+sub copies_snapshots {
+    my ($end) = @_;
+    my (%found, $place);
+    # With these columns alone ZFS need not open each snapshot, which is many times as fast.
+    copies_listed([qw(-t snapshot -s createtxg -o), 'name,guid'], $end, sub {
+        my ($dataset, $name, $guid) = "@_" =~ /\A(?=[A-Za-z])($COPIES_NAME)@($COPIES_NAME)[ ]([0-9]{1,20})\z/x or return;
+        my $own = $found{$dataset} //= { series => {} };
+        $own->{ends_replicated} = $name =~ /\A__replicate_/x;
+        return $own->{replicated} = 1 if $own->{ends_replicated};
+        my $series = $own->{series}{ $name =~ tr/0-9//dr } //= [];
+        push @{$series}, [++$place, $guid, "$dataset\@$name"];
+        shift @{$series} if @{$series} > $COPIES_OLDER;
+        return $own->{newest} = $guid;
+    });
+    return \%found;
+}
+
+# Of a data set's series: {name => the snapshots to date, the newest first}.
+sub copies_sample {
+    my ($series) = @_;
+    my @recent = sort { $series->{$b}[-1][0] <=> $series->{$a}[-1][0] } keys %{$series};
+    my @lively = sort { $series->{$b}[-$COPIES_RHYTHM][0] <=> $series->{$a}[-$COPIES_RHYTHM][0] }
+      grep { @{ $series->{$_} } >= $COPIES_RHYTHM } @recent;
+    my %sample = map { $_ => [$series->{$_}[-1]] } splice @recent, 0, $COPIES_SERIES;
+    $sample{$_} = [reverse @{ $series->{$_} }[-$COPIES_RHYTHM .. -1]] for splice @lively, 0, $COPIES_LIVELY;
+    return \%sample;
+}
+
+# When these snapshots were made. One that was pruned meanwhile is left out, and makes zfs end with 1.
+sub copies_times {
+    my ($end, @names) = @_;
+    my %made;
+    while (my @some = splice @names, 0, $COPIES_AT_ONCE) {
+        copies_listed([qw(-t snapshot -o), 'name,creation', @some], $end, sub { $made{ $_[0] } = bytes_number($_[1]) }, [0, 1]);
+    }
+    return \%made;
+}
+
+# At most so many guids. The newest of every series come first, so that hourly snapshots do not crowd out the daily ones.
+sub copies_older {
+    my ($series, $most) = @_;
+    my @guids;
+    for my $back (1 .. $COPIES_OLDER) {
+        push @guids, map { $_->[-$back][1] } grep { @{$_} >= $back } @{$series}{ sort keys %{$series} };
+        last if @guids >= $most;
+    }
+    return join ' ', splice @guids, 0, $most;
+}
+
+# Data sets that are not told: those of guests that this node does not allow, and the replicas of Proxmox itself.
+sub copies_left_out {
+    my ($config, $storages, $found) = @_;
+    my %pools = map { $_->{pool} => 1 } grep { defined $_->{pool} } values %{$storages};
+    # After a failover, source and target of a job change places only with its next run.
+    my %replicated = map { $_->[1] =~ /\A([0-9]+)-/x ? ($1 => 1) : () }
+      grep { ($_->[2]{target} // '') eq $NODE || ($_->[2]{source} // '') eq $NODE } copies_sections('/etc/pve/replication.cfg');
+    return grep {
+        my ($pool, $vmid) = m{\A(.+)/(?:subvol|basevol|vm|base)-([0-9]+)-[^/]+\z}x;
+        defined $vmid && (!may_touch($config, $vmid) || $replicated{$vmid} && $pools{$pool} && $found->{$_}{replicated})
+    } keys %{$found};
+}
+
+sub copies_datasets {
+    my ($found, $told, $used, $end) = @_;
+    my @datasets;
+    copies_listed(['-t', 'filesystem,volume', '-o', 'name,guid,written'], $end, sub {
+        my ($name, $id, $written) = @_;
+        return if !$told->{$name};
+        my $own = $found->{$name} // { series => {} };
+        my %dataset = (name => one_line($name), id => one_line($id), sample => copies_sample($own->{series}));
+        if ($used->{$name} && defined $own->{newest}) {
+            $dataset{newest}    = $own->{newest};
+            $dataset{unchanged} = flag($written eq '0' && !$own->{ends_replicated});
+            $dataset{older}     = copies_older($own->{series}, int $COPIES_ALL_OLDER / keys %{$used});
+        }
+        return push @datasets, \%dataset;
+    });
+    my $made = copies_times($end, map { $_->[2] } map { @{$_} } map { values %{ $_->{sample} } } @datasets);
+    for my $dataset (@datasets) {
+        my $sample = delete $dataset->{sample};
+        $dataset->{series} = { map { $_ => join ' ', map { "$_->[1]\@$made->{ $_->[2] }" } grep { defined $made->{ $_->[2] } } @{ $sample->{$_} } } keys %{$sample} };
+    }
+    return \@datasets;
+}
+
+sub copies_facts {
+    my $end = Time::HiRes::time() + $QUESTION_WAIT - 2;
+    my %health = printed('zpool', ['list', '-H', '-o', 'name,health']) =~ /^([^\t\n]+)\t(\S+)$/gmx or absent('there is no ZFS pool');
+    my ($config, $storages) = (node_config(), copies_storages());
+    my @all    = copies_guests($storages);
+    my @guests = grep { may_touch($config, $_->{vmid}) } @all;
+    my %used   = map { $_ => 1 } map { $_->{dataset} // () } map { @{ $_->{disks} } } @guests;
+    my $found  = copies_snapshots($end);
+    my %told   = map { $_ => 1 } grep { defined $found->{$_}{newest} } keys %{$found};
+    delete @told{ copies_left_out($config, $storages, $found), map { $_->{dataset} // () } map { @{ $_->{disks} } } @all };
+    return {
+        vmids => $config->{vmids},
+        # zfs list leaves such a pool out without a word.
+        suspended => [map { one_line($_) } grep { $health{$_} !~ /\A(?:ONLINE|DEGRADED)\z/x } sort keys %health],
+        guests    => \@guests,
+        datasets  => copies_datasets($found, { %told, %used }, \%used, $end),
+    };
+}
+
+$QUESTION{copies} = { run => \&copies_facts };

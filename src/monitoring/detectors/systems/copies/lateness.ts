@@ -1,0 +1,85 @@
+import { type Absence, isHabit } from '../habit.ts';
+import type { Disk, Link } from './memory.ts';
+import type { Beat } from './rhythm.ts';
+import { DAY, patience, renewalOf } from './rhythm.ts';
+
+/** Whether snapshots and copies come on time, as of the last look at them. Seconds. */
+
+export interface Timing {
+  /** missed: its turn has passed, which is no alert by itself. */
+  readonly state: 'on-time' | 'missed' | 'late';
+  /** The moment of the data that it holds. */
+  readonly at: number;
+  readonly seenAt: number;
+  readonly until: number;
+  /** It is left out where it is only assumed. */
+  readonly every?: number;
+  /** Whether anybody expects it to be renewed. */
+  readonly isExpected: boolean;
+}
+
+export interface Circumstances {
+  /** What a tag of the guest allows instead of the rhythm. */
+  readonly tooOld?: number;
+  /** When the machines that it needs were last away. */
+  readonly away: readonly Absence[];
+  /** It is part of an alert already. */
+  readonly isOpen: boolean;
+}
+
+/** What is overdue for longer, and was never seen to come regularly, was made once or given up. */
+export const GIVEN_UP = 14 * DAY;
+/** A job may take this long to begin and to end. */
+const SLACK = 1800;
+
+interface Turn {
+  readonly at: number;
+  /** From when the next one is awaited. */
+  readonly from: number;
+  readonly every: number;
+  readonly seenAt: number;
+  readonly pause?: Absence;
+}
+
+function timed({ at, from, every, seenAt, pause }: Turn, { away, isOpen }: Circumstances, until: number) {
+  // A machine that is back gets one turn, but no more time than it has lost.
+  const excused = isOpen ? [] : away.map(({ from: left, to }) => Math.min(to + every, until + to - left) + SLACK);
+  const isUsual = !isOpen && pause !== undefined && isHabit(pause, at, seenAt);
+  if (isUsual)
+    return { state: 'on-time', at, seenAt, until: Math.max(until, at + pause.to - pause.from + SLACK) } as const;
+  if (seenAt > until && excused.every((end) => seenAt > end)) return { state: 'late', at, seenAt, until } as const;
+  return { state: seenAt > from + every + SLACK ? 'missed' : 'on-time', at, seenAt, until } as const;
+}
+
+export function snapshotTiming({ seenAt, unchangedAt = 0 }: Disk, beat: Beat, around: Circumstances): Timing {
+  const { newest, every, pause } = beat;
+  const at = Math.max(newest, unchangedAt);
+  const allowed = Math.max(patience(every), around.tooOld ?? 0);
+  const turn = { at, from: at + allowed - patience(every), every, seenAt, pause };
+  return {
+    ...timed(turn, around, at + allowed),
+    every,
+    isExpected: around.isOpen || seenAt - newest - allowed < GIVEN_UP,
+  };
+}
+
+export function copyTiming(link: Link, around: Circumstances): Timing {
+  const { shared, sameAt = 0, movedAt, since, seenAt, gaps, pause, hasPast } = link;
+  const at = Math.max(shared.at, sameAt);
+  const { every, isKnown } = renewalOf(gaps);
+  const rhythm = isKnown ? { every } : {};
+  const { tooOld } = around;
+  if (tooOld !== undefined)
+    return { ...timed({ at, from: at + tooOld, every, seenAt }, around, at + tooOld), ...rhythm, isExpected: true };
+  // A snapshot of the night may be copied in the evening, so the wait begins when it arrived.
+  const from = Math.max(Math.min(movedAt, shared.at + Math.max(DAY, every)), sameAt);
+  const until = from + patience(every);
+  // Some sends in one afternoon are somebody who moves a guest.
+  const isRegular = isKnown && movedAt - since >= DAY;
+  const mayBeRegular = (hasPast || gaps.length >= 2) && seenAt - until < GIVEN_UP;
+  return {
+    ...timed({ at, from, every, seenAt, pause }, around, until),
+    ...rhythm,
+    isExpected: isRegular || mayBeRegular,
+  };
+}

@@ -1,0 +1,94 @@
+import type { Snapshot } from './answer.ts';
+import type { CopiesMemory, Disk, Held, Link } from './memory.ts';
+import { DAY, GAPS_KEPT, pauseOf, renewalOf } from './rhythm.ts';
+
+/** Which data set is a copy of which disk: they share a snapshot, whose guid `zfs send` carries along. */
+
+interface Found {
+  readonly host: string;
+  readonly dataset: string;
+  readonly snapshot: Snapshot;
+}
+
+/** Seconds within which all machines have answered the same round of questions. */
+const ROUND = 300;
+
+/** Compares the answers that came since it was last called. */
+export function relink(memory: CopiesMemory, at: number): void {
+  const byGuid = memory.isFresh ? indexOf(memory) : undefined;
+  delete memory.isFresh;
+  for (const { node, disks } of Object.values(memory.guests))
+    for (const disk of disks) {
+      if (byGuid) disk.links = linksOf(disk, node, byGuid, memory);
+      delete disk.isUnproven;
+      if (at - disk.seenAt > ROUND) delete disk.older;
+    }
+}
+
+function indexOf({ hosts }: CopiesMemory): ReadonlyMap<string, readonly Found[]> {
+  const all = Object.entries(hosts).flatMap(([host, { good }]) =>
+    Object.entries(good?.facts.datasets ?? {}).flatMap(([dataset, { snapshots }]) =>
+      snapshots.map((snapshot) => ({ host, dataset, snapshot })),
+    ),
+  );
+  return Map.groupBy(all, ({ snapshot }) => snapshot.guid);
+}
+
+const placeOf = ({ host, dataset }: Pick<Link, 'host' | 'dataset'>): string => `${host}:${dataset}`;
+
+function linksOf(disk: Disk, node: string, byGuid: ReturnType<typeof indexOf>, { hosts }: CopiesMemory): Link[] {
+  const found = [...disk.guids, ...(disk.older?.split(' ') ?? [])]
+    .flatMap((guid) => byGuid.get(guid) ?? [])
+    .filter(({ host, dataset }) => host !== node || dataset !== disk.dataset)
+    // Of two that were made in the same second, only the disk knows which is the newer.
+    .sort(
+      (a, b) =>
+        a.snapshot.at - b.snapshot.at ||
+        Number(a.snapshot.guid === disk.newest) - Number(b.snapshot.guid === disk.newest),
+    );
+  const newest = new Map(found.map((one) => [placeOf(one), one]));
+  const known = new Map(disk.links.map((link) => [placeOf(link), link]));
+  return [...new Map<string, Pick<Link, 'host' | 'dataset'>>([...known, ...newest])].flatMap(
+    ([place, { host, dataset }]) => {
+      const held = hosts[host]?.good?.facts.datasets[dataset];
+      if (!held) return [];
+      const shared = newest.get(place)?.snapshot;
+      const before = known.get(place);
+      if (before?.id === held.id && (shared || !disk.isUnproven)) return [followed(before, shared, disk, held)];
+      return shared ? [begun({ host, dataset }, shared, disk, held)] : [];
+    },
+  );
+}
+
+function begun(place: Pick<Link, 'host' | 'dataset'>, shared: Snapshot, disk: Disk, held: Held): Link {
+  const seenAt = Math.min(disk.seenAt, held.seenAt);
+  // One that turns up with old snapshots was not sent just now: its pool was away.
+  const hasPast = held.looksScheduled && (!held.isNew || seenAt - shared.at > DAY);
+  const link = { ...place, id: held.id, shared, since: seenAt, movedAt: seenAt, seenAt, gaps: [], hasPast };
+  return withSameness(link, disk);
+}
+
+function followed(before: Link, found: Snapshot | undefined, disk: Disk, held: Held): Link {
+  const link = { ...before, seenAt: Math.min(disk.seenAt, held.seenAt) };
+  const { shared, gaps } = before;
+  const [last] = held.snapshots.toSorted((a, b) => b.at - a.at);
+  // It was rolled back.
+  if (last && last.at < shared.at) return { ...link, shared: found ?? last, sameAt: undefined, gaps: [] };
+  if (!found || found.at < shared.at) return withSameness(link, disk);
+  if (found.at === shared.at) return withSameness({ ...link, shared: found }, disk);
+  return withSameness(
+    {
+      ...link,
+      shared: found,
+      movedAt: held.seenAt,
+      gaps: [...gaps, found.at - shared.at].slice(-GAPS_KEPT),
+      pause: pauseOf(shared.at, found.at, renewalOf(gaps).every) ?? before.pause,
+    },
+    disk,
+  );
+}
+
+/** The copy of a disk to which nothing is written does not grow old. */
+function withSameness(link: Link, { newest, unchangedAt, seenAt }: Disk): Link {
+  return link.shared.guid === newest && unchangedAt === seenAt ? { ...link, sameAt: seenAt } : link;
+}

@@ -1,0 +1,187 @@
+import type { Observation } from '../../../../core/news.ts';
+import type { Absence } from '../habit.ts';
+import { ANSWERED, nextReading, nodeQuestion, type Reading } from '../readings.ts';
+import type { Scene } from '../system.ts';
+import { type Answer, copiesAnswer, poolOf, type Snapshot, type ToldDataset, type ToldDisk } from './answer.ts';
+import { type Beat, beatOf, looksScheduled } from './rhythm.ts';
+
+/** What is kept of the machines' answers. Times: epoch seconds. */
+
+/** A data set that may be a copy of something. */
+export interface Held {
+  readonly id: string;
+  readonly snapshots: readonly Snapshot[];
+  readonly looksScheduled: boolean;
+  /** It was not there at the first look. */
+  readonly isNew: boolean;
+  readonly seenAt: number;
+}
+
+interface Holdings extends Pick<Answer, 'vmids' | 'suspended'> {
+  /** By name. */
+  readonly datasets: Readonly<Record<string, Held>>;
+}
+
+export interface Host extends Reading<Holdings> {
+  /** The last time that it was off, or out of reach. */
+  away?: Absence;
+}
+
+/** A data set that was found to be a copy of a disk. It stays one when the snapshots that showed it are pruned. */
+export interface Link {
+  readonly host: string;
+  readonly dataset: string;
+  readonly id: string;
+  /** The newest snapshot that both had. */
+  readonly shared: Snapshot;
+  /** When it was found, when it was last found renewed, and when both sides were last read. */
+  readonly since: number;
+  readonly movedAt: number;
+  readonly seenAt: number;
+  /** The last time that it lacked nothing of the disk. */
+  readonly sameAt?: number;
+  /** Seconds between its renewals, the oldest first. */
+  readonly gaps: readonly number[];
+  readonly pause?: Absence;
+  /** It may have been renewed regularly before monitoring began. */
+  readonly hasPast: boolean;
+}
+
+export interface Disk extends ToldDisk, Pick<ToldDataset, 'newest'> {
+  readonly id?: string;
+  readonly seenAt: number;
+  readonly guids: readonly string[];
+  /** It is dropped when the other machines have answered, since it is long. */
+  older?: string;
+  readonly beat?: Beat;
+  /** The last time that nothing was written since its newest snapshot. */
+  readonly unchangedAt?: number;
+  /** It was made anew, as by a move or a restore: its copies have to show again that they are some. */
+  isUnproven?: boolean;
+  links: readonly Link[];
+}
+
+export interface CopiesMemory {
+  readonly hosts: Record<string, Host>;
+  /** By vmid. */
+  readonly guests: Record<number, { readonly node: string; readonly disks: readonly Disk[] }>;
+  /** By key, the guests of each trouble. */
+  stalled: Readonly<Record<string, readonly number[]>>;
+  /** An answer came that was not compared with the others yet. */
+  isFresh?: boolean;
+}
+
+export const QUESTION = 'copies';
+
+export const wants = (endpoint: string): boolean => nodeQuestion(endpoint)?.question === QUESTION;
+
+/** Without a config, a machine is outside if the cluster does not list it. */
+export function isOutside(host: string, { world: { limits, nodes } }: Scene): boolean {
+  if (limits.copyHosts) return Object.hasOwn(limits.copyHosts, host);
+  return Object.keys(nodes).length > 0 && !nodes[host];
+}
+
+const NO_ZFS: Answer = { vmids: [[100, 999_999_999]], suspended: [], guests: [], datasets: [] };
+
+export function see(memory: CopiesMemory, observation: Observation, scene: Scene): void {
+  const { node } = nodeQuestion(observation.endpoint)!;
+  const { at, status } = observation;
+  const before = memory.hosts[node];
+  const { good, failed } =
+    status === ANSWERED.absent
+      ? { good: { facts: NO_ZFS }, failed: undefined }
+      : nextReading({ failed: before?.failed }, copiesAnswer, observation);
+  if (!good) {
+    const away = status === ANSWERED.unreachable ? { from: failed!.since, to: at } : before?.away;
+    memory.hosts[node] = { ...before, failed, away };
+    return;
+  }
+  const { vmids, suspended } = good.facts;
+  const datasets = heldOf(good.facts, before, at);
+  memory.hosts[node] = { good: { at, facts: { vmids, suspended, datasets } }, away: before?.away };
+  // A machine outside may be a Proxmox of its own, whose guests have the same numbers.
+  if (!isOutside(node, scene)) seeGuests(memory, node, good.facts, scene);
+  memory.isFresh = true;
+}
+
+/** A guest's own volume is nobody's copy, whatever it was made from. A bind mount may be one. */
+function heldOf({ datasets, guests, suspended }: Answer, host: Host | undefined, at: number): Record<string, Held> {
+  const before = new Map(Object.entries(host?.good?.facts.datasets ?? {}));
+  const disks = guests.flatMap((guest) => guest.disks);
+  const volumes = new Set(disks.filter(({ source }) => !source.startsWith('/')).map(({ dataset }) => dataset));
+  const read = datasets
+    .filter(({ name, series }) => !volumes.has(name) && Object.keys(series).length > 0)
+    .map((told): [string, Held] => [
+      told.name,
+      {
+        id: told.id,
+        snapshots: Object.values(told.series).flatMap((snapshots) => snapshots.slice(0, 2)),
+        looksScheduled: looksScheduled(told),
+        isNew: before.get(told.name)?.isNew ?? host?.good !== undefined,
+        seenAt: at,
+      },
+    ]);
+  return Object.fromEntries([...[...before].filter(([name]) => suspended.includes(poolOf(name))), ...read]);
+}
+
+function seeGuests(memory: CopiesMemory, node: string, answer: Answer, { at, world }: Scene): void {
+  const datasets = new Map(answer.datasets.map((dataset) => [dataset.name, dataset]));
+  const kept = new Set<number>();
+  for (const { vmid, disks: told } of answer.guests) {
+    const disks = told.map((disk) => {
+      const before = memory.guests[vmid]?.disks.find(({ key }) => key === disk.key);
+      const isUnread = disk.dataset !== undefined && answer.suspended.includes(poolOf(disk.dataset));
+      // The mount of a suspended pool may be gone too, so that its path seems to lie on another data set.
+      const wasThere = before?.dataset !== undefined && answer.suspended.includes(poolOf(before.dataset));
+      if (wasThere && before.source === disk.source) return before;
+      return diskOf(disk, isUnread ? undefined : datasets.get(disk.dataset ?? ''), before, at);
+    });
+    const isUnread = ({ dataset = '' }: Disk) => answer.suspended.includes(poolOf(dataset));
+    if (!disks.some((disk) => disk.guids.length + disk.links.length > 0 || disk.excluded || isUnread(disk))) continue;
+    memory.guests[vmid] = { node, disks };
+    kept.add(vmid);
+  }
+  for (const [key, guest] of Object.entries(memory.guests)) {
+    const vmid = Number(key);
+    // Of one that has moved, the rhythm is kept until its new node has answered.
+    const home = world.guests[vmid]?.node ?? guest.node;
+    if (home === node && !kept.has(vmid)) delete memory.guests[vmid];
+  }
+}
+
+function diskOf(told: ToldDisk, dataset: ToldDataset | undefined, before: Disk | undefined, at: number): Disk {
+  if (!dataset) return { ...told, seenAt: at, guids: [], links: [] };
+  const { id, newest, older, series, unchanged } = dataset;
+  return {
+    ...told,
+    id,
+    newest,
+    older,
+    seenAt: at,
+    guids: Object.values(series).flatMap((snapshots) => snapshots.map(({ guid }) => guid)),
+    beat: beatOf(dataset, before?.beat),
+    unchangedAt: unchanged ? at : before?.unchangedAt,
+    ...(before && (before.id !== id || before.isUnproven) ? { isUnproven: true } : {}),
+    links: before?.links ?? [],
+  };
+}
+
+/** Forgets machines that have left the cluster or the config, and guests that were destroyed. Notes who is away. */
+export function tidy(memory: CopiesMemory, scene: Scene): void {
+  const { at, world } = scene;
+  const { limits, nodes, guests } = world;
+  const asked = limits.copyHosts && new Set([...limits.withAgent, ...Object.keys(limits.copyHosts)]);
+  const hasNodes = Object.keys(nodes).length > 0;
+  for (const [name, host] of Object.entries(memory.hosts)) {
+    const hasLeft = hasNodes && !nodes[name] && !isOutside(name, scene);
+    if (hasLeft || asked?.has(name) === false) {
+      delete memory.hosts[name];
+      memory.isFresh = true;
+    } else if (nodes[name]?.online === false) host.away = { from: host.good?.at ?? at, to: at };
+  }
+  const hasGuests = Object.keys(guests).length > 0;
+  for (const [key, { node }] of Object.entries(memory.guests)) {
+    const home = hasGuests ? guests[Number(key)]?.node : node;
+    if (home === undefined || !memory.hosts[home]?.good) delete memory.guests[Number(key)];
+  }
+}
