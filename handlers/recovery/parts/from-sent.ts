@@ -124,6 +124,7 @@ function linesToBring({ disk, copy }: Chosen, to: string, pool: string, state: S
     isHere && poolOf(copy.dataset) === poolOf(target)
       ? ['zfs clone', ...options, `"${newest}"`, quoted(target)].join(' ')
       : `${isHere ? send : `ssh ${quoted(`root@${address ?? copy.host}`)} ${quoted(send)}`} | zfs receive ${into}`;
-  // Several containers may mount the same data set.
-  return [mountpoint ? `(zfs list ${quoted(target)} 2>/dev/null || ${line})` : line];
+  if (!mountpoint) return [line];
+  // Several containers may mount the same data set. What the node has mounted there itself must not be covered.
+  return [`{ zfs list ${quoted(target)} 2>/dev/null || { ! mountpoint ${quoted(mountpoint)} && ${line}; }; }`];
 }

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Card } from '../../../src/core/card.ts';
 import { answerOf, refusalOf } from '../../views/ask.ts';
+import { alertsWith, sentDisk } from '../../views/fake-copies.ts';
 import { anywhere, backup, type FakeGuest, type FakeWorld, fourNodes, job, NOW } from '../../views/fake-view.ts';
 
 const disk = (vmid: number, key = 'rootfs') => [
@@ -62,6 +63,27 @@ test('its lines are those that `ct recover` gives where the bot has no SSH acces
   expect(next).toContain(`on ovh3: ${lines.replaceAll(/\s*\n\s*/g, ' ')}`);
 });
 
+test.each([
+  ['another node', 'ovh4'],
+  ['a machine outside the cluster', 'vault'],
+])('a copy by syncoid on %s starts a guest, also when its node is away already', async (_, host) => {
+  const four = world();
+  const alerts = alertsWith({ 117: { node: 'ovh2', disks: [sentDisk(117, host)] } });
+  const down = { ...four, nodes: four.nodes.map((node) => (node.name === 'ovh2' ? { ...node, online: false } : node)) };
+  const newest = `"$(zfs list -H -t snapshot -s createtxg -o name 'rpool/copies/ct 117' | tail -n 1)"`;
+  const brings =
+    host === 'vault'
+      ? `ssh root@192.0.2.9 'zfs send ${newest.replaceAll("'", "'\\''")}' | zfs receive -o acltype=posixacl -o xattr=sa`
+      : `zfs clone -o acltype=posixacl -o xattr=sa ${newest}`;
+  for (const cluster of [four, down]) {
+    const page = partOf(markdownOf(await answerOf('recovery plan', {}, cluster, { alerts })), 'If ovh2 fails');
+    expect(page).toContain(`(ZFS copy in ${host}:rpool/copies/ct 117, made Sun 15 Nov 13:02) FIRST switch off the job`);
+    expect(linesIn(page)[0]).toContain(
+      `${brings} rpool/data/subvol-117-disk-0 &&\n  mv /etc/pve/nodes/ovh2/lxc/117.conf`,
+    );
+  }
+});
+
 test('a site that fails takes the copies within it along, and perhaps the quorum', async () => {
   const sites = [
     { name: 'Paris', nodes: ['ovh1', 'ovh3'] },
@@ -70,7 +92,9 @@ test('a site that fails takes the copies within it along, and perhaps the quorum
   const page = markdownOf(await answerOf('recovery plan', {}, world(), { sites }));
   const paris = partOf(page, 'If all of Paris fails: ovh1, ovh3');
   expect(paris).toContain('**The other nodes lose quorum** (2 of 3 needed votes).');
-  expect(paris).toContain('**CT 103 robotoff**: no other node has a copy of its disks. NO backup was found.');
+  expect(paris).toContain(
+    '**CT 103 robotoff**: no other node has a replica of its disks, and copies by zfs send are unknown. NO backup was found.',
+  );
   expect(paris).toContain('**CT 104 shop**: HA may run it on no other node that is up.');
 });
 

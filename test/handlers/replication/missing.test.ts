@@ -3,6 +3,7 @@ import { replicationMissingWeekly } from '../../../handlers/schedules/replicatio
 import type { Json } from '../../../src/core/plan.ts';
 import type { Notice, ScheduleContext } from '../../../src/core/schedule.ts';
 import { answerOf, defaults } from '../../views/ask.ts';
+import { alertsWith, sentDisk } from '../../views/fake-copies.ts';
 import { type FakeWorld, fakeView, fourNodes, NOW } from '../../views/fake-view.ts';
 
 const onZfs = (): FakeWorld => {
@@ -21,13 +22,32 @@ describe('replication missing', () => {
     four.services = [ha(117)];
     four.states = [{ ...four.states[0]!, failCount: 3, lastSync: NOW / 1000 - 7200 }];
     const card = await answerOf('replication missing', {}, four);
-    expect(card.title).toBe('4 guests without a current copy on another node: cluster off');
+    expect(card.title).toBe('4 guests without a known current copy on another node: cluster off');
     expect(card.lines?.at(-1)).toBe('Next: /pve replication add vmid:117 target:ovh3');
     expect(card.table?.rows).toEqual([
-      ['117 wiki', 'NO copy', 'ovh2', 'HA'],
+      ['117 wiki', 'NO replica', 'ovh2', 'HA'],
       ['103 robotoff', 'copy is 2 h old', 'ovh1', ''],
-      ['110 metabase', 'NO copy', 'ovh1', ''],
-      ['200 win', 'NO copy', 'ovh3', ''],
+      ['110 metabase', 'NO replica', 'ovh1', ''],
+      ['200 win', 'NO replica', 'ovh3', ''],
+    ]);
+  });
+
+  test('counts copies by syncoid, but not for HA, and names what of a guest has none', async () => {
+    const four = onZfs();
+    four.services = [ha(117)];
+    const images = { key: 'mp0', source: '/tank/images', dataset: 'tank/images', excluded: true, copies: [] };
+    const alerts = alertsWith({
+      103: { node: 'ovh1', disks: [{ ...sentDisk(103, 'ovh4'), copies: [] }, images] },
+      110: { node: 'ovh1', disks: [sentDisk(110, 'vault')] },
+      117: { node: 'ovh2', disks: [sentDisk(117, 'ovh4')] },
+      200: { node: 'ovh3', disks: [sentDisk(200, 'ovh4'), images] },
+    });
+    expect(
+      (await answerOf('replication missing', {}, four, { alerts })).table?.rows.map((row) => row.slice(0, 2)),
+    ).toEqual([
+      ['117 wiki', 'copy on ovh4 is 1 h old, but HA needs a replica'],
+      ['103 robotoff', 'replicated, but NO copy of mp0 (tank/images)'],
+      ['200 win', 'NO copy of mp0 (tank/images); the rest: copy on ovh4 is 1 h old'],
     ]);
   });
 
@@ -39,7 +59,9 @@ describe('replication missing', () => {
       { ...four.guests[2]!, volumes: disk('local') },
     ];
     const card = await answerOf('replication missing', {}, four);
-    expect(card.table?.rows).toEqual([['117 wiki', 'NO copy: local is dir, only ZFS can be replicated', 'ovh2', '']]);
+    expect(card.table?.rows).toEqual([
+      ['117 wiki', 'NO replica: local is dir, only ZFS can be replicated', 'ovh2', ''],
+    ]);
   });
 });
 
@@ -64,7 +86,7 @@ describe('the schedule', () => {
     const four = onZfs();
     expect(await looks(four, NOW, memory)).toEqual([]);
     expect(await looks(four, MONDAY - 3600_000, memory)).toEqual([]);
-    const title = '4 guests without a current copy on another node: cluster off';
+    const title = '4 guests without a known current copy on another node: cluster off';
     expect(await looks(four, MONDAY, memory)).toEqual([[title, 'Replicate 110', 'Replicate 117', 'Replicate 200']]);
     expect(await looks(four, MONDAY + 300_000, memory)).toEqual([]);
     four.jobs.push({ ...four.jobs[0]!, id: '110-0', guest: 110 });
@@ -79,7 +101,9 @@ describe('the schedule', () => {
     await looks(four, NOW, memory);
     expect(await looks(four, MONDAY, memory)).toEqual([]);
     four.services = [ha(117)];
-    expect(await looks(four, MONDAY + 300_000, memory)).toEqual([['HA without a copy: CT 117 wiki is only on ovh2']]);
+    expect(await looks(four, MONDAY + 300_000, memory)).toEqual([
+      ['HA without a replica: CT 117 wiki can start only on ovh2'],
+    ]);
   });
 
   test('reads only that guest, its node and its usual target while a notice stands open', async () => {
@@ -101,7 +125,7 @@ describe('the schedule', () => {
     await looks(four, NOW, memory);
     four.services = [ha(117)];
     expect(await looks(four, NOW + 300_000, memory)).toEqual([
-      ['HA without a copy: CT 117 wiki is only on ovh2', 'Replicate 117'],
+      ['HA without a replica: CT 117 wiki can start only on ovh2', 'Replicate 117'],
     ]);
     expect(await looks(four, NOW + 600_000, memory)).toEqual([]);
     four.services = [];

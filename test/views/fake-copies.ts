@@ -1,0 +1,19 @@
+import type { CopiedDisk, SeenCopies } from '../../src/core/copies.ts';
+import type { Alerts } from '../../src/core/incident.ts';
+import { noAlerts } from './ask.ts';
+import { NOW } from './fake-view.ts';
+
+/** A root disk of which syncoid has sent a copy an hour ago. */
+export const sentDisk = (vmid: number, host: string): CopiedDisk => ({
+  key: 'rootfs',
+  source: `local-zfs:subvol-${vmid}-disk-0`,
+  dataset: `rpool/data/subvol-${vmid}-disk-0`,
+  copies: [{ host, dataset: `rpool/copies/ct ${vmid}`, at: NOW / 1000 - 3600, until: NOW / 1000 + 7200 }],
+});
+
+/** Monitoring has read every node, and the machine `vault` outside the cluster. */
+export function alertsWith(guests: SeenCopies['guests']): Alerts {
+  const copies = { guests, only: {}, unread: [], outside: { vault: '192.0.2.9' } };
+  const report = { system: 'copies', title: 'Copies', state: 'OK', seenAt: NOW / 1000, troubles: [], copies } as const;
+  return { ...noAlerts, systems: async () => [report] };
+}
