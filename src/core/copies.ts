@@ -49,7 +49,7 @@ export const seenCopies = (reports: readonly { readonly copies?: SeenCopies }[] 
   reports.find(({ copies }) => copies)?.copies;
 
 /** So the lines of a lost node begin that tell of them. The card of a failover takes them over. */
-export const SENT_COPY = 'By zfs send, ';
+export const SENT_COPY = 'Copied by zfs send: ';
 
 interface Placed {
   readonly vmid: number;

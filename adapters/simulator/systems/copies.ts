@@ -46,7 +46,7 @@ function disksOf({ config }: Guest, { state }: World) {
     if (source.startsWith('/')) return [{ key, source, dataset: source.slice(1), mountpoint: source, excluded: true }];
     const storage = state.storages.get(source.split(':')[0]!);
     if (!storage || storage.shared) return [];
-    const dataset = storage.type === 'zfspool' ? `${storage.id}/${source.split(/[:/]/).at(-1)}` : undefined;
+    const dataset = storage.type === 'zfspool' ? `${storage.id}/${source.replace(/.*[:/]/, '')}` : undefined;
     return [{ key, source, dataset, excluded: options.includes('replicate=0') }];
   });
 }

@@ -28,9 +28,7 @@ async function minutes(many: number): Promise<void> {
 
 async function answer(command: string, ...parts: string[]): Promise<string> {
   await world.alice.says(command);
-  const text = await world.alice.reads(...parts);
-  console.log(text);
-  return text;
+  return world.alice.reads(...parts);
 }
 
 test('guests that syncoid copies count as copied, and a stalled copy is told until it is mended', async () => {
@@ -47,7 +45,7 @@ test('guests that syncoid copies count as copied, and a stalled copy is told unt
   const syncoid = troubles.find(({ id }) => id === 'syncoid')!;
   syncoid.begin(world.simulator);
   await minutes(2);
-  console.log(await world.oscar.reads('Copies STALLED to ovh3: 2 guests', 'Old copies: 102 off-query, 120 staging'));
+  await world.oscar.reads('Copies STALLED to ovh3: 2 guests', 'Old copies: 102 off-query, 120 staging');
   await answer('replication missing', 'copy on ovh3 is 3 d');
   syncoid.end(world.simulator);
   await minutes(2);
@@ -59,7 +57,7 @@ test('the card of a lost node says where the copy of its guest is', async () => 
   await minutes(2);
   await world.simulator.unplug('ovh4');
   await minutes(3);
-  console.log(await world.oscar.reads('ovh4', 'By zfs send, 120 staging: copy on ovh3 is'));
+  await world.oscar.reads('ovh4', 'Copied by zfs send: 120 staging, copy on ovh3 is');
 });
 
 test('a node with an older program may hold copies', async () => {

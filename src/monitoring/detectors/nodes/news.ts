@@ -269,10 +269,10 @@ function copyLines({ world }: Saying, node: string, { stillDown, startedAt, up }
   const lines = stillDown.flatMap((guest) => {
     const placed = { vmid: guest.vmid, node };
     const sent = standingOf(copiedDisks(placed, seen), startedAt, isSearched(placed, seen));
-    return sent ? [`${SENT_COPY}${guestName(guest)}: ${sent.says}.`] : [];
+    return sent ? [`${SENT_COPY}${guestName(guest)}, ${sent.says}.`] : [];
   });
   if (lines.length === 0 || up !== undefined) return [];
-  return [...lines.slice(0, COPY_LINES), `${SENT_COPY}what to type for such a copy is in {root}recovery plan`];
+  return lines.slice(0, COPY_LINES).map((line, n, all) => (n === all.length - 1 ? `${line} What to type: {root}recovery plan` : line));
 }
 
 function nextLines(

@@ -144,13 +144,14 @@ function unreadTrouble(members: readonly Member[], memory: CopiesMemory, scene: 
   const { host } = members[0]!;
   if (!isOutside(host, scene)) return [];
   const overdue = members.filter((one) => counts(one) && one.unknown !== undefined && scene.at > one.until);
-  if (overdue.length === 0) return [];
+  const why = overdue[0]?.unknown;
+  if (why === undefined) return [];
   const { failed, good } = memory.hosts[host]!;
   return [
     {
       key: unreadKey(host),
       severity: 'warning',
-      title: `Copies UNKNOWN: ${overdue[0]!.unknown}`,
+      title: `Copies UNKNOWN: ${why}`,
       means: [
         ...(failed ? [`Reason: ${failed.why}`] : []),
         'New copies were due there. Whether they came is not known.',
