@@ -135,7 +135,8 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
   const faults = new Faults();
   const effects = new Effects();
   if (options.pbs) addPbs(world);
-  if (options.systems) for (const add of [addCeph, addBonds, addTunnels, addShare, addSan, addSites, addSyncoid]) add(world);
+  if (options.systems)
+    for (const add of [addCeph, addBonds, addTunnels, addShare, addSan, addSites, addSyncoid]) add(world);
   if (options.past) addHiddenSnapshots(world);
   const github = options.github ? await (await import('./github.ts')).startGithub() : undefined;
   const disks = new Disks(world, options.past ? ({ vmid }) => handMade(vmid, github) : undefined);

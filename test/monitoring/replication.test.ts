@@ -29,6 +29,25 @@ const failing = (count: number, at: number, error = 'command failed: exit code 1
   row({ fail_count: count, last_sync: NOW - 100, last_try: at - 10, next_sync: at + 300, error });
 
 describe('a replication job', () => {
+  test.each([
+    ['runs again', LIST, [row({ last_sync: NOW + 1000, next_sync: NOW + 1500 })], undefined],
+    ['is disabled', LIST, [{ ...failing(3, NOW + 900), disable: 1 }], true],
+    ['is removed', CONFIG, [], true],
+  ])('that failed and %s is resolved only if it has run', (_, endpoint, data, unseen) => {
+    const watch = new Living();
+    watch.sees(LIST, [failing(3, NOW + 900)], NOW + 900);
+    const ends = [1100, 1160].flatMap((after) => watch.sees(endpoint, data, NOW + after));
+    expect(ends.map((one) => [one.phase, one.unseen])).toEqual([['ends', unseen]]);
+  });
+
+  test('shares its cause with those that fail for the same reason', () => {
+    const full = failing(3, NOW + 900, 'cannot receive: out of space');
+    const jobs = [full, { ...full, id: '104-0', guest: 104 }, { ...full, id: '105-0', guest: 105, target: 'ovh1' }];
+    expect(new Living().sees(LIST, jobs, NOW + 900).map(({ cause }) => cause)).toEqual(
+      ['ovh3', 'ovh3', 'ovh1'].map((node) => `replication/out of space on ${node}`),
+    );
+  });
+
   test('that could not run while nothing ran is not late, unless it stays so', () => {
     const watch = new Living();
     watch.sees(LIST, [row()], NOW);

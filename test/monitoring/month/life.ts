@@ -1,3 +1,4 @@
+import { addSyncoid, stallSyncoid } from '../../../adapters/simulator/systems/copies.ts';
 import { fillDisk } from '../../../adapters/simulator/systems/space.ts';
 import type { Month } from './month.ts';
 import { People } from './people.ts';
@@ -45,6 +46,7 @@ const mail = (node: string, title: string, message: string) =>
 export async function life(month: Month): Promise<void> {
   const people = new People(month);
   nightly(month);
+  addSyncoid(month.simulator.world, { vmids: [105, 106], target: 'pve2' });
   publishes(month);
   dumps(month);
   try {
@@ -187,6 +189,12 @@ async function lastWeeks(month: Month, people: People): Promise<void> {
   Object.assign(monitor, { running: false, pid: undefined, startedAt: undefined });
   await month.passes(40);
   await people.power(108, 'start');
+
+  // The key with which syncoid logs in has expired, and is renewed in the evening.
+  await month.until('2026-10-19 09:10');
+  stallSyncoid(simulator.world, 0);
+  await month.until('2026-10-19 18:00');
+  stallSyncoid(simulator.world, undefined);
 
   await month.until('2026-10-20 03:10');
   month.happens(20);

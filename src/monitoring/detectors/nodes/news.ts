@@ -272,7 +272,9 @@ function copyLines({ world }: Saying, node: string, { stillDown, startedAt, up }
     return sent ? [`${SENT_COPY}${guestName(guest)}, ${sent.says}.`] : [];
   });
   if (lines.length === 0 || up !== undefined) return [];
-  return lines.slice(0, COPY_LINES).map((line, n, all) => (n === all.length - 1 ? `${line} What to type: {root}recovery plan` : line));
+  return lines
+    .slice(0, COPY_LINES)
+    .map((line, n, all) => (n === all.length - 1 ? `${line} What to type: {root}recovery plan` : line));
 }
 
 function nextLines(

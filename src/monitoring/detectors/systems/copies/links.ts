@@ -73,7 +73,8 @@ function followed(before: Link, found: Snapshot | undefined, disk: Disk, held: H
   const { shared, gaps } = before;
   const [last] = held.snapshots.toSorted((a, b) => b.at - a.at);
   // It was rolled back, so what was learned of it no longer holds.
-  if (last && last.at < shared.at) return { ...link, shared: found ?? last, sameAt: undefined, gaps: [], hasPast: held.looksScheduled };
+  if (last && last.at < shared.at)
+    return { ...link, shared: found ?? last, sameAt: undefined, gaps: [], hasPast: held.looksScheduled };
   if (!found || found.at < shared.at) return withSameness(link, disk);
   if (found.at === shared.at) return withSameness({ ...link, shared: found }, disk);
   return withSameness(
