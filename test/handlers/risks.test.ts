@@ -191,6 +191,13 @@ describe('risks', () => {
     expect(paramsOf(plan)['description']).toBe('bascule:{run}');
   });
 
+  test('a snapshot is said to be replicated only by a job that is not disabled', async () => {
+    const world = fourNodes();
+    world.jobs = [job('103-0', 'ovh1', 'ovh3', { disabled: true }), job('103-1', 'ovh1', 'ovh4')];
+    const plan = await planOf('snapshot create', { vmid: '103', snapshot: 'v3' }, world);
+    expect(plan.intent['copies']).toBe('103-1 to ovh4');
+  });
+
   test('the number of a removed job is taken until it is gone', async () => {
     const world = fourNodes();
     world.jobs = [job('110-0', 'ovh1', 'ovh2', { removing: true })];

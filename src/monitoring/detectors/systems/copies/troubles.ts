@@ -100,7 +100,6 @@ function stalledTrouble(key: string, behind: readonly Member[], all: readonly Me
     cause: key,
     severity: 'warning',
     parts: guests.map(({ vmid }) => String(vmid)),
-    since: oldest.at,
     seenAt: oldest.seenAt,
     after: 0,
   } as const;
