@@ -90,7 +90,7 @@ function endOf(
 ): Untold {
   const { subject, node, guest, over, kinds = system.kinds } = told;
   const isOff = isIgnored(system.system, scene) || isIgnored(key, scene);
-  const isWell = !isOff && found !== undefined && (found.isWell?.(key) ?? true);
+  const isWell = !isOff && found?.isWell(key) === true;
   const words = found?.ended?.[key] ?? (isWell ? over : subject);
   return {
     kind: kinds.ok,

@@ -43,7 +43,7 @@ export interface Judged
    * Whether an answer shows that the very thing of this key is there and well. Only then is its alert resolved.
    * Otherwise it ends as no longer seen. To keep an alert open while answers fail, keep it among `troubles`.
    */
-  isWell?(key: string): boolean;
+  isWell(key: string): boolean;
   /** By key, other words for the end than `over` or "no longer seen": the thing was removed, or mended in part. */
   readonly ended?: Readonly<Record<string, string>>;
   /** What only happens, and is posted as it is. */
