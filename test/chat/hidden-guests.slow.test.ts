@@ -217,9 +217,9 @@ describe('somebody who may see only some guests', () => {
   });
 
   test('sees his own part of an alert about several guests, and cannot mute the rest', async () => {
-    Object.assign(world.guest(110)!, { running: true });
-    await minutesPass(2);
-    world.guest(110)!.running = false;
+    for (const vmid of [110, 120]) world.guest(vmid)!.running = true;
+    await minutesPass(32);
+    for (const vmid of [110, 120]) world.guest(vmid)!.running = false;
     await minutesPass(3);
     const open = await world.store.incidents({ states: ['open'] });
     const { id, news } = open.find((one) => one.news.some(({ guest }) => guest?.vmid === 110))!;

@@ -4,14 +4,21 @@ import { stalls } from '../systems/drives.ts';
 import { type Call, guestOf, needs, onGuest, type Route } from './call.ts';
 import { listRow } from './guest-rows.ts';
 import { nodeRow } from './node-rows.ts';
-import { node, oneOf, optional, vmid } from './verify.ts';
+import { node, oneOf, optional, type Rule, vmid } from './verify.ts';
 
 /** `rrddata` of guests and nodes. The past is invented: it ends with today's values, and is busier by day than at night. */
 
 /** By time frame: the seconds between two rows, and how many there are. */
 const FRAMES: Readonly<Record<string, Readonly<Record<string, readonly [number, number]>>>> = {
   '8.4': { hour: [60, 70], day: [1800, 70], week: [10_800, 70], month: [43_200, 70], year: [604_800, 70] },
-  '9.2': { hour: [60, 60], day: [60, 1440], week: [1800, 336], month: [1800, 1440], year: [21_600, 1440] },
+  '9.2': {
+    hour: [60, 60],
+    day: [60, 1440],
+    week: [1800, 336],
+    month: [1800, 1440],
+    year: [21_600, 1440],
+    decade: [604_800, 570],
+  },
 };
 
 const DAY = 86_400;
@@ -74,7 +81,9 @@ function ofNode(call: Call): unknown[] {
   });
 }
 
-const frame = { timeframe: oneOf('hour', 'day', 'week', 'month', 'year'), cf: optional(oneOf('AVERAGE', 'MAX')) };
+const YEAR_AT_MOST = ['hour', 'day', 'week', 'month', 'year'];
+const ofNodes: Rule = { type: 'string', valuesIn: { '8.4': YEAR_AT_MOST, '9.2': [...YEAR_AT_MOST, 'decade'] } };
+const frame = { timeframe: oneOf(...YEAR_AT_MOST), cf: optional(oneOf('AVERAGE', 'MAX')) };
 
 export const historyRoutes: Route[] = [
   ...(['lxc', 'qemu'] as const).map(
@@ -89,7 +98,7 @@ export const historyRoutes: Route[] = [
   {
     method: 'GET',
     path: '/nodes/{node}/rrddata',
-    rules: { node, ...frame },
+    rules: { node, ...frame, timeframe: ofNodes },
     may: needs((params) => `/nodes/${params.node}`, 'Sys.Audit'),
     run: ofNode,
   },

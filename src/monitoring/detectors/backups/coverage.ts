@@ -15,6 +15,9 @@ import { type BackupJob, readJobs } from './jobs.ts';
 export interface CoverageMemory extends AgeMemory {
   /** Guests in no job at all, as Proxmox says. */
   none?: { vmid: number; name?: string }[];
+  /** When that list came, and when the list of guests did. */
+  noneAt?: number;
+  guestsAt?: number;
   templates: number[];
   toldNone: number[];
   judgedAt?: number;
@@ -49,12 +52,13 @@ export const coverageDetector: Detector<CoverageMemory> = {
         const jobs = readJobs(data);
         knowJobs(memory, jobs, at);
         memory.jobs = jobs;
-      } else if (path === NOT_BACKED_UP)
+      } else if (path === NOT_BACKED_UP) {
+        memory.noneAt = at;
         memory.none = rows(uncoveredRow, data).map(({ vmid, name: called }) => ({
           vmid,
           ...(called ? { name: called } : {}),
         }));
-      else guests(memory, data, at, world);
+      } else guests(memory, data, at, world);
       return [];
     });
   },
@@ -74,6 +78,7 @@ export const coverageDetector: Detector<CoverageMemory> = {
 function guests(memory: CoverageMemory, data: unknown, at: number, world: DetectorWorld): void {
   const told = guestRows(data);
   if (told.length === 0) return;
+  memory.guestsAt = at;
   memory.templates = told.filter(({ template }) => template).map(({ vmid }) => vmid);
   for (const vmid of Object.keys(memory.since).map(Number)) if (!world.guests[vmid]) delete memory.since[vmid];
   for (const { vmid } of told) {
@@ -121,7 +126,8 @@ function uncovered(memory: CoverageMemory, at: number, world: DetectorWorld): Un
   // A destroyed guest leaves this list of Proxmox before it is missed among the guests.
   const hasJob = (vmid: number) => memory.jobs!.some((job) => job.enabled && covers(job, world.guests[vmid]!));
   const isUnclear = (vmid: number) => vmid in world.guests && !memory.templates.includes(vmid) && !hasJob(vmid);
-  if (found.length === 0 && memory.toldNone.some(isUnclear)) return [];
+  const areGuestsOlder = (memory.guestsAt ?? 0) < (memory.noneAt ?? 0);
+  if (found.length === 0 && areGuestsOlder && memory.toldNone.some(isUnclear)) return [];
   const before = memory.toldNone;
   memory.toldNone = found.map(({ vmid }) => vmid);
   if (same(before, memory.toldNone)) return [];
