@@ -59,6 +59,11 @@ describe('in a month', () => {
     expect(minutesLate('Site DOWN: wiki', '2026-10-07T14:00+02:00')).toBeLessThanOrEqual(3);
   });
 
+  test('the copy that stalled after nine is told by lunch', () => {
+    const told = alerts(month).find((one) => titleOf(one, 0).startsWith('Copies STALLED'))!;
+    expect(told.at).toBeLessThanOrEqual(Date.parse('2026-10-19T13:00+02:00'));
+  });
+
   test('people on call are woken by the node that died, and by the order to keep it off', () => {
     expect(
       posted(month, ONCALL)

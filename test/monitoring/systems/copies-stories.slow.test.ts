@@ -33,7 +33,8 @@ async function answer(command: string, ...parts: string[]): Promise<string> {
 
 test('guests that syncoid copies count as copied, and a stalled copy is told until it is mended', async () => {
   await opens();
-  await minutes(2);
+  // What is found in the first minutes is only a row of the first card.
+  await minutes(3);
   const missing = await answer('replication missing', 'without a current copy', 'NO copy: mp0 is a bind');
   expect(missing).not.toMatch(/102|120|vmid:101/);
   await answer('system show copies', 'Copies OK, 2 guests', '102 off-query');
