@@ -4,7 +4,7 @@ import { ACKNOWLEDGE, type Incident } from '../core/incident.ts';
 import { asText } from '../core/json.ts';
 import { heededCard, heededNews, type NodeOrders } from '../core/keep-off.ts';
 import type { News, Severity } from '../core/news.ts';
-import { dayNear } from '../core/text/format.ts';
+import { dayNear, isSameDay } from '../core/text/format.ts';
 import { endMoment, momentNear, said, wordsOf } from '../core/text/said.ts';
 import { guestName, someOf } from '../monitoring/detectors/guest-names.ts';
 import { ENDING_WORDS, endingOf, headline, isUnseen } from './ending.ts';
@@ -226,7 +226,9 @@ function stateLines(incident: Incident, { zone, nameOf, now }: CardScene): reado
         ]
       : []),
     ...(state === 'resolved' && resolvedAt !== undefined
-      ? [said`Open from ${momentNear(openedAt, now, zone)} to ${momentNear(resolvedAt, now, zone)}`]
+      ? [
+          said`Open from ${momentNear(openedAt, now, zone)} to ${momentNear(resolvedAt, isSameDay(openedAt, resolvedAt, zone) ? now : openedAt, zone)}`,
+        ]
       : []),
   ];
 }

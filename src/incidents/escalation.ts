@@ -33,6 +33,9 @@ const COURSE: ReadonlySet<NewsKind> = new Set([
   'replication-direction-switched',
 ]);
 
+/** The parts of these kinds are levels that one thing passes, such as 95 % and 98 %. */
+const HAS_LEVELS = /^(disk|storage|drive)-/;
+
 /** What an alert had not told before. */
 export type Change = Pick<Escalation, 'why' | 'severity' | 'title' | 'members' | 'points'>;
 
@@ -99,23 +102,28 @@ function standing(all: readonly News[]): News[] {
   return [...byMember.values()].flatMap((own) => [...own.values()]);
 }
 
+/** An alert keeps the gravest severity that it has had. This says whether it is critical still. */
+export const isCriticalNow = ({ news }: Incident): boolean =>
+  standing(news).some(({ severity }) => severity === 'critical');
+
 function pointsOf(news: News): Point[] {
   const point = (why: Point['why'], name: string): Point => ({ why, name: `${news.incident} ${why} ${name}`, news });
   const severities = SEVERITIES.filter((severity) => atLeast(news.severity, severity));
   return [
     ...severities.map((severity) => point('worse', severity)),
     ...thingsOf(news).map((thing) => point('new', thing)),
+    ...(news.parts ?? []).map((part) => point(HAS_LEVELS.test(news.kind) ? 'worse' : 'new', part)),
     ...stepsOf(news).map((step) => point('asks', step)),
   ];
 }
 
 /** Guests that merely suffer from a pool or a node are not troubles of their own. */
 function thingsOf(news: News): string[] {
-  const { kind, guest, parts = [] } = news;
-  if (COURSE.has(kind)) return [...parts];
+  const { kind, guest } = news;
+  if (COURSE.has(kind)) return [];
   const isOfGuests = guest !== undefined || /^(backup|guest)-/.test(kind);
   const guests = isOfGuests ? badGuests(news).map(({ vmid }) => `${kind} ${vmid}`) : [];
-  return [kind, ...guests, ...parts];
+  return [kind, ...guests];
 }
 
 /** A step is known by its first words, without those that hold numbers: lists of jobs and guests grow and shrink. */

@@ -11,13 +11,13 @@ import { messageKey, noticeOf } from '../messages/keys.ts';
 import { storedOffer } from '../messages/notices.ts';
 import { placeKey } from '../messages/places.ts';
 import { type CardScene, incidentCard, offersFor, toneOf, withoutAge } from './card.ts';
-import { endingOf, headline } from './ending.ts';
+import { headline } from './ending.ts';
 import { isAnswered } from './escalation.ts';
 import { escalationCard, outdatedCard, stillHolds } from './escalation-card.ts';
 import { atLeast, groupOf } from './kinds.ts';
 import type { OpenOrders } from './node-orders.ts';
 import type { IncidentMessagesParts } from './parts.ts';
-import { READABLE, remindersLeft } from './reminders.ts';
+import { READABLE, remindersLeft, unansweredFor } from './reminders.ts';
 import { heldThere, type Route, routesFor, routesOf } from './routes.ts';
 import { saysWire } from './system-groups.ts';
 import { linesNow, withAdvisingLines } from './thread-lines.ts';
@@ -233,22 +233,22 @@ export class IncidentMessages {
   async #reminder(incident: Incident, route: Route, n: number, editOnly: boolean): Promise<void> {
     const key = `${messageKey(incident.id, route.place)}/reminder/${n}`;
     if (editOnly && !(await this.#parts.store.message(key))) return;
-    const { state, acknowledged, openedAt, remindedAt } = incident;
+    const { state, acknowledged } = incident;
     const { nameOf } = this.#parts;
     const left = remindersLeft(incident);
     const scene = await this.scene(incident);
     const { title, tone } = incidentCard(incident, scene);
-    const over = tone === 'warning' ? 'It is over, but something is left to do' : 'It is resolved';
+    const over = tone === 'warning' ? ['It is over, but something is left to do'] : [];
     const lines =
       state === 'resolved'
-        ? [endingOf(incident) === 'unseen' ? 'It is no longer seen' : over]
+        ? over
         : acknowledged
           ? [`Acknowledged by ${nameOf(acknowledged.by)}`]
           : [
               'Nobody has acknowledged it yet.',
               left > 0 ? `${count(left, 'more reminder')} will follow.` : 'This is the last reminder.',
             ];
-    const open = duration(((remindedAt ?? openedAt) - openedAt) / 1000);
+    const open = duration(unansweredFor(incident));
     const quiet = state === 'resolved' || acknowledged !== undefined;
     const alert = { says: `alert ${incident.id}`, to: { alert: incident.id } };
     const card: Card = {

@@ -124,3 +124,19 @@ test('what only happened is closed after a day, and is not called resolved', asy
   const card = await night.incidents.card(await night.incidents.get(open!.id));
   expect(card).toMatchObject({ title: 'Closed after a day: Mail from ovh1', tone: 'plain' });
 });
+
+test('reminders count from when it became critical, and stop when it no longer is', async () => {
+  night = await openNight();
+  const disk = (percent: number, severity: News['severity']) =>
+    news({ kind: 'disk-full', severity, parts: percent > 95 ? ['95 %'] : [], text: `Disk ${percent} % full` });
+  await night.hears(disk(91, 'warning'));
+  await night.passes(3 * 24 * 60);
+  await night.hears(disk(100, 'critical'));
+  await night.passes(15);
+  const [{ id } = { id: '' }] = await night.open();
+  const reminder = await night.store.message(`incident/${id}/web:alerts/reminder/1`);
+  expect(reminder?.card.title).toBe('STILL OPEN after 15 min: Disk 100 % full');
+  await night.hears(disk(91, 'warning'));
+  await night.passes(45);
+  expect(await night.incidents.get(id)).toMatchObject({ state: 'open', reminders: 1 });
+});

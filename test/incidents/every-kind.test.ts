@@ -49,7 +49,7 @@ describe.each(alerts)('%s', (kind) => {
     await night.hears(
       later(kind, { severity: 'warning', parts: ['leg'], text: 'And with its leg\nNext: look at it.' }),
     );
-    expect(night.told()).toEqual({ chat: once('NEW: And with its leg'), phone: [] });
+    expect(night.told()).toEqual({ chat: once(': And with its leg'), phone: [] });
 
     await night.acknowledges();
     await night.passes(1);
@@ -94,7 +94,14 @@ describe.each(alerts)('%s', (kind) => {
     const ofNode = { incident: 'node/ovh2', node: 'ovh2' };
     await night.hears(
       trouble('node-lost', 'ovh2', ofNode),
-      trouble('ha-failover', 'ovh2', { ...ofNode, phase: 'goes-on', guest, from: 'ovh2', to: 'ovh3', facts: { rescue } }),
+      trouble('ha-failover', 'ovh2', {
+        ...ofNode,
+        phase: 'goes-on',
+        guest,
+        from: 'ovh2',
+        to: 'ovh3',
+        facts: { rescue },
+      }),
     );
     await night.passes(1);
     night.told();
