@@ -5,6 +5,7 @@ import type { News, Observation } from '../../../src/core/news.ts';
 import { fold } from '../../../src/incidents/group.ts';
 import { Living } from '../living.ts';
 import { T0 } from '../timeline.ts';
+import { notifying } from './notifying.ts';
 
 /** Made from pve-storage's Diskmanage.pm, the columns of a node's rrddata, and the kernel's list of transaction groups. */
 
@@ -33,6 +34,13 @@ const ssd = (more: object = {}) => ({ devpath: '/dev/sda', type: 'ssd', serial: 
 function daily(...days: Record<string, unknown>[]): string[] {
   const node = new Node();
   return days.flatMap((answers) => node.answers(DAY, answers));
+}
+
+/** The figures in the titles of what notifies. */
+function notified(days: Record<string, unknown>[]): string[] {
+  const node = new Node();
+  for (const answers of days) node.answers(DAY, answers);
+  return notifying(node.watch.news).map((title) => title.split(', ')[1]!);
 }
 
 const lists = (...days: unknown[]) => daily(...days.map((day) => ({ 'disks/list': day })));
@@ -69,6 +77,13 @@ describe('wear', () => {
     ]);
   });
 
+  test('notifies again when only days are left', () => {
+    expect(notified([11, 10, 9, 5, 4].map((wearout) => ({ 'disks/list': [ssd({ wearout })] })))).toEqual([
+      '10 % of its life left',
+      '5 % of its life left',
+    ]);
+  });
+
   test('in the attribute that counts upwards is no alert, however long it stands', () => {
     const attributes = [{ id: '230', name: 'Media_Wearout_Indicator', value: 1, raw: '0x011a0014011a' }];
     const day = { 'disks/list': [ssd()], 'disks/smart?disk=/dev/sda': { health: 'PASSED', attributes } };
@@ -97,6 +112,16 @@ describe('errors', () => {
       'opens warning: Drive errors GROW on ovh1: /dev/sda, 9 reallocated sectors',
       'goes-on error: Drive errors GROW on ovh1: /dev/sda, 12 reallocated sectors',
       'ends info: Drive S1 on ovh1 has had no new errors for 30 days',
+    ]);
+  });
+
+  test('notify again at each power of ten, and not when they get fewer', () => {
+    const pending = (raw: number) =>
+      smart({ attributes: [{ id: '197', name: 'Current_Pending_Sector', raw: `${raw}` }] });
+    expect(notified([2, 3, 900, 950, 20].map(pending))).toEqual(['2 unreadable sectors', '900 unreadable sectors']);
+    expect(notified([0, 900, 950, 4000].map(reallocated))).toEqual([
+      '900 reallocated sectors',
+      '4000 reallocated sectors',
     ]);
   });
 

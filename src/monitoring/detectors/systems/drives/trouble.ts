@@ -10,6 +10,8 @@ import { daysLeft, lifeLeft } from './wear.ts';
 
 interface Fault {
   readonly part: string;
+  /** The marks that it has passed. The alert notifies again at each new one. */
+  readonly marks?: readonly string[];
   readonly severity: Severity;
   /** In the title, before and after the name of the drive. */
   readonly word: string;
@@ -30,6 +32,10 @@ const NOUNS: Readonly<Record<Counter, string>> = {
   media: 'media error',
 };
 
+/** One mark for each power of ten that a counter has reached. */
+const marksOf = (counter: Counter, errors: number): string[] =>
+  [10, 100, 1000, 10_000, 100_000].filter((mark) => errors >= mark).map((mark) => `${counter} ${mark}`);
+
 function failing({ health }: Drive): Fault | undefined {
   if (health === undefined || isPassed(health)) return undefined;
   // A SAS drive warns so of heat, or of a self-test that failed.
@@ -47,7 +53,15 @@ function unreadable({ counters: { pending = 0 } = {} }: Drive): Fault | undefine
   if (pending === 0) return undefined;
   const figure = count(pending, NOUNS.pending);
   const says = `It has ${figure} (pending), and may fail soon.`;
-  return { part: 'pending', severity: 'error', word: 'ERRORS', figure, says, next: REPLACE };
+  return {
+    part: 'pending',
+    marks: marksOf('pending', pending),
+    severity: 'error',
+    word: 'ERRORS',
+    figure,
+    says,
+    next: REPLACE,
+  };
 }
 
 /** From so many new errors on, one reading is enough to advise a new drive. */
@@ -57,11 +71,12 @@ function growing({ device, counters = {}, growth }: Drive): Fault | undefined {
   if (!growth) return undefined;
   const grown = (Object.entries(growth.from) as [Counter, number][]).map(([counter, from]) => {
     const now = counters[counter] ?? from;
-    return { more: now - from, figure: count(now, NOUNS[counter]), from };
+    return { more: now - from, figure: count(now, NOUNS[counter]), from, marks: marksOf(counter, now) };
   });
   const isDying = growth.times > 1 || grown.some(({ more }) => more >= MANY);
   return {
     part: 'errors',
+    marks: grown.flatMap(({ marks }) => marks),
     severity: isDying ? 'error' : 'warning',
     word: 'errors GROW',
     figure: grown[0]?.figure,
@@ -75,6 +90,9 @@ const NEARLY_NONE = 3;
 /** A new drive that counts the other way stands as low as this. A second reading may show it rise. */
 const LOOKS_NEW = 5;
 const SECOND_READING = 1800;
+/** Days of life left below which they are told in weeks, and in days. */
+const WEEKS = 90;
+const DAYS = 14;
 
 function worn({ device, wear, readAt = 0 }: Drive, { world }: Scene): Fault | undefined {
   if (!wear) return undefined;
@@ -96,6 +114,7 @@ function worn({ device, wear, readAt = 0 }: Drive, { world }: Scene): Fault | un
   const isUrgent = life <= NEARLY_NONE;
   return {
     ...common,
+    marks: [WEEKS, DAYS].filter((mark) => days !== undefined && days < mark).map((mark) => `${mark} days left`),
     severity: isUrgent ? 'error' : 'warning',
     word: isLow ? 'WORN' : 'wears FAST',
     says: `A worn SSD may fail or stop taking writes.${pace}`,
@@ -104,8 +123,8 @@ function worn({ device, wear, readAt = 0 }: Drive, { world }: Scene): Fault | un
 }
 
 function roughly(days: number): string {
-  if (days < 14) return `about ${count(Math.max(Math.round(days), 1), 'day')}`;
-  return days < 90 ? `about ${Math.round(days / 7)} weeks` : `about ${Math.round(days / 30)} months`;
+  if (days < DAYS) return `about ${count(Math.max(Math.round(days), 1), 'day')}`;
+  return days < WEEKS ? `about ${Math.round(days / 7)} weeks` : `about ${Math.round(days / 30)} months`;
 }
 
 export const driveKey = (node: string, { id }: Pick<Drive, 'id'>): string => `storage/drives/${node}/${id}`;
@@ -131,7 +150,7 @@ export function troubleOf(node: string, drive: Drive, scene: Scene): Trouble | u
     means: [says, ...also, `Drive: ${label.filter(Boolean).join(', ')}.`],
     next,
     nodes: [node],
-    parts: faults.map(({ part }) => part),
+    parts: faults.flatMap(({ part, marks = [] }) => [part, ...marks]),
     cause: driveCause(node, serial ?? device),
     seenAt: readAt,
     after: gravest.after ?? 0,
