@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { finalNews, readRecording, replay } from '../../../src/cli/replay.ts';
 import { DEFAULT_LIMITS } from '../../../src/monitoring/detectors/index.ts';
 import { container, Filling, GIB, node, storage } from './filling.ts';
+import { notifying } from './notifying.ts';
 
 const pool = (name: string, used: number, total: number) => ({
   name,
@@ -102,13 +103,13 @@ describe('by pace', () => {
     ]);
     expect(watch.last.picture?.alt).toMatch(/53 GiB of 100 GiB used.* full in about 11 hours\.$/);
     expect(watch.last.picture?.charts[0]?.curves[1]).toMatchObject({ isForecast: true });
-    expect(watch.lists(container(101, 40))[0]).toMatch(/^ends/);
+    expect(watch.lists(container(101, 40))[0]).toMatch(/^ends.* has space again/);
   });
 
   test('a storage is told too, and is over when it has stopped growing', () => {
     const told = new Filling().hours(9, (hour) => storage('tank', 500 + 40 * Math.min(hour, 4), 1000));
     expect(told[0]).toBe('opens warning: Storage full in about 10 hours: tank on pve1, 620 GiB of 1000 GiB');
-    expect(told.at(-1)).toMatch(/^ends/);
+    expect(told.at(-1)).toBe('ends info: Storage tank on pve1 no longer grows fast: 66 % full, 660 GiB of 1000 GiB');
   });
 
   test('slow growth under nightly dumps is told days ahead', () => {
@@ -163,6 +164,31 @@ describe('one cause is one alert', () => {
       /^ends info: ZFS pool rpool on pve1 has space again/,
     );
     expect(new Set(watch.news.map(({ incident }) => incident))).toEqual(new Set(['storage/pve1/local-zfs']));
+  });
+
+  test('a pool that fills notifies with a new headline each time, and not when room is made', () => {
+    const watch = new Filling();
+    const fills = (used: number) => {
+      watch.at += 240;
+      watch.lists(storage('tank', used, 1000));
+      watch.sees(POOLS, [pool('tank', used, 1030)]);
+    };
+    for (let n = 0; n < 40; n++) fills(Math.min(800 + 8 * n, 1000));
+    fills(700);
+    expect(notifying(watch.news).map((title) => title.split(':')[0])).toEqual([
+      'Storage 90 % full',
+      'Storage full within an hour',
+      'Storage 99 % full',
+      'Storage FULL',
+    ]);
+    expect(watch.last.phase).toBe('ends');
+  });
+
+  test('a full pool does not call its storage nearly empty', () => {
+    const watch = new Filling();
+    watch.lists(storage('tank', 3, 73));
+    watch.sees(POOLS, [pool('tank', 930, 1000)]);
+    expect(watch.last.text).toContain('Storage tank on pve1 shares this space: 70 GiB free.');
   });
 
   test('a root disk and the storage local', () => {

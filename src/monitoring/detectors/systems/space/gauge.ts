@@ -15,8 +15,7 @@ import {
 
 export interface Gauge extends History {
   readonly alarm?: Alarm;
-  /** The alarm before, and its worst step. */
-  readonly earlier?: { readonly from: number; readonly to: number; readonly step: number };
+  readonly earlier?: EarlierAlarm;
   /** When its size last fell, as that of a ZFS data set does when the pool runs out. */
   readonly shrankAt?: number;
 }
@@ -31,6 +30,15 @@ export interface Alarm {
   /** The numbers of the card, which are renewed only when they have changed much. */
   readonly said: Level;
   readonly forecast?: Forecast;
+}
+
+interface EarlierAlarm {
+  readonly from: number;
+  readonly to: number;
+  /** Its worst step. */
+  readonly step: number;
+  /** It ended because the growth did, and not because room was made. */
+  readonly hasSlowed?: boolean;
 }
 
 export const BELOW = -1;
@@ -66,7 +74,7 @@ export const isFull = (level: Level): boolean => fillOf(level) >= 0.9945;
 export function measured(before: Gauge | undefined, now: Level, rule: Rule): Gauge {
   const history = { at: now.at, used: now.used, total: now.total, past: pastWith(before, now) };
   const alarm = alarmOf(history, before?.alarm, rule);
-  const ended = before?.alarm && !alarm ? { from: before.alarm.since, to: now.at, step: before.alarm.step } : undefined;
+  const ended = before?.alarm && !alarm ? endOf(before.alarm, now) : undefined;
   const earlier = ended ?? before?.earlier;
   const shrankAt = before && now.total < 0.995 * before.total ? now.at : before?.shrankAt;
   const gauge: { -readonly [K in keyof Gauge]: Gauge[K] } = history;
@@ -74,6 +82,11 @@ export function measured(before: Gauge | undefined, now: Level, rule: Rule): Gau
   if (earlier && now.at - earlier.to < 4 * DAY) gauge.earlier = earlier;
   if (shrankAt && now.at - shrankAt < DAY) gauge.shrankAt = shrankAt;
   return gauge;
+}
+
+function endOf({ since, step, said }: Alarm, now: Level): EarlierAlarm {
+  const hasSlowed = step === BELOW && fillOf(now) > fillOf(said) - 0.01;
+  return { from: since, to: now.at, step, hasSlowed };
 }
 
 /** It was told once that this disk is as full at this hour, and was cleaned up afterwards. */

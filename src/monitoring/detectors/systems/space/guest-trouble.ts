@@ -9,7 +9,7 @@ import { containerHolders, recentHolders } from './holders.ts';
 import { type DiskGauge, diskKey, type SpaceMemory } from './memory.ts';
 import { haveSameFree, isZfs, leewayOf, type Member } from './places.ts';
 import { whenToPost } from './when-to-post.ts';
-import { amountOf, curveOf, paceLines, partsOf, percentOf, stateOf } from './words.ts';
+import { amountOf, curveOf, paceLines, partsOf, stateOf, wellAgain } from './words.ts';
 
 /** The card of a guest's disk that fills. */
 
@@ -35,8 +35,7 @@ export const nameOf = ({ guest, gauge: { path } }: Disk): string =>
 
 const subjectOf = (disk: Disk): string => `Disk ${disk.gauge.path ? '' : 'of '}${nameOf(disk)}`;
 
-export const roomAgain = (disk: Disk): string =>
-  `${subjectOf(disk)} has space again: ${percentOf(disk.gauge)} full, ${amountOf(disk.gauge)}`;
+export const roomAgain = (disk: Disk): string => `${subjectOf(disk)} ${wellAgain(disk.gauge)}`;
 
 /** The storages that the disk of a container may lie on, among those that its node has. */
 export function storagesUnder({ guest, storage }: Disk, near: readonly Member[]): Member[] {

@@ -7,7 +7,7 @@ import { poolHolders, recentHolders, rootHolders } from './holders.ts';
 import type { SpaceMemory } from './memory.ts';
 import { isZfs, type Member, type Place, worstFirst } from './places.ts';
 import { whenToPost } from './when-to-post.ts';
-import { amountOf, curveOf, paceLines, partsOf, percentOf, stateOf } from './words.ts';
+import { amountOf, curveOf, paceLines, partsOf, percentOf, stateOf, wellAgain } from './words.ts';
 
 /** The card of a storage, a pool or a root disk that fills, and of what shares its space. */
 
@@ -21,8 +21,7 @@ function whereOf({ is, name, node }: Member): string {
 export const subjectOf = (member: Member): string =>
   `${NOUNS[member.is]} ${member.is === 'root' ? `of ${member.name}` : whereOf(member)}`;
 
-export const roomAgain = (member: Member): string =>
-  `${subjectOf(member)} has space again: ${percentOf(member.gauge)} full, ${amountOf(member.gauge)}`;
+export const roomAgain = (member: Member): string => `${subjectOf(member)} ${wellAgain(member.gauge)}`;
 
 export interface FullPlace {
   readonly place: Place;
@@ -50,13 +49,18 @@ export function placeTrouble({ place, lead, squeezed }: FullPlace, memory: Space
     means: [
       ...paceLines(alarm),
       ...(isFull(said) ? whatFails(worst.is === 'storage' && !root ? full : place) : []),
-      ...others.filter((one) => one.is !== 'storage' || one === lead || one.gauge.alarm).map(besides),
+      ...others
+        .filter((one) => one.is !== 'storage' || one === lead || one.gauge.alarm)
+        .map((one) => besides(one, worst)),
       ...(pool ? poolHolders(holders, pool.name, scene.world) : []),
       ...(root ? rootHolders(holders, root.gauge.used) : []),
     ],
     guests: { says: 'Containers that are short of space for it, which larger disks would not help', all: squeezed },
     next: nextFor(lead, isFull(said)),
-    parts: [...partsOf(alarm), ...full.filter((one) => one.is === 'storage' && one !== lead).map(({ name }) => name)],
+    parts: [
+      ...new Set(full.flatMap((one) => partsOf(one.gauge.alarm!))),
+      ...full.filter((one) => one.is === 'storage' && one !== lead).map(({ name }) => name),
+    ],
     nodes: node ? [node] : [],
     picture: curveOf(gauge, subjectOf(worst)),
     seenAt: Math.max(...place.map((one) => one.gauge.at)),
@@ -78,13 +82,18 @@ export function placeTrouble({ place, lead, squeezed }: FullPlace, memory: Space
   };
 }
 
-const besides = (member: Member): string =>
-  `${subjectOf(member)} shares this space: ${percentOf(member.gauge)} full, ${size(freeOf(member.gauge))} free.`;
+/** A ZFS storage counts only its own data, so on a full pool it may be 4 % full. Such a figure would only puzzle. */
+function besides(member: Member, worst: Member): string {
+  const { gauge } = member;
+  const fill = Math.abs(fillOf(gauge) - fillOf(worst.gauge)) < 0.1 ? `${percentOf(gauge)} full, ` : '';
+  return `${subjectOf(member)} shares this space: ${fill}${size(freeOf(gauge))} free.`;
+}
 
 function nextFor({ is }: Member, isFullNow: boolean): string {
   if (is === 'root') return 'free space on it: look at logs, old kernels and forgotten backups first.';
   if (is === 'pool') return 'free space on it: zfs list -o space shows what takes it.';
-  return isFullNow ? 'free space on it.' : 'free space on it, before backups and guests fail.';
+  // Both begin alike, since other first words would notify when a full storage gets a little room.
+  return `free space on it, before ${isFullNow ? 'anything else' : 'backups and guests fail'}.`;
 }
 
 /** What a full one stops, by what it is for. */

@@ -19,9 +19,9 @@ export function whenFull({ left }: Forecast): string {
 }
 
 /** `FULL`, `full in about 9 hours` or `93 % full`. */
-export function stateOf({ said, forecast }: Alarm): string {
+export function stateOf({ said, forecast, severity }: Alarm): string {
   if (isFull(said)) return 'FULL';
-  return forecast ? `full ${whenFull(forecast)}` : `${percentOf(said)} full`;
+  return forecast && severity !== 'critical' ? `full ${whenFull(forecast)}` : `${percentOf(said)} full`;
 }
 
 export function paceLines({ forecast, said }: Alarm): string[] {
@@ -31,11 +31,24 @@ export function paceLines({ forecast, said }: Alarm): string[] {
   return [`It is ${percentOf(said)} full and grows by ${growth}; ${size(freeOf(said))} is free.`];
 }
 
-/** An alert notifies again when one of these is new. */
-export const partsOf = ({ step, forecast }: Alarm): string[] => [
-  ...Array.from({ length: Math.max(step, 0) }, (_, n) => `step ${n + 1}`),
-  ...(forecast ? ['pace'] : []),
-];
+/**
+ * An alert notifies again when one of these is new, as it does when its severity rises. A graver alarm has the parts of
+ * the milder ones, so that neither a step on its way up nor its way back is news.
+ */
+export function partsOf({ step, forecast, severity, said }: Alarm): string[] {
+  const isCritical = severity === 'critical';
+  return [
+    ...(step > 0 || severity !== 'warning' ? ['step 1'] : []),
+    ...(forecast || isCritical ? ['pace'] : []),
+    ...(isCritical && isFull(said) ? ['full'] : []),
+  ];
+}
+
+/** What follows the subject when its alarm is over. */
+export function wellAgain(gauge: Gauge): string {
+  const hasSlowed = !gauge.alarm && gauge.earlier?.hasSlowed;
+  return `${hasSlowed ? 'no longer grows fast' : 'has space again'}: ${percentOf(gauge)} full, ${amountOf(gauge)}`;
+}
 
 /** There is none while only one moment is known. */
 export function curveOf(gauge: Gauge, subject: string): Curves | undefined {
