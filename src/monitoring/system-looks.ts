@@ -10,6 +10,9 @@ import type { PollerParts } from './parts.ts';
 
 /** Looks come a little early, and must not miss what is nearly due. */
 const NEARLY = 0.95;
+/** Working out what is due among so many questions costs more than asking it, so it is done less often than each look. */
+const MANY = 500;
+const PAUSE_AMONG_MANY = 28_000;
 
 /** What the systems want to know is asked beside the looks at the cluster: storage that hangs must not hold up a failover's news. */
 export class SystemLooks {
@@ -20,6 +23,7 @@ export class SystemLooks {
   /** By endpoint: when, in epoch milliseconds, and the last round that wanted it. */
   readonly #asked = new Map<string, { at: number; wantedIn: number }>();
   #round = 0;
+  #roundAt = 0;
   /** Nodes and endpoints that have not answered yet. */
   readonly #busy = new Set<string>();
   readonly #looks = new Set<Promise<void>>();
@@ -56,6 +60,8 @@ export class SystemLooks {
 
   #due(): Ask[] {
     const now = this.#parts.clock.now();
+    if (this.#asked.size > MANY && Math.abs(now - this.#roundAt) < PAUSE_AMONG_MANY) return [];
+    this.#roundAt = now;
     const due = new Map<string, Ask>();
     const round = ++this.#round;
     for (const ask of this.#seen.asks()) {

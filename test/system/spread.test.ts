@@ -204,7 +204,11 @@ const allTold = () =>
 /** The cards in the channel of all incidents about that. */
 async function alerts(cluster: string, about: string): Promise<string[]> {
   const incidents = (await store.incidents({ cluster })).filter(({ key }) => key.includes(about));
-  return incidents.flatMap(({ id }) => stage.seen().filter((text) => text.toLowerCase().includes(`alert ${id}`)));
+  const ofAlerts = incidents.flatMap(({ id }) =>
+    stage.seen().filter((text) => text.toLowerCase().includes(`alert ${id}`)),
+  );
+  // Messages that tell of a change lead to the card, and are none themselves.
+  return ofAlerts.filter((text) => !/(Details|changed since):\s+alert /.test(text));
 }
 
 async function stopped(bot: EstateBot): Promise<void> {
