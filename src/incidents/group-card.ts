@@ -56,11 +56,15 @@ export const tableOf = (rows: Table['rows']): Table => ({
 
 /** `Storage NOT AVAILABLE: nfs; backup FAILED: 103, 117 and 5 more`: the cause stands first. */
 function titleOf(bad: readonly News[], over: number): string {
-  const byTitle = new Map<string, string[]>();
-  for (const news of bad)
-    byTitle.set(titleOfNews(news), [...(byTitle.get(titleOfNews(news)) ?? []), ...subjects(news)]);
-  const parts = [...byTitle].slice(0, 3).map(([what, subjects]) => `${what}: ${someOf([...new Set(subjects)], 2)}`);
+  const parts = [...Map.groupBy(bad, titleOfNews)].slice(0, 3).map(([what, some]) => `${what}: ${namesOf(some)}`);
   return [...parts, ...(over > 0 ? [`${over} OK again`] : [])].join('; ');
+}
+
+/** Jobs of one datastore have the same subject, so that only their count shows how many fail. */
+function namesOf(members: readonly News[]): string {
+  const names = [...new Set(members.flatMap(subjects))];
+  const areJobs = names.length < members.length && members.every((news) => datastoreWork(news));
+  return `${areJobs ? `${members.length} jobs of ` : ''}${someOf(names, 2)}`;
 }
 
 const isCause = ({ kind }: News): boolean => kind.startsWith('storage-');
@@ -120,7 +124,11 @@ function datastoreWork({ facts, text }: News): readonly [work: string, datastore
 }
 
 /** One datastore may have several rows. */
-const rowName = (news: News): string => datastoreWork(news)?.join(', ') ?? subject(news);
+function rowName(news: News): string {
+  const [work, what] = datastoreWork(news) ?? [];
+  if (!work) return subject(news);
+  return `${news.jobId ? `${work} ${news.jobId}` : work}, ${what}`;
+}
 
 /** Each guest whose backup failed has its own, with its own reason. */
 function rowsOf(news: News): readonly (readonly [name: string, cause: string])[] {

@@ -1,6 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { readRecording, replay } from '../../src/cli/replay.ts';
+import { changeOf } from '../../src/incidents/escalation.ts';
+import { fold } from '../../src/incidents/group.ts';
+import { groupCard } from '../../src/incidents/group-card.ts';
 import { listsOfServer, logsOfServer } from '../../src/monitoring/detectors/detector-list.ts';
 import { hostBackups } from '../../src/monitoring/host-backups.ts';
 import { gistOf, Living } from './living.ts';
@@ -214,6 +217,69 @@ describe('a damaged backup', () => {
     expect(pbs.answers('/status/datastore-usage', [{ store: 'other' }])).toEqual([
       'unseen failed verification of datastore backups\nBackup server Vault no longer lists this datastore.',
     ]);
+  });
+});
+
+describe('with the list of tasks alone', () => {
+  const listed = (type: string, id: string, status: string, start: number) => {
+    const one = task(type, id, status, start);
+    return { ...one, upid: one.upid.replaceAll('/', '-'), worker_id: id };
+  };
+  /** Of a run each day: what the last one says, and whether that notifies. */
+  function daily(type: string, ...runs: (readonly [id: string, status: string])[]) {
+    const pbs = server();
+    const said = runs.map(([id, status], day) => pbs.ran(listed(type, id, status, NOW + day * DAY)));
+    const news = pbs.watch.news.filter(({ incident }) => incident.startsWith('pbs/'));
+    const [before] = fold([], news.slice(0, -1), 0).changed;
+    const [now] = fold(before ? [before] : [], news.slice(-1), DAY * 1000).changed;
+    return { said: said.at(-1)![0], notifies: Boolean(before && now && changeOf(before, now, DAY * 1000)) };
+  }
+  const [FIRST, SECOND] = ['tank:vm/201/6B2A0000', 'tank:vm/202/6B2A0100'];
+
+  test('a second damaged backup notifies, and is named first', () => {
+    expect(daily('verify', [FIRST, DAMAGE], [SECOND, DAMAGE])).toEqual({
+      said: expect.stringMatching(/2 backups damaged: vm\/202\/\S+Z, vm\/201\/\S+Z$/),
+      notifies: true,
+    });
+  });
+
+  test('a job that finds damage again notifies', () => {
+    expect(daily('verificationjob', ['tank:v-a', DAMAGE], ['tank:v-a', DAMAGE])).toEqual({
+      said: expect.stringContaining('Damage found again, in 2 runs so far'),
+      notifies: true,
+    });
+  });
+
+  test('only a verification that skips nothing proves that very backup good', () => {
+    expect(daily('verify', [FIRST, DAMAGE], [FIRST, 'OK']).said).toMatch(/^ends Verification OK/);
+    expect(daily('verify', [FIRST, DAMAGE], [SECOND, 'OK']).said).toBeUndefined();
+    expect(daily('verify_snapshot', [FIRST, DAMAGE], [FIRST, 'OK']).said).toBeUndefined();
+  });
+
+  test.each([
+    ['connection refused', 'No space left on device (os error 28)', true],
+    ['connection refused', 'connection timed out', false],
+    ['chunk 0a1f is missing', 'chunk 77be is missing', false],
+  ])('a sync that fails for "%s" and then for "%s" notifies again: %s', (first, then, notifies) => {
+    expect(daily('syncjob', ['far:st:tank::s-1', first], ['far:st:tank::s-1', then]).notifies).toBe(notifies);
+  });
+
+  test('jobs that fail together are counted, and each row names its job', () => {
+    const pbs = server();
+    pbs.ran(...[0, 1].map((n) => listed('syncjob', `far:st:tank::s-${n}`, 'connection refused', NOW + n)));
+    const { title, table } = groupCard({ state: 'open' }, pbs.watch.news);
+    expect(title).toBe('Sync FAILED: 2 jobs of datastore tank with far');
+    expect(table?.rows.map(([name]) => name)).toEqual([
+      'Sync s-0, datastore tank with far',
+      'Sync s-1, datastore tank with far',
+    ]);
+  });
+
+  test.each([
+    ['prunejob', 'tank:team-a/lab', 'datastore tank, namespace team-a/lab'],
+    ['prune', 'tank:ct/100', 'datastore tank'],
+  ])('a failed %s of %s names %s', (type, id, what) => {
+    expect(daily(type, [id, 'EIO']).said).toBe(`opens Prune FAILED: ${what}\nEIO`);
   });
 });
 

@@ -10,7 +10,7 @@ import { KEPT, type Kept, kept, type PbsMemory, placeOf, type Run, type Trouble,
 import { failureName, type Untold } from './news.ts';
 import { readSnapshot } from './snapshots.ts';
 import { readPbsLog } from './task-log.ts';
-import { newRuns } from './tasks.ts';
+import { newRuns, unescaped } from './tasks.ts';
 import { adopt, changeDamage, lose, seeLog, seeRuns } from './troubles.ts';
 
 /** What a backup server does with its datastores: verify, prune, garbage collection, sync, tape; from its tasks or its mails. */
@@ -92,7 +92,7 @@ function seeTaskLog(memory: Kept, server: string, upid: string, data: unknown, a
   if (!task || log.passed.length === 0) return run ? seeLog(memory, run, log) : [];
   const place = { server, datastore: task.id.split(':')[0]! };
   if (troublesIn(memory, place).some((one) => one.damage && one.run.at > task.start)) return [];
-  const path = /^[^:]*:((?:ns\/[^/]+\/)*)/.exec(task.id)?.[1] ?? '';
+  const path = /^[^:]*:((?:ns\/[^/]+\/)*)/.exec(unescaped(upid.split(':').at(-3)!))?.[1] ?? '';
   const passed = new Set(log.passed.map((one) => `${path}${one}`));
   return changeDamage(memory, place, at, (damage) => settle(damage, 'passed', (one) => passed.has(one)));
 }

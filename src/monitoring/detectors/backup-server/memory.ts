@@ -39,7 +39,10 @@ export interface Run extends Job {
 export interface Damage {
   /** As the server names them: `ns/office/vm/101/2026-12-01T01:00:00Z`. */
   backups: string[];
-  /** Runs that found damage and have not said where, and the namespaces that were searched for it since. */
+  /**
+   * Runs that found damage and have not said where, each by its UPID or by the backup that it named without a namespace,
+   * and the namespaces that were searched for it since.
+   */
   unnamed: string[];
   searched: string[];
   /** Backups that were found after the first ones. */
@@ -59,6 +62,8 @@ export interface Trouble {
   /** Those that fail, of the jobs that share the id. */
   names: string[];
   damage?: Damage;
+  /** The gist of why it fails now, once that is no longer why it failed at first. */
+  newReason?: string;
   /** `to offsite/mirror`, and the groups that were not synced. */
   way?: string;
   groups?: readonly string[];

@@ -1,7 +1,7 @@
 import type { News, NewsKind } from '../../../core/news.ts';
 import { count, sentence } from '../../../core/text/format.ts';
 import { someOf } from '../guest-names.ts';
-import { keyOf, placeOf, type Run, type Trouble, type Work } from './memory.ts';
+import { type Damage, keyOf, placeOf, type Run, type Trouble, type Work } from './memory.ts';
 
 /** What is said of the jobs of a backup server. */
 
@@ -31,7 +31,8 @@ const UNREACHABLE = /connect|timed? ?out|no route|unreachable|dns error/i;
 const FULL = /no space left|ENOSPC|quota exceeded/i;
 
 function about(run: Run, way?: string): string {
-  const { remote } = run.facts;
+  const { remote, namespace } = run.facts;
+  if (typeof namespace === 'string') return `datastore ${run.datastore}, namespace ${namespace}`;
   const other = way ?? (typeof remote === 'string' ? `with ${remote}` : undefined);
   return other ? `datastore ${run.datastore} ${other}` : `datastore ${run.datastore}`;
 }
@@ -69,10 +70,14 @@ export function goodNews(run: Run, incident?: string): Untold {
 }
 
 export function badNews(trouble: Trouble, phase: 'opens' | 'goes-on'): Untold {
-  const { incident, run, way, damage, names } = trouble;
+  const { incident, run, way, damage, names, newReason } = trouble;
   const reason = reasonOf(trouble);
   // The first ones are what the alert was posted for, also when their names come a moment later.
-  const parts = [...(damage?.later.filter((one) => damage.backups.includes(one)) ?? []), ...names.slice(1)];
+  const parts = [
+    ...(damage ? [...laterBackups(damage), ...namelessRuns(damage).slice(1)] : []),
+    ...names.slice(1),
+    ...(newReason && !damage ? [newReason] : []),
+  ];
   return {
     kind: KINDS[run.work][1],
     severity: run.doubtful ? 'warning' : 'error',
@@ -97,9 +102,28 @@ export function badNews(trouble: Trouble, phase: 'opens' | 'goes-on'): Untold {
   };
 }
 
+const laterBackups = ({ later, backups }: Damage): string[] => later.filter((one) => backups.includes(one));
+
+/** Where neither logs nor lists name any backup, each run that finds damage may have found another one. */
+const namelessRuns = ({ backups, unnamed }: Damage): string[] =>
+  backups.length > 0 ? [] : unnamed.filter((one) => one.startsWith('UPID:'));
+
+/** What stays the same while a job fails for one reason: addresses, chunks and times change from run to run. */
+export function gistOf({ reason = '' }: Run): string {
+  if (FULL.test(reason)) return 'full';
+  if (UNREACHABLE.test(reason)) return 'unreachable';
+  const words = reason.toLowerCase().split(/\s+/);
+  return words.filter((word) => !/[\d/]/.test(word)).join(' ');
+}
+
 function reasonOf({ run, damage, groups = [] }: Trouble): string | undefined {
-  if (damage?.backups.length)
-    return `${count(damage.backups.length, 'backup')} damaged: ${someOf(damage.backups, NAMED)}`;
+  if (damage?.backups.length) {
+    // What was found last is the news, and must not hide in "and 5 more".
+    const backups = [...new Set([...laterBackups(damage).reverse(), ...damage.backups])];
+    return `${count(backups.length, 'backup')} damaged: ${someOf(backups, NAMED)}`;
+  }
+  const runs = damage ? namelessRuns(damage).length : 0;
+  if (runs > 1) return `damage found again, in ${runs} runs so far: their task logs name the backups`;
   const [first] = groups;
   if (first && groups.length > 1) return `${count(groups.length, 'group')} not synced, the first: ${first}`;
   return first ?? run.reason;

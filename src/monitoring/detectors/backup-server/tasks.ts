@@ -25,14 +25,20 @@ const FIRST_LOOK = 26 * 3600;
 /** A verification that went through and found damage ends so. One that was aborted says that instead (PBS 3.2). */
 const FOUND_DAMAGE = /^verification failed(?! - job aborted)/i;
 
-const taskRow = z.object({ upid: name, starttime: maybe(num), endtime: num, status: text });
+const taskRow = z.object({ upid: name, worker_id: maybe(text), starttime: maybe(num), endtime: num, status: text });
+
+/** An id as a UPID has it: a dash for each slash, and `\x2d` for a dash. */
+export const unescaped = (id: string): string =>
+  id.replaceAll('-', '/').replace(/\\x([0-9a-f]{2})/gi, (_, code) => String.fromCharCode(Number.parseInt(code, 16)));
 
 /** Those that were not seen before, in the order in which they ended. The server lists the newest first. */
 export function newRuns(memory: Kept, server: string, data: unknown, at: number): Run[] {
   const via = `pbs:${server}`;
   const listed = rows(taskRow, data).flatMap((row) => {
     const upid = readUpid(row.upid);
-    return upid && Object.hasOwn(WORKERS, upid.type) ? [{ row, upid }] : [];
+    if (!upid || !Object.hasOwn(WORKERS, upid.type)) return [];
+    const id = row.worker_id ?? upid.id;
+    return [{ row, upid: { ...upid, id: id.includes('\\x') ? unescaped(id) : id } }];
   });
   const newest = Math.max(0, ...listed.map(({ row }) => row.endtime));
   const known = memory.newest[via];
@@ -58,6 +64,7 @@ function runOf(server: string, row: z.output<typeof taskRow>, upid: Upid): Run {
   // A sync between two datastores of one server has `-` for a remote.
   const hasRemote = job.work === 'sync' && others.length >= 2 && first !== '-';
   const snapshot = job.work === 'verify' ? snapshotOfTask(others.join(':')) : undefined;
+  const namespace = job.work === 'prune' ? prunedNamespace(upid) : undefined;
   const damage = { damaged: snapshot ? [snapshot] : [], lacksNamespace: upid.type === 'verify' };
   return {
     ...job,
@@ -69,8 +76,15 @@ function runOf(server: string, row: z.output<typeof taskRow>, upid: Upid): Run {
     ...(good ? {} : { reason: warned ? 'some groups were not synced' : row.status }),
     ...(job.work === 'verify' && FOUND_DAMAGE.test(row.status) ? damage : {}),
     ...(good && snapshot && upid.type === 'verify' ? { passed: snapshot } : {}),
-    facts: { upid: row.upid, ...(hasRemote ? { remote: first } : {}) },
+    facts: { upid: row.upid, ...(hasRemote ? { remote: first } : {}), ...(namespace ? { namespace } : {}) },
   };
+}
+
+/** After the datastore comes the namespace, or the group where one in the root is pruned by hand. */
+function prunedNamespace({ type, id }: Upid): string | undefined {
+  const [, second = '', group] = id.split(':');
+  const isGroup = type === 'prune' && group === undefined && /^(vm|ct|host)\//.test(second);
+  return isGroup ? undefined : second;
 }
 
 /** The id of a sync job is remote, its store, our store, namespace and job. All others begin with our store. */

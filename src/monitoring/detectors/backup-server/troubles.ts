@@ -1,6 +1,6 @@
 import { found, isOver, noDamage, settle } from './damage.ts';
 import { type Damage, type Kept, keyOf, type Run, type Trouble, troublesIn } from './memory.ts';
-import { badNews, damageOver, goodNews, type Untold, unseenNews } from './news.ts';
+import { badNews, damageOver, gistOf, goodNews, type Untold, unseenNews } from './news.ts';
 import type { PbsLog } from './task-log.ts';
 
 /** Which alert a run opens, goes on with or ends. Each job has its own, and only that job ends it. */
@@ -54,7 +54,11 @@ function failed(memory: Kept, run: Run): Untold[] {
   const trouble = known ?? { incident: keyOf(run), run, isFailing: false, names: [] };
   if (!known) memory.troubles.push(trouble);
   if (run.at >= trouble.run.at || (run.upid && !trouble.run.upid)) {
-    trouble.run = run.upid ? run : { ...run, id: trouble.run.id };
+    if (hasNewReason(trouble.run, run)) trouble.newReason = gistOf(run);
+    const { id, facts } = trouble.run;
+    // Only the task of a prune job names its namespace.
+    const namespace = facts.namespace ? { namespace: facts.namespace } : {};
+    trouble.run = run.upid ? run : { ...run, id, facts: { ...run.facts, ...namespace } };
     trouble.isFailing = !run.damaged;
     delete trouble.groups;
   }
@@ -62,11 +66,18 @@ function failed(memory: Kept, run: Run): Untold[] {
   if (run.damaged) {
     trouble.damage ??= noDamage();
     found(trouble.damage, run.upid ?? 'mail', run.damaged);
-    if (run.lacksNamespace) found(trouble.damage, run.upid!, []);
+    if (run.lacksNamespace) found(trouble.damage, run.damaged[0] ?? run.upid!, []);
     memory.answered = {};
   }
   if (run.work !== 'gc' && run.work !== 'tape-backup') readLater(memory, run);
   return [badNews(trouble, known ? 'goes-on' : 'opens')];
+}
+
+/** The task and the mail of one run may word its reason differently. */
+function hasNewReason(before: Run, run: Run): boolean {
+  const isSameRun = (before.upid === undefined) !== (run.upid === undefined) && Math.abs(before.at - run.at) <= SAME;
+  if (isSameRun || run.damaged || !before.reason || !run.reason) return false;
+  return gistOf(before) !== gistOf(run);
 }
 
 function worked(memory: Kept, run: Run): Untold[] {
@@ -86,7 +97,10 @@ function verified(memory: Kept, run: Run): Untold[] {
   if (!troublesIn(memory, run).some(({ damage }) => damage)) return [];
   memory.answered = {};
   if (run.isUnscheduled && !run.passed) readLater(memory, run);
-  return changeDamage(memory, run, run.at, (damage) => settle(damage, 'passed', (one) => one === run.passed));
+  return changeDamage(memory, run, run.at, (damage) => {
+    settle(damage, 'passed', (one) => one === run.passed);
+    damage.unnamed = damage.unnamed.filter((one) => one !== run.passed);
+  });
 }
 
 /** Undefined while something else keeps the alert open. */
