@@ -60,6 +60,9 @@ export function heededFailure(failure: Failure, orders: NodeOrders): Failure {
   return named.length > 0 ? { ...failure, why: [failure.why, ...named.map(orderLine)].join('\n') } : failure;
 }
 
+/** Starting a node is the obvious way to regain quorum, whether the card names it or not. */
+const NO_QUORUM = /\b(NO quorum|Quorum LOST)\b/;
+
 /** Its steps give way, and a card of trouble that only names the node says the order too. Each leads to its alert. */
 export function heededCard<C extends Card>(card: C, orders: NodeOrders): C {
   if (orders.keepOff.length === 0) return card;
@@ -71,7 +74,8 @@ export function heededCard<C extends Card>(card: C, orders: NodeOrders): C {
   const details = card.details?.map(heeded);
   const isSaid = (order: KeepOff) => lines.some((line) => wordsOf(line).includes(pointerTo(order)));
   const isTrouble = card.tone === 'bad' || card.tone === 'warning';
-  const unsaid = isTrouble ? namedIn(wordsOn(card), orders).filter((order) => !isSaid(order)) : [];
+  const concerned = NO_QUORUM.test(card.title) ? orders.keepOff : namedIn(wordsOn(card), orders);
+  const unsaid = isTrouble ? concerned.filter((order) => !isSaid(order)) : [];
   const step = lines.findIndex((line) => hasStep(wordsOf(line)));
   const all = lines.toSpliced(step < 0 ? lines.length : step, 0, ...unsaid.map(orderLine));
   return {

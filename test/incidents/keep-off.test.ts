@@ -52,3 +52,12 @@ test('a card of trouble that only names the node says the order too, and leads t
   expect(lines.map(wordsOf)).toEqual(['3 of 4', ORDER.replace('keep', 'Keep')]);
   expect(lines[1]).toContainEqual({ says: 'alert k3f9w', to: { alert: 'k3f9w' } });
 });
+
+test('without quorum the order is said, and only the other nodes are to be brought back', () => {
+  const step = 'check the network between the nodes. Bring back ovh2, ovh4, which are unreachable.';
+  expect(stepOf(step, ['ovh2', 'ovh4'], orders({ hasNoQuorum: true }))).toBe(
+    `${ORDER} Check the network between the nodes. Bring back ovh4, which is unreachable.`,
+  );
+  const { lines = [] } = heededCard({ title: 'Quorum LOST on cluster off', tone: 'bad', lines: ['1 of 4'] }, orders());
+  expect(lines.map(wordsOf)).toContain(ORDER.replace('keep', 'Keep'));
+});

@@ -31,6 +31,19 @@ describe('quorum', () => {
     expect(status(watch, 'ovh1', 1, NOW + 90)).toEqual(['quorum-restored info ends']);
   });
 
+  test('that is lost names the nodes that are missing, but none that answers', () => {
+    const watch = new Living();
+    const nodes = ['ovh1', 'ovh2', 'ovh3', 'ovh4'].map((name) => ({
+      type: 'node',
+      name,
+      online: Number(name === 'ovh1'),
+    }));
+    status(watch, 'ovh3', 0, NOW);
+    watch.sees('/cluster/status', [{ type: 'cluster', quorate: 0 }, ...nodes], NOW + 30);
+    expect(watch.news[0]?.text).toContain('Bring back ovh2, ovh4, which are unreachable.');
+    expect(watch.news[0]?.nodes).toEqual(['ovh2', 'ovh4']);
+  });
+
   test('is lost at once when most nodes say so, also to those who ask for nothing but HA', () => {
     const watch = new Living();
     const lrms = ['ovh1', 'ovh2', 'ovh3'].map((node) => ({ type: 'lrm', node, status: `${node} (active)` }));

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { Detector, News, Observation } from '../../core/news.ts';
 import { duration } from '../../core/text/format.ts';
 import { QUORUM_FACTS } from './corosync-links.ts';
+import { someOf } from './guest-names.ts';
 import { HA, quorumSaid, readClusterStatus, readCurrent } from './ha/answers.ts';
 import { entries, name, num, pathOf } from './read.ts';
 import { stepped } from './step.ts';
@@ -22,6 +23,8 @@ export interface QuorumMemory {
   /** The first look since then at which nobody did, and who said that there is none. */
   since?: number;
   said: string[];
+  /** The members that a node without quorum last listed as offline. */
+  offline?: string[];
   lost?: { startedAt: number };
   qdevice?: { state: 'connected' | 'lost'; bad: number; host?: string; since: number };
   /** When the nodes last said that corosync has no QDevice, not even a stopped one. */
@@ -61,8 +64,10 @@ export const quorumDetector: Detector<QuorumMemory> = {
 };
 
 function seeMembers(memory: QuorumMemory, { data }: Observation): void {
-  const members = readClusterStatus(data).nodes.map((node) => node.name);
-  if (members.length > 0) memory.members = members.sort();
+  const { nodes, quorate } = readClusterStatus(data);
+  if (nodes.length === 0) return;
+  memory.members = nodes.map((node) => node.name).sort();
+  if (quorate === false) memory.offline = nodes.flatMap((node) => (node.online ? [] : node.name)).sort();
 }
 
 function seeQuorum(memory: QuorumMemory, observation: Observation, cluster: string, say: Say): void {
@@ -73,6 +78,7 @@ function seeQuorum(memory: QuorumMemory, observation: Observation, cluster: stri
     memory.quorateAt = at;
     delete memory.since;
     delete memory.lost;
+    delete memory.offline;
     memory.said = [];
     if (lost)
       say({
@@ -97,6 +103,8 @@ function seeQuorum(memory: QuorumMemory, observation: Observation, cluster: stri
   const most = members.length > memory.members.length / 2;
   if (memory.lost || (!most && at - since < ALONE)) return;
   memory.lost = { startedAt: since };
+  // Once most have spoken, the others may just not have been asked yet.
+  const missing = (memory.offline ?? (most ? [] : memory.members)).filter((node) => !memory.said.includes(node));
   say({
     kind: 'quorum-lost',
     severity: 'critical',
@@ -104,18 +112,20 @@ function seeQuorum(memory: QuorumMemory, observation: Observation, cluster: stri
     phase: 'opens',
     at,
     startedAt: since,
-    text: lostText(memory.said, most, cluster),
+    ...(missing.length > 0 ? { nodes: missing } : {}),
+    text: lostText(memory.said, missing, most, cluster),
     facts: { asked: memory.said, ...(memory.members.length ? { members: memory.members } : {}) },
   });
 }
 
-function lostText(said: readonly string[], most: boolean, cluster: string): string {
+function lostText(said: readonly string[], missing: readonly string[], most: boolean, cluster: string): string {
+  const bringBack = ` Bring back ${someOf(missing, 8)}, which ${missing.length > 1 ? 'are' : 'is'} unreachable.`;
   return [
     most
       ? `Quorum LOST on cluster ${cluster}: nothing can be changed`
       : `${said.join(', ')} ${said.length === 1 ? 'has' : 'have'} NO quorum, no other node answers`,
     'Guests keep running, but nodes with active HA guests reset within 60 s.',
-    'Next: check the network between the nodes.',
+    `Next: check the network between the nodes.${missing.length > 0 ? bringBack : ''}`,
   ].join('\n');
 }
 
