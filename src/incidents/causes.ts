@@ -1,6 +1,6 @@
 import type { News } from '../core/news.ts';
 import { badGuests, groupOf, isFailedBackup } from './kinds.ts';
-import { haveOneWire, saysWire } from './system-groups.ts';
+import { haveOneWire, isOfSystem, saysWire } from './system-groups.ts';
 
 /** Which troubles have one cause, as far as can be seen. They share a card, and people are notified once. */
 
@@ -8,6 +8,8 @@ import { haveOneWire, saysWire } from './system-groups.ts';
 const ONE_LOOK = 20;
 
 export function haveOneCause(one: News, other: News): boolean {
+  // An alert of a system that moves to another node keeps its start, which says nothing of the new trouble's cause.
+  if (one.incident === other.incident && isOfSystem(one)) return false;
   if (haveOneWire(one, other) || haveOneStorage(one, other)) return true;
   // A site names as its cause the guest that is down, whose alert has that key.
   if (one.cause === other.incident || other.cause === one.incident) return true;

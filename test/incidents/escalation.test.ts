@@ -140,3 +140,14 @@ test('reminders count from when it became critical, and stop when it no longer i
   await night.passes(45);
   expect(await night.incidents.get(id)).toMatchObject({ state: 'open', reminders: 1 });
 });
+
+test('a disk that dies on another node just as the first returns is told', async () => {
+  night = await openNight();
+  const ofCeph = { startedAt: night.seconds(), facts: { system: 'ceph', subject: 'Ceph' } };
+  const down = (disk: string, node: string) =>
+    news({ ...ofCeph, node, parts: [disk], text: `Ceph: 1 of 9 disks DOWN\nDown: ${disk} on ${node}.` });
+  await night.hears({ ...down('osd.4', 'ovh2'), phase: 'opens' });
+  await night.passes(2);
+  await night.hears(down('osd.7', 'ovh3'));
+  expect(night.told().phone).toHaveLength(2);
+});
