@@ -22,6 +22,8 @@ export interface Finding {
   readonly nodes?: readonly string[];
   /** Disks or monitors are down. */
   readonly isDown?: true;
+  /** Its nodes have only just come back. */
+  readonly isStarting?: true;
   /** Its next step is to bring back what is down. */
   readonly needsNodes?: true;
   /** A dead switch does that too. */

@@ -22,6 +22,8 @@ export interface Good {
 /** What its alerts were about when they were last judged. */
 export interface Course {
   waits?: Waits;
+  /** By node that is away or has only just come back: when it was last seen away. */
+  awayAt?: Record<string, number>;
   /** Codes of checks. */
   concerned?: Concerned;
   /** How many disks and monitors it had at most while some were down. */

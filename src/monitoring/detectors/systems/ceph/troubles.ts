@@ -8,7 +8,7 @@ import { DISK_WAIT, disksDown, type Finding, loss, standstills, weaknesses } fro
 import { OWN, type Place } from './place.ts';
 import { dataNow } from './report.ts';
 import { type Course, FORGOTTEN, type Good } from './state.ts';
-import { areAway, counting, REBOOT, type Waiting, waitsAfter } from './waits.ts';
+import { areAway, awayAfter, counting, REBOOT, type Waiting, waitsAfter } from './waits.ts';
 
 /** Findings become alerts: one for all that only weakens Ceph, and one each for what stops or loses data. */
 
@@ -67,6 +67,7 @@ function weakByKey({ place, good, tree }: Seen, course: Course, scene: Scene): [
   const others = weaknesses(status, tree, place, dead.length > 0).map((one) => ({ ...one, part: one.parts[0]! }));
   const waits = waitsAfter(course.waits, [...dead, ...others], at, scene);
   course.waits = waits;
+  course.awayAt = awayAfter(course.awayAt, at, scene);
   const firstOf = (all: readonly Waiting[]) => Math.min(...all.map(({ part }) => waits[part]!.since));
   if (dead.length === 0) delete course.areDisksApart;
   else course.areDisksApart ??= firstOf(dead) - firstOf(others) >= STANDING;
@@ -77,7 +78,7 @@ function weakByKey({ place, good, tree }: Seen, course: Course, scene: Scene): [
       ...(down.length > 0 ? [disksDown(down, status, place)] : []),
       ...checks.filter(({ part }) => parts.has(part)),
     ];
-    return all.map((finding) => withAbsentNodes(finding, scene));
+    return all.map((finding) => withAbsentNodes(finding, course, scene));
   };
   return [
     [`${place.key}/disks`, course.areDisksApart ? findingsOf(dead, []) : []],
@@ -86,9 +87,11 @@ function weakByKey({ place, good, tree }: Seen, course: Course, scene: Scene): [
 }
 
 /** Nobody can start a disk or a monitor on a node that is away, and it needs no replacing. */
-function withAbsentNodes(finding: Finding, { world }: Scene): Finding {
+function withAbsentNodes(finding: Finding, { awayAt = {} }: Course, { world }: Scene): Finding {
   const { nodes = [], next } = finding;
   const { away, there } = Object.groupBy(nodes, (node) => (world.nodes[node]?.online === false ? 'away' : 'there'));
+  if (!away && there?.every((node) => node in awayAt))
+    return { ...finding, isStarting: true, next: `wait a few minutes: Ceph is starting on ${someOf(there, 3)}.` };
   if (!away) return finding;
   const first = `bring back ${someOf(away, 3)}, which ${away.length > 1 ? 'are' : 'is'} unreachable.`;
   return { ...finding, next: `${first} ${there ? `On ${someOf(there, 3)}, ${next}` : 'Stop no other node now.'}` };
@@ -153,7 +156,7 @@ function health(key: string, findings: readonly Finding[], isWorse: boolean, see
     isWider: findings.some(({ nodes }) => !nodes),
     ...(findings.every(({ nodes }) => areAway(nodes, scene)) && { excusedFor: REBOOT }),
     ...(findings.every(({ wire }) => wire) && !place.isExternal && { nature: 'wire' }),
-    ...(isWorse && { after: 'shown' }),
+    ...((isWorse || findings.every(({ isStarting }) => isStarting)) && { after: 'shown' }),
   };
 }
 

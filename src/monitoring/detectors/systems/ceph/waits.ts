@@ -42,3 +42,18 @@ export function counting<T extends Waiting>(all: readonly T[], waits: Waits, at:
   const latest = Math.max(...due.map((wait) => wait.due));
   return due.length === 0 ? all : all.filter(({ part }) => waits[part]!.since <= latest);
 }
+
+/** By node that is away, or has only just come back: when it was last seen away. `at` is that of the status. */
+export function awayAfter(
+  before: Record<string, number> | undefined,
+  at: number,
+  scene: Scene,
+): Record<string, number> {
+  const { limits, nodes } = scene.world;
+  const patience = Math.min(STARTING, limits.systemSeconds ?? STARTING);
+  const away = Object.keys(nodes).filter((node) => areAway([node], scene));
+  return Object.fromEntries([
+    ...Object.entries(before ?? {}).filter(([, awayAt]) => Math.abs(at - awayAt) < patience),
+    ...away.map((node) => [node, scene.at]),
+  ]);
+}
