@@ -126,7 +126,7 @@ function datastoreWork({ facts, text }: News): readonly [work: string, datastore
 /** One datastore may have several rows. */
 function rowName(news: News): string {
   const [work, what] = datastoreWork(news) ?? [];
-  if (!work) return subject(news);
+  if (!work || !what) return subject(news);
   return `${news.jobId ? `${work} ${news.jobId}` : work}, ${what}`;
 }
 

@@ -110,7 +110,7 @@ test.each([
 ])('no other run ends the alert of the recording %s', (name, alerts) => {
   const text = readFileSync(new URL(`backup-server/${name}.json`, import.meta.url), 'utf8');
   const news = [...replay(readRecording(text, name))].filter(({ phase }) => phase !== 'note');
-  expect(news.map(({ phase, text }) => `${phase} ${text.split('\n')[0]}`)).toEqual(alerts);
+  expect(news.map(({ phase, text }) => `${phase} ${text.split('\n')[0]!}`)).toEqual(alerts);
 });
 
 const DAY = 86_400;

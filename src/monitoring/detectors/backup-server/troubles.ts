@@ -57,7 +57,7 @@ function failed(memory: Kept, run: Run): Untold[] {
     if (hasNewReason(trouble.run, run)) trouble.newReason = gistOf(run);
     const { id, facts } = trouble.run;
     // Only the task of a prune job names its namespace.
-    const namespace = facts.namespace ? { namespace: facts.namespace } : {};
+    const namespace: Run['facts'] = facts.namespace ? { namespace: facts.namespace } : {};
     trouble.run = run.upid ? run : { ...run, id, facts: { ...run.facts, ...namespace } };
     trouble.isFailing = !run.damaged;
     delete trouble.groups;
