@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { News } from '../../src/core/news.ts';
+import { upSince } from '../../src/incidents/lost-changes.ts';
 import { blankMemory, watch } from '../../src/monitoring/detectors/index.ts';
 import { lose, powerLoss, recover, three } from './node-timelines.ts';
 import { Timeline } from './timeline.ts';
@@ -57,4 +58,20 @@ test.each([
   const { text } = lastOf(inError(line.until(at)).until(200), 'ha/ct:103')!;
   expect(text).toContain('NO disks on ovh3. ovh1 has a copy (103-0), and ovh2 has the disks themselves.');
   expect(text).toContain('Next: give it back to ovh2, which is up.');
+});
+
+test('a failover that is found only when its node is up again says so, and ends by itself', () => {
+  const line = three().until(60);
+  const start = line.at - 60;
+  line.at = start + 900;
+  line.service('ct:103', { node: 'ovh3' });
+  line.task('vzstart', 'ovh3', 103, 'root@pam', 'OK', start + 400);
+  const ofNode = () => newsOf(line).filter(({ incident }) => incident === 'node/ovh2');
+  line.until(1000);
+  expect(ofNode().map(({ kind, phase }) => `${kind} ${phase}`)).toEqual(['ha-failover goes-on', 'node-back goes-on']);
+  expect(upSince({ news: ofNode() })).toBeDefined();
+  expect(lastOf(line.until(1600), 'node/ovh2')).toMatchObject({
+    phase: 'ends',
+    text: expect.stringMatching(/at most/),
+  });
 });

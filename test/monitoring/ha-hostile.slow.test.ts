@@ -167,7 +167,7 @@ describe('a real failover', () => {
     line.until(1000);
     const news = told([...before, ...line.observations]);
     expect(gist(news)).toContain('ha-failover 103 ovh2→ovh3');
-    expect(news.at(-1)).toMatchObject({ dataLoss: { seconds: null } });
+    expect(news.findLast(({ kind }) => kind === 'ha-failover')).toMatchObject({ dataLoss: { seconds: null } });
   });
 
   test('is not made of a migration that happened while the bot was away', () => {

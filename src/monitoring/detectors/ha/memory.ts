@@ -59,6 +59,8 @@ export interface NodeTrouble {
   said?: string;
   confirmed?: boolean;
   wasAway?: boolean;
+  /** Nobody saw it away: only its failover was found, when it was up again. */
+  isFoundLate?: true;
   /** There again since, but HA has not done with it; and the last sign of life before that, when its guests died. */
   up?: number;
   diedAt?: number;

@@ -1,6 +1,6 @@
 import { guestName } from '../guest-names.ts';
 import { nodeOf } from '../nodes/evidence.ts';
-import { isFenced, openLost } from '../nodes/index.ts';
+import { isFenced, noteFoundLate, openLost } from '../nodes/index.ts';
 import { sayMovedBack } from '../nodes/news.ts';
 import { GUEST_CONFIG } from '../resources.ts';
 import type { ServiceRow, Task } from './answers.ts';
@@ -316,5 +316,6 @@ function decide(saying: Saying, sid: string, service: ServiceMemory, tasks: read
     if (endedAt !== undefined) move.endedAt = endedAt;
   }
   refine(Number(sid.slice(3)), move, tasks);
-  if (move.endedAt !== undefined) sayAny(saying, sid, move);
+  if (move.endedAt !== undefined || !migrated) sayAny(saying, sid, move);
+  if (!migrated) noteFoundLate(saying, move);
 }

@@ -1,5 +1,5 @@
 import type { News } from '../../../core/news.ts';
-import { ageOf, type NodeMemory, type NodeTrouble, type Saying, type ServiceMemory } from '../ha/memory.ts';
+import { ageOf, type Move, type NodeMemory, type NodeTrouble, type Saying, type ServiceMemory } from '../ha/memory.ts';
 import { type Absence, absence, isGone, nodeOf } from './evidence.ts';
 import { hasFailed, leave, sayBack, sayTrouble, seeGuests } from './news.ts';
 
@@ -13,17 +13,45 @@ const LOST_UNASKED = 180;
 const LOOKED = 30;
 /** A reboot that takes longer will not come back by itself. */
 const REBOOT = 900;
+/** A failover that was found late stays open so long: an alert that ends at once is posted nowhere. */
+const FOUND_LATE = 600;
 
 /** What each node's state has become; says what is new. */
 export function judgeNodes(saying: Saying): void {
   const { nodes } = saying.memory;
   for (const name of Object.keys(nodes).sort()) {
     const node = nodes[name]!;
-    if (!node.open && node.unsolved && !hasFailed(saying, name)) sayBack(saying, name, node, node.unsolved);
+    if (!node.open && node.unsolved && isSolved(saying, name, node)) sayBack(saying, name, node, node.unsolved);
     if (node.open) follow(saying, name, node);
     else begin(saying, name, node);
     if ((node.missed ?? 0) >= 2) forget(saying, name, node);
   }
+}
+
+function isSolved(saying: Saying, name: string, { unsolved, backAt = 0 }: NodeMemory): boolean {
+  if (hasFailed(saying, name)) return false;
+  if (!unsolved?.isFoundLate) return true;
+  return Math.abs(saying.at - backAt) >= FOUND_LATE && !Object.values(saying.memory.services).some(isHeld(name));
+}
+
+/** The node of this failover failed and returned while nobody looked. Its alert learns that it is up, and can end. */
+export function noteFoundLate(saying: Saying, { from, startedAt, rescue = [] }: Move): void {
+  const node = nodeOf(saying.memory, from);
+  if (node.open) return;
+  const trouble = node.unsolved ?? {
+    kind: 'node-lost',
+    startedAt,
+    said: 'found late',
+    isFoundLate: true,
+    guests: [],
+    stillDown: [],
+    movedStopped: [],
+    rescue: [],
+    moved: 0,
+  };
+  trouble.moved += 1;
+  trouble.rescue.push(...rescue);
+  if (!node.unsolved) sayBack(saying, from, node, trouble, true);
 }
 
 function begin(saying: Saying, name: string, node: NodeMemory): void {

@@ -349,7 +349,7 @@ export function sayBack(
   const brief = kind === 'node-lost' && !confirmed && moved === 0;
   if (trouble.said === undefined && !brief) sayTrouble(saying, name, node, trouble);
   noteEndangered(saying, name, trouble.rescue);
-  const away = duration(at - startedAt);
+  const away = `${trouble.isFoundLate ? 'at most ' : ''}${duration(at - startedAt)}`;
   const ran = kind === 'node-lost' && moved === 0 && !node.cutSilent && isCutOff(node, at);
   saying.say({
     kind: brief ? 'node-unreachable-brief' : 'node-back',
