@@ -6,6 +6,7 @@ import { headline } from './ending.ts';
 import { FLAPPING, GROUPED, isFlapping, openMembers } from './group.ts';
 import { atLeast, badGuests } from './kinds.ts';
 import { replicasAtRisk } from './lost-changes.ts';
+import { isOfSystem } from './system-groups.ts';
 
 /**
  * An edit tells nobody. This file decides, for every kind of news, when a change of an open alert must notify again:
@@ -89,7 +90,7 @@ function mainReason(points: readonly Point[], before: Incident): Escalation['why
   return points.some(({ why }) => why === 'new') ? 'new' : 'asks';
 }
 
-/** Of each open member, the newest news of each kind, guest, node and job since it last ended. */
+/** Of each open member, the newest news of each kind, guest, node and job since it last ended. A system says all in each. */
 function standing(all: readonly News[]): News[] {
   const byMember = new Map<string, Map<string, News>>();
   for (const news of all) {
@@ -97,7 +98,7 @@ function standing(all: readonly News[]): News[] {
     if (phase === 'ends') byMember.delete(incident);
     if (phase === 'ends' || phase === 'note') continue;
     const own = byMember.get(incident) ?? new Map<string, News>();
-    byMember.set(incident, own.set([kind, guest?.vmid, node, jobId].join(), news));
+    byMember.set(incident, own.set(isOfSystem(news) ? kind : [kind, guest?.vmid, node, jobId].join(), news));
   }
   return [...byMember.values()].flatMap((own) => [...own.values()]);
 }

@@ -2,16 +2,24 @@ import { setTimeout } from 'node:timers/promises';
 import { Agent, request } from 'undici';
 import { Calendar, nothingKnown, questions, STATUS } from '../../src/monitoring/endpoints.ts';
 
-/** The requests of the first release at its pace, and `JSON.parse`: nothing is checked, judged or stored. */
-const { url, clusters, nodes, watch } = JSON.parse(process.argv[2]!);
+/** The requests of monitoring at their pace, and `JSON.parse`: nothing is checked, judged or stored. */
+const { url, clusters, nodes, guests, type, watch } = JSON.parse(process.argv[2]!);
 
 const known = {
   ...nothingKnown,
   nodes: Object.fromEntries(Array.from({ length: nodes }, (_, n) => [`node${n + 1}`, true])),
   backups: [{ node: 'node1', storage: 'backups' }],
 };
-const ASKED_THEN = /^\/cluster\/|\/(replication|disks\/zfs|tasks|certificates\/info|apt\/update|content)(\?|$)/;
-const all = questions(known, watch).filter(({ endpoint }) => ASKED_THEN.test(endpoint));
+const ofSystems = [
+  ...Object.keys(known.nodes).flatMap((node) =>
+    ['disks/zfs/rpool', 'rrddata?timeframe=hour', 'apt/versions', 'services'].map((path) => `/nodes/${node}/${path}`),
+  ),
+  ...Array.from(
+    { length: type === 'qemu' ? guests : 0 },
+    (_, n) => `/nodes/node${(n % nodes) + 1}/qemu/${101 + n}/agent/get-fsinfo`,
+  ),
+];
+const all = [...questions(known, watch), ...ofSystems.map((endpoint) => ({ endpoint, every: watch.health }))];
 
 async function watchOne(): Promise<never> {
   const dispatcher = new Agent({ connections: 16, allowH2: false, connect: { rejectUnauthorized: false } });

@@ -21,9 +21,9 @@ function settings({ urls, token, fingerprint }: Cluster, count: number) {
   return { clusters };
 }
 
-/** After the first look. Any ten minutes hold one round of `rules-new`. */
+/** After the first look. Any quarter of an hour holds each question that is not a daily one. */
 export function watching(folder: string, quick: boolean): Promise<Row[]> {
-  const minutes = quick ? 1 : 10;
+  const minutes = quick ? 1 : 15;
   return Promise.all([cpuOf(folder, 10, SMALL, minutes), cpuOf(folder, 1, LARGE, minutes)]);
 }
 

@@ -151,6 +151,9 @@ const configOf = (type: string, vmid: string) => ({
 
 const ofGuest: Record<string, (type: string, vmid: string) => unknown> = {
   config: configOf,
+  'agent/get-fsinfo': () => ({
+    result: [{ name: 'sda1', mountpoint: '/', type: 'ext4', 'total-bytes': 8e9, 'used-bytes': 2e9, disk: [] }],
+  }),
   feature: () => ({ hasFeature: 1 }),
   'status/current': (_type, vmid) => ({ name: `guest${vmid}`, status: 'running', cpus: 2, maxmem: 2e9 }),
 };
@@ -197,6 +200,8 @@ const ofNode: Record<string, (own: readonly Guest[], now: number, all: Estate, q
           subtype: type,
         })),
       ),
+  rrddata: (_own, now) =>
+    Array.from({ length: 60 }, (_, n) => ({ time: now - 3600 + 60 * n, cpu: 0.1, iowait: 0.001, pressureiofull: 0.1 })),
   time: (_own, now) => ({ time: now, localtime: now, timezone: 'UTC' }),
   netstat: (own, now) => own.map(({ vmid }) => ({ vmid: `${vmid}`, dev: 'net0', in: `${now}`, out: `${now}` })),
   'disks/zfs': () => [{ name: 'rpool', health: 'ONLINE', size: 9e11, alloc: 4e11, free: 5e11, frag: 9, dedup: 1 }],
