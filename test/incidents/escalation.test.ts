@@ -2,7 +2,7 @@ import { afterEach, expect, test } from 'vitest';
 import type { News } from '../../src/core/news.ts';
 import { type Night, openNight } from './night.ts';
 
-/** When a change of an open alert notifies again. every-kind.test.ts holds the rules against all kinds. */
+/** When a change of an open alert notifies again. every-kind.slow.test.ts holds the rules against all kinds. */
 
 let night: Night;
 afterEach(() => night.close());
