@@ -19,6 +19,9 @@ import type { PollCounts, PollerParts } from './parts.ts';
 /** While all is calm memory is written this often, and at once with news; for so long after news with every look. */
 const KEPT_EVERY = 60_000;
 const RESTLESS = 600_000;
+/** The memory of thousands of guests has megabytes, and writing it costs more than all else of a calm minute. */
+const MANY_GUESTS = 1000;
+const LARGE_KEPT_EVERY = 300_000;
 
 /** What monitoring remembers of one cluster, and the news that come of what it sees: stored, then handed on. */
 export class ClusterMemory {
@@ -123,7 +126,10 @@ export class ClusterMemory {
 
   async keepIfDue(): Promise<void> {
     const now = this.#parts.clock.now();
-    if (Math.abs(now - this.#keptAt) >= KEPT_EVERY || now - this.#newsAt < RESTLESS) await this.keep();
+    // A clock that was set back must not put the next write off.
+    const age = Math.abs(now - this.#keptAt);
+    if (now - this.#newsAt < RESTLESS || age >= LARGE_KEPT_EVERY) return this.keep();
+    if (age >= KEPT_EVERY && Object.keys(this.#memory?.world.guests ?? {}).length < MANY_GUESTS) await this.keep();
   }
 
   #save(): Promise<void> {

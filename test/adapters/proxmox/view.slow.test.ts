@@ -348,8 +348,10 @@ describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
     }));
     const after = await held();
     const kind = privilege.split('.', 1)[0]!;
+    // 8.4 does not know this right, so no line can name it. `setup pve` gives it on /vms, where roles add up.
+    const ofItsOwnRole = 'VM.GuestAgent.Audit';
     expect([...after]).toContain(privilege);
-    expect([...before].filter((one) => one.startsWith(kind) && !after.has(one))).toEqual([]);
+    expect([...before].filter((one) => one.startsWith(kind) && !after.has(one) && one !== ofItsOwnRole)).toEqual([]);
   });
 
   test('does not say "no templates" to a token that may only fill the storage', async () => {
