@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { commands } from '../../handlers/index.ts';
 import type { Card } from '../../src/core/card.ts';
 import { type Command, shownName } from '../../src/core/command.ts';
+import type { News } from '../../src/core/news.ts';
 import { type Name, OPS, openWorld, PEOPLE, type World } from '../fakes/bot-world.ts';
 import { PROXY } from '../handlers/proxy/proxy.ts';
 
@@ -217,12 +218,20 @@ describe('somebody who may see only some guests', () => {
   });
 
   test('sees his own part of an alert about several guests, and cannot mute the rest', async () => {
-    for (const vmid of [110, 120]) world.guest(vmid)!.running = true;
-    await minutesPass(32);
-    for (const vmid of [110, 120]) world.guest(vmid)!.running = false;
-    await minutesPass(3);
+    // Only what has one cause shares a card.
+    const locked = (vmid: number, name: string): News => ({
+      kind: 'guest-locked',
+      severity: 'warning',
+      cluster: 'off',
+      incident: `lock/${vmid}`,
+      phase: 'opens',
+      cause: 'a snapshot was cut off',
+      guest: { vmid, name },
+      text: `Guest LOCKED: ${vmid} ${name}`,
+    });
+    await world.bot.incidents.take('off', [locked(110, 'metabase'), locked(120, 'staging')]);
     const open = await world.store.incidents({ states: ['open'] });
-    const { id, news } = open.find((one) => one.news.some(({ guest }) => guest?.vmid === 110))!;
+    const { id, news } = open.find((one) => one.key === 'lock/110')!;
     expect(news.map(({ guest }) => guest?.vmid)).toContain(120);
     const shown = await answer('oscar', `alert show id:${id}`);
     expect([shown, leaksIn(shown)]).toEqual([expect.stringContaining('110 metabase'), []]);
