@@ -60,6 +60,20 @@ const released: readonly ReleasedAgent[] = [
       'quorum.facts', 'setup.facts', 'system.facts', 'zfs.snapshots',
     ],
   },
+  {
+    version: '1.4.0',
+    sha256: 'f7e08280387da035fe2ea91b2136f45e648a1b33fb28396dff6f5622815c1a97',
+    // biome-ignore format: this is a table
+    verbs: [
+      'backup.cover', 'backup.retention', 'ceph.noout', 'ct.detach', 'ct.features', 'ct.keys.set', 'ct.ports',
+      'ct.quota', 'ct.script', 'ct.unlock', 'ct.user.ensure', 'ct.user.remove', 'ct.users',
+      'file.pack', 'file.restore', 'file.show', 'file.stat', 'file.undo', 'file.unpack', 'file.versions',
+      'guest.adopt', 'guest.lost', 'guest.return', 'ha.add', 'ha.group', 'ha.remove', 'ha.rule', 'ha.set',
+      'hello', 'jump.keys', 'jump.keys.set', 'node.logins', 'node.maintenance',
+      'proxy.certificate', 'proxy.reach', 'proxy.remove', 'proxy.site', 'proxy.sites',
+      'quorum.facts', 'setup.facts', 'system.facts', 'zfs.snapshots',
+    ],
+  },
 ];
 
 export const releasedAgent = (sha256: string): ReleasedAgent | undefined =>

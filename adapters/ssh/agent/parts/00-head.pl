@@ -26,7 +26,7 @@ use Socket         ();
 use Sys::Syslog    ();
 use Time::HiRes    ();
 
-our $VERSION = '1.4.0';
+our $VERSION = '1.5.0';
 
 # Limits. Bytes and seconds.
 our $REQUEST_LIMIT  = 262_144;
