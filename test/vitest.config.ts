@@ -8,7 +8,7 @@ export default defineConfig({
     root: new URL('..', import.meta.url).pathname,
     include: ['test/**/*.test.ts'],
     // `*.slow.test.ts` go through every case of one subject, or start many processes; they run with the system tests.
-    exclude: ['test/system/**', 'test/attacks/**', 'test/fuzz/**', 'test/**/*.slow.test.ts'],
+    exclude: ['test/system/**', 'test/attacks/**', 'test/fuzz/**', 'test/node/**', 'test/**/*.slow.test.ts'],
     globalSetup: ['test/setup/memory-disk.ts'],
     setupFiles: ['test/setup/seed.ts', 'test/setup/no-garbled-text.ts'],
     retry,
