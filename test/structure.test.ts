@@ -102,7 +102,7 @@ test('nothing is named utils, helpers, manager or service', () => {
 
 test('the top level holds only what the design names and what tools demand', () => {
   const allowed = new Set(
-    'package.json package-lock.json tsconfig.json biome.json .oxlintrc.json bin dist src handlers adapters policies test Dockerfile .dockerignore README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE .git-blame-ignore-revs docs bascule.example.yaml .ci .git .gitignore node_modules var coverage .vitest'.split(
+    'package.json package-lock.json tsconfig.json biome.json .oxlintrc.json bin dist src handlers adapters policies test Dockerfile .dockerignore README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE .git-blame-ignore-revs docs bascule.example.yaml .ci .git .gitattributes .gitignore node_modules var coverage .vitest'.split(
       ' ',
     ),
   );

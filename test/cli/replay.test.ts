@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -8,11 +8,9 @@ import { replayMessages } from '../../src/cli/replay-messages.ts';
 import type { NewsKind } from '../../src/core/news.ts';
 import { gist, told } from '../monitoring/timeline.ts';
 
-/** The recorded answers of ../shared/events, replayed where they are, against what is true of them. */
+/** The recorded answers of test/recordings/events, replayed against what is true of them. */
 
-const events = fileURLToPath(new URL('../../../shared/events', import.meta.url));
-const here = existsSync(events);
-if (!here) console.log('skipped: the recorded events (../shared/events) are not here');
+const events = fileURLToPath(new URL('../recordings/events', import.meta.url));
 
 /** A client that polls every 10 to 15 s learns of things so much later; a cluster/status every 30 s. */
 const LAG = 15;
@@ -70,7 +68,6 @@ function lines(...paths: string[]): Line[] {
 }
 
 function recordings(family: string): string[] {
-  if (!here) return [];
   return readdirSync(join(events, family))
     .filter((name) => name.endsWith('.json') && !name.endsWith('.expected.json'))
     .map((name) => `${family}/${name.slice(0, -'.json'.length)}`);
@@ -139,8 +136,8 @@ const FORBIDDEN: readonly (readonly [RegExp, readonly NewsKind[]])[] = [
 const HARMLESS: ReadonlySet<string> = new Set(['ha-master-changed', 'replication-direction-switched']);
 const folded = ({ kind }: Line) => HARMLESS.has(kind) || kind === 'replication-followup-of-failover';
 
-describe.skipIf(!here).each(recordings('ha'))('%s', (path) => {
-  const expected = here ? kept(`${path}.expected.json`) : {};
+describe.each(recordings('ha'))('%s', (path) => {
+  const expected = kept(`${path}.expected.json`);
   const file = join(events, `${path}.json`);
 
   test('says all that is true', () => {
@@ -186,21 +183,18 @@ describe.skipIf(!here).each(recordings('ha'))('%s', (path) => {
   });
 });
 
-describe.skipIf(!here).each([...recordings('vzdump'), ...recordings('notifications'), ...recordings('ceph')])(
-  '%s',
-  (path) => {
-    const expected = here ? kept(`${path}.expected.json`) : {};
+describe.each([...recordings('vzdump'), ...recordings('notifications'), ...recordings('ceph')])('%s', (path) => {
+  const expected = kept(`${path}.expected.json`);
 
-    test('says what is true, and nothing else', () => {
-      const said = lines(join(events, `${path}.json`));
-      const true_ = truths(expected);
-      expect(said.map(({ kind }) => kind).sort()).toEqual(true_.map(({ kind }) => kind).sort());
-      for (const truth of true_) expectTrue(said.find(({ kind }) => kind === truth.kind)!, withoutUnsaid(truth, path));
-    });
-  },
-);
+  test('says what is true, and nothing else', () => {
+    const said = lines(join(events, `${path}.json`));
+    const true_ = truths(expected);
+    expect(said.map(({ kind }) => kind).sort()).toEqual(true_.map(({ kind }) => kind).sort());
+    for (const truth of true_) expectTrue(said.find(({ kind }) => kind === truth.kind)!, withoutUnsaid(truth, path));
+  });
+});
 
-describe.skipIf(!here)('recordings in which nothing is wrong', () => {
+describe('recordings in which nothing is wrong', () => {
   test('the life of a replication job is no silence of the cluster', () => {
     expect(lines(join(events, 'replication/rp-04-life-of-a-job.json')).map(({ kind }) => kind)).toEqual([
       'replication-job-created',
@@ -217,7 +211,7 @@ describe.skipIf(!here)('recordings in which nothing is wrong', () => {
   );
 });
 
-describe.skipIf(!here)('bascule replay', () => {
+describe('bascule replay', () => {
   const failover = join(events, 'ha/ha-01-node-power-loss.json');
 
   test('prints the messages of each channel, in the time of the servers, and why there are no others', async () => {

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { aliases } from '../../handlers/aliases.ts';
@@ -243,10 +243,10 @@ describe.each(Object.entries(right))('%s', (_kind, lines) => {
   });
 });
 
-/** Lines from reports of other projects, where a checkout has them beside it. */
-const table = join(import.meta.dirname, '../../../shared/cases/input/README.md');
+/** Lines from reports of other projects. */
+const table = join(import.meta.dirname, '../cases/input/README.md');
 
-test.skipIf(!existsSync(table))('every line of the table of reported lines is judged here', () => {
+test('every line of the table of reported lines is judged here', () => {
   const judged = Object.assign({}, ...Object.values(right)) as Right;
   const rows = (/## Lines\n([\s\S]*?)\n## /.exec(readFileSync(table, 'utf8'))?.[1] ?? '').split('\n');
   const lines = rows.flatMap((row) => {

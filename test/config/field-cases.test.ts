@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
@@ -8,11 +8,9 @@ import { examineConfig } from '../../src/config/read.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { Failed } from '../../src/core/failure.ts';
 
-/** Config snippets built after public reports; they are kept beside the repository, and not everybody has them. */
-const CASES = resolve(import.meta.dirname, '../../../shared/cases/input');
+/** Config snippets built after public reports. */
+const CASES = resolve(import.meta.dirname, '../cases/input');
 const page = join(CASES, 'README.md');
-const has = existsSync(page);
-if (!has) console.log('no collection of config snippets beside this checkout: their tests are skipped');
 
 const folder = mkdtempSync(join(tmpdir(), 'bascule-cases-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -91,15 +89,13 @@ const OTHERS = [
   'a BOM, CRLF',
 ];
 
-const rows = has
-  ? readFileSync(page, 'utf8')
-      .split('## Configs')[1]!
-      .split('\n')
-      .filter((line) => /^\| (?!\*\*|---|Snippet)/.test(line))
-      .map((line) => line.slice(2))
-  : [];
+const rows = readFileSync(page, 'utf8')
+  .split('## Configs')[1]!
+  .split('\n')
+  .filter((line) => /^\| (?!\*\*|---|Snippet)/.test(line))
+  .map((line) => line.slice(2));
 
-describe.skipIf(!has)('config snippets that people wrote', () => {
+describe('config snippets that people wrote', () => {
   test('each row of the collection is judged here', () => {
     const known = [...RIGHT.map(([row]) => row), ...OTHERS];
     expect(rows.length).toBeGreaterThan(20);

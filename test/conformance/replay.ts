@@ -9,7 +9,7 @@ export interface Recording {
   response: { status: number; reason: string; body: unknown; headers: Record<string, string> };
 }
 
-export const folder = (pve: string): URL => new URL(`../../../shared/pve/recordings-${pve}/`, import.meta.url);
+export const folder = (pve: string): URL => new URL(`../recordings/pve/${pve}/`, import.meta.url);
 
 export function readRecordings(pve: string): Map<string, Recording> {
   const files = readdirSync(folder(pve)).filter((file) => file.endsWith('.json'));

@@ -6,7 +6,8 @@ import { sharedOptions } from '../../handlers/parts/options.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
 import type { MenuEntry, MenuOption } from '../../src/core/chat.ts';
 import { failureOf } from '../fakes/failures.ts';
-import { commandCharacters, commandProblems } from '../oracles/discord-commands.ts';
+import { discordApiPresent } from '../oracles/discord-api.ts';
+import { commandCharacters, commandProblems, commandSchemaProblems } from '../oracles/discord-commands.ts';
 import { type FakeDiscord, startDiscord } from '../platforms/discord.ts';
 import { menu } from './desk.ts';
 
@@ -97,6 +98,11 @@ describe('commands on Discord', () => {
     const all = asJson(makeRegistry(commands, ['a', 'b'], sharedOptions).menu);
     expect(all.flatMap(commandProblems)).toEqual([]);
     for (const one of all) expect(commandCharacters(one)).toBeLessThanOrEqual(8000);
+  });
+
+  test.skipIf(!discordApiPresent)('Discord’s own description of its API takes every command', () => {
+    const all = asJson(makeRegistry(commands, ['a', 'b'], sharedOptions).menu);
+    expect([...all, ...asJson(menu)].flatMap(commandSchemaProblems)).toEqual([]);
   });
 
   test.each([

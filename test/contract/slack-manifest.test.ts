@@ -3,9 +3,6 @@ import { slackManifest } from '../../adapters/slack/index.ts';
 import { manifestProblems, manifestSchemaPresent } from '../oracles/manifest.ts';
 import { menu } from './desk.ts';
 
-if (!manifestSchemaPresent)
-  console.log('../shared/chat/slack-manifest-schema.json is absent: the manifest is not checked');
-
 describe.skipIf(!manifestSchemaPresent)('the app manifest', () => {
   test.each([
     ['Socket Mode', { socket: true }],

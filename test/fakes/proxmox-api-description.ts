@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { hasDocument, readDocument } from '../oracles/documents.ts';
 
 /** Holds a request against Proxmox's own description of its API. */
 
@@ -27,11 +27,9 @@ export interface Facts {
   readonly paths: Readonly<Record<string, Readonly<Record<string, Method>>>>;
 }
 
-const file = (version: string) => new URL(`../../../shared/pve/api-facts-${version}.json`, import.meta.url);
-export const factsAreHere = existsSync(file('8.4'));
-if (!factsAreHere) console.log('skipped: the Proxmox API description (../shared/pve/api-facts) is not here');
+export const factsAreHere = hasDocument('pve/api-facts-8.4.json') && hasDocument('pve/api-facts-9.2.json');
 
-export const facts = (version: '8.4' | '9.2'): Facts => JSON.parse(readFileSync(file(version), 'utf8')) as Facts;
+export const facts = (version: '8.4' | '9.2'): Facts => readDocument(`pve/api-facts-${version}.json`);
 
 export interface Sent {
   readonly method: string;

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { createServer, type TLSSocket } from 'node:tls';
 import { makeCertificate } from '../../adapters/simulator/certificate.ts';
 
@@ -20,15 +20,12 @@ export interface Recording {
   };
 }
 
-const shared = new URL('../../../shared/pve/', import.meta.url);
-export const recordingsAreHere = existsSync(new URL('recordings-8.4/', shared));
-if (!recordingsAreHere) console.log('skipped: the recorded Proxmox answers (../shared/pve) are not here');
+const recorded = new URL('../recordings/pve/', import.meta.url);
 
-/** All recordings of both versions; none when the folder is not here. */
+/** All recordings of both versions. */
 export function recordings(): readonly Recording[] {
-  if (!recordingsAreHere) return [];
   return (['8.4', '9.2'] as const).flatMap((version) => {
-    const folder = new URL(`recordings-${version}/`, shared);
+    const folder = new URL(`${version}/`, recorded);
     return readdirSync(folder).map((file) => ({
       ...(JSON.parse(readFileSync(new URL(file, folder), 'utf8')) as Omit<Recording, 'name' | 'version'>),
       name: file.replace('.json', ''),

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { readRecording } from '../../src/cli/replay.ts';
@@ -11,9 +11,7 @@ import { blankMemory, watch } from '../../src/monitoring/detectors/index.ts';
 
 /** Recorded answers of real HA code through the watch and into incidents: what the channel would show. */
 
-const events = fileURLToPath(new URL('../../../shared/events/ha', import.meta.url));
-const here = existsSync(events);
-if (!here) console.log('skipped: the recorded events (../shared/events) are not here');
+const events = fileURLToPath(new URL('../recordings/events/ha', import.meta.url));
 
 function lived(file: string) {
   const { cluster, observations } = readRecording(readFileSync(`${events}/${file}.json`, 'utf8'), file);
@@ -46,7 +44,7 @@ function lived(file: string) {
   return { incidents: [...all.values()], cards, titles, memory };
 }
 
-describe.skipIf(!here)('recorded', () => {
+describe('recorded', () => {
   test('a power loss is one thread that ends with who moved where and how much was lost', () => {
     const { incidents, cards, titles, memory } = lived('ha-01-node-power-loss');
     expect(incidents.map(({ key }) => key)).toEqual(['node/ovh2']);

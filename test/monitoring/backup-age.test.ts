@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { longestGap } from '../../src/core/pve/backup-jobs.ts';
-import { hasCases, saidOf } from './cases.ts';
+import { saidOf } from './cases.ts';
 import { gistOf, Living } from './living.ts';
 import { T0, Timeline } from './timeline.ts';
 
@@ -30,7 +30,7 @@ const lists = (watch: Living, storage: string, at: number, archives: [vmid: numb
     at,
   );
 
-describe.skipIf(!hasCases)('of recorded backups the channel says', () => {
+describe('of recorded backups the channel says', () => {
   test('that the guest of this cluster has none, though another cluster backs up the same number', () => {
     const said = saidOf('11');
     expect(said).toHaveLength(1);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { hasCases, saidOf } from './cases.ts';
+import { saidOf } from './cases.ts';
 
-describe.skipIf(!hasCases)('of a recorded backup the channel says', () => {
+describe('of a recorded backup the channel says', () => {
   test('that the hook script after the job failed, not a backup', () => {
     expect(saidOf('01')).toEqual([
       'warning opens backup-succeeded-with-warnings: Backup OK, but the hook script FAILED: 3 of 3 guests on pve1\nHook script copy-away.sh failed: exit code 1\nNext: check the script on pve1, and do what it did not do.',

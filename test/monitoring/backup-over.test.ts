@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { alsoLook } from '../../src/monitoring/detectors/detector-list.ts';
-import { hasCases, saidOf } from './cases.ts';
+import { saidOf } from './cases.ts';
 import { gistOf, Living } from './living.ts';
 import { good, lines } from './vzdump-lines.ts';
 
@@ -20,7 +20,7 @@ function ran(watch: Living, start: number, status: string, text: readonly string
   return watch.sees(log(start), lines(...text), start + 75);
 }
 
-describe.skipIf(!hasCases)('of a recorded trouble the channel says', () => {
+describe('of a recorded trouble the channel says', () => {
   test('that a VM which only ran for its backup is not down', () => {
     expect(saidOf('10').filter((said) => !said.startsWith('info'))).toEqual([]);
   });

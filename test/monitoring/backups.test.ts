@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { jobOf, readJobs } from '../../src/monitoring/detectors/backups/jobs.ts';
 import { readVzdumpLog } from '../../src/monitoring/detectors/backups/vzdump-log.ts';
 import { alsoLook } from '../../src/monitoring/detectors/detector-list.ts';
-import { answers, gistOf, Living, recorded, recordings } from './living.ts';
+import { answers, gistOf, Living, recordings } from './living.ts';
 import { bad, command, good, lines } from './vzdump-lines.ts';
 
 const START = 1_794_445_202;
@@ -280,7 +280,7 @@ describe('the job behind a run', () => {
   });
 });
 
-describe.skipIf(!recorded)('recorded', () => {
+describe('recorded', () => {
   test.each(recordings('vzdump'))('$name is told as it was', ({ expected, lines: printed }) => {
     expect(printed).toHaveLength(1);
     const { guests, jobId: _, ...rest } = expected.event;

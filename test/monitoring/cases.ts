@@ -1,12 +1,10 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { finalNews, readRecording, replay } from '../../src/cli/replay.ts';
 
 /** Recordings built after public reports: what the channel must say of them, and must not. */
 
-const folder = fileURLToPath(new URL('../../../shared/cases/watch', import.meta.url));
-export const hasCases = existsSync(folder);
-if (!hasCases) console.log('skipped: the recorded cases (../shared/cases/watch) are not here');
+const folder = fileURLToPath(new URL('../cases/watch', import.meta.url));
 
 /** `error opens backup-failed: <text>` of each piece of news, as it stands in the end. */
 export function saidOf(number: string): string[] {

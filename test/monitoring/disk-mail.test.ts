@@ -3,7 +3,7 @@ import type { Incident } from '../../src/core/incident.ts';
 import { blankNotes, noted } from '../../src/incidents/daily-report-notes.ts';
 import { fold } from '../../src/incidents/group.ts';
 import { alsoLook } from '../../src/monitoring/detectors/detector-list.ts';
-import { hasCases, saidOf } from './cases.ts';
+import { saidOf } from './cases.ts';
 import { gistOf, Living } from './living.ts';
 
 const NOW = 1_795_000_000;
@@ -20,7 +20,7 @@ const zed = (pool: string, disk: string, state = 'FAULTED') =>
     `  state: ${state}\n  vpath: /dev/disk/by-id/${disk}-part1\n   pool: ${pool}\n`,
   );
 
-describe.skipIf(!hasCases)('of a recorded disk the channel says', () => {
+describe('of a recorded disk the channel says', () => {
   test('that it begins to die, where, and which one to replace', () => {
     expect(saidOf('08')).toEqual([
       'error opens system-mail: Disk ERRORS on pve3: /dev/sdb, 8 unreadable sectors\nThe disk may fail soon.\nNext: check its backups, then replace it (HGST HUS726T4, serial K4X00000).',

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { finalNews, readRecording, replay } from '../../src/cli/replay.ts';
@@ -7,9 +7,7 @@ import { Living } from './living.ts';
 
 /** Nodes, HA and quorum as people met them: built after public reports, each also with other names and numbers. */
 
-const folder = fileURLToPath(new URL('../../../shared/cases/watch', import.meta.url));
-const here = existsSync(folder);
-if (!here) console.log('skipped: the recorded cases (../shared/cases/watch) are not here');
+const folder = fileURLToPath(new URL('../cases/watch', import.meta.url));
 
 function said(number: string, names: Readonly<Record<string, string | undefined>>): News[] {
   const name = readdirSync(folder).find((one) => one.startsWith(`${number}-`))!;
@@ -20,7 +18,7 @@ function said(number: string, names: Readonly<Record<string, string | undefined>
 
 const worst = (news: readonly News[]) => news.filter(({ severity }) => !/^(info|notice)$/.test(severity));
 
-describe.skipIf(!here)('from the field', () => {
+describe('from the field', () => {
   test.each([
     { names: {}, vmid: 140, from: 'pve2', to: 'pve1' },
     {

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { finalNews, jsonLine, readRecording, replay } from '../../src/cli/replay.ts';
 import type { News, Observation } from '../../src/core/news.ts';
@@ -29,9 +29,7 @@ export function gistOf(news: readonly News[]): string[] {
   return news.map(({ kind, severity, phase }) => `${kind} ${severity} ${phase}`);
 }
 
-const events = fileURLToPath(new URL('../../../shared/events', import.meta.url));
-export const recorded = existsSync(events);
-if (!recorded) console.log('skipped: the recorded events (../shared/events) are not here');
+const events = fileURLToPath(new URL('../recordings/events', import.meta.url));
 
 export interface Recorded {
   readonly name: string;
@@ -44,7 +42,6 @@ export interface Recorded {
 
 /** The recordings of a folder with what they mean and what replaying them prints. */
 export function recordings(folder: string): Recorded[] {
-  if (!recorded) return [];
   return readdirSync(`${events}/${folder}`)
     .filter((file) => file.endsWith('.json') && !file.endsWith('.expected.json'))
     .map((file) => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { readNotification } from '../../src/monitoring/detectors/notification-text.ts';
-import { gistOf, Living, recorded, recordings } from './living.ts';
+import { gistOf, Living, recordings } from './living.ts';
 import { powerOff } from './node-timelines.ts';
 import { T0 } from './timeline.ts';
 
@@ -250,7 +250,7 @@ describe('a backup server', () => {
   });
 });
 
-describe.skipIf(!recorded)('recorded', () => {
+describe('recorded', () => {
   test.each(recordings('notifications'))('$name is told as it was meant', ({ expected, lines }) => {
     const { sentBy: _, ...event } = expected.event;
     expect(lines).toHaveLength(1);

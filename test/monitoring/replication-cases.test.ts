@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { rootCause } from '../../src/monitoring/detectors/replication/job.ts';
-import { hasCases, saidOf } from './cases.ts';
+import { saidOf } from './cases.ts';
 
-describe.skipIf(!hasCases)('of a recorded replication that fails the channel says', () => {
+describe('of a recorded replication that fails the channel says', () => {
   test('which old volume is in its way, and not that the other node cannot be reached', () => {
     const said = saidOf('05');
     expect(said.join('\n')).toContain('Volume rpool/data/vm-140-disk-0 already exists on pve2');

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { sentence } from '../../src/core/text/format.ts';
 import { alsoLook } from '../../src/monitoring/detectors/detector-list.ts';
 import { nextStep, readJobRows, rootCause, stateOf } from '../../src/monitoring/detectors/replication/job.ts';
-import { answers, gistOf, Living, recorded, recordings } from './living.ts';
+import { answers, gistOf, Living, recordings } from './living.ts';
 import { powerLoss, three } from './node-timelines.ts';
 import { T0 } from './timeline.ts';
 
@@ -357,7 +357,7 @@ test('what is no job is passed over', () => {
   expect(readJobRows([null, 7, 'x', [], {}, { id: 'x' }])).toEqual([]);
 });
 
-describe.skipIf(!recorded)('recorded', () => {
+describe('recorded', () => {
   const all = recordings('replication');
 
   test.each(all.filter(({ expected }) => expected.jobs))(

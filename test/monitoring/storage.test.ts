@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { uncoveredGuests } from '../../src/monitoring/detectors/backups/coverage.ts';
 import { readJobs } from '../../src/monitoring/detectors/backups/jobs.ts';
 import { alsoLook } from '../../src/monitoring/detectors/detector-list.ts';
-import { answers, gistOf, Living, recorded, recordings } from './living.ts';
+import { answers, gistOf, Living, recordings } from './living.ts';
 
 const NOW = 1_795_000_000;
 const RESOURCES = '/cluster/resources';
@@ -343,7 +343,7 @@ describe('backups', () => {
   });
 });
 
-describe.skipIf(!recorded)('recorded', () => {
+describe('recorded', () => {
   test.each(recordings('resources'))('$name is no news', ({ lines }) => {
     expect(lines).toEqual([]);
   });

@@ -1,35 +1,33 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import addFormats from 'ajv-formats';
+import { hasDocument, readDocument } from './documents.ts';
 import type { Problem } from './slack-shapes.ts';
 
-const file = fileURLToPath(new URL('../../../shared/chat/discord-openapi.json', import.meta.url));
+const FILE = 'chat/discord-openapi.json';
 
-/** True where Discord's own API description is at hand; without it bodies are not validated. */
-export const discordApiPresent = existsSync(file);
+/** True where Discord's own API description is at hand. Without it the checkers of this file throw. */
+export const discordApiPresent = hasDocument(FILE);
 
 type Json = Record<string, unknown>;
 interface Description {
   components: { schemas: Record<string, Json> };
 }
 
-let loaded: { ajv: Ajv2020; description: Description } | undefined;
+let loaded: { ajv: Ajv2020; document: Description } | undefined;
 
 function load() {
   if (loaded) return loaded;
-  const description = JSON.parse(readFileSync(file, 'utf8')) as Description;
+  const document = readDocument<Description>(FILE);
   const ajv = new Ajv2020({ strict: false, allErrors: true, validateSchema: false });
   addFormats.default(ajv as unknown as Parameters<typeof addFormats.default>[0]);
   for (const name of ['nonce', 'snowflake', 'int32']) ajv.addFormat(name, true);
-  ajv.addSchema({ ...description, $id: 'discord' });
-  loaded = { ajv, description };
+  ajv.addSchema({ ...document, $id: 'discord' });
+  loaded = { ajv, document };
   return loaded;
 }
 
 /** What a schema of the description (`MessageCreateRequest`, …) refuses in a body. */
 export function schemaProblems(schema: string, body: unknown): Problem[] {
-  if (!discordApiPresent) return [];
   const validate = load().ajv.getSchema(`discord#/components/schemas/${schema}`);
   if (!validate) throw new Error(`Discord's description has no schema ${schema}`);
   if (validate(body)) return [];
@@ -41,7 +39,6 @@ export function schemaProblems(schema: string, body: unknown): Problem[] {
 
 /** Fields that the schema does not know, at any depth. Discord ignores them, so a typo goes unseen. */
 export function strayFields(schema: string, body: unknown): string[] {
-  if (!discordApiPresent) return [];
   return strays(body, { $ref: `#/components/schemas/${schema}` }, '');
 }
 
@@ -74,5 +71,11 @@ function strayInChoices(value: unknown, choices: Json[], at: string): string[] {
 
 function resolve(schema: Json): Json {
   const name = /^#\/components\/schemas\/(.+)$/.exec(String(schema.$ref ?? ''))?.[1];
-  return name ? resolve(load().description.components.schemas[name] ?? {}) : schema;
+  return name ? resolve(load().document.components.schemas[name] ?? {}) : schema;
 }
+
+/**
+ * For the stand-in of Discord, which must serve without the description too. It always applies the written rules and
+ * limits; tests of what only the description knows are skipped without it.
+ */
+export const description = discordApiPresent ? { schemaProblems, strayFields } : undefined;

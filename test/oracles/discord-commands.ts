@@ -1,5 +1,5 @@
 import { schemaProblems, strayFields } from './discord-api.ts';
-import { codePoints, limit, limitsPresent, range } from './limits.ts';
+import { codePoints, limit, range } from './limits.ts';
 import type { Problem } from './slack-shapes.ts';
 
 type Json = Record<string, unknown>;
@@ -25,12 +25,18 @@ function longest(text: unknown, localized: unknown): number {
   return Math.max(0, ...all.map((one) => (typeof one === 'string' ? codePoints(one) : 0)));
 }
 
-/** What Discord refuses in one command registered by PUT, by its description and by its written rules. */
+/** What Discord's API description refuses in one command registered by PUT. */
+export function commandSchemaProblems(command: Json): Problem[] {
+  const strays = strayFields('ApplicationCommandUpdateRequest', command);
+  return [
+    ...schemaProblems('ApplicationCommandUpdateRequest', withNumericPermissions(command)),
+    ...strays.map((pointer) => ({ pointer, message: 'unknown field' })),
+  ];
+}
+
+/** What Discord's written rules refuse in it. */
 export function commandProblems(command: Json): Problem[] {
-  const problems = schemaProblems('ApplicationCommandUpdateRequest', withNumericPermissions(command));
-  for (const stray of strayFields('ApplicationCommandUpdateRequest', command))
-    problems.push({ pointer: stray, message: 'unknown field' });
-  if (!limitsPresent) return problems;
+  const problems: Problem[] = [];
   const total = commandCharacters(command);
   const most = limit('command total', 'max_len');
   if (total > most) problems.push({ pointer: '', message: `${total} characters, ${most} are allowed` });

@@ -1,4 +1,4 @@
-import { codePoints, limit, limitsPresent } from './limits.ts';
+import { codePoints, limit, range } from './limits.ts';
 import type { Problem } from './slack-shapes.ts';
 
 type Json = Record<string, unknown>;
@@ -12,6 +12,8 @@ const LINK_STYLE = 5;
 
 const list = (value: unknown): Json[] => (Array.isArray(value) ? (value as Json[]) : []);
 
+const longer = (text: unknown, most: number): boolean => typeof text === 'string' && codePoints(text) > most;
+
 /** A component and everything inside it. */
 export function nested(components: unknown): Json[] {
   return list(components).flatMap((one) => [
@@ -23,7 +25,7 @@ export function nested(components: unknown): Json[] {
 }
 
 /**
- * Rules for a message that Discord's API description does not hold: the sum of 6000 characters, ids used once, text in the new kind of message.
+ * Discord's written rules for a message: its limits, ids used once, text in the new kind of message.
  * `message` is the message as it would stand after this body, an edit included.
  */
 export function messageProblems(message: {
@@ -32,7 +34,6 @@ export function messageProblems(message: {
   components: Json[];
   flags: number;
 }): Problem[] {
-  if (!limitsPresent) return [];
   const problems: Problem[] = [];
   const report = (pointer: string, text: string) => problems.push({ pointer, message: text });
   const v2 = (message.flags & IS_COMPONENTS_V2) !== 0;
@@ -40,6 +41,12 @@ export function messageProblems(message: {
     report('/content', 'Must be 2000 or fewer in length.');
   if (embedTotal(message.embeds) > limit('message.embeds total', 'max_len'))
     report('/embeds', 'Embed size exceeds maximum size of 6000');
+  for (const { title, description, footer } of message.embeds) {
+    if (longer(title, limit('embed.title', 'max_len'))) report('/embeds', 'a title is too long');
+    if (longer(description, limit('embed.description', 'max_len'))) report('/embeds', 'a description is too long');
+    if (longer((footer as Json | undefined)?.text, limit('embed.footer.text', 'max_len')))
+      report('/embeds', 'a footer is too long');
+  }
   if (v2) {
     if (message.content !== '') report('/content', 'The content field cannot be used with IS_COMPONENTS_V2');
     if (message.embeds.length > 0) report('/embeds', 'The embeds field cannot be used with IS_COMPONENTS_V2');
@@ -80,7 +87,8 @@ function componentProblems(components: Json[], v2: boolean, report: (pointer: st
 function rowProblems(row: Json, report: (pointer: string, text: string) => void): void {
   const inside = list(row.components);
   const selects = inside.filter((one) => one.type !== BUTTON).length;
-  if (selects > 1 || (selects === 1 && inside.length > 1)) report('/components', 'a row holds 5 buttons or one select');
+  const most = selects > 0 ? 1 : limit('action_row', 'max_buttons');
+  if (inside.length > most) report('/components', 'a row holds 5 buttons or one select');
 }
 
 function buttonProblems(button: Json, report: (pointer: string, text: string) => void): void {
@@ -89,15 +97,25 @@ function buttonProblems(button: Json, report: (pointer: string, text: string) =>
     report('/components', 'a link button has a url and no custom_id');
   if (!link && (typeof button.custom_id !== 'string' || button.url))
     report('/components', 'a button has a custom_id and no url');
+  if (longer(button.label, limit('button.label', 'max_len'))) report('/components', 'a label is too long');
+  if (longer(button.custom_id, range('component.custom_id', 'len_range').max))
+    report('/components', 'a custom_id is too long');
   if (!button.label && !button.emoji) report('/components', 'a button needs a label or an emoji');
 }
 
-/** Rules for a modal beyond the description: five parts, unique ids. */
+/** Discord's written rules for a modal: five parts, short texts, unique ids. */
 export function modalProblems(modal: Json): Problem[] {
-  if (!limitsPresent) return [];
   const problems: Problem[] = [];
   if (list(modal.components).length > 5)
     problems.push({ pointer: '/components', message: 'Must be between 1 and 5 in length.' });
+  if (longer(modal.title, range('modal.title', 'len_range').max))
+    problems.push({ pointer: '/title', message: 'is too long' });
+  for (const { label, description } of list(modal.components))
+    if (
+      longer(label, range('label.label', 'len_range').max) ||
+      longer(description, limit('label.description', 'max_len'))
+    )
+      problems.push({ pointer: '/components', message: 'a label or its description is too long' });
   const ids = nested(modal.components)
     .map((one) => one.custom_id)
     .filter((one) => typeof one === 'string');

@@ -1,19 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
-
-const file = fileURLToPath(new URL('../../../shared/chat/limits.json', import.meta.url));
-
-interface Fact {
-  id: string;
-  where: string;
-  rule: string;
-  value: unknown;
-}
-
-/** True where the measured limits are at hand; without them the stand-ins accept every body. */
-export const limitsPresent = existsSync(file);
-
-const facts: Fact[] = limitsPresent ? (JSON.parse(readFileSync(file, 'utf8')) as { facts: Fact[] }).facts : [];
+import facts from './limits.json' with { type: 'json' };
 
 /** The number of a fact such as `limit('header.text', 'max_len')`; throws for a fact that is not in the file. */
 export function limit(where: string, rule: string): number {
@@ -29,7 +14,7 @@ export function range(where: string, rule: string): { min: number; max: number }
   return { min: Number(value[0]), max: Number(value[1]) };
 }
 
-function fact(where: string, rule: string): Fact {
+function fact(where: string, rule: string) {
   const found = facts.find((one) => one.where === where && one.rule === rule);
   if (!found) throw new Error(`limits.json has no fact ${where} ${rule}`);
   return found;

@@ -1,12 +1,11 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { Ajv, type AnySchema, type ValidateFunction } from 'ajv';
 import addFormats from 'ajv-formats';
+import { hasDocument, readDocument } from './documents.ts';
 
-const file = fileURLToPath(new URL('../../../shared/chat/slack-manifest-schema.json', import.meta.url));
+const FILE = 'chat/slack-manifest-schema.json';
 
 /** True where Slack's own manifest schema is at hand. */
-export const manifestSchemaPresent = existsSync(file);
+export const manifestSchemaPresent = hasDocument(FILE);
 
 let compiled: ValidateFunction | undefined;
 
@@ -22,5 +21,5 @@ export function manifestProblems(manifest: unknown): string[] {
 function compile(): ValidateFunction {
   const ajv = new Ajv({ strict: false, allErrors: true });
   addFormats.default(ajv);
-  return ajv.compile(JSON.parse(readFileSync(file, 'utf8')) as AnySchema);
+  return ajv.compile(readDocument<AnySchema>(FILE));
 }

@@ -1,11 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { strayFields } from './discord-api.ts';
+import { discordApiPresent, strayFields } from './discord-api.ts';
 import { commandCharacters, commandProblems } from './discord-commands.ts';
-import { limitsPresent } from './limits.ts';
-import { manifestProblems } from './manifest.ts';
+import { readDocument } from './documents.ts';
+import { limit } from './limits.ts';
+import { manifestProblems, manifestSchemaPresent } from './manifest.ts';
 import { checkBlocks, checkView } from './slack-blocks.ts';
-
-if (!limitsPresent) console.log('oracles: ../shared/chat is absent, nothing to hold bodies against');
 
 const plain = (text: string) => ({ type: 'plain_text', text });
 const button = (id: string, label = 'x') => ({ type: 'button', action_id: id, text: plain(label) });
@@ -14,7 +13,7 @@ const rich = (text: string) => ({
   elements: [{ type: 'rich_text_section', elements: [{ type: 'text', text, style: { bold: true } }] }],
 });
 
-describe.skipIf(!limitsPresent)('what the oracles accept and refuse', () => {
+describe('what the oracles accept and refuse', () => {
   test('a whole card passes', () => {
     const blocks = [
       { type: 'header', text: plain('CREATE CT 112') },
@@ -88,7 +87,7 @@ describe.skipIf(!limitsPresent)('what the oracles accept and refuse', () => {
     expect(bad.map((one) => one.pointer)).toEqual(['/view/blocks/0/element/options/0/value']);
   });
 
-  test('a manifest with a long name or an unknown key is refused', () => {
+  test.skipIf(!manifestSchemaPresent)('a manifest with a long name or an unknown key is refused', () => {
     const good = { display_information: { name: 'Bascule' } };
     expect(manifestProblems(good)).toEqual([]);
     expect(manifestProblems({ display_information: { name: 'x'.repeat(36) } })).not.toEqual([]);
@@ -108,11 +107,16 @@ describe.skipIf(!limitsPresent)('what the oracles accept and refuse', () => {
     );
   });
 
-  test('a field that Discord would ignore is found inside components', () => {
+  test.skipIf(!discordApiPresent)('a field that Discord would ignore is found inside components', () => {
     const row = (more: object) => ({
       components: [{ type: 1, components: [{ type: 2, style: 1, custom_id: 'a', label: 'x', ...more }] }],
     });
     expect(strayFields('MessageCreateRequest', row({}))).toEqual([]);
     expect(strayFields('MessageCreateRequest', row({ colour: 1 }))).toEqual(['/components/0/components/0/colour']);
   });
+});
+
+test('a checker without its data throws', () => {
+  expect(() => readDocument('chat/never-published.json')).toThrow('CONTRIBUTING.md says where to get it');
+  expect(() => limit('button.colour', 'max_len')).toThrow('has no fact');
 });

@@ -1,4 +1,4 @@
-import { limit, limitsPresent, range } from './limits.ts';
+import { limit, range } from './limits.ts';
 import { elements } from './slack-elements.ts';
 import {
   boolean,
@@ -45,7 +45,6 @@ let blockChecks: Record<string, Check> | undefined;
 
 /** Checks the blocks of one message, modal or home tab. Without the shared limits everything passes. */
 export function checkBlocks(blocks: unknown, surface: Surface = 'message'): Verdict {
-  if (!limitsPresent) return { problems: [], tooLong: false };
   const walk = newWalk();
   blocksCheck(surface)(blocks, '/blocks', walk);
   const budget = limit('message.blocks (chat.postMessage)', 'cumulative_text');
@@ -54,7 +53,6 @@ export function checkBlocks(blocks: unknown, surface: Surface = 'message'): Verd
 
 /** Checks a view of views.open, views.update, views.push or views.publish. */
 export function checkView(view: unknown): Verdict {
-  if (!limitsPresent) return { problems: [], tooLong: false };
   const walk = newWalk();
   const { plain } = elements();
   const surface: Surface = isObject(view) && view.type === 'home' ? 'home' : 'modal';
@@ -208,7 +206,6 @@ const suggested = () => {
 
 /** Checks the answer to a block_suggestion. */
 export function checkSuggestion(body: unknown): Verdict {
-  if (!limitsPresent) return { problems: [], tooLong: false };
   const walk = newWalk();
   suggested()(body, '', walk);
   return { problems: walk.problems, tooLong: false };

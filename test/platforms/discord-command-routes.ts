@@ -1,4 +1,5 @@
-import { commandProblems } from '../oracles/discord-commands.ts';
+import { discordApiPresent } from '../oracles/discord-api.ts';
+import { commandProblems, commandSchemaProblems } from '../oracles/discord-commands.ts';
 import { type Call, type DiscordAnswer, invalidBody, type Route, refuse } from './discord-errors.ts';
 import type { DiscordWorld, Json } from './discord-world.ts';
 
@@ -38,7 +39,7 @@ function overwrite(call: Call, world: DiscordWorld): DiscordAnswer {
   if (!Array.isArray(call.body)) return invalidBody([{ pointer: '', message: 'must be an array' }]);
   const commands = call.body as Json[];
   const problems = commands.flatMap((one, index) =>
-    commandProblems(one).map(({ pointer, message }) => ({ pointer: `/${index}${pointer}`, message })),
+    problemsOf(one).map(({ pointer, message }) => ({ pointer: `/${index}${pointer}`, message })),
   );
   const names = commands.map((one) => one.name);
   if (new Set(names).size < names.length)
@@ -54,7 +55,7 @@ function overwrite(call: Call, world: DiscordWorld): DiscordAnswer {
 function create(call: Call, world: DiscordWorld): DiscordAnswer {
   const wrong = wrongPlace(call, world);
   if (wrong) return wrong;
-  const problems = commandProblems(call.body as Json);
+  const problems = problemsOf(call.body as Json);
   if (problems.length > 0) return invalidBody(problems);
   const others = world.commands[shelf(call)].filter((one) => one.name !== (call.body as Json).name);
   const fresh = registered(call.body as Json, call, world);
@@ -82,3 +83,7 @@ export const commandRoutes: Route[] = [
   ]),
   { operation: 'delete-command', method: 'DELETE', path: ONE, run: remove },
 ];
+
+function problemsOf(command: Json) {
+  return [...(discordApiPresent ? commandSchemaProblems(command) : []), ...commandProblems(command)];
+}

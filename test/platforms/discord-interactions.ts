@@ -1,4 +1,4 @@
-import { schemaProblems, strayFields } from '../oracles/discord-api.ts';
+import { description } from '../oracles/discord-api.ts';
 import { EPHEMERAL, modalProblems } from '../oracles/discord-message.ts';
 import { type Call, type DiscordAnswer, invalidBody, type Route, refuse } from './discord-errors.ts';
 import { createMessage, editMessage, isMessage, shown } from './discord-posting.ts';
@@ -101,7 +101,8 @@ const updateSource: Answering = (one, call, world) => {
 };
 
 const complete: Answering = (one, call, world) => {
-  const problems = schemaProblems('ApplicationCommandAutocompleteCallbackRequest', { type: 8, data: call.body });
+  const problems =
+    description?.schemaProblems('ApplicationCommandAutocompleteCallbackRequest', { type: 8, data: call.body }) ?? [];
   const choices = (call.body as { choices?: Json[] }).choices ?? [];
   if (choices.length > 25) problems.push({ pointer: '/data/choices', message: 'Must be 25 or fewer in length.' });
   if (problems.length > 0) return invalidBody(problems);
@@ -112,9 +113,12 @@ const complete: Answering = (one, call, world) => {
 
 const modal: Answering = (one, call, world) => {
   const body = call.body as Json;
-  const problems = [...schemaProblems('ModalInteractionCallbackRequestData', body), ...modalProblems(body)];
+  const problems = [
+    ...(description?.schemaProblems('ModalInteractionCallbackRequestData', body) ?? []),
+    ...modalProblems(body),
+  ];
   if (problems.length > 0) return invalidBody(problems);
-  for (const stray of strayFields('ModalInteractionCallbackRequestData', body))
+  for (const stray of description?.strayFields('ModalInteractionCallbackRequestData', body) ?? [])
     world.violations.push(`modal: Discord ignores ${stray}`);
   one.modal = body;
   world.changed();

@@ -1,4 +1,4 @@
-import { schemaProblems } from '../oracles/discord-api.ts';
+import { description } from '../oracles/discord-api.ts';
 import { type Call, type DiscordAnswer, invalidBody, type Route, refuse } from './discord-errors.ts';
 import { barred } from './discord-permissions.ts';
 import { createMessage, editMessage, shown } from './discord-posting.ts';
@@ -137,7 +137,7 @@ function thread(call: Call, world: DiscordWorld): DiscordAnswer {
   if (world.channels.get(found.channelId)?.type !== 0)
     return refuse(400, 50024, 'Cannot execute action on this channel type');
   if (found.threadId) return refuse(400, 160004, 'A thread has already been created for this message');
-  const problems = schemaProblems('CreateTextThreadWithMessageRequest', call.body);
+  const problems = description?.schemaProblems('CreateTextThreadWithMessageRequest', call.body) ?? [];
   if (problems.length > 0) return invalidBody(problems);
   // A thread made from a message has the message's own id.
   const channel = { id: found.id, name: String((call.body as Json).name), type: 11, parentId: found.channelId };

@@ -1,4 +1,4 @@
-import { schemaProblems, strayFields } from '../oracles/discord-api.ts';
+import { description } from '../oracles/discord-api.ts';
 import { EPHEMERAL, IS_COMPONENTS_V2, mentionsOpen, messageProblems } from '../oracles/discord-message.ts';
 import type { Problem } from '../oracles/slack-shapes.ts';
 import { type Call, type DiscordAnswer, invalidBody, refuse } from './discord-errors.ts';
@@ -29,7 +29,7 @@ function check(
   body: Json,
   after: { content: string; embeds: Json[]; components: Json[]; flags: number },
 ): Problem[] {
-  return [...schemaProblems(schema, body), ...messageProblems(after)];
+  return [...(description?.schemaProblems(schema, body) ?? []), ...messageProblems(after)];
 }
 
 /** What Discord lets pass although it harms: pings by text, and fields it ignores. */
@@ -39,7 +39,8 @@ function watch(world: DiscordWorld, schema: Schema, body: Json, what: string): v
   // discord.js always sends these two, false where they mean nothing.
   const { tts, enforce_nonce, ...rest } = body;
   const said = { ...rest, ...(tts ? { tts } : {}), ...(enforce_nonce ? { enforce_nonce } : {}) };
-  for (const stray of strayFields(schema, said)) world.violations.push(`${what}: Discord ignores ${stray}`);
+  for (const stray of description?.strayFields(schema, said) ?? [])
+    world.violations.push(`${what}: Discord ignores ${stray}`);
 }
 
 export function createMessage(

@@ -7,7 +7,6 @@ import {
   type TextChannel,
 } from 'discord.js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { discordApiPresent } from '../oracles/discord-api.ts';
 import { type FakeDiscord, startDiscord } from './discord.ts';
 
 describe('the Discord stand-in, with a raw discord.js client', () => {
@@ -196,37 +195,34 @@ describe('the Discord stand-in, with a raw discord.js client', () => {
     expect(discord.postCounts()).toEqual(new Map([[`${channel} n1`, 1]]));
   });
 
-  test.skipIf(!discordApiPresent)(
-    'bodies that break a limit are refused, open mentions are put on record',
-    async () => {
-      const route = `/channels/${discord.channel()}/messages` as const;
-      const post = (body: object) => client.rest.post(route, { body: { allowed_mentions: { parse: [] }, ...body } });
-      const row = (id: string) => ({ type: 1, components: [{ type: 2, style: 1, label: 'x', custom_id: id }] });
-      for (const bad of [
-        { content: 'x'.repeat(2001) },
-        { embeds: [{ description: 'x'.repeat(4000) }, { description: 'x'.repeat(2001) }] },
-        { content: 'x', components: [row('a'), row('a')] },
-        { content: 'x', components: ['a', 'b', 'c', 'd', 'e', 'f'].map(row) },
-        { content: 'x', flags: 32768, components: [{ type: 10, content: 'y' }] },
-        {
-          flags: 32768,
-          components: [
-            { type: 10, content: 'y'.repeat(2500) },
-            { type: 10, content: 'y'.repeat(2500) },
-          ],
-        },
-        {
-          content: 'x',
-          components: [{ type: 1, components: [{ type: 2, style: 1, label: 'x'.repeat(81), custom_id: 'a' }] }],
-        },
-      ])
-        await expect(post(bad), JSON.stringify(bad).slice(0, 80)).rejects.toMatchObject({ code: 50035 });
-      expect(discord.violations).toEqual([]);
-      await post({ content: `<@${discord.user('olga').id}> @everyone`, allowed_mentions: undefined });
-      expect(discord.messages().at(-1)?.pings).toEqual([discord.user('olga').id, 'everyone']);
-      expect(discord.violations).toEqual([expect.stringContaining('allowed_mentions is missing')]);
-    },
-  );
+  test('bodies that break a limit are refused, open mentions are put on record', async () => {
+    const route = `/channels/${discord.channel()}/messages` as const;
+    const post = (body: object) => client.rest.post(route, { body: { allowed_mentions: { parse: [] }, ...body } });
+    const row = (id: string) => ({ type: 1, components: [{ type: 2, style: 1, label: 'x', custom_id: id }] });
+    for (const bad of [
+      { content: 'x'.repeat(2001) },
+      { embeds: [{ description: 'x'.repeat(4000) }, { description: 'x'.repeat(2001) }] },
+      { content: 'x', components: [row('a'), row('a')] },
+      { content: 'x', components: ['a', 'b', 'c', 'd', 'e', 'f'].map(row) },
+      { content: 'x', flags: 32768, components: [{ type: 10, content: 'y' }] },
+      {
+        flags: 32768,
+        components: [
+          { type: 10, content: 'y'.repeat(2500) },
+          { type: 10, content: 'y'.repeat(2500) },
+        ],
+      },
+      {
+        content: 'x',
+        components: [{ type: 1, components: [{ type: 2, style: 1, label: 'x'.repeat(81), custom_id: 'a' }] }],
+      },
+    ])
+      await expect(post(bad), JSON.stringify(bad).slice(0, 80)).rejects.toMatchObject({ code: 50035 });
+    expect(discord.violations).toEqual([]);
+    await post({ content: `<@${discord.user('olga').id}> @everyone`, allowed_mentions: undefined });
+    expect(discord.messages().at(-1)?.pings).toEqual([discord.user('olga').id, 'everyone']);
+    expect(discord.violations).toEqual([expect.stringContaining('allowed_mentions is missing')]);
+  });
 
   test('a thread hangs on its message; ephemeral messages are unknown to the bot token', async () => {
     client.on('interactionCreate', async (interaction) => {
@@ -275,7 +271,7 @@ describe('the Discord stand-in, with a raw discord.js client', () => {
     await expect(stranger).rejects.toMatchObject({ code: 10007 });
   });
 
-  test.skipIf(!discordApiPresent)('a command of more than 8,000 characters is refused as a whole', async () => {
+  test('a command of more than 8,000 characters is refused as a whole', async () => {
     const before = structuredClone(discord.world.commands.global);
     const option = (index: number) => ({
       name: `o${index}`,

@@ -1,9 +1,8 @@
 /**
  * A Discord guild on loopback that speaks Discord's own wire protocols and refuses what Discord refuses:
  * REST v10, the gateway with resume, interactions with their deadlines, commands, nonces, ephemeral messages.
- * Bodies are held against Discord's API description (../shared/chat) and the rules it leaves out.
+ * Bodies are held against Discord's written rules and limits, and against its API description where that is at hand.
  */
-import { discordApiPresent } from '../oracles/discord-api.ts';
 import type { PlatformClock } from './clock.ts';
 import { type DiscordPerson, discordPerson } from './discord-driver.ts';
 import type { DiscordExchange, DiscordModal } from './discord-exchange.ts';
@@ -76,7 +75,6 @@ export interface FakeDiscord {
 }
 
 // Once per test file, not once per server.
-if (!discordApiPresent) console.log('Discord stand-in: ../shared/chat is absent, bodies are not validated');
 
 export async function startDiscord(): Promise<FakeDiscord> {
   const world = discordWorld();

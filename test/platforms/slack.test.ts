@@ -1,6 +1,5 @@
 import { App, LogLevel } from '@slack/bolt';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { limitsPresent } from '../oracles/limits.ts';
 import { type FakeSlack, startSlack } from './slack.ts';
 
 describe('the Slack stand-in, with a raw Bolt client', () => {
@@ -134,7 +133,7 @@ describe('the Slack stand-in, with a raw Bolt client', () => {
     await expect(olga.submits(form, { Hostname: 'x', Node: 'ovh1' })).rejects.toThrow('closed');
   });
 
-  test.skipIf(!limitsPresent)('invalid blocks are refused with a pointer to the place', async () => {
+  test('invalid blocks are refused with a pointer to the place', async () => {
     const bad = app.client.chat.postMessage({
       channel: 'C000OPS',
       text: 'x',

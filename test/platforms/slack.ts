@@ -1,9 +1,8 @@
 /**
  * A Slack workspace on loopback that speaks Slack's own wire protocols and refuses what Slack refuses:
  * Web API, Block Kit limits, Socket Mode, signed HTTP delivery, response URLs, modals, App Home.
- * Blocks are held against ../shared/chat/limits.json; without it they are not validated.
+ * Blocks are held against test/oracles/limits.json.
  */
-import { limitsPresent } from '../oracles/limits.ts';
 import type { PlatformClock } from './clock.ts';
 import type { Fault } from './faults.ts';
 import { listen } from './loopback.ts';
@@ -79,7 +78,6 @@ export interface FakeSlack {
 }
 
 // Once per test file, not once per workspace.
-if (!limitsPresent) console.log('slack stand-in: ../shared/chat/limits.json is absent, blocks are not validated');
 
 export async function startSlack(): Promise<FakeSlack> {
   const world = slackWorld();

@@ -6,11 +6,7 @@ import type { Card, Tone } from '../../../src/core/card.ts';
 import { cardFullOf, cards, destroyPrompt, foreign, hostile, hostileTexts } from '../../fakes/sample-cards.ts';
 import { discordApiPresent, schemaProblems, strayFields } from '../../oracles/discord-api.ts';
 import { mentionsOpen, messageProblems, modalProblems } from '../../oracles/discord-message.ts';
-import { limitsPresent } from '../../oracles/limits.ts';
 import { liveMarkup, markdown, visibleText } from '../../platforms/discord-text.ts';
-
-if (!limitsPresent) console.log('../shared/chat/limits.json is absent: messages are not held against it');
-if (!discordApiPresent) console.log('../shared/chat/discord-openapi.json is absent: messages are not held against it');
 
 /** What nobody can see; U+2060 is our own way to take mentions and fences apart. */
 const HIDDEN =
@@ -26,10 +22,6 @@ const seen = (card: Card) => visibleText(shownOf(card));
 /** Everything Discord would refuse, and everything it would let pass although it harms people. */
 function expectSound(card: Card): void {
   for (const { picture: _, ...sent } of [body(card, '0123456789ab'), textBody(card, '0123456789ab')]) {
-    for (const schema of SCHEMAS) {
-      expect(schemaProblems(schema, sent)).toEqual([]);
-      expect(strayFields(schema, sent)).toEqual([]);
-    }
     const message = messageOf(sent);
     expect(messageProblems(message)).toEqual([]);
     expect(mentionsOpen(sent.allowed_mentions)).toBeUndefined();
@@ -126,8 +118,6 @@ describe('cards on Discord', () => {
   test('a form asks within the limits of Discord', async () => {
     for (const text of [destroyPrompt.title, ...Object.values(hostileTexts)]) {
       const asked = form('d1', { title: text, fields: [{ name: 'typed', label: text, hint: text }] });
-      expect(schemaProblems('ModalInteractionCallbackRequestData', asked)).toEqual([]);
-      expect(strayFields('ModalInteractionCallbackRequestData', asked)).toEqual([]);
       expect(modalProblems(asked)).toEqual([]);
     }
     const json = `${JSON.stringify(form('d1', destroyPrompt), null, 2)}\n`;
@@ -191,4 +181,25 @@ test('a file that is too large for Discord is named on the card, and the others 
   expect(sent.attachments).toEqual([{ id: '0', filename: 'b.md' }]);
   expect(sent.files?.map(({ name }) => name)).toEqual(['b.md']);
   expect(sent.embeds[0]?.description).toContain('a.md is missing: it is too large for Discord.');
+});
+
+describe.skipIf(!discordApiPresent)('Discord’s own description of its API', () => {
+  function expectDescribed(schema: string, sent: unknown): void {
+    expect(schemaProblems(schema, sent)).toEqual([]);
+    expect(strayFields(schema, sent)).toEqual([]);
+  }
+
+  test('takes every card, and knows each of its fields', () => {
+    const full = Object.values(hostileTexts).map((text) => cardFullOf(text));
+    for (const card of [...Object.values<Card>(cards), ...Object.values(hostile), ...full])
+      for (const { picture: _, ...sent } of [body(card, '0123456789ab'), textBody(card, '0123456789ab')])
+        for (const schema of SCHEMAS) expectDescribed(schema, sent);
+  });
+
+  test('takes every form', () => {
+    for (const text of [destroyPrompt.title, ...Object.values(hostileTexts)]) {
+      const asked = form('d1', { title: text, fields: [{ name: 'typed', label: text, hint: text }] });
+      expectDescribed('ModalInteractionCallbackRequestData', asked);
+    }
+  });
 });

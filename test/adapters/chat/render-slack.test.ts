@@ -5,11 +5,8 @@ import { escapedWithin, typedText } from '../../../adapters/slack/text.ts';
 import type { Card } from '../../../src/core/card.ts';
 import { cut, visible } from '../../../src/core/text/untrusted.ts';
 import { cards, foreign, hostile, hostileTexts } from '../../fakes/sample-cards.ts';
-import { limitsPresent } from '../../oracles/limits.ts';
 import { checkBlocks, checkView } from '../../oracles/slack-blocks.ts';
 import { liveMarkup, visibleText } from '../../platforms/slack-text.ts';
-
-if (!limitsPresent) console.log('../shared/chat/limits.json is absent: rendered blocks are not held against it');
 
 const hidden =
   /[\u0000-\u0009\u000B-\u001F\u007F-\u009F\u200B\u200C\u200E\u200F\u202A-\u202E\u2060-\u2069\uD800-\uDFFF]/u;

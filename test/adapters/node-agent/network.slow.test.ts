@@ -1,9 +1,8 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { Wired, wiredNode } from '../../monitoring/systems/wired.ts';
 
-const recordings = new URL('../../../../shared/node/corosync/', import.meta.url).pathname;
-if (!existsSync(recordings)) console.log('skipped: the recordings of corosync (../shared/node) are not here');
+const recordings = new URL('../../recordings/programs/corosync/', import.meta.url).pathname;
 
 /** Made after published listings of /proc/net/bonding, without the lines that are not read. */
 const head = (partner = '02:00:00:00:00:09') =>
@@ -127,7 +126,7 @@ test('ping gets IP addresses only, and at most 40', async () => {
     expect(await node.call('pings', { to })).toMatchObject({ ok: false, error: { kind: 'bad-input' } });
 });
 
-test.skipIf(!existsSync(recordings)).each([
+test.each([
   [
     '3n-link0-of-pve-a-down',
     [

@@ -164,9 +164,8 @@ describe('file.stat and file.show', () => {
   });
 });
 
-const states = new URL('../../../../shared/node/corosync/', import.meta.url).pathname;
-if (!existsSync(states)) console.log('recordings of corosync are not here: skipped');
-describe.skipIf(!existsSync(states))('quorum.facts', () => {
+const states = new URL('../../recordings/programs/corosync/', import.meta.url).pathname;
+describe('quorum.facts', () => {
   const stand = (program: string, path: string) => {
     const text = readFileSync(join(states, path), 'utf8');
     const code = /^## exit (\d+)/m.exec(text)![1];

@@ -1,11 +1,10 @@
 import { once } from 'node:events';
-import { existsSync, readFileSync, utimesSync } from 'node:fs';
+import { readFileSync, utimesSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { Wired, wiredNode } from '../../monitoring/systems/wired.ts';
 
-const recordings = new URL('../../../../shared/node/openvpn/', import.meta.url).pathname;
-if (!existsSync(recordings)) console.log('skipped: the recordings of OpenVPN (../shared/node) are not here');
+const recordings = new URL('../../recordings/programs/openvpn/', import.meta.url).pathname;
 const recorded = (name: string) => readFileSync(recordings + name, 'utf8');
 
 /** Started as Debian's unit openvpn@.service does it. */
@@ -42,7 +41,7 @@ async function management(answer: string) {
 
 const SERVER = { ring: 'server 10.8.0.0 255.255.255.0' };
 
-describe.skipIf(!existsSync(recordings))('recorded OpenVPN', () => {
+describe('recorded OpenVPN', () => {
   test.each([1, 2, 3])(
     'status format %i is read with odd names, and not when it is old, half, empty or foreign',
     async (format) => {

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { zstdCompressSync } from 'node:zlib';
 import { packTar, unpackTar } from 'modern-tar';
@@ -12,7 +12,7 @@ import { type Behaviour, json, refusal } from '../../fakes/proxmox-recordings.ts
 
 /** Files in backups on PBS: asked for as the API wants it, read byte for byte, never more than was allowed. */
 
-const shared = new URL('../../../../shared/events/api/ap-04-snapshots-and-file-restore.json', import.meta.url);
+const recording = new URL('../../recordings/events/api/ap-04-snapshots-and-file-restore.json', import.meta.url);
 const VOLID = 'pbs:backup/ct/103/2026-11-12T01:00:01Z';
 const clock = { now: () => 0, wait: async () => {} };
 const entry = (path: string, type: string, more = {}) => ({
@@ -45,8 +45,8 @@ async function viewOf(answer: (path: string, tool: string) => Behaviour) {
 }
 
 describe('a folder in a backup', () => {
-  test.skipIf(!existsSync(shared))('is read as the recorded answers have it', async () => {
-    const { requests } = JSON.parse(readFileSync(shared, 'utf8')) as {
+  test('is read as the recorded answers have it', async () => {
+    const { requests } = JSON.parse(readFileSync(recording, 'utf8')) as {
       requests: { endpoint: string; status: number; body: unknown }[];
     };
     const listed = requests.filter(({ endpoint }) => endpoint.includes('/pbs/file-restore/list'));

@@ -2,15 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Failure, FailureKind } from '../../../src/core/failure.ts';
 import { failureOf } from '../../fakes/failures.ts';
 import { connect, pinned, read, replay, secret, write } from '../../fakes/proxmox-line.ts';
-import {
-  json,
-  type Recording,
-  type Replay,
-  recording,
-  recordings,
-  recordingsAreHere,
-  refusal,
-} from '../../fakes/proxmox-recordings.ts';
+import { json, type Recording, type Replay, recording, recordings, refusal } from '../../fakes/proxmox-recordings.ts';
 
 // biome-ignore format: this is a table
 const expected: Readonly<Record<string, FailureKind>> = {
@@ -60,7 +52,7 @@ async function replayed(one: Recording): Promise<{ failure: Failure; server: Rep
   return { failure: await failureOf(question), server };
 }
 
-describe.skipIf(!recordingsAreHere)('every recorded refusal of Proxmox', () => {
+describe('every recorded refusal of Proxmox', () => {
   test('is in the table of this test', () => {
     expect(errors.length).toBeGreaterThan(80);
     expect([...new Set(errors.map(({ name }) => name))].sort()).toEqual(Object.keys(expected).sort());

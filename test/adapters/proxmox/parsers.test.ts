@@ -7,7 +7,7 @@ import { followTask } from '../../../adapters/proxmox/tasks.ts';
 import type { ClusterReader } from '../../../src/core/cluster.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import type { Probe } from '../../../src/core/plan.ts';
-import { recordings, recordingsAreHere } from '../../fakes/proxmox-recordings.ts';
+import { recordings } from '../../fakes/proxmox-recordings.ts';
 
 const clock = { now: () => 1_795_220_989_000, wait: () => Promise.resolve() };
 
@@ -162,7 +162,7 @@ const spoils = fc.array(
 
 const empty = { data: [] };
 
-describe.skipIf(!recordingsAreHere)('recorded answers', () => {
+describe('recorded answers', () => {
   test.for(readers)('of %s are read by %s', async ([path, , ask]) => {
     expect([...recorded.keys()]).toContain(path);
     const client = asker((asked) => recorded.get(asked) ?? empty);
@@ -194,7 +194,7 @@ describe.skipIf(!recordingsAreHere)('recorded answers', () => {
   });
 });
 
-test.skipIf(!recordingsAreHere)('a stand-alone 9.2 host is read like a cluster of one', async () => {
+test('a stand-alone 9.2 host is read like a cluster of one', async () => {
   const view = new View(
     asker((path) => recorded9.get(path) ?? empty),
     clock,
@@ -218,7 +218,7 @@ test.skipIf(!recordingsAreHere)('a stand-alone 9.2 host is read like a cluster o
   ]);
 });
 
-test.skipIf(!recordingsAreHere)('numbers as text are numbers all the same', async () => {
+test('numbers as text are numbers all the same', async () => {
   const body = recorded.get('/cluster/resources') as { data: Record<string, unknown>[] };
   const asText = {
     data: body.data.map((row) =>

@@ -1,14 +1,10 @@
-import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { startSimulator } from '../../../adapters/simulator/index.ts';
 import { dailyScenarios, free } from '../../conformance/daily.ts';
-import { folder, Player, problems, readRecordings } from '../../conformance/replay.ts';
+import { Player, problems, readRecordings } from '../../conformance/replay.ts';
 import { words } from '../../conformance/scenarios.ts';
 
-const recorded = (['8.4', '9.2'] as const).every((pve) => existsSync(folder(`daily/${pve}`)));
-if (!recorded) console.log('conformance of daily work: skipped, the recordings are not beside this repository');
-
-describe.skipIf(!recorded)('the simulator answers as the recorded Proxmox VE did in daily work', () => {
+describe('the simulator answers as the recorded Proxmox VE did in daily work', () => {
   for (const { pve, name, world, entry, steps } of dailyScenarios) {
     test(`${pve}: ${name}`, async () => {
       const recordings = readRecordings(`daily/${pve}`);

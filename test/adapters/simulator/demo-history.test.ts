@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { request } from 'undici';
 import { afterEach, describe, expect, test } from 'vitest';
 import { type Github, openGithub } from '../../../adapters/github/index.ts';
@@ -67,8 +67,7 @@ describe('GitHub', () => {
   });
 });
 
-const recording = new URL('../../../../shared/events/api/ap-04-snapshots-and-file-restore.json', import.meta.url);
-if (!existsSync(recording)) console.log('recordings of file restore are not here: skipped');
+const recording = new URL('../../recordings/events/api/ap-04-snapshots-and-file-restore.json', import.meta.url);
 
 describe('a backup server', () => {
   const volid = async (): Promise<string> => {
@@ -111,7 +110,7 @@ describe('a backup server', () => {
     });
   });
 
-  test.skipIf(!existsSync(recording))('answers in the recorded shapes', async () => {
+  test('answers in the recorded shapes', async () => {
     client = await startClient({ pbs: true });
     const { requests } = JSON.parse(readFileSync(recording, 'utf8')) as {
       // biome-ignore lint/suspicious/noExplicitAny: recorded bodies

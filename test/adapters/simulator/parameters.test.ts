@@ -1,8 +1,8 @@
-import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { Route } from '../../../adapters/simulator/api/call.ts';
 import type { Rule } from '../../../adapters/simulator/api/verify.ts';
 import { type Pve, routes } from '../../../adapters/simulator/index.ts';
+import { facts as described, factsAreHere } from '../../fakes/proxmox-api-description.ts';
 
 /** One parameter as the API viewer of Proxmox describes it. */
 interface Fact {
@@ -22,10 +22,7 @@ interface Method {
   parameters?: { properties?: Record<string, Fact>; additionalProperties?: number };
 }
 
-const factsFile = (pve: Pve) => new URL(`../../../../shared/pve/api-facts-${pve}.json`, import.meta.url);
 const versions: Pve[] = ['8.4', '9.2'];
-const present = versions.every((pve) => existsSync(factsFile(pve)));
-if (!present) console.log('conformance of parameters: skipped, the API descriptions are not beside this repository');
 
 /** Routes whose parameters are described nowhere, and those where ours are a part on purpose. */
 const undescribed = new Set(['POST /cluster/ha/rules', 'PUT /cluster/ha/rules/{rule}']);
@@ -93,10 +90,10 @@ function routeProblems(route: Route, method: Method, pve: Pve): string[] {
   return [...unknown, ...known, ...missing];
 }
 
-describe.skipIf(!present)('the parameters the simulator checks are those of the API descriptions', () => {
+describe.skipIf(!factsAreHere)('the parameters the simulator checks are those of the API descriptions', () => {
   for (const pve of versions) {
     test(`of ${pve}`, () => {
-      const { paths } = JSON.parse(readFileSync(factsFile(pve), 'utf8')) as {
+      const { paths } = described(pve) as {
         paths: Record<string, Record<string, Method>>;
       };
       const served = routes().filter((route) => !route.only || route.only === pve);

@@ -1,13 +1,10 @@
-import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { startSimulator } from '../../../adapters/simulator/index.ts';
 import { leftOut } from '../../conformance/left-out.ts';
-import { folder, Player, problems, type Recording, readRecordings } from '../../conformance/replay.ts';
+import { Player, problems, type Recording, readRecordings } from '../../conformance/replay.ts';
 import { exact, free, type Scenario, scenarios, words } from '../../conformance/scenarios.ts';
 
 const versions = ['8.4', '9.2'] as const;
-const recorded = versions.every((pve) => existsSync(folder(pve)));
-if (!recorded) console.log('conformance: skipped, the recordings are not beside this repository');
 
 const namesIn = (scenario: Scenario) => scenario.steps.flatMap((step) => (typeof step === 'string' ? words(step) : []));
 
@@ -37,7 +34,7 @@ async function replay(scenario: Scenario, recordings: Map<string, Recording>): P
   return found;
 }
 
-describe.skipIf(!recorded)('the simulator answers as the recorded Proxmox VE did', () => {
+describe('the simulator answers as the recorded Proxmox VE did', () => {
   for (const scenario of scenarios) {
     test(`${scenario.pve}: ${scenario.name}`, async () => {
       expect(await replay(scenario, readRecordings(scenario.pve))).toEqual([]);

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Failure } from '../../../src/core/failure.ts';
 import { failureOf } from '../../fakes/failures.ts';
@@ -166,10 +166,8 @@ describe('a helper that never started', () => {
     expect(await outcome(both)).toMatchObject(doubt);
   });
 
-  const recordings = new URL('../../../../shared/node/ssh/', import.meta.url);
-  const recorded = existsSync(recordings);
-  if (!recorded) console.log('recordings of OpenSSH and sudo are not there: skipped');
-  test.skipIf(!recorded)('what sudo 1.9.13 was recorded to say is understood', async () => {
+  const recordings = new URL('../../recordings/programs/ssh/', import.meta.url);
+  test('what sudo 1.9.13 was recorded to say is understood', async () => {
     for (const name of ['sudo-refused.txt', 'sudo-refused-shell.txt', 'sudo-regex-refused.txt']) {
       const text = readFileSync(new URL(name, recordings), 'utf8');
       const stderr = text.split('## stderr\n')[1]!.split('## sshd log')[0]!;

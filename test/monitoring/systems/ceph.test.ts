@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { finalNews, jsonLine, readRecording, replay } from '../../../src/cli/replay.ts';
 import { asks } from '../../../src/monitoring/detectors/index.ts';
@@ -58,10 +58,9 @@ function healthy(): Watch {
   return watch;
 }
 
-const folder = new URL('../../../../shared/node/ceph/', import.meta.url);
-if (!existsSync(folder)) console.log('skipped: the recordings of Ceph (../shared/node/ceph) are not here');
+const folder = new URL('../../recordings/programs/ceph/', import.meta.url);
 
-describe.skipIf(!existsSync(folder))('recordings of Ceph 16.2', () => {
+describe('recordings of Ceph 16.2', () => {
   test.each([
     ['health-ok', 'OK', []],
     ['ok-after-osd-return', 'OK', []],

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { finalNews, jsonLine, readRecording, replay } from '../../../src/cli/replay.ts';
 import type { DetectorWorld, News } from '../../../src/core/news.ts';
@@ -376,21 +376,17 @@ describe('versions', () => {
   });
 });
 
-const recordings = new URL('../../../../shared/pve/', import.meta.url);
-if (!existsSync(recordings)) console.log('skipped: the recordings (../shared/pve) are not here');
+const recordings = new URL('../../recordings/pve/', import.meta.url);
 
-test.skipIf(!existsSync(recordings))(
-  'real answers are read, and services that are masked or missing are no fault',
-  () => {
-    const real = (file: string) => JSON.parse(readFileSync(new URL(file, recordings), 'utf8')).response.body.data;
-    const cluster = new Cluster();
-    cluster.withAgent = [];
-    cluster.answers = {
-      [SERVICES]: real('recordings-8.4/node_services.json'),
-      [VERSIONS]: real('recordings-daily/9.2/apt_versions.json'),
-    };
-    expect(cluster.lives(9)).toEqual([]);
-    expect(cluster.report.table?.rows[0]).toEqual(['a', 'OK', 'unknown']);
-    expect(cluster.report.unknown).toEqual(one('no SSH access'));
-  },
-);
+test('real answers are read, and services that are masked or missing are no fault', () => {
+  const real = (file: string) => JSON.parse(readFileSync(new URL(file, recordings), 'utf8')).response.body.data;
+  const cluster = new Cluster();
+  cluster.withAgent = [];
+  cluster.answers = {
+    [SERVICES]: real('8.4/node_services.json'),
+    [VERSIONS]: real('daily/9.2/apt_versions.json'),
+  };
+  expect(cluster.lives(9)).toEqual([]);
+  expect(cluster.report.table?.rows[0]).toEqual(['a', 'OK', 'unknown']);
+  expect(cluster.report.unknown).toEqual(one('no SSH access'));
+});

@@ -1,12 +1,11 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { progressOf } from '../../../src/monitoring/detectors/systems/pools/status.ts';
 import { Night } from './storage-night.ts';
 
 /** Made from pve-storage's API2/Disks/ZFS.pm and the texts of OpenZFS's zpool status; scrubs are recorded ones. */
 
-const recordings = new URL('../../../../shared/node/zfs/', import.meta.url);
-if (!existsSync(recordings)) console.log('skipped: the recordings of ZFS (../shared/node) are not here');
+const recordings = new URL('../../recordings/programs/zfs/', import.meta.url);
 
 const SCRUBBED = 'scrub repaired 0B in 1 days 00:41:07 with 0 errors on Mon Nov  9 01:05:07 2026';
 const resilver = (rest: string) =>
@@ -76,7 +75,7 @@ test.each([
   ['in other words', 'Resilver: time left unknown.'],
 ])('a resilver "%s" is read as far as it goes', (rest, words) => expect(progressOf(resilver(rest))).toBe(words));
 
-test.skipIf(!existsSync(recordings)).each([
+test.each([
   ['scrub', 'OK, 1 pool', []],
   ['pool-checksum-errors-mirror', '1 of 1 with ERRORS', ['repaired 7K, and left 0 errors']],
   ['pool-permanent-errors', '1 of 1 DAMAGED', ['repaired 29.0M, and left 123 errors']],
