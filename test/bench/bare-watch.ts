@@ -23,8 +23,10 @@ const all = [...questions(known, watch), ...ofSystems.map((endpoint) => ({ endpo
 
 async function watchOne(): Promise<never> {
   const dispatcher = new Agent({ connections: 16, allowH2: false, connect: { rejectUnauthorized: false } });
-  const get = async ({ endpoint }: { readonly endpoint: string }) =>
+  const once = async (endpoint: string) =>
     JSON.parse(await (await request(`${url}/api2/json${endpoint}`, { dispatcher })).body.text());
+  // The server may close an idle connection under a request. Bascule then asks once more too.
+  const get = ({ endpoint }: { readonly endpoint: string }) => once(endpoint).catch(() => once(endpoint));
   const calendar = new Calendar();
   for (;;) {
     const next = setTimeout(watch.status * 1000 * (1 - 0.05 * Math.random()));
