@@ -141,7 +141,7 @@ export function plain(value: unknown): unknown {
     if (key === 'identity') return 'an identity';
     if (key === 'undoUntil') return Math.round(inner / 1000);
     if (key === 'size' && inner > 1000) return 'a folder';
-    if (['used', 'refer'].includes(key)) return 'bytes';
+    if (['used', 'refer', 'usedBySnapshots'].includes(key)) return 'bytes';
     if (key === 'mode' || key === 'links') return 'a mode';
     if (key === 'mtime' && inner !== start) return 'now';
     return inner;

@@ -88,6 +88,9 @@ export const ALL_VERBS = [
 
 export const OPEN_CONFIG = { v: 1, vmids: ['100-199'], verbs: ALL_VERBS, sudo: true, jump: ['bascule-jump'] };
 
+/** As Proxmox's installer writes it, and a second pool. */
+const STORAGES = 'zfspool: local-zfs\n\tpool rpool/data\n\tsparse\n\nzfspool: tank\n\tpool tank\n';
+
 const fakes = new URL('.', import.meta.url).pathname;
 const harness = join(fakes, 'harness.pl');
 
@@ -103,6 +106,7 @@ export function openNode(extra: Record<string, unknown> = {}): NodeWorld {
     'root/root',
     'root/bin',
     'root/var/lib',
+    'machine/etc/pve',
   ])
     mkdirSync(join(folder, name), { recursive: true, mode: 0o755 });
   for (const name of ['pct', 'lxc-attach', 'zfs', 'lxc-info', 'ha-manager', 'ping', 'pvesh', 'nginx']) {
@@ -190,6 +194,7 @@ export function openNode(extra: Record<string, unknown> = {}): NodeWorld {
   };
   world.allow(OPEN_CONFIG);
   world.write('state', 'RUNNING\n');
+  world.write('machine/etc/pve/storage.cfg', STORAGES);
   return world;
 }
 

@@ -1,5 +1,6 @@
 import type { Storage, Volume } from '../cluster/state.ts';
 import { digestOf } from '../cluster/world.ts';
+import { datasetOf } from '../cluster/zfs.ts';
 import { broken, type Call, may, needAny, type Route } from './call.ts';
 import { splitList } from './formats.ts';
 import { flag, format, node, optional, type Rule, vmid } from './verify.ts';
@@ -89,6 +90,7 @@ const config = (call: Call) => {
       content: storage.content.join(','),
       digest,
       ...(storage.path && { path: storage.path }),
+      ...(storage.type === 'zfspool' && { pool: datasetOf(storage) }),
       ...storage.place,
       ...(storage.shared && { shared: 1 }),
       ...(storage.nodes && { nodes: storage.nodes.join(',') }),

@@ -160,6 +160,8 @@ export interface Storage {
   total: number;
   used: number;
   path?: string;
+  /** Of ZFS: the data set that holds its volumes, where that is not named as the storage is. */
+  pool?: string;
   /** Where its server is: `server`, `export` … */
   place?: Readonly<Record<string, string>>;
   /** Its retention, `keep-last=3`. */
@@ -222,6 +224,10 @@ export interface Volume {
   /** Bytes. */
   size: number;
   used: number;
+  /** Of `used`: bytes that several snapshots hold together, so that they count for none of them. */
+  sharedBySnapshots?: number;
+  /** Its data set is not mounted on the node. */
+  unmounted?: boolean;
   ctime: number;
   notes?: string;
   protected?: boolean;
@@ -260,6 +266,8 @@ export interface NodeState {
   lrmMode?: LrmMode | undefined;
   /** Health of ZFS pools that are not ONLINE. */
   pools?: Map<string, string>;
+  /** ZFS storages whose pools are not imported. */
+  exported?: Set<string>;
   /** By pool: bytes in data sets beside its storage. The pool is larger by as much. */
   besides?: Map<string, number>;
   /** By pool: disks that ZFS has given up. */

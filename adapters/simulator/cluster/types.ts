@@ -52,6 +52,8 @@ export interface StorageSpec {
   /** Bytes in use before any volume of the world. */
   used?: number;
   path?: string;
+  /** Of ZFS: the data set that holds its volumes, where that is not named as the storage is. */
+  pool?: string;
   /** Where its server is: `server`, `export` … */
   place?: Readonly<Record<string, string>>;
 }

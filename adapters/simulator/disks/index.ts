@@ -121,6 +121,7 @@ export class Disks {
   /** Volumes of the world as it began: their containers are older than it. */
   readonly #old: ReadonlySet<Volume>;
   readonly #facts = new Map<number, Omit<SeedFacts, 'at'>>();
+  readonly #copies: { node: string; dataset: string; disk: Disk }[] = [];
   readonly #archives = new Map<Volume, string>();
   readonly #shared = new Map<string, string>();
   #folder: string | undefined;
@@ -144,6 +145,18 @@ export class Disks {
       .filter((volume) => volume.vmid === vmid && isDisk(volume) && (volume.node ?? node) === node)
       .map((volume) => this.#disk(volume, node))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  /** Sends a disk to a data set outside of every storage, as `zfs send | zfs receive rpool/backup/…` does. */
+  copy(source: Disk, node: string, below: string): Disk {
+    const disk = new Disk({ ...source.volume, node }, this);
+    disk.receive(source);
+    this.#copies.push({ node, dataset: `${below}/${disk.name}`, disk });
+    return disk;
+  }
+
+  copiesOn(node: string, vmid: number): { dataset: string; disk: Disk }[] {
+    return this.#copies.filter((copy) => copy.node === node && copy.disk.vmid === vmid);
   }
 
   ofGuest(guest: Guest): Disk[] {
@@ -224,16 +237,25 @@ export class Disks {
   }
 
   /** A new folder with the untouched files as they were at that moment (epoch seconds). */
-  seeded({ volume, vmid, name }: Disk, at: number): string {
-    const facts = this.#factsOf(vmid, this.#old.has(volume), volume.ctime);
-    return this.#seed(facts, at, /-disk-0(\.raw)?$/.test(name));
+  seeded(disk: Disk, at: number): string {
+    const facts = this.#factsOf(disk.vmid, this.#old.has(disk.volume), disk.volume.ctime);
+    return this.#seed(facts, at, this.#isRoot(disk));
+  }
+
+  /** Disks are numbered per storage, so the first mount point on a second storage is a disk-0 too. */
+  #isRoot({ vmid, name, volume }: Disk): boolean {
+    const config = Object.entries(this.#world.guest(vmid)?.config ?? {});
+    const isMounted = config.some(
+      ([key, value]) => /^mp\d+$/.test(key) && String(value).startsWith(`${volume.volid},`),
+    );
+    return /-disk-0(\.raw)?$/.test(name) && !isMounted;
   }
 
   /** The same, for nobody to change: files that did not change in between are written once. */
   shared(disk: Disk, at: number): string {
     const facts = this.#factsOf(disk.vmid, this.#old.has(disk.volume), disk.volume.ctime);
     const since = lastChange({ ...facts, at: Math.min(at, this.#began) });
-    const key = `${disk.vmid} ${disk.name} ${facts.born} ${since}`;
+    const key = `${disk.vmid} ${disk.volume.volid} ${facts.born} ${since}`;
     let folder = this.#shared.get(key);
     if (folder === undefined) {
       folder = this.seeded(disk, at);

@@ -10,6 +10,8 @@ export interface RestoreRecord {
   readonly from: string;
   readonly overwrite: boolean;
   readonly stamp: string;
+  /** Missing in records from before 1.5.0. */
+  readonly dataset?: string | undefined;
   readonly volume: string;
   readonly point: string;
   readonly target: string;
@@ -139,3 +141,6 @@ export type Verbs = Readonly<Record<string, Verb>>;
 
 /** Whether the node plays a program from before 1.3.0, which neither lists folders nor closes copies to others. */
 export const isBefore130 = ({ agent }: AgentCall): boolean => /^1\.[0-2]\./.test(agent.version);
+
+/** Whether it plays one from before 1.5.0, which takes the last name of a data set for the volume. */
+export const isBefore150 = ({ agent }: AgentCall): boolean => /^1\.[0-4]\./.test(agent.version);

@@ -85,8 +85,11 @@ function soundPath(name: string, bytes: string): string {
   return bytes;
 }
 
-export const version = text(/^([A-Za-z0-9_][A-Za-z0-9_.:-]{0,199})$/, 'live or the name of a snapshot');
-export const volume = text(/^((?:subvol|basevol)-[0-9]{3,9}-disk-[0-9]{1,4})$/, 'a volume (subvol-103-disk-0)');
+export const version = text(/^(?!\.\.?$)([\w.: -]{1,255}|@live)$/, 'live or the name of a snapshot');
+export const volume = text(
+  /^((?:[A-Za-z][\w.-]{0,99}:)?(?:subvol|basevol)-[1-9][0-9]{2,8}-[\w.:-]{1,200})$/,
+  'a volume (local-zfs:subvol-103-disk-0)',
+);
 export const stamp = text(/^(20[0-9]{6}T[0-9]{6}Z)$/, 'a UTC time (20261121T003152Z)');
 export const guid = text(/^([0-9]{1,20})$/, 'the guid of a snapshot, in quotes');
 export const home = text(/^(keep|remove)$/, 'keep or remove');

@@ -1,54 +1,51 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, readlinkSync, type Stats } from 'node:fs';
+import type { DiskSnapshot } from '../disks/index.ts';
 import { hostPath, joined, look, lstatOf, namesIn, resolve } from '../disks/tree.ts';
 import { badInput, decoded, fault, visible } from './answer.ts';
-import { type AgentCall, isBefore130, type Verbs, verb } from './call.ts';
+import { type AgentCall, isBefore130, isBefore150, type Verbs, verb } from './call.ts';
 import * as field from './fields.ts';
 import { localConfig } from './guest.ts';
-import {
-  datasets,
-  neededSnapshot,
-  type Place,
-  placeOf,
-  roles,
-  snapshotFacts,
-  versionRoot,
-  type Where,
-} from './paths.ts';
+import { neededSnapshot, type Place, placeOf, snapshotFacts, versionName, versionRoot, type Where } from './paths.ts';
+import { type Dataset, datasets, snapshotsOf } from './volumes.ts';
 
 /** zfs.snapshots, file.versions, file.stat, file.show. */
 
 function zfsSnapshots({ vmid }: { vmid: number }, call: AgentCall): object {
   const config = localConfig(call, vmid);
   const found = datasets(call, vmid);
-  const role = roles(config);
-  const of = (name: string) => role.get(name) ?? null;
+  const isOld = isBefore150(call);
+  const named = ({ dataset, storage, disk, role }: Dataset) => ({
+    dataset,
+    volume: disk.name,
+    role,
+    ...(!isOld && { storage }),
+  });
   return {
     vmid,
     here: config !== undefined,
-    volumes: found.map(({ dataset, disk, type }) => ({
-      dataset,
-      volume: disk.name,
-      type,
-      role: of(disk.name),
-      used: disk.volume.used,
-      refer: disk.volume.used,
-    })),
+    volumes: found.map((each) => {
+      const { used, sharedBySnapshots = 0 } = each.disk.volume;
+      const usedBySnapshots = each.disk.snapshots.reduce((sum, one) => sum + heldAlone(one), sharedBySnapshots);
+      const refer = used - sharedBySnapshots;
+      return { ...named(each), type: each.type, used, refer, ...(!isOld && { usedBySnapshots }) };
+    }),
     snapshots: found
-      .flatMap(({ dataset, disk }) =>
-        disk.snapshots.map((each) => ({
-          dataset,
-          volume: disk.name,
-          role: of(disk.name),
-          ...snapshotFacts(config, each),
-          used: Number(BigInt(each.guid) % 40_000_000n),
-          refer: disk.volume.used,
+      .flatMap((each) =>
+        snapshotsOf(call, each.disk).map((snapshot) => ({
+          ...named(each),
+          ...snapshotFacts(config, snapshot),
+          used: heldAlone(snapshot),
+          refer: each.disk.volume.used,
           holds: 0,
         })),
       )
       .sort((a, b) => a.taken - b.taken),
   };
 }
+
+/** Bytes that no other snapshot shares. They are made up. */
+const heldAlone = ({ guid }: DiskSnapshot): number => Number(BigInt(guid) % 40_000_000n);
 
 /** Owners are not on this machine's disk: they follow from the path. */
 export function ownerOf(root: string, relative: string): { uid: number; gid: number } {
@@ -127,7 +124,9 @@ function fileVersions(args: Where, call: AgentCall): object {
   const troubles: object[] = [];
   let absent = 0;
   let budget = 16 * hashFile;
-  const snapshots = [...place.disk.snapshots].reverse().map((each) => snapshotFacts(place.config, each));
+  const snapshots = place.snapshots
+    .toReversed()
+    .map((each) => ({ ...snapshotFacts(place.config, each), name: versionName(each) }));
   const live = { name: 'live', class: 'live', guid: null, taken: null, hidden: null };
   for (const { name, ...facts } of [live, ...snapshots]) {
     const root = versionRoot(place, name);
@@ -151,6 +150,7 @@ function fileVersions(args: Where, call: AgentCall): object {
     vmid: args.vmid,
     path: visible(place.path, 4000),
     dataset: place.dataset,
+    ...(!isBefore150(call) && { storage: place.storage }),
     volume: place.disk.name,
     versions,
     absent,

@@ -1,39 +1,10 @@
 import type { Disk, DiskSnapshot } from '../disks/index.ts';
 import { badInput, fault, visible } from './answer.ts';
-import type { AgentCall } from './call.ts';
+import { type AgentCall, isBefore150, type RestoreRecord } from './call.ts';
 import { type GuestConfig, guestConfig, localConfig } from './guest.ts';
+import { diskSettings, neededVolume, parsedVolume, snapshotsOf } from './volumes.ts';
 
-/** Volumes and snapshots as ZFS on a node has them, and where a path of a container lies. */
-
-export interface Dataset {
-  /** `rpool/data/subvol-103-disk-0` */
-  readonly dataset: string;
-  readonly disk: Disk;
-  readonly type: 'filesystem' | 'volume';
-}
-
-/** A guest's datasets on this node, replicas of guests elsewhere included. */
-export function datasets({ agent }: AgentCall, vmid: number): Dataset[] {
-  return agent.disks
-    .on(agent.node, vmid)
-    .filter(({ volume }) => agent.world.state.storages.get(volume.storage)?.type === 'zfspool')
-    .map((disk) => ({
-      // Proxmox's installer puts local-zfs there.
-      dataset: `${disk.volume.storage === 'local-zfs' ? 'rpool/data' : disk.volume.storage}/${disk.name}`,
-      disk,
-      type: disk.volume.content === 'rootdir' ? 'filesystem' : 'volume',
-    }));
-}
-
-/** Which of a guest's volumes is its rootfs, which mpN. */
-export function roles(config: GuestConfig | undefined): Map<string, string> {
-  const found = Object.entries(config?.now ?? {}).flatMap(([key, value]) => {
-    if (!/^(?:rootfs|(?:mp|scsi|virtio|sata|ide|efidisk|tpmstate)[0-9]{1,3})$/.test(key)) return [];
-    const volume = /^[^:,]+:(?:[^,]*\/)?([A-Za-z0-9_.-]+)(?:,|$)/.exec(value)?.[1];
-    return volume === undefined ? [] : [[volume, key] as const];
-  });
-  return new Map(found);
-}
+/** Where a path of a container lies, and the snapshots of that place. */
 
 /** Names of proxmox-autosnap, of replication, of vzdump; the rest is somebody's own. */
 function snapshotClass(name: string): string {
@@ -63,7 +34,11 @@ export interface Place {
   readonly point: string;
   readonly relative: string;
   readonly dataset: string;
+  readonly storage: string | undefined;
   readonly disk: Disk;
+  /** Those that the program sees, oldest first. */
+  readonly snapshots: readonly DiskSnapshot[];
+  readonly isFirstOfItsName: boolean;
 }
 
 export interface Where {
@@ -78,47 +53,67 @@ const nothing = 'nothing was done';
 /** Where the config mounts what: `/srv/data` → `mp0`. */
 export function mountPoints({ now }: GuestConfig): Map<string, string> {
   const at = new Map([['/', 'rootfs']]);
-  for (const [key, value] of Object.entries(now)) {
-    const point = /^mp[0-9]{1,3}$/.test(key) ? /,mp=(\/[^,\0\n]*?)\/?(?:,|$)/.exec(value)?.[1] : undefined;
-    if (point) at.set(point, key);
+  const keys = Object.keys(now).filter((key) => /^mp[0-9]{1,3}$/.test(key));
+  for (const key of keys.sort((a, b) => Number(a.slice(2)) - Number(b.slice(2)))) {
+    const parts = diskSettings(now[key])['mp']?.match(/[^/\0]+/g);
+    if (!parts) continue;
+    const point = `/${parts.join('/')}`;
+    // Proxmox mounts them in the order of their numbers, so a later one covers what is below it.
+    for (const below of at.keys()) if (below.startsWith(`${point}/`)) at.delete(below);
+    at.set(point, key);
   }
   return at;
 }
 
-/** The volume that holds a path: the longest mount point of the config that begins it. */
-function mountOf(vmid: number, config: GuestConfig, path: string) {
+/** What holds a path: the longest mount point of the config that begins it. */
+function mountOf(config: GuestConfig, path: string) {
   const at = mountPoints(config);
   const points = [...at.keys()].sort((a, b) => b.length - a.length);
-  const point = points.find((each) => each === '/' || `${path}/`.startsWith(`${each}/`))!;
-  const value = config.now[at.get(point)!] ?? '';
-  const volume = /^[^:,/]+:(?:[^,]*\/)?((?:subvol|basevol)-[0-9]{3,9}-disk-[0-9]{1,4})(?:,|$)/.exec(value)?.[1];
-  if (volume === undefined)
-    return fault(
-      'unavailable',
-      nothing,
-      `${visible(path, 300)} is on ${at.get(point)} of CT ${vmid}, which is not a ZFS volume`,
-      'only files on ZFS volumes have versions here',
-    );
-  const mount = point === '/' ? '' : point;
-  return { point: mount, volume, relative: path.slice(mount.length + 1) };
+  const longest = points.find((each) => each === '/' || `${path}/`.startsWith(`${each}/`))!;
+  const [key, point] = [at.get(longest)!, longest === '/' ? '' : longest];
+  return { key, settings: diskSettings(config.now[key]), point, relative: path.slice(point.length + 1) };
 }
 
 export function placeOf(where: Where, call: AgentCall): Place {
   const { vmid, volume } = where;
   if ((where.path === undefined) === (where.pathBase64 === undefined)) badInput('give either path or pathBase64');
   const path = where.path ?? where.pathBase64!;
-  if (volume !== undefined && !volume.includes(`-${vmid}-`)) badInput(`volume does not belong to guest ${vmid}`);
+  if (volume !== undefined) mustBeItsVolume(volume, vmid, call);
   const config = volume === undefined ? guestConfig(call, vmid) : localConfig(call, vmid);
-  const mount = volume === undefined ? mountOf(vmid, config!, path) : { point: '', volume, relative: path.slice(1) };
-  const found =
-    datasets(call, vmid).find(({ disk, type }) => disk.name === mount.volume && type === 'filesystem') ??
-    fault('not-found', nothing, `${mount.volume} is not a ZFS volume of this node`, 'ask the node it is on');
-  return { vmid, config, path, point: mount.point, relative: mount.relative, dataset: found.dataset, disk: found.disk };
+  const { key, settings, point, relative } =
+    volume === undefined
+      ? mountOf(config!, path)
+      : { key: parsedVolume(volume)!.volume, settings: { volume }, point: '', relative: path.slice(1) };
+  const wanted = parsedVolume(settings.volume);
+  const isOn = `${visible(path, 300)} is on ${key} of CT ${vmid}`;
+  if (wanted && wanted.owner !== vmid) {
+    const next = 'only files on its own volumes have versions here';
+    fault('refused', nothing, `${isOn}, which belongs to guest ${wanted.owner}`, next);
+  }
+  const { dataset, storage, disk, isFirstOfItsName } =
+    (wanted && /^(?:subvol|basevol)-/.test(wanted.volume) ? neededVolume(call, nothing, wanted) : undefined) ??
+    fault('unavailable', nothing, `${isOn}, which is not a ZFS volume`, 'only files on ZFS volumes have versions here');
+  if (disk.volume.unmounted)
+    fault('unavailable', nothing, `${dataset} is not mounted on this node`, `zfs mount ${dataset}`);
+  const snapshots = snapshotsOf(call, disk);
+  return { vmid, config, path, point, relative, dataset, storage, disk, snapshots, isFirstOfItsName };
 }
+
+function mustBeItsVolume(volume: string, vmid: number, call: AgentCall): void {
+  if (isBefore150(call) && volume.includes(':')) badInput('volume is not a volume (subvol-103-disk-0)');
+  if (parsedVolume(volume)?.owner !== vmid) badInput(`volume does not belong to guest ${vmid}`);
+}
+
+/** Before 1.5.0 a record had only the name, and meant the first data set of that name. */
+export const isPlaceOfRecord = (place: Place, { dataset, volume }: RestoreRecord): boolean =>
+  dataset === undefined ? place.isFirstOfItsName && volume === place.disk.name : dataset === place.dataset;
+
+/** As a request names it: a snapshot that is itself called `live` is `@live`. */
+export const versionName = ({ name }: DiskSnapshot): string => (name === 'live' ? '@live' : name);
 
 export function neededSnapshot(place: Place, from: string, guid?: string): DiskSnapshot {
   const snapshot =
-    place.disk.snapshot(from) ??
+    place.snapshots.find((each) => versionName(each) === from) ??
     fault('not-found', nothing, `${place.dataset} has no snapshot ${from}`, 'file.versions lists them');
   if (guid !== undefined && snapshot.guid !== guid)
     fault(

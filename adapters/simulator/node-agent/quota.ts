@@ -1,9 +1,9 @@
 import { setDiskSize } from '../api/resize.ts';
 import { badInput, fault, oneLine } from './answer.ts';
-import { type AgentCall, type Verbs, verb } from './call.ts';
+import { type AgentCall, isBefore150, type Verbs, verb } from './call.ts';
 import * as field from './fields.ts';
 import { does, type GuestConfig, guestConfig, mustBe, mustNotBeLocked, pct } from './guest.ts';
-import { type Dataset, datasets, roles } from './paths.ts';
+import { type Dataset, datasets, diskSettings, neededVolume, parsedVolume } from './volumes.ts';
 
 /** ct.quota: less disk for a container on ZFS. */
 
@@ -25,12 +25,12 @@ function volumeOf(args: Wanted, call: AgentCall, what: string): { config: GuestC
   const { vmid, disk, mac } = args;
   const config = guestConfig(call, vmid);
   if (mac !== undefined) mustBe(config, vmid, mac);
-  const role = roles(config);
-  const all = datasets(call, vmid).filter((one) => one.type === 'filesystem' && role.get(one.disk.name) === disk);
-  const [found] = all;
-  if (found && all.length === 1) return { config, found };
-  const which = found ? 'several ZFS volumes have' : 'no ZFS volume has';
-  return fault('not-found', what, `${which} the name of its ${disk}`, `check pct config ${vmid}`);
+  const next = `check pct config ${vmid}`;
+  if (isBefore150(call) && datasets(call, vmid).filter(({ role }) => role === disk).length > 1)
+    fault('not-found', what, `several ZFS volumes have the name of its ${disk}`, next);
+  const wanted = parsedVolume(diskSettings(config.now[disk]).volume);
+  const found = wanted?.owner === vmid ? neededVolume(call, what, wanted) : undefined;
+  return { config, found: found ?? fault('not-found', what, `its ${disk} is no ZFS volume of its own`, next) };
 }
 
 function probe(args: Wanted, call: AgentCall): object {

@@ -3,7 +3,7 @@ import { bytesOf, fault, oneLine } from './answer.ts';
 import { type AgentCall, type Verbs, verb } from './call.ts';
 import * as field from './fields.ts';
 import { does } from './guest.ts';
-import { datasets } from './paths.ts';
+import { datasets } from './volumes.ts';
 
 /** guest.lost, guest.adopt, guest.return: the guest of a node that is off, started from its replica on this one. */
 
@@ -131,13 +131,13 @@ function mustBeUntouched(call: AgentCall, what: string, { vmid }: Whose): void {
   if (agent.world.guest(vmid)?.running) refuse('it runs here');
   const found = datasets(call, vmid);
   if (found.length === 0) refuse('whether anything was written is unknown: it has no ZFS volume on this node');
-  for (const { disk } of found) {
+  for (const { dataset, disk } of found) {
     if (!disk.snapshots.some(({ name }) => name.startsWith('__replicate_')))
-      refuse(`${disk.name} was never replicated to this node`);
+      refuse(`${dataset} was never replicated to this node`);
     const started = agent.effects.all.some(
       ({ kind, id, node }) => kind === 'start' && id === `${vmid}` && node === agent.node,
     );
-    if (started) refuse(`65536 bytes were written to ${disk.name} since`);
+    if (started) refuse(`65536 bytes were written to ${dataset} since`);
   }
 }
 

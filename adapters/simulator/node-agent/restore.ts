@@ -2,11 +2,20 @@ import { createHash } from 'node:crypto';
 import { chmodSync, mkdirSync, renameSync, rmdirSync, type Stats } from 'node:fs';
 import { copyTree, hostPath, look } from '../disks/tree.ts';
 import { badInput, fault, visible } from './answer.ts';
-import { type AgentCall, isBefore130, type Verbs, verb } from './call.ts';
+import { type AgentCall, isBefore130, isBefore150, type Verbs, verb } from './call.ts';
 import * as field from './fields.ts';
 import { mustFind, nextOf, realPathOf, type Seen, weigh } from './file-versions.ts';
 import { does, isRunning, mustNotBeLocked } from './guest.ts';
-import { mountPoints, neededSnapshot, type Place, placeOf, shownPath, versionRoot, type Where } from './paths.ts';
+import {
+  isPlaceOfRecord,
+  mountPoints,
+  neededSnapshot,
+  type Place,
+  placeOf,
+  shownPath,
+  versionRoot,
+  type Where,
+} from './paths.ts';
 
 /** file.restore, file.undo: copies and moves of real files. */
 
@@ -74,6 +83,7 @@ export function restoreState(
   if (!record) return { state: 'absent', evidence: 'no restore of this run is recorded on this node' };
   if (record.target !== names.target || record.from !== args.from)
     return { state: 'unknown', evidence: `this run restored something else: ${visible(base64(record.target), 500)}` };
+  if (!isPlaceOfRecord(place, record)) return { state: 'unknown', evidence: 'this run was begun on another volume' };
   const fresh = args.overwrite ? names.target : names.beside;
   if (record.state === 'done' && stands(place, fresh))
     return { state: 'done', evidence: `recorded as done; it stands as ${shownPath(place, fresh)}` };
@@ -190,6 +200,7 @@ export function recorded(args: Ids, place: Place, names: Names, { fresh, keep }:
     from: args.from,
     overwrite: args.overwrite,
     stamp: args.stamp,
+    dataset: isBefore150(call) ? undefined : place.dataset,
     volume: place.disk.name,
     point: place.point,
     target: names.target,
@@ -254,8 +265,13 @@ function restoreOf(args: Undo, call: AgentCall) {
       'ask the node the container was on',
     );
   const place = placeOf({ vmid: args.vmid, path: `${record.point}/${record.target}` }, call);
-  if (place.disk.name !== record.volume)
-    fault('changed', 'nothing was undone', 'the path is on another volume now', 'check it inside the container');
+  if (!isPlaceOfRecord(place, record))
+    fault(
+      'changed',
+      'nothing was undone',
+      'the path is on another volume than the restore was made on',
+      'check it inside the container',
+    );
   return { record, place, names: namesOf(place, { run: args.run, stamp: record.stamp }) };
 }
 

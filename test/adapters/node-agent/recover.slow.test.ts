@@ -198,7 +198,7 @@ describe('giving it back', () => {
     node.write('state', 'STOPPED\n');
     node.write('written', '65536\n');
     simulator.effects.add({ kind: 'start', id: '103', node: 'ovh1', by: 'x', at: 0 });
-    expect((await both('guest.return', to)).why).toBe('65536 bytes were written to subvol-103-disk-0 since');
+    expect((await both('guest.return', to)).why).toBe('65536 bytes were written to rpool/data/subvol-103-disk-0 since');
     expect(existsSync(join(node.folder, 'nodes/ovh1/lxc/103.conf'))).toBe(true);
   });
 });

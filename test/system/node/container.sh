@@ -43,6 +43,7 @@ lxc.init.cmd = /usr/bin/sleep infinity
 lxc.apparmor.profile = unconfined
 END
   printf 'hostname: ct%s\nrootfs: local-zfs:subvol-%s-disk-0,size=1G\nunprivileged: 1\n' "$id" "$id" > "/etc/pve/lxc/$id.conf"
+  printf 'zfspool: local-zfs\n\tpool rpool/data\n\tmountpoint %s/rpool\n' "$pool" > /etc/pve/storage.cfg
   for file in /etc/subuid /etc/subgid; do grep -qx 'root:100000:65536' "$file" 2>/dev/null || echo 'root:100000:65536' >> "$file"; done ;;
 start) lxc-start -n "$id" && lxc-wait -n "$id" -s RUNNING -t 20 ;;
 stop) lxc-stop -k -n "$id" || :; lxc-wait -n "$id" -s STOPPED -t 20 ;;
@@ -62,5 +63,6 @@ remove)
   lxc-stop -k -n "$id" 2>/dev/null || :
   if mountpoint -q "$pool"; then umount "$pool"; fi
   rm -f /var/lib/bascule-test.img
-  rm -rf --one-file-system "$root" "$lxc" "/etc/pve/lxc/$id.conf" ;;
+  rm -rf --one-file-system "$root" "$lxc" "/etc/pve/lxc/$id.conf"
+  if grep -qs "mountpoint $pool/" /etc/pve/storage.cfg; then rm /etc/pve/storage.cfg; fi ;;
 esac

@@ -31,6 +31,17 @@ sub local_config {
     return \%config;
 }
 
+# The config of a container of another node, or of a VM.
+sub config_elsewhere {
+    my ($vmid) = @_;
+    for my $folder (glob "$NODES/*/lxc $NODES/*/qemu-server") {
+        local $GUESTS = $folder;
+        my $config = local_config($vmid);
+        return $config if $config;
+    }
+    return;
+}
+
 sub uri_decoded {
     my ($text) = @_;
     $text =~ s/%([0-9A-Fa-f]{2})/chr hex $1/gex;

@@ -9,16 +9,12 @@ my $CEPH_DETAILS  = 100;
 # The enabled storages of this node that name monitors of their own.
 sub ceph_storages {
     my @storages;
-    for my $section (split /^(?=[a-z]+:)/mx, file_text('/etc/pve/storage.cfg') // '') {
-        my ($type, $id) = $section =~ /\A(rbd|cephfs):[ \t]*([A-Za-z][\w.-]*)[ \t]*$/amx or next;
-        my %said = $section =~ /^[ \t]+([\w-]+)[ \t]*(.*?)[ \t]*$/gmx;
-        next if !$said{monhost} || ($said{disable} // '0') ne '0';
-        next if defined $said{nodes} && !grep { $_ eq $NODE } split /,/x, $said{nodes};
-        my @monitors = sort map { net_ip($_) && /:/x ? "[$_]" : $_ } grep { length } split /[,;\s]+/x, $said{monhost};
-        push @storages, { id => $id, type => $type, monitors => join(',', @monitors), user => $said{username} || 'admin' };
+    for my $said (grep { $_->{monhost} } enabled_storages(qw(rbd cephfs))) {
+        my ($id) = $said->{id} =~ /\A([A-Za-z][\w.-]*)\z/ax or next;
+        my @monitors = sort map { net_ip($_) && /:/x ? "[$_]" : $_ } grep { length } split /[,;\s]+/x, $said->{monhost};
+        push @storages, { id => $id, type => $said->{type}, monitors => join(',', @monitors), user => $said->{username} || 'admin' };
     }
-    my @sorted = sort { $a->{id} cmp $b->{id} } @storages;
-    return @sorted;
+    return @storages;
 }
 
 # As Proxmox connects. Without a config of the storage none is read: that of the node belongs to another Ceph.

@@ -21,10 +21,9 @@ sub shares_mounted {
 # The storages with a folder that are meant for this node.
 sub shares_storages {
     my @storages;
-    for my $section (split /^(?=[a-z]+:)/mx, file_text('/etc/pve/storage.cfg') // '') {
-        my ($type, $id) = $section =~ /\A(nfs|cifs|dir):[ \t]*(\S+)/x or next;
-        my %said = $section =~ /^[ \t]+([\w-]+)[ \t]*(.*?)[ \t]*$/gmx;
-        next if ($said{disable} // '0') ne '0' || defined $said{nodes} && !grep { $_ eq $NODE } split /,/x, $said{nodes};
+    for my $storage (enabled_storages(qw(nfs cifs dir))) {
+        my %said = %{$storage};
+        my ($type, $id) = @said{qw(type id)};
         my ($server, $export) = ($said{server} // '', $said{export} // $said{share} // '');
         push @storages, {
             id        => $id,

@@ -32,37 +32,14 @@ sub copies_listed {
     return;
 }
 
-# [type, id, {setting => value}] of each section of a file of Proxmox.
-sub copies_sections {
-    my ($path) = @_;
-    my @sections;
-    for my $section (split /^(?=[a-z]+:)/mx, file_text($path) // '') {
-        my ($type, $id) = $section =~ /\A([a-z]+):[ \t]*(\S+)/x or next;
-        push @sections, [$type, $id, { $section =~ /^[ \t]+([\w-]+)[ \t]*(.*?)[ \t]*$/gmx }];
-    }
-    return @sections;
-}
-
-# By id: {pool} of ZFS, {shared} where every node sees it.
+# By id: {pool} of ZFS on this node, {shared} where every node sees it.
 sub copies_storages {
     my %storages;
-    for my $section (copies_sections('/etc/pve/storage.cfg')) {
-        my ($type, $id, $said) = @{$section};
-        my $shared = $type =~ /\A(?:iscsi|iscsidirect|nfs|cifs|rbd|cephfs|glusterfs|zfs|drbd)\z/x || ($said->{shared} // '0') ne '0';
-        $storages{$id} = { shared => $shared, pool => $type eq 'zfspool' ? $said->{pool} : undef };
+    for my $said (values %{ known_storages() }) {
+        my $shared = $said->{type} =~ /\A(?:iscsi|iscsidirect|nfs|cifs|rbd|cephfs|glusterfs|zfs|drbd)\z/x || ($said->{shared} // '0') ne '0';
+        $storages{ $said->{id} } = { shared => $shared, pool => is_zfs_here($said) ? $said->{pool} : undef };
     }
     return \%storages;
-}
-
-# By path: [type, source]. The folders themselves are not touched, since a share may hang.
-sub copies_mounts {
-    my %mounts;
-    for my $line (split /\n/x, file_text('/proc/self/mountinfo') // '') {
-        my @fields = $line =~ m{\A(?:[^ ]+[ ]){4}([^ ]+)[ ].*?[ ]-[ ]([^ ]+)[ ]([^ ]*)[ ]}x or next;
-        my ($path, @what) = map { s/\\([0-3][0-7]{2})/chr oct $1/gerx } @fields;
-        $mounts{$path} = \@what;
-    }
-    return \%mounts;
 }
 
 # What a folder or device of the node lies on; nothing where every node sees it.
@@ -79,8 +56,8 @@ sub copies_bound {
 # One line of a guest's config as a disk that only this node has, or nothing.
 sub copies_disk {
     my ($key, $value, $storages, $mounts) = @_;
-    my %said = map { /\A([a-z]+)=(.*)\z/x ? ($1, $2) : (volume => $_) } split /,/x, $value;
-    my $source = $said{volume} // $said{file} // return;
+    my %said = %{ disk_settings($value) };
+    my $source = $said{volume};
     return if ($said{media} // '') eq 'cdrom' || ($said{shared} // '0') ne '0' || $source =~ /cloudinit/x;
     my %disk = (key => $key, source => one_line($source));
     if ($source =~ m{\A/}x) {
@@ -98,7 +75,7 @@ sub copies_disk {
 
 sub copies_guests {
     my ($storages) = @_;
-    my $mounts = copies_mounts();
+    my $mounts = node_mounts();
     my @guests;
     for my $folder (qw(/etc/pve/lxc /etc/pve/qemu-server)) {
         for my $vmid (map { /\A([0-9]{3,9})[.]conf\z/x } folder_names($folder)) {
@@ -166,7 +143,7 @@ sub copies_left_out {
     my %pools = map { $_->{pool} => 1 } grep { defined $_->{pool} } values %{$storages};
     # After a failover, source and target of a job change places only with its next run.
     my %replicated = map { $_->[1] =~ /\A([0-9]+)-/x ? ($1 => 1) : () }
-      grep { ($_->[2]{target} // '') eq $NODE || ($_->[2]{source} // '') eq $NODE } copies_sections('/etc/pve/replication.cfg');
+      grep { ($_->[2]{target} // '') eq $NODE || ($_->[2]{source} // '') eq $NODE } config_sections(file_text('/etc/pve/replication.cfg') // '');
     return grep {
         my ($pool, $vmid) = m{\A(.+)/(?:subvol|basevol|vm|base)-([0-9]+)-[^/]+\z}x;
         defined $vmid && (!may_touch($config, $vmid) || $replicated{$vmid} && $pools{$pool} && $found->{$_}{replicated})

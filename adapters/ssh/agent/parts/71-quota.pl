@@ -20,12 +20,12 @@ sub quota_of {
     my ($args, $what) = @_;
     my $config = guest_config($args->{vmid});
     must_be($args->{vmid}, $config, $args->{mac}) if defined $args->{mac};
-    my $role = roles($config);
-    my @found = grep { $_->{type} eq 'filesystem' && ($role->{ $_->{volume} } // '') eq $args->{disk} } datasets($args->{vmid});
-    fault('not-found', $what, (@found ? 'several ZFS volumes have' : 'no ZFS volume has') . " the name of its $args->{disk}", "check pct config $args->{vmid}") if @found != 1;
-    my $get = command('zfs', ['get', '-Hp', '-o', 'value', 'refquota', $found[0]{dataset}]);
+    my $wanted = parsed_volume(disk_settings($config->{now}{ $args->{disk} })->{volume});
+    my $found  = $wanted && $wanted->{owner} == $args->{vmid} && needed_volume($what, $args->{vmid}, $wanted);
+    fault('not-found', $what, "its $args->{disk} is no ZFS volume of its own", "check pct config $args->{vmid}") if !$found;
+    my $get = command('zfs', ['get', '-Hp', '-o', 'value', 'refquota', $found->{dataset}]);
     my $quota = ok($get) && $get->{out} =~ /\A([0-9]{1,19})\s*\z/x ? $1 + 0 : fault('unavailable', $what, 'zfs said: ' . reason($get), 'check zpool status');
-    return ($config, $found[0], $quota);
+    return ($config, $found, $quota);
 }
 
 sub ct_quota_probe {

@@ -171,11 +171,11 @@ sub must_be_untouched {
     fault('conflict', $what, 'whether anything was written is unknown: it has no ZFS volume on this node', $keep) if !@datasets;
     for my $dataset (@datasets) {
         my ($last) = reverse grep { $_->{class} eq 'replication' } snapshots_of(undef, $dataset);
-        fault('conflict', $what, "$dataset->{volume} was never replicated to this node", $keep) if !$last;
+        fault('conflict', $what, "$dataset->{dataset} was never replicated to this node", $keep) if !$last;
         my $result = command('zfs', ['get', '-Hp', '-o', 'value', "written\@$last->{name}", $dataset->{dataset}], { wait => 30 });
         my ($bytes) = ok($result) ? $result->{out} =~ /\A([0-9]{1,19})\s*\z/x : ();
         fault('unavailable', $what, 'zfs said: ' . reason($result), $keep) if !defined $bytes;
-        fault('conflict', $what, "$bytes bytes were written to $dataset->{volume} since", $keep) if $bytes > 0;
+        fault('conflict', $what, "$bytes bytes were written to $dataset->{dataset} since", $keep) if $bytes > 0;
     }
     # Somebody may have started it while ZFS was asked.
     must_be_stopped($what, $vmid, $type, $keep);

@@ -26,14 +26,28 @@ sub sound_path {
     return $path;
 }
 
+# A snapshot that is itself called live is @live.
 sub a_version {
     my ($name, $value) = @_;
-    return a_text($name, $value, qr/\A([A-Za-z0-9_][A-Za-z0-9_.:-]{0,199})\z/x, 'live or the name of a snapshot');
+    return a_text($name, $value, qr/\A(?![.][.]?\z)($SNAPSHOT_NAME|\@live)\z/x, 'live or the name of a snapshot');
 }
 
+sub version_name {
+    my ($snapshot) = @_;
+    return $snapshot->{name} eq 'live' ? '@live' : $snapshot->{name};
+}
+
+# Where a snapshot is, counted from the root of its data set.
+sub snapshot_folder {
+    my ($from) = @_;
+    return '.zfs/snapshot/' . ($from eq '@live' ? 'live' : $from);
+}
+
+# {storage, volume, owner}; the storage is undefined when only the name is given.
 sub a_volume {
     my ($name, $value) = @_;
-    return a_text($name, $value, qr/\A((?:subvol|basevol)-[0-9]{3,9}-disk-[0-9]{1,4})\z/x, 'a volume (subvol-103-disk-0)');
+    my $text = a_text($name, $value, qr/\A((?:[A-Za-z][A-Za-z0-9_.-]{0,99}:)?(?=subvol|basevol)$VOLUME_NAME)\z/x, 'a volume (local-zfs:subvol-103-disk-0)');
+    return parsed_volume($text) // { volume => $text, owner => ($text =~ $VOLUME_NAME)[0] };
 }
 
 sub path_of {
@@ -46,58 +60,62 @@ sub path_of {
 sub mount_points {
     my ($config) = @_;
     my %at = ('/' => 'rootfs');
-    for my $key (grep { /\Amp[0-9]{1,3}\z/x } keys %{ $config->{now} }) {
-        my ($point) = $config->{now}{$key} =~ m{,mp=(/[^,\0\n]*?)/?(?:,|\z)}x or next;
-        $at{$point} = $key if $point ne '';
+    for my $key (sort { substr($a, 2) <=> substr($b, 2) } grep { /\Amp[0-9]{1,3}\z/x } keys %{ $config->{now} }) {
+        # Proxmox also takes srv/data and /srv//data/.
+        my $point = join q{}, map { "/$_" } (disk_settings($config->{now}{$key})->{mp} // '') =~ m{([^/\0]+)}gx;
+        next if $point eq '';
+        # It mounts them in the order of their numbers, so a later one covers what is below it.
+        delete @at{ grep { index($_, "$point/") == 0 } keys %at };
+        $at{$point} = $key;
     }
     return %at;
 }
 
-# The volume that holds a path: the longest mount point of the config that begins it.
+# What holds a path: the longest mount point of the config that begins it. {key, settings, point, relative}
 sub mount_of {
-    my ($vmid, $config, $path) = @_;
+    my ($config, $path) = @_;
     my %at = mount_points($config);
-    for my $point (sort { length $b <=> length $a } keys %at) {
-        next if $point ne '/' && index("$path/", "$point/") != 0;
-        my $value = $config->{now}{ $at{$point} } // '';
-        my ($volume) = $value =~ m{\A[^:,/]+:(?:[^,]*/)?((?:subvol|basevol)-[0-9]{3,9}-disk-[0-9]{1,4})(?:,|\z)}x;
-        fault('unavailable', 'nothing was done', visible($path, 300) . " is on $at{$point} of CT $vmid, which is not a ZFS volume", 'only files on ZFS volumes have versions here') if !defined $volume;
-        my $relative = $point eq '/' ? substr $path, 1 : length $path > length $point ? substr $path, 1 + length $point : '';
-        return { point => $point eq '/' ? '' : $point, volume => $volume, relative => $relative };
-    }
-    return fault('internal', 'nothing was done', 'a path without a volume', 'report this');
+    my ($longest) = grep { $_ eq '/' || index("$path/", "$_/") == 0 } sort { length $b <=> length $a } keys %at;
+    my $point = $longest eq '/' ? '' : $longest;
+    my $relative = length $path > length $point ? substr $path, 1 + length $point : '';
+    return { key => $at{$longest}, settings => disk_settings($config->{now}{ $at{$longest} }), point => $point, relative => $relative };
 }
 
-# {vmid, config, path, point (mount point inside, '' for /), relative, volume, dataset, root (on the node)}
+# {vmid, config, path, point (mount point inside, '' for /), relative, storage, volume, dataset, root (on the node)}
 # With `volume` the path is counted from that volume's own root: how replicas of guests elsewhere are read.
 sub place_of {
     my ($args) = @_;
-    my ($vmid, $path) = ($args->{vmid}, path_of($args));
-    my ($config, $mount);
-    if (defined $args->{volume}) {
-        bad_input("volume does not belong to guest $vmid") if $args->{volume} !~ /-\Q$vmid\E-/x;
-        $config = local_config($vmid);
-        $mount = { point => '', volume => $args->{volume}, relative => substr $path, 1 };
-    }
-    else {
-        $config = guest_config($vmid);
-        $mount = mount_of($vmid, $config, $path);
-    }
-    my ($dataset) = grep { $_->{volume} eq $mount->{volume} && $_->{type} eq 'filesystem' } datasets($vmid);
-    fault('not-found', 'nothing was done', "$mount->{volume} is not a ZFS volume of this node", 'ask the node it is on') if !$dataset;
-    fault('unavailable', 'nothing was done', "$dataset->{dataset} is not mounted on this node", "zfs mount $dataset->{dataset}") if !defined $dataset->{mountpoint};
-    return { vmid => $vmid, config => $config, path => $path, %{$mount}, dataset => $dataset, root => $dataset->{mountpoint} };
+    my ($vmid, $path, $named) = ($args->{vmid}, path_of($args), $args->{volume});
+    my $what = 'nothing was done';
+    bad_input("volume does not belong to guest $vmid") if $named && $named->{owner} != $vmid;
+    my $config = $named ? local_config($vmid) : guest_config($vmid);
+    my $mount  = $named ? { key => $named->{volume}, point => '', relative => substr $path, 1 } : mount_of($config, $path);
+    my $wanted = $named // parsed_volume($mount->{settings}{volume});
+    my $where  = visible($path, 300) . " is on $mount->{key} of CT $vmid";
+    fault('refused', $what, "$where, which belongs to guest $wanted->{owner}", 'only files on its own volumes have versions here') if $wanted && $wanted->{owner} != $vmid;
+    my $dataset = $wanted && $wanted->{volume} =~ /\A(?:subvol|basevol)-/x && needed_volume($what, $vmid, $wanted);
+    fault('unavailable', $what, "$where, which is not a ZFS volume", 'only files on ZFS volumes have versions here') if !$dataset;
+    my $root = mounted_root($what, $dataset);
+    must_be_where_proxmox_looks($what, $dataset, $root) if $config;
+    return { vmid => $vmid, config => $config, path => $path, %{$mount}{qw(point relative)}, %{$dataset}{qw(storage volume)}, dataset => $dataset, root => $root };
+}
+
+# Is this the data set of a restore's record? Before 1.5.0 a record had only the name, and meant the first that zfs listed.
+sub is_place_of_record {
+    my ($place, $record) = @_;
+    return $record->{dataset} eq $place->{dataset}{dataset} if defined $record->{dataset};
+    return $place->{dataset}{first_of_its_name} && $record->{volume} eq $place->{volume};
 }
 
 # The folder of a version on the node.
 sub version_root {
     my ($place, $from) = @_;
-    return $from eq 'live' ? $place->{root} : "$place->{root}/.zfs/snapshot/$from";
+    return $from eq 'live' ? $place->{root} : "$place->{root}/" . snapshot_folder($from);
 }
 
 sub needed_snapshot {
     my ($place, $from, $guid) = @_;
-    my ($snapshot) = grep { $_->{name} eq $from } snapshots_of($place->{config}, $place->{dataset});
+    my ($snapshot) = grep { version_name($_) eq $from } snapshots_of($place->{config}, $place->{dataset});
     fault('not-found', 'nothing was done', "$place->{dataset}{dataset} has no snapshot $from", 'file.versions lists them') if !$snapshot;
     fault('changed', 'nothing was done', "the snapshot $from is another one now (guid $snapshot->{guid})", 'list the versions again') if defined $guid && $snapshot->{guid} ne $guid;
     return $snapshot;

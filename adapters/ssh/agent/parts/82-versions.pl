@@ -40,7 +40,7 @@ sub file_versions {
     my (%known, @versions, @troubles);
     my $budget = $HASH_BUDGET;
     my $absent = 0;
-    for my $snapshot ({ name => 'live', class => 'live' }, reverse snapshots_of($place->{config}, $place->{dataset})) {
+    for my $snapshot ({ name => 'live', class => 'live' }, map { +{ %{$_}, name => version_name($_) } } reverse snapshots_of($place->{config}, $place->{dataset})) {
         my $seen = look($place, $snapshot->{name}, $place->{relative});
         if ($seen->{missing}) { $absent++; next }
         if (!$seen->{stat}) { push @troubles, { from => $snapshot->{name}, why => $seen->{trouble}, real => $seen->{real} }; next }
@@ -49,7 +49,7 @@ sub file_versions {
             %{ stat_facts($place, $seen->{stat}) }, sha256 => scalar content_of($seen, \%known, \$budget), identity => identity($seen->{stat}),
         };
     }
-    return { vmid => $args->{vmid}, path => visible($place->{path}, 4000), dataset => $place->{dataset}{dataset}, volume => $place->{volume},
+    return { vmid => $args->{vmid}, path => visible($place->{path}, 4000), dataset => $place->{dataset}{dataset}, storage => $place->{storage}, volume => $place->{volume},
         versions => \@versions, absent => $absent, troubles => \@troubles };
 }
 

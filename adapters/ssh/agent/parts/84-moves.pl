@@ -17,7 +17,7 @@ sub with_access {
     my $state = guest_state($place->{vmid});
     fault('conflict', 'nothing was done', "CT $place->{vmid} is " . lc $state, 'wait until it runs or is stopped') if $state ne 'RUNNING' && $state ne 'STOPPED';
     my $running = $state eq 'RUNNING';
-    return { %{$place}, running => $running, from => $from, live => $running ? $place->{point} : '/dst', snapshot => $running ? "$place->{point}/.zfs/snapshot/$from" : '/src' };
+    return { %{$place}, running => $running, from => $from, live => $running ? $place->{point} : '/dst', snapshot => $running ? "$place->{point}/" . snapshot_folder($from) : '/src' };
 }
 
 # Runs a command of coreutils on the container's files.

@@ -66,6 +66,7 @@ sub restore_state {
     my $temporary = stands($place, $names->{temporary});
     return { state => $temporary ? 'unknown' : 'absent', evidence => $temporary ? shown_path($place, $names->{temporary}) . ' is there without a record' : 'no restore of this run is recorded on this node' } if !$record;
     return { state => 'unknown', evidence => 'this run restored something else: ' . visible($record->{target}, 500) } if $record->{target} ne MIME::Base64::encode_base64($names->{target}, '') || $record->{from} ne $args->{from};
+    return { state => 'unknown', evidence => 'this run was begun on another volume' } if !is_place_of_record($place, $record);
     my $new = $args->{overwrite} ? $names->{target} : $names->{beside};
     return { state => 'done', evidence => "recorded as $record->{state}; it stands as " . shown_path($place, $new) } if $record->{state} eq 'done' && stands($place, $new);
     return { state => 'unknown', evidence => "recorded as $record->{state}, but it is not there any more" } if $record->{state} ne 'begun';
@@ -102,7 +103,7 @@ sub file_restore {
     must_hold_no_mount($access, $names->{target}, $what, $BESIDE) if $old && $args->{overwrite};
     must_fit($place, $snapshot, $source, $what);
     my %record = (vmid => $args->{vmid}, run => $args->{run}, from => $args->{from}, overwrite => $args->{overwrite}, stamp => $args->{stamp}, state => 'begun', at => time,
-        volume => $place->{volume}, point => MIME::Base64::encode_base64($place->{point}, ''), target => MIME::Base64::encode_base64($names->{target}, ''), kept => $old && $args->{overwrite} ? 1 : 0);
+        dataset => $place->{dataset}{dataset}, volume => $place->{volume}, point => MIME::Base64::encode_base64($place->{point}, ''), target => MIME::Base64::encode_base64($names->{target}, ''), kept => $old && $args->{overwrite} ? 1 : 0);
     write_record($args->{vmid}, $args->{run}, \%record);
     my $result = moves($access, $names, 'restore', restore_moves($access, $names, $new, $record{kept}));
     return {} if $DRY_RUN;
@@ -218,7 +219,7 @@ sub recorded {
     my $path = sound_path('the recorded path', MIME::Base64::decode_base64($record->{point}) . '/' . MIME::Base64::decode_base64($record->{target}));
     ($path) = $path =~ /\A(.*)\z/xs;
     my $place = place_of({ vmid => $args->{vmid}, path => $path });
-    fault('changed', 'nothing was undone', 'the path is on another volume now', 'check it inside the container') if $place->{volume} ne $record->{volume};
+    fault('changed', 'nothing was undone', 'the path is on another volume than the restore was made on', 'check it inside the container') if !is_place_of_record($place, $record);
     return ($record, $place, names_of($place, { run => $args->{run}, stamp => $record->{stamp} }));
 }
 

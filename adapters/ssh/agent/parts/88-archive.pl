@@ -41,17 +41,6 @@ sub packed_well {
     return fault('refused', 'nothing was packed', $result->{err} ne '' || !$result->{cut} ? reason($result) : "it is more than $ARCHIVE_LIMIT bytes", 'restore parts of it one by one');
 }
 
-# Of a guest of another node: its id map tells who owns what in its replica.
-sub config_elsewhere {
-    my ($vmid) = @_;
-    for my $folder (glob "$NODES/*/lxc") {
-        local $GUESTS = $folder;
-        my $config = local_config($vmid);
-        return $config if $config;
-    }
-    return;
-}
-
 # What follows the answer of this call on standard output; main runs it.
 our $FOLLOWS;
 
@@ -62,6 +51,7 @@ sub file_pack {
     my $place = place_of($args);
     # Into a replica nobody writes but replication, and what arrives is held against the SHA-256 that was told before.
     bad_input('from is live: it may change while it is read') if $args->{from} eq 'live' && $place->{config};
+    # Its id map tells who owns what in its replica.
     $place->{config} ||= config_elsewhere($args->{vmid});
     needed_snapshot($place, $args->{from}, $args->{guid}) if $args->{from} ne 'live';
     my $seen = must_look($place, $args->{from}, $place->{relative}, $what);
@@ -164,7 +154,7 @@ sub file_unpack {
     my $free = $place->{dataset}{free};
     fault('conflict', $what, "the volume is full: it takes $args->{bytes} bytes, $free are free", 'free some space and try again; nothing was changed') if defined $free && $args->{bytes} > $free;
     my %record = (vmid => $args->{vmid}, run => $args->{run}, from => $args->{from}, overwrite => $args->{overwrite}, stamp => $args->{stamp}, state => 'begun', at => time,
-        volume => $place->{volume}, point => MIME::Base64::encode_base64($place->{point}, ''), target => MIME::Base64::encode_base64($names->{target}, ''), kept => $keep);
+        dataset => $place->{dataset}{dataset}, volume => $place->{volume}, point => MIME::Base64::encode_base64($place->{point}, ''), target => MIME::Base64::encode_base64($names->{target}, ''), kept => $keep);
     write_record($args->{vmid}, $args->{run}, \%record);
     return unpack_steps($access, $names, $new, $keep) if $DRY_RUN;
     my $result = unpacked($args, $access, $names, $new, $keep);
