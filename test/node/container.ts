@@ -95,6 +95,6 @@ export function volume(dataset: string, origin?: string): string {
 export function removal(vmid: number): string {
   return `
     if [ -d /var/lib/lxc/${vmid} ]; then pct stop ${vmid} 2> /dev/null || true; fi
-    rm -rf /etc/pve/nodes/*/lxc/${vmid}.conf /var/lib/lxc/${vmid}
+    rm -rf /etc/pve/nodes/*/lxc/${vmid}.conf /var/lib/lxc/${vmid} /var/lib/bascule-node/restores/${vmid}-*
     for name in $(zfs list -H -o name | grep '/subvol-${vmid}-disk-[0-9]*$'); do zfs destroy -r "$name"; done`;
 }

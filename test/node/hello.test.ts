@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
 import { nodeProgramSha256, nodeVerbs } from '../../adapters/ssh/agent/program.ts';
 import { machine, NODE, refusal } from './machine.ts';
+import { record } from './record.ts';
 
 test('the script of setup node leaves a program that the bot knows, with all its verbs allowed', async () => {
+  await record('hello/installed', 'hello', {});
   const hello = await machine.ssh.hello(NODE);
   expect(hello.sha256).toBe(nodeProgramSha256());
   expect(hello.verbs.toSorted()).toEqual(nodeVerbs().toSorted());

@@ -1,7 +1,28 @@
+import { demoWorld } from '../../adapters/simulator/cluster/demo-world.ts';
+import type { StorageSpec } from '../../adapters/simulator/cluster/types.ts';
 import { openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
-import { machine } from './machine.ts';
+import { machine, NODE } from './machine.ts';
 
-/** The whole bot, with the simulator as Proxmox's API. SSH leads to the machine, and to no other node. */
+/**
+ * The whole bot, with the simulator as Proxmox's API. SSH leads to the machine, and to no other node. The simulated
+ * cluster has the machine's second pool. Its CT 103 and 104 lie on the machine's node.
+ */
 export function worldOnMachine(options: WorldOptions = {}): Promise<World> {
-  return openWorld({ ...options, ssh: true, cluster: { shell: machine.shell, ...options.cluster } });
+  const demo = demoWorld(options.pve ?? '9.2');
+  const tank: StorageSpec = { id: 'tank', type: 'zfspool', content: ['images', 'rootdir'], nodes: [NODE] };
+  const world = { ...demo, storages: [...demo.storages, tank] };
+  return openWorld({
+    ...options,
+    ssh: true,
+    simulator: { world, speed: 0, ...options.simulator },
+    cluster: { shell: machine.shell, ...options.cluster },
+  });
+}
+
+/** Makes the API say of a container what the machine has: its disks, its network card, and whether it runs. */
+export async function mirror(world: World, vmid: number): Promise<void> {
+  const guest = world.guest(vmid)!;
+  const config = await machine.sh(`cat /etc/pve/lxc/${vmid}.conf`);
+  for (const [, key, value] of config.matchAll(/^(rootfs|mp\d+|net0): (.*)$/gm)) guest.config[key!] = value!;
+  guest.running = (await machine.tries(`lxc-info -n ${vmid} -sH`)).out.trim() === 'RUNNING';
 }
