@@ -51,13 +51,18 @@ export async function install(folder: string): Promise<void> {
 
 function setupScript(folder: string): string {
   const config = join(folder, 'bascule.yaml');
+  const { port, hostKey } = addressOf(folder);
   const off = {
     urls: ['https://127.0.0.1:8006'],
     token: 'bascule@pve!operate=00000000-0000-0000-0000-000000000000',
+    shell: {
+      key: `\${file:${join(folder, 'bot')}}`,
+      nodes: { ovh2: { host: '127.0.0.1', port, hostKeys: [hostKey] } },
+    },
     house: { ssh: { jump: { node: 'ovh2', host: 'gate.example.org' } } },
   };
-  writeFileSync(config, stringify({ clusters: { off } }));
+  writeFileSync(config, stringify({ clusters: { off } }), { mode: 0o600 });
   const bascule = join(import.meta.dirname, '../../bin/bascule.cjs');
-  const options = ['--script', '--config', config, '--public-key', join(folder, 'bot.pub')];
+  const options = ['--script', '--config', config];
   return execFileSync(process.execPath, [bascule, 'setup', 'node', ...options], { encoding: 'utf8' });
 }
