@@ -28,7 +28,6 @@ beforeAll(async () => {
 
   target = await container(331, { mounts: ['tank:subvol-331-disk-0,mp=/srv/data'] });
   await target.start();
-  return () => target.remove();
 });
 
 const approved = (run: string) => ({

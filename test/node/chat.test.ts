@@ -27,7 +27,6 @@ beforeAll(async () => {
     echo 'root now' > ${ct.root}/etc/app/x.conf
     echo 'data now' > /${DATA}/etc/app/x.conf`);
   await machine.until(`zpool sync; [ $(zfs get -Hp -o value refer ${DATA}) -lt ${MIB} ]`);
-  return () => ct.remove();
 });
 afterEach(() => world?.close());
 

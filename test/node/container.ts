@@ -1,3 +1,4 @@
+import { aroundAll } from 'vitest';
 import { quoteArgs } from '../../adapters/ssh/quote.ts';
 import { machine } from './machine.ts';
 import type { ScriptOptions } from './root-shell.ts';
@@ -7,6 +8,13 @@ const POOLS: Readonly<Record<string, string>> = { 'local-zfs': 'rpool/data', tan
 
 /** The container's root, as the node sees it. */
 export const CT_ROOT = 100_000;
+
+/** A test file leaves no guest to the next one. */
+const made = new Set<number>();
+aroundAll(async (runFile) => {
+  await runFile();
+  for (const vmid of made) await machine.sh(removal(vmid));
+});
 
 export interface ContainerOptions {
   /** mp0, mp1… as in Proxmox's config: `tank:subvol-104-disk-0,mp=/srv/data`, or `/tank/shared,mp=/mnt/shared`. */
@@ -35,6 +43,7 @@ export interface Container {
 /** A stopped, unprivileged container whose volumes are made as Proxmox makes them. It replaces one of that vmid. */
 export async function container(vmid: number, options: ContainerOptions = {}): Promise<Container> {
   const { mounts = [], system = 'debian', address } = options;
+  made.add(vmid);
   const mac = `BC:24:11:${vmid.toString(16).toUpperCase().padStart(6, '0').match(/../g)!.join(':')}`;
   const dataset = `rpool/data/subvol-${vmid}-disk-0`;
   const volumes = mounts.filter(isVolume).map(datasetOf);
@@ -73,7 +82,10 @@ export async function container(vmid: number, options: ContainerOptions = {}): P
     },
     stop: async () => void (await machine.sh(`pct stop ${vmid}`)),
     sh: (script, more) => machine.sh(inside(`export PATH=/usr/sbin:/usr/bin\n${script}`), more),
-    remove: async () => void (await machine.sh(removal(vmid))),
+    async remove() {
+      await machine.sh(removal(vmid));
+      made.delete(vmid);
+    },
   };
 }
 

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, inject } from 'vitest';
+import { aroundAll, inject } from 'vitest';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { openSsh } from '../../adapters/ssh/index.ts';
 import { nodeReader } from '../../adapters/ssh/reader.ts';
@@ -73,8 +73,7 @@ class Machine extends RootShell {
 }
 
 export const machine = await Machine.reach();
-// This hook is the first of each test file, and so it runs last.
-afterAll(() => machine.close());
+aroundAll((runFile) => runFile().finally(() => machine.close()));
 
 /** Why a call failed that must fail. */
 export async function refusal(call: Promise<unknown>): Promise<Failure> {

@@ -11,7 +11,6 @@ beforeAll(async () => {
   ct = await container(310, { mounts: ['tank:subvol-310-disk-0,mp=/srv/data'] });
   await machine.sh(`head -c 20M /dev/urandom > /${DATA}/export; zpool sync`);
   await ct.start();
-  return () => ct.remove();
 });
 
 /** MiB of the root disk and of mp0. */

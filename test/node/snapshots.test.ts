@@ -1,16 +1,17 @@
 import { expect, test } from 'vitest';
+import { zfsSnapshots } from '../../adapters/ssh/schema.ts';
+import { gist } from '../bascule-node/recordings.ts';
 import { container } from './container.ts';
-import { machine, NODE, refusal } from './machine.ts';
+import { machine } from './machine.ts';
 import { record } from './record.ts';
 import { becomeReplica, DAILY, MIB, replicated, withFragilePool } from './zfs.ts';
 
-const TANK = 'tank:subvol-VMID-disk-0,mp=/srv/data';
-const twoPools = (vmid: number) => container(vmid, { system: 'none', mounts: [TANK.replace('VMID', String(vmid))] });
+const twoPools = (vmid: number) =>
+  container(vmid, { system: 'none', mounts: [`tank:subvol-${vmid}-disk-0,mp=/srv/data`] });
 
 /** What the bot understands of the node's answer, which is recorded too. */
 async function listed(name: string, vmid: number) {
-  await record(`zfs/${name}`, 'zfs.snapshots', { vmid });
-  return machine.reader.zfsSnapshots(NODE, vmid);
+  return zfsSnapshots.parse(gist(await record(`zfs/${name}`, 'zfs.snapshots', { vmid })));
 }
 
 test('snapshots come oldest first, with who made them and whether Proxmox knows them', async () => {
@@ -91,13 +92,12 @@ test('what is on a suspended pool is unknown, and guests of other pools are serv
     await machine.sh(`zfs snapshot frail/subvol-307-disk-0@${DAILY}; echo here > ${other.root}/note`);
     await suspend();
 
-    await record('zfs/pool-suspended', 'zfs.snapshots', { vmid: 307 });
     for (const [verb, args] of [
       ['zfs.snapshots', {}],
       ['file.versions', { path: '/srv/data/orders.csv' }],
       ['ct.quota', { disk: 'mp0', mib: 512 }],
     ] as const)
-      expect(await refusal(machine.ask(verb, { vmid: 307, ...args })), verb).toMatchObject({
+      expect(gist(await record(`zfs/suspended-${verb}`, verb, { vmid: 307, ...args })), verb).toMatchObject({
         kind: 'unavailable',
         why: expect.stringMatching(/frail.*suspended/i),
       });
