@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import type { Offer } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
@@ -49,20 +50,16 @@ interface Looked {
 }
 
 async function lookEverywhere(context: ScheduleContext): Promise<Looked> {
-  const { kept, cluster, reader } = context;
-  const all = await readRecords(kept, GRANTS, grantSchema);
-  const grants = Map.groupBy(
-    all.filter((grant) => grant.cluster === cluster),
-    ({ vmid }) => vmid,
-  );
-  const busy = new Set((await context.requests(OPEN)).flatMap(({ plan }) => plan.locks));
+  const { kept, reader } = context;
+  const before = await recorded(context);
+  const grants = new Map(before.grants);
   const guests = await reader.guests();
   const findings: Finding[] = [];
   const skipped = new Set<string>();
   for (const guest of guests.filter(({ type }) => type === 'lxc')) {
     const own = grants.get(guest.vmid) ?? [];
     grants.delete(guest.vmid);
-    if (busy.has(`guest/${cluster}/${guest.vmid}`)) skipped.add(`${guest.vmid}`);
+    if (before.isBusy(guest.vmid)) skipped.add(`${guest.vmid}`);
     else findings.push(...(await ofGuest(guest, own, context, skipped)));
   }
   for (const [vmid, left] of grants) {
@@ -75,10 +72,29 @@ async function lookEverywhere(context: ScheduleContext): Promise<Looked> {
   }
   // What is half ended is no loss.
   const ending = (await readRecords(kept, QUEUE, queuedSchema)).filter(({ kind }) => kind === 'revoke');
-  const told = findings.filter(
-    ({ kind, grant }) => kind !== 'lost' || !ending.some(({ grant: its }) => its.id === grant?.id),
-  );
+  // Looking takes long: where a run began meanwhile, its new keys were compared with the old records.
+  const after = await recorded(context);
+  const changed = guests
+    .map(({ vmid }) => vmid)
+    .filter((vmid) => after.isBusy(vmid) || !isDeepStrictEqual(before.grants.get(vmid), after.grants.get(vmid)));
+  for (const vmid of changed) skipped.add(`${vmid}`);
+  const told = findings
+    .filter(({ place }) => !changed.some((vmid) => vmid === place))
+    .filter(({ kind, grant }) => kind !== 'lost' || !ending.some(({ grant: its }) => its.id === grant?.id));
   return { findings: [...told, ...(await ofStrangers(context, skipped))], skipped };
+}
+
+/** The runs are read first: one that ends in between has recorded its grants by then. */
+async function recorded({ cluster, kept, requests }: ScheduleContext) {
+  const locks = new Set((await requests(OPEN)).flatMap(({ plan }) => plan.locks));
+  const all = await readRecords(kept, GRANTS, grantSchema);
+  return {
+    isBusy: (vmid: number) => locks.has(`guest/${cluster}/${vmid}`),
+    grants: Map.groupBy(
+      all.filter((grant) => grant.cluster === cluster),
+      ({ vmid }) => vmid,
+    ),
+  };
 }
 
 /** Keys on jump hosts that nobody was granted. What a run is writing just now is recorded a moment later. */
