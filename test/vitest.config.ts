@@ -10,7 +10,7 @@ export default defineConfig({
     // `*.slow.test.ts` go through every case of one subject, or start many processes; they run with the system tests.
     exclude: ['test/system/**', 'test/attacks/**', 'test/fuzz/**', 'test/node/**', 'test/**/*.slow.test.ts'],
     globalSetup: ['test/setup/memory-disk.ts'],
-    setupFiles: ['test/setup/seed.ts', 'test/setup/no-garbled-text.ts'],
+    setupFiles: ['test/setup/fixed-moment.ts', 'test/setup/seed.ts', 'test/setup/no-garbled-text.ts'],
     retry,
     reporters: ['default', new Shaky()],
     // Tests wait for the network half of their time. A worker takes half a gigabyte.

@@ -18,18 +18,14 @@ function der(tag: number, ...content: Uint8Array[]): Buffer {
 const sequence = (...content: Uint8Array[]) => der(0x30, ...content);
 const oid = (hex: string) => der(0x06, Buffer.from(hex, 'hex'));
 const utf8 = (value: string) => der(0x0c, Buffer.from(value));
-const utcTime = (at: number) =>
-  der(
-    0x17,
-    Buffer.from(
-      `${new Date(at)
-        .toISOString()
-        .replace(/[-:T]|\.\d+/g, '')
-        .slice(2)}`,
-    ),
-  );
 const bits = (content: Uint8Array) => der(0x03, Buffer.from([0]), content);
 const octets = (content: Uint8Array) => der(0x04, content);
+
+/** Years have two digits until 2049, and four from then on (RFC 5280, 4.1.2.5). */
+function time(at: number): Buffer {
+  const digits = new Date(at).toISOString().replace(/[-:T]|\.\d+/g, '');
+  return at < Date.UTC(2050, 0) ? der(0x17, Buffer.from(digits.slice(2))) : der(0x18, Buffer.from(digits));
+}
 
 const ecdsaWithSha256 = sequence(oid('2a8648ce3d040302'));
 const commonName = '550403';
@@ -59,13 +55,14 @@ function issue({ commonName: common, extensions, days, signer }: Wanted): Certif
   const own = { name, key: privateKey };
   const serial = randomBytes(12);
   serial[0] = (serial[0]! & 0x7f) | 0x01;
-  const now = Date.now();
+  // A test may have moved `Date`, while TLS goes on judging by the machine's time: it is good at both.
+  const nows = [Date.now(), performance.timeOrigin + performance.now()];
   const body = sequence(
     der(0xa0, der(0x02, Buffer.from([2]))),
     der(0x02, serial),
     ecdsaWithSha256,
     (signer ?? own).name,
-    sequence(utcTime(now - 86_400_000), utcTime(now + days * 86_400_000)),
+    sequence(time(Math.min(...nows) - 86_400_000), time(Math.max(...nows) + days * 86_400_000)),
     name,
     publicKey.export({ type: 'spki', format: 'der' }),
     der(0xa3, sequence(...extensions)),

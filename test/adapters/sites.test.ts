@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTls } from 'node:tls';
@@ -43,10 +44,12 @@ test('a site that drips half a status line is silent', async () => {
 });
 
 test('a self-signed certificate is read, and the site is up', async () => {
-  const server = createTls(makeCertificate(['localhost'], ['127.0.0.1']), saying('HTTP/1.1 200 OK\r\n'));
+  const own = makeCertificate(['localhost'], ['127.0.0.1']);
+  const server = createTls(own, saying('HTTP/1.1 200 OK\r\n'));
   const { status, certificate, untrusted } = await askAddress(`https://${await place(server)}`);
   expect([status, untrusted]).toEqual([200, 'DEPTH_ZERO_SELF_SIGNED_CERT']);
-  expect(Date.parse(certificate!.ends) - Date.parse(certificate!.starts)).toBe(731 * 86_400_000);
+  const { validFromDate, validToDate } = new X509Certificate(own.cert);
+  expect(certificate).toMatchObject({ starts: validFromDate.toJSON(), ends: validToDate.toJSON() });
 });
 
 test('a port is open or refuses, and https to plain http fails in the handshake', async () => {

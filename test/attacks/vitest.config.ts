@@ -8,7 +8,7 @@ export default defineConfig({
     root: new URL('../..', import.meta.url).pathname,
     include: ['test/attacks/**/*.attack.test.ts'],
     globalSetup: ['test/setup/memory-disk.ts'],
-    setupFiles: ['test/setup/no-garbled-text.ts'],
+    setupFiles: ['test/setup/fixed-moment.ts', 'test/setup/no-garbled-text.ts'],
     maxWorkers: 2,
     testTimeout: 40_000,
     hookTimeout: 40_000,

@@ -6,6 +6,7 @@ import { type Simulator, startSimulator } from '../../adapters/simulator/index.t
 import type { AgentAnswer } from '../../adapters/simulator/node-agent/index.ts';
 import { nodeProgramSha256, nodeVerbs } from '../../adapters/ssh/agent/program.ts';
 import { newKey } from '../fakes/ssh-server.ts';
+import { useRealTime } from '../setup/time.ts';
 import { type NodeWorld, OPEN_CONFIG, openNode } from './world.ts';
 
 /**
@@ -62,6 +63,7 @@ export const conf = (more = ''): string =>
 
 /** Both worlds anew for each test of the file that calls this. */
 export function eachTestHasBoth(): void {
+  useRealTime();
   beforeEach(async () => {
     simulator = await startSimulator({
       pve: '9.2',

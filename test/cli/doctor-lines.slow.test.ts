@@ -18,6 +18,10 @@ import { serveWebhooks } from '../../src/monitoring/webhooks.ts';
 import { enrolled } from '../fakes/authenticator.ts';
 import { type FakeDiscord, startDiscord } from '../platforms/discord.ts';
 import { type FakeSlack, startSlack } from '../platforms/slack.ts';
+import { useRealTime } from '../setup/time.ts';
+
+// A certificate is good for two years from the real time too.
+useRealTime();
 
 /** `bascule doctor` with a whole site: a cluster, both chats and webhooks, first sound and then not. */
 const folder = mkdtempSync(join(tmpdir(), 'bascule-doctor-'));

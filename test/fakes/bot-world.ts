@@ -1,7 +1,6 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DateTime } from 'luxon';
 import { createDiscord } from '../../adapters/discord/index.ts';
 import { connectProxmox, type ProxmoxOptions } from '../../adapters/proxmox/index.ts';
 import type { Clock as SimulatorClock } from '../../adapters/simulator/cluster/types.ts';
@@ -149,7 +148,7 @@ export const OPS = 'C000OPS';
 /** `policy:` of a world in which two others approve what destroys, without a second factor. */
 export const TWO_OTHERS = { directory: join(import.meta.dirname, '../rules') };
 
-/** Real time plus what a story lets pass; nobody waits for seconds, every wait is cut short. */
+/** The test's time plus what a story lets pass; nobody waits for seconds, every wait is cut short. */
 export interface TurnedClock extends Clock {
   passes(ms: number): void;
   /** From now on time passes by {@link passes} alone. */
@@ -188,8 +187,6 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
         token: simulator.token(options.token ?? 'bascule@pve!operate'),
         fingerprints: [simulator.fingerprint],
         zone: 'Europe/Paris',
-        // The daily report repeats what is open: whether a story meets it must not depend on when it runs.
-        digest: { at: DateTime.now().setZone('Europe/Paris').minus({ hours: 2 }).toFormat('HH:mm') },
         house: {
           ct: { replicateTo: ['ovh3', 'ovh1'] },
           ...(options.ssh ? { ssh: { jump: { node: 'ovh1', host: 'gate.example.org' } } } : {}),

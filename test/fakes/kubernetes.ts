@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
@@ -89,6 +90,8 @@ export async function startKubernetes() {
     url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
     token,
     ca: authority,
+    /** Epoch seconds. */
+    certificateEnds: Date.parse(new X509Certificate(node.cert).validTo) / 1000,
     close: () => server.close().closeAllConnections(),
   });
 }

@@ -11,7 +11,7 @@ let world: World;
 afterEach(() => world?.close());
 const open = async (options: WorldOptions = {}) => {
   // Reviews are asked for at the time of the daily report.
-  const cluster = { alerts: [{ slack: OPS, mentions: ['S000ONCALL'] }], digest: { at: '08:00' } };
+  const cluster = { alerts: [{ slack: OPS, mentions: ['S000ONCALL'] }] };
   world = await openWorld({ ...options, cluster, automations: [] });
   return world;
 };

@@ -5,7 +5,7 @@ let world: World;
 afterEach(() => world?.close());
 
 test('the schedule proves the backup of another guest each time, and the daily report says which', async () => {
-  world = await openWorld({ cluster: { alerts: [{ slack: OPS }], digest: { at: '08:00' } } });
+  world = await openWorld({ cluster: { alerts: [{ slack: OPS }] } });
   const file = { storage: 'backups', content: 'backup', format: 'tar.zst', size: 9e8, used: 9e8 } as const;
   const ctime = Math.floor(world.clock.now() / 1000) - 3600;
   for (const vmid of [110, 120])

@@ -3,7 +3,11 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { startDemo } from '../../src/cli/demo.ts';
 import { createScriptedDemo, type ScriptedDemo } from '../docs/web-chat-script.ts';
 import { cards, hostile, hostileTexts, OUR_URL } from '../fakes/sample-cards.ts';
+import { useRealTime } from '../setup/time.ts';
 import { CHROMIUM, FLAGS } from './chromium.ts';
+
+// The page tells times by the clock of the browser.
+useRealTime();
 
 const PROBES = new URL('browser-probes.js', import.meta.url).pathname;
 /** Asks one of browser-probes.js inside the page. */

@@ -3,8 +3,12 @@ import { join } from 'node:path';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { root } from '../docs/write.ts';
+import { useRealTime } from '../setup/time.ts';
 import { CHROMIUM, FLAGS } from './chromium.ts';
 import { until } from './stage.ts';
+
+// The page tells times by the clock of the browser.
+useRealTime();
 
 /** The newcomer's walk: `npm start`, a browser, and nothing else. */
 const PROBES = join(import.meta.dirname, 'browser-probes.js');

@@ -10,8 +10,12 @@ import { parse, stringify } from 'yaml';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { root, watchOnly } from '../docs/write.ts';
 import { type FakeSlack, startSlack } from '../platforms/slack.ts';
+import { useRealTime } from '../setup/time.ts';
 import { copyRepository, endAll, npmAlone, type Run, readRoot, run } from './installed.ts';
 import { until } from './stage.ts';
+
+// What is installed is started as people start it, with nothing of ours in its environment.
+useRealTime();
 
 /** The image without a container engine: the steps of the Dockerfile, each stage in a clean folder of its own. */
 const dockerfile = readRoot('Dockerfile');

@@ -5,7 +5,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { nodeSetup } from '../../adapters/ssh/setup.ts';
+import { useRealTime } from '../setup/time.ts';
 import { openStage, ROOTFS, ran, STAGE_TIMEOUT, type Stage, sh, unfit, VERBS, VMID } from './node/stage.ts';
+
+// A real sshd judges the ends of keys.
+useRealTime();
 
 /** The helper as a site would have it: the printed script, OpenSSH, sudo and an unprivileged LXC container. */
 const MARKER = 'bascule:run-1';

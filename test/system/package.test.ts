@@ -16,8 +16,12 @@ import { type Simulator, startSimulator } from '../../adapters/simulator/index.t
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { root } from '../docs/write.ts';
 import { type FakeSlack, startSlack } from '../platforms/slack.ts';
+import { useRealTime } from '../setup/time.ts';
 import { copyRepository, endAll, groupOf, npmAlone, type Run, run } from './installed.ts';
 import { until } from './stage.ts';
+
+// What is installed is started as people start it, with nothing of ours in its environment.
+useRealTime();
 
 /** The npm package in empty folders, on the oldest Node that it promises to start with. */
 const carrier = `node-${process.platform}-${process.arch}`;

@@ -15,7 +15,7 @@ export default defineConfig({
       ],
     ],
     env: { BASCULE_THOROUGH: '1' },
-    setupFiles: ['test/setup/seed.ts', 'test/setup/no-garbled-text.ts'],
+    setupFiles: ['test/setup/fixed-moment.ts', 'test/setup/seed.ts', 'test/setup/no-garbled-text.ts'],
     retry,
     reporters: ['default', new Shaky()],
     testTimeout: 300_000,

@@ -8,6 +8,10 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { proxyAnswer } from '../../src/core/web.ts';
 import { type NodeWorld, openNode } from '../bascule-node/world.ts';
 import { Living } from '../monitoring/living.ts';
+import { useRealTime } from '../setup/time.ts';
+
+// OpenSSL dates the certificates.
+useRealTime();
 
 /** The question `sites` of the real node program, against a real nginx and applications on loopback. */
 

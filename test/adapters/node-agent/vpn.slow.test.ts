@@ -3,6 +3,10 @@ import { readFileSync, utimesSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { Wired, wiredNode } from '../../monitoring/systems/wired.ts';
+import { useRealTime } from '../../setup/time.ts';
+
+// Perl judges the age of a status file.
+useRealTime();
 
 const recordings = new URL('../../recordings/programs/openvpn/', import.meta.url).pathname;
 const recorded = (name: string) => readFileSync(recordings + name, 'utf8');

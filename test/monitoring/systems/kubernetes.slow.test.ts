@@ -236,7 +236,7 @@ test('an API without etcd is one critical alert', async () => {
 });
 
 test('a certificate near its end and an old snapshot are posted; a failed snapshot and a defragmentation are none', async () => {
-  const seen = watched(Math.floor(Date.now() / 1000) + 725 * DAY);
+  const seen = watched(api.certificateEnds - 5 * DAY);
   const job = (name: string) => ({
     metadata: { name, namespace: 'ops' },
     status: { lastSuccessfulTime: iso(seen.start) },

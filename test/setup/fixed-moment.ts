@@ -1,0 +1,10 @@
+import { beforeEach } from 'vitest';
+import { beginFile, beginTest } from './time.ts';
+
+// Every file begins at the same moment, and in the same zone.
+beginFile();
+
+// So does every test, unless a world is open already, which is known by its servers: time must not run backwards there.
+beforeEach(() => {
+  if (!process.getActiveResourcesInfo().includes('TCPServerWrap')) beginTest();
+});
