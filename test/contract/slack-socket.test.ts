@@ -207,6 +207,11 @@ describe('connections over time', () => {
     isBroken = false;
     const before = opened;
     await vi.waitUntil(() => opened >= before + 2, { timeout: 10_000 });
+    // Who answers a ping has read the hello before it: that was last week too.
+    for (const client of server.clients) {
+      client.ping();
+      await once(client, 'pong');
+    }
     week = 7 * 86_400_000;
     const [paused, now] = [pauses, opened];
     for (const client of server.clients) client.send(bye);

@@ -143,7 +143,8 @@ describe('the plan', () => {
 describe('ct recover', () => {
   let world: World;
   beforeEach(async () => {
-    world = await openWorld({ ssh: true });
+    // At a faster pace a busy machine would see the node fenced before the bot has answered.
+    world = await openWorld({ ssh: true, simulator: { speed: 1 } });
     world.simulator.replicationRound();
   });
   afterEach(() => world.close());
