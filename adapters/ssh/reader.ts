@@ -22,6 +22,7 @@ import {
   webSites,
   zfsSnapshots,
 } from './schema.ts';
+import { withSureHashes } from './sure-hashes.ts';
 
 // biome-ignore format: this is a table
 const gains: Readonly<Record<string, string>> = {
@@ -57,6 +58,10 @@ export function nodeReader(shell: Ssh | undefined, cluster: string, clock: Clock
   async function isVersion13OrLater(node: string): Promise<boolean> {
     const { version } = await reach(node, 'which program is there').hello(node);
     return !/^1\.[0-2]\./.test(version);
+  }
+  async function isVersion15OrLater(node: string): Promise<boolean> {
+    const { version } = await reach(node, 'which program is there').hello(node);
+    return !/^1\.[0-4]\./.test(version);
   }
   async function look<S extends z.ZodType>(node: string, verb: string, args: Json, schema: S): Promise<z.output<S>> {
     const there = reach(node, gains[verb] ?? verb);
@@ -95,7 +100,10 @@ export function nodeReader(shell: Ssh | undefined, cluster: string, clock: Clock
     lostGuest: (node, guest) => look(node, 'guest.lost', { ...guest }, lostGuest),
     webSites: (node, vmid) => look(node, 'proxy.sites', { vmid }, webSites),
     reached: (node, asked) => look(node, 'proxy.reach', { ...asked }, reached),
-    versions: (node, vmid, path, volume) => look(node, 'file.versions', at(vmid, path, volume), fileVersions),
+    async versions(node, vmid, path, volume) {
+      const found = await look(node, 'file.versions', at(vmid, path, volume), fileVersions);
+      return withSureHashes(found, () => isVersion15OrLater(node));
+    },
     stat: (node, vmid, path, from, volume) => look(node, 'file.stat', { ...at(vmid, path, volume), from }, fileFacts),
     show: (node, vmid, path, from, volume) => look(node, 'file.show', { ...at(vmid, path, volume), from }, fileShown),
     async below(node, vmid, path, from, volume) {
@@ -103,6 +111,7 @@ export function nodeReader(shell: Ssh | undefined, cluster: string, clock: Clock
       return (await look(node, 'file.stat', args, folderContents)).below ?? undefined;
     },
     closesCopies: isVersion13OrLater,
+    checksFolders: isVersion15OrLater,
     tellsTies: isVersion13OrLater,
     packed: (node, of) => look(node, 'file.pack', of, packed),
     async *pack(node, args) {

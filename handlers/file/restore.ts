@@ -217,7 +217,7 @@ function observed(
       label: 'Container',
       value:
         status === 'running' && !archive
-          ? 'running: copied inside it'
+          ? status
           : `${status}: ${archive ? 'unpacked' : 'copied'} on its node, in a sandbox`,
     },
   ];

@@ -33,6 +33,8 @@ type UndoIntent = {
   readonly path: string;
   readonly restored: string;
   readonly kept: string | null;
+  /** It is a folder, and the program on the node does not look into it. */
+  readonly unchecked?: true;
 };
 
 export const fileUndo = defineCommand({
@@ -49,7 +51,7 @@ export const fileUndo = defineCommand({
     previewCard(plan, [
       ...(plan.intent.kept ? [`${plan.intent.kept} becomes ${plan.intent.path} again.`] : []),
       `The restored one is kept as ${plan.intent.path}.undone-<time of the restore>`,
-      'Nothing is deleted. If the restored one has changed since then, nothing is done.',
+      ...promise(plan.intent),
     ]),
   result: (plan, done) =>
     resultCard(`The restore of ${plan.intent.path} in ${plan.intent.guest} is undone`, done, [
@@ -57,6 +59,14 @@ export const fileUndo = defineCommand({
       ...copyMayBeLoaded(plan),
     ]),
 });
+
+function promise({ unchecked, node }: UndoIntent): readonly string[] {
+  if (!unchecked) return ['Nothing is deleted. If the restored one has changed since then, nothing is done.'];
+  return [
+    'Nothing is deleted, but changes inside the folder are NOT noticed: new work moves aside with it.',
+    `The program on ${node} is of an earlier release (bascule setup node updates it).`,
+  ];
+}
 
 async function plan({ run: wanted }: { readonly run: string }, context: PlanContext): Promise<PlanBody<UndoIntent>> {
   const { reader, nodes, zone } = context;
@@ -73,6 +83,7 @@ async function plan({ run: wanted }: { readonly run: string }, context: PlanCont
   };
   const would = await refusedAs(what, () => nodes.dryRun(undo));
   if (nothingToDo(would)) fail('conflict', { what, why: 'It was undone already', next: 'nothing to do' });
+  const unchecked = restore.type === 'directory' && !(await refusedAs(what, () => nodes.checksFolders(guest.node)));
   const { identity, protected: isProtected } = guest;
   return {
     refusal: what,
@@ -85,8 +96,14 @@ async function plan({ run: wanted }: { readonly run: string }, context: PlanCont
       path: restore.path,
       restored: names.restored,
       kept: names.kept ?? null,
+      ...(unchecked ? { unchecked } : {}),
     },
-    guards: [{ code: `restore:${request.id}`, says: 'what was restored is untouched since' }],
+    guards: [
+      {
+        code: `restore:${request.id}`,
+        says: unchecked ? 'the restored folder is still there' : 'what was restored is untouched since',
+      },
+    ],
     observations: [
       { label: 'Restored', value: dateTime(request.endedAt ?? request.createdAt, zone) },
       { label: 'From', value: restore.from },

@@ -10,7 +10,7 @@ import { isProtected, shownPath, typedPath } from '../parts/paths.ts';
 import { seeBackups } from '../parts/privileges.ts';
 import { outsideBindMounts } from './parts/bind-mounts.ts';
 import { containerOf, everyVersion, type Found, nowhere, olderOnes } from './parts/find-versions.ts';
-import { contentNames, eachContent, shorten, type Version } from './parts/group-versions.ts';
+import { contentNames, eachContent, notCompared, shorten, type Version } from './parts/group-versions.ts';
 
 export const fileVersions = defineCommand({
   name: 'file versions',
@@ -53,8 +53,9 @@ async function answer({ vmid, path, before }: Wanted, context: ReadContext): Pro
   const contents = context.may('file.contents', guest) && !isProtected(path);
   // A hash lets people guess what is in a small file.
   const hashes = contents && versions.some((each) => each.sha256);
+  const listed = kept.map((at) => versions[at]!);
   const each = eachContent(
-    kept.map((at) => versions[at]!),
+    listed,
     kept.map((at) => marks[at]!),
   );
   const file = `${shownPath(path)} in ${guestLabel(guest)}${limit}`;
@@ -68,6 +69,7 @@ async function answer({ vmid, path, before }: Wanted, context: ReadContext): Pro
       ...(gone(found) ? ['There is no current version.'] : []),
       ...found.troubles.slice(0, 3).map(({ from, why, real }) => `${from}: ${why}${real ? `, real path ${real}` : ''}`),
       ...found.missing.map((line) => `Not checked: ${line}`),
+      ...notCompared(listed, each),
       ...(next > 0 ? [`Older versions: ${olderOnes(guest, path, next + 1, context)}`] : []),
     ],
     table: {

@@ -125,6 +125,8 @@ export interface NodeReader {
   below(node: string, vmid: number, path: FilePath, from: string, volume?: string): Promise<FolderContents | undefined>;
   /** Whether its program leaves a copy beside a file to root alone, as it does since 1.3.0. */
   closesCopies(node: string): Promise<boolean>;
+  /** Whether an undo there notices changes anywhere inside a restored folder, as it does since 1.5.0. */
+  checksFolders(node: string): Promise<boolean>;
   /** Whether `lostGuest` there tells of raw mounts, cloud-init snippets and shared folders. Earlier programs do not. */
   tellsTies(node: string): Promise<boolean>;
   /** How long a file or folder of a snapshot is as an archive, and its SHA-256. */

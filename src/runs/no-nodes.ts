@@ -28,6 +28,7 @@ export function noNodes(cluster: string): NodeReader {
     below: lacks('finding a file in snapshots'),
     tellsTies: lacks('recovering a guest'),
     closesCopies: lacks('restoring files'),
+    checksFolders: lacks('restoring files'),
     packed: lacks('reading a replica'),
     async *pack() {
       yield await lacks('reading a replica')();

@@ -18,7 +18,7 @@ my $set = JSON::PP->new->utf8->decode($settings);
         self => \$main::SELF, config => \$main::CONFIG, guests => \$main::GUESTS, nodes => \$main::NODES, members => \$main::MEMBERS, corosync => \$main::COROSYNC, vmPids => \$main::VM_PIDS, tasks => \$main::TASKS, state => \$main::STATE,
         locks => \$main::LOCKS, jumpKeys => \$main::JUMP_KEYS, botKeys => \$main::BOT_KEYS, sudoers => \$main::SUDOERS, sshdConfig => \$main::SSHD_CONFIG, passwd => \$main::PASSWD, shadow => \$main::SHADOW, wait => \$main::COMMAND_WAIT,
         output => \$main::COMMAND_OUTPUT, requestWait => \$main::REQUEST_WAIT, readyWait => \$main::READY_WAIT, reloadWait => \$main::RELOAD_WAIT, node => \$main::NODE, haQueue => \$main::HA_QUEUE, haFolder => \$main::HA_FOLDER, haStatus => \$main::HA_STATUS,
-        machine => \$main::ROOT, questionWait => \$main::QUESTION_WAIT,
+        machine => \$main::ROOT, weighEntries => \$main::WEIGH_ENTRIES, questionWait => \$main::QUESTION_WAIT,
     );
     for my $name (keys %scalar) {
         ${ $scalar{$name} } = $set->{$name} =~ /\A(.*)\z/s ? $1 : '' if defined $set->{$name};
@@ -29,6 +29,7 @@ my $set = JSON::PP->new->utf8->decode($settings);
         no warnings 'redefine';
         *main::root_outside = sub { return $> };
     }
+    stand_in_for_mounts();
     # Programs that a test does not name are looked for there, never on this machine.
     if (my ($tools) = ($set->{tools} // '') =~ /\A(.+)\z/s) {
         $main::PROGRAM{$_} = "$tools/$_" for keys %main::PROGRAM;
@@ -43,6 +44,31 @@ my $set = JSON::PP->new->utf8->decode($settings);
         print {$log} "$_[0]\n";
         close $log or die "log: $!";
     };
+}
+
+# Mounts need a root that may do everything. The system tests try the real ones.
+sub stand_in_for_mounts {
+    no warnings qw(once redefine);
+    my ($without_atime, $look) = (\&main::without_atime, \&main::look);
+    *main::without_atime = sub { return $without_atime->(@_) // $_[0] };
+    *main::is_zfs_mount = sub { return 0 };
+    # The sandbox is a plain command here, with the real folders for /src and /dst.
+    *main::sandboxed = sub {
+        my ($place, $source, $target, $argv, $opt) = @_;
+        my $folder = sub { join '/', $place->{root} =~ s{/\z}{}r, $_[0] eq 'live' ? () : main::snapshot_folder($_[0]), $place->{below} || () };
+        my %real = (src => $folder->($source), dst => $folder->($target));
+        local $main::PROGRAM{env} = '/usr/bin/env';
+        my @path = map { "PATH=$_:/usr/bin" } ($set->{tools} // '') =~ /\A(.+)\z/s;
+        return main::command('env', [@path, map { s{\A/(src|dst)(?=/|\z)}{$real{$1}}r } @{$argv}], $opt);
+    };
+    # On ZFS a file has the same inode in all its snapshots. Here they are copies, and a test asks for that by a file.
+    return if !-e ($set->{stableInodes} // '');
+    *main::look = sub {
+        my $seen = $look->(@_);
+        $seen->{stat}[1] = unpack 'N', Digest::SHA::sha256($_[2]) if $seen->{stat} && $main::CALL{verb} eq 'file.versions';
+        return $seen;
+    };
+    return;
 }
 
 exit main::main() if ($mode // '') ne 'many';

@@ -136,6 +136,7 @@ export function openNode(extra: Record<string, unknown> = {}): NodeWorld {
     shadow: path('shadow'),
     machine: path('machine'),
     tools: path('tools'),
+    stableInodes: path('stable-inodes'),
     node: 'ovh1',
     haQueue: path('crm_commands'),
     haFolder: path('ha'),
@@ -146,8 +147,6 @@ export function openNode(extra: Record<string, unknown> = {}): NodeWorld {
       'lxc-attach': path('lxc-attach'),
       zfs: path('zfs'),
       'lxc-info': path('lxc-info'),
-      // There is none: what needs the sandbox is tried by the system tests.
-      'lxc-usernsexec': path('lxc-usernsexec'),
       'ha-manager': path('ha-manager'),
       pvesh: path('pvesh'),
       'corosync-quorumtool': path('quorumtool'),

@@ -219,6 +219,13 @@ describe('names of contents', () => {
     expect(marks(at(1, 1), at(1, 1), at(2, 1))).toBe('older 1?, older 1?, older 2?');
   });
 
+  test('keep two hashes apart that share an identity, or a size and a time with a backup', () => {
+    const alike = { size: 10, mtime: 500, identity: '1' };
+    const [newer, older] = [9000, 1000].map((taken) => version(`s${taken}`, { ...alike, taken, sha256: `${taken}` }));
+    const saved = (taken: number): Version => ({ ...backup(`pbs:${taken}`, 10, 500), taken });
+    expect(marks(newer!, saved(8000), saved(2000), older!)).toBe('older 1, older 1?, older 2?, older 2');
+  });
+
   test('are not given to folders and what nobody looked at', () => {
     const folder = version('live', { type: 'directory' });
     expect(contentNames([folder, version('s', { type: 'unread' }), version('a')])).toEqual(['', '', 'older 1']);

@@ -1,4 +1,14 @@
-import { chmodSync, linkSync, lstatSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  linkSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { openWorld, type World } from '../fakes/bot-world.ts';
@@ -147,4 +157,41 @@ test('a path in a bind mount is not called missing', async () => {
     await world.oscar.says(line);
     expect(await world.oscar.reads(title, 'cannot look into bind mounts', source)).not.toContain('spelling');
   }
+});
+
+test.each([
+  ['1.5.0', 11, false],
+  ['1.5.0', 5_000_000, true],
+  ['1.4.0', 11, true],
+])('program %s hides no version of %i bytes behind the same size and time', async (version, size, isUnsure) => {
+  await open();
+  world.simulator.agent(world.simulator.world.guest(103)!.node).version = version;
+  for (const [at, place] of [then('/opt/release'), live('/opt/release')].entries()) {
+    put(place, String(at).repeat(size));
+    utimesSync(place, 1_700_000_000, 1_700_000_000);
+  }
+  await world.oscar.says('file versions vmid:103 path:/opt/release');
+  const card = await world.oscar.reads('2 versions of /opt/release');
+  expect(card.includes('Same size and time, content not compared: current, older 1')).toBe(isUnsure);
+});
+
+test('an undo of a folder promises to keep new work only where the program on the node does', async () => {
+  await open();
+  const agent = world.simulator.agent(world.simulator.world.guest(103)!.node);
+  put(then('/opt/notes/2026/today'));
+  mkdirSync(live('/opt'), { recursive: true });
+  agent.version = '1.4.0';
+  const { id } = await restore('/opt/notes');
+  await world.oscar.clicks('Run it', 'restore');
+  await ends(id);
+  put(live('/opt/notes/2026/today'), 'new work');
+  const undo = await asks(`file undo run:${id}`);
+  expect(undo.card).toContain('changes inside the folder are NOT noticed');
+  expect(undo.card).not.toContain('nothing is done');
+  await world.oscar.says(`run cancel id:${undo.id}`);
+  await world.settled();
+
+  agent.version = '1.5.0';
+  await world.oscar.says(`file undo run:${id}`);
+  await world.oscar.reads('was not undone', 'something in /opt/notes was changed since');
 });

@@ -30,6 +30,7 @@ export function fakeNodes(names: readonly string[], answers: Partial<Omit<NodeRe
     below: missing('below'),
     tellsTies: async () => true,
     closesCopies: missing('closesCopies'),
+    checksFolders: missing('checksFolders'),
     packed: missing('packed'),
     pack: () => new Blob([]).stream(),
     dryRun: (call) => missing('dryRun')(call.node),

@@ -23,6 +23,8 @@ export interface RestoreRecord {
   readonly at: number;
   readonly ino?: number;
   readonly ctime?: string;
+  /** A digest of all that is below a restored folder. Programs before 1.5.0 wrote none. */
+  readonly tree?: string | undefined;
 }
 
 /** The node as verbs see it: its parts, and what a test sets or reads. */

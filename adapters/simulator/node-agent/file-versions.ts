@@ -111,11 +111,35 @@ export const realPathOf = realOf;
 
 const hashFile = 4 * 1024 * 1024;
 
-/** Untouched ones are the same: copies have other inodes here, so it is content and attributes that tell. */
-function identityOf(seen: Seen, content: string | null): string {
-  const { stat } = seen;
-  const parts = [content ?? '', stat.mode, stat.size, Math.round(stat.mtimeMs), stat.isDirectory() ? stat.ino : 0];
-  return createHash('sha256').update(parts.join(':')).digest('hex').slice(0, 16);
+/** Larger files are not read for their identity. */
+const comparedFile = 16 * hashFile;
+
+const sha256Of = (bytes: Buffer | string): string => createHash('sha256').update(bytes).digest('hex');
+
+/**
+ * On ZFS a file keeps its inode in all snapshots, and its change time shows every write. Snapshots are copies here, so
+ * the content stands for both. What is not read is like no other copy.
+ */
+function identityOf({ root, relative, stat }: Seen): string {
+  let content = `${stat.ino} ${stat.ctimeMs}`;
+  if (stat.isSymbolicLink()) content = targetOf(root, relative);
+  if (stat.isFile() && stat.size <= comparedFile) content = sha256Of(readFileSync(hostPath(root, relative)));
+  return sha256Of([content, stat.mode, stat.size, Math.round(stat.mtimeMs)].join(':')).slice(0, 16);
+}
+
+/** Hashes each content once, within a budget. Programs before 1.5.0 take the same size and time for the same content. */
+function hasher(call: AgentCall): (seen: Seen, identity: string) => string | null {
+  const known = new Map<string, string>();
+  let budget = 16 * hashFile;
+  return ({ root, relative, stat }, identity) => {
+    if (!stat.isFile()) return null;
+    const key = isBefore150(call) ? `${stat.size} ${Math.round(stat.mtimeMs)}` : identity;
+    if (!known.has(key) && stat.size <= Math.min(hashFile, budget)) {
+      budget -= stat.size;
+      known.set(key, sha256Of(readFileSync(hostPath(root, relative))));
+    }
+    return known.get(key) ?? null;
+  };
 }
 
 function fileVersions(args: Where, call: AgentCall): object {
@@ -123,7 +147,7 @@ function fileVersions(args: Where, call: AgentCall): object {
   const versions: object[] = [];
   const troubles: object[] = [];
   let absent = 0;
-  let budget = 16 * hashFile;
+  const hashOf = hasher(call);
   const snapshots = place.snapshots
     .toReversed()
     .map((each) => ({ ...snapshotFacts(place.config, each), name: versionName(each) }));
@@ -136,14 +160,8 @@ function fileVersions(args: Where, call: AgentCall): object {
       troubles.push({ from: name, why: 'it goes through a symbolic link', real: realOf(place, found.real) });
     else {
       const seen = { root, relative: place.relative, stat: found.stat };
-      const hashed = found.stat.isFile() && found.stat.size <= Math.min(hashFile, budget);
-      if (hashed) budget -= found.stat.size;
-      const sha256 = hashed
-        ? createHash('sha256')
-            .update(readFileSync(hostPath(root, place.relative)))
-            .digest('hex')
-        : null;
-      versions.push({ from: name, ...facts, ...statFacts(seen), sha256, identity: identityOf(seen, sha256) });
+      const identity = identityOf(seen);
+      versions.push({ from: name, ...facts, ...statFacts(seen), sha256: hashOf(seen, identity), identity });
     }
   }
   return {

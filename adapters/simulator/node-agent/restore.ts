@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { chmodSync, mkdirSync, renameSync, rmdirSync, type Stats } from 'node:fs';
-import { copyTree, hostPath, look } from '../disks/tree.ts';
+import { copyTree, hostPath, joined, look, lstatOf, namesIn } from '../disks/tree.ts';
 import { badInput, fault, visible } from './answer.ts';
 import { type AgentCall, isBefore130, isBefore150, type Verbs, verb } from './call.ts';
 import * as field from './fields.ts';
@@ -17,7 +17,7 @@ import {
   type Where,
 } from './paths.ts';
 
-/** file.restore, file.undo: copies and moves of real files. */
+/** file.restore: copies and moves of real files. */
 
 export interface Restore extends Where {
   readonly run: string;
@@ -62,7 +62,7 @@ export function namesOf(place: Place, { run, stamp }: { run: string; stamp: stri
 }
 
 /** Is there something of this name now? */
-function stands(place: Place, relative: string): Stats | undefined {
+export function stands(place: Place, relative: string): Stats | undefined {
   const found = look(place.disk.live(), relative);
   if ('stat' in found) return found.stat;
   if ('missing' in found) return undefined;
@@ -70,8 +70,8 @@ function stands(place: Place, relative: string): Stats | undefined {
   return fault('refused', 'nothing was done', why, nextOf(realPathOf(place, found.real)));
 }
 
-const keyOf = (args: { vmid: number; run: string }): string => `${args.vmid}-${args.run}`;
-const recordOf = (args: { vmid: number; run: string }, { agent }: AgentCall) => agent.records.get(keyOf(args));
+export const keyOf = (args: { vmid: number; run: string }): string => `${args.vmid}-${args.run}`;
+export const recordOf = (args: { vmid: number; run: string }, { agent }: AgentCall) => agent.records.get(keyOf(args));
 
 export function restoreState(
   args: Pick<Restore, 'vmid' | 'run' | 'from' | 'overwrite'>,
@@ -92,16 +92,17 @@ export function restoreState(
 
 const base64 = (bytes: string): string => Buffer.from(bytes, 'latin1').toString('base64');
 
-/** How commands name files: inside the container while it runs, in a sandbox while it is stopped. */
+/** How commands name files: in a sandbox, or inside a container that runs. Since 1.5.0 that must be privileged. */
 export function hold(place: Place, from: string, call: AgentCall, where?: 'sandbox') {
-  const running = where === undefined && isRunning(place.config!);
-  const on = running ? `CT ${place.vmid}:` : 'sandbox:';
-  const live = running ? `${place.point}/` : '/dst/';
+  const isEntered = isBefore150(call) || place.config!.now['unprivileged'] !== '1';
+  const inside = where === undefined && isEntered && isRunning(place.config!);
+  const on = inside ? `CT ${place.vmid}:` : 'sandbox:';
+  const live = inside ? `${place.point}/` : '/dst/';
   const root = place.disk.change();
   return {
     root,
     live,
-    snapshot: running ? `${place.point}/.zfs/snapshot/${from}/` : '/src/',
+    snapshot: inside ? `${place.point}/.zfs/snapshot/${from}/` : '/src/',
     does: (argv: readonly string[], work: () => void) => does(call, on, argv, '', work),
     moves: (old: string, fresh: string) =>
       does(call, on, ['mv', '-T', '--no-clobber', '--', live + old, live + fresh], '', () =>
@@ -166,7 +167,7 @@ export function roomFor(
 }
 
 /** A folder that is moved aside takes along what is mounted below it. */
-function mustHoldNoMount(place: Place, relative: string, what: string, next: string): void {
+export function mustHoldNoMount(place: Place, relative: string, what: string, next: string): void {
   const at = mountPoints(place.config!);
   const below = [...at.keys()].sort().find((point) => point.startsWith(`${place.point}/${relative}/`));
   if (below === undefined) return;
@@ -184,11 +185,24 @@ export const toldOf = (args: Ids, place: Place, names: Names, room: Room, change
 });
 
 /** What lies beside under another name is root's alone. Returns the mode that it had. */
-function closeToOthers(place: Place, relative: string, call: AgentCall): number | undefined {
+export function closeToOthers(place: Place, relative: string, call: AgentCall): number | undefined {
   const stat = stands(place, relative);
   if (!stat || isBefore130(call) || stat.isSymbolicLink() || (!stat.isDirectory() && stat.nlink > 1)) return undefined;
   chmodSync(hostPath(place.disk.change(), relative), stat.isDirectory() ? 0o700 : 0o600);
   return stat.mode & 0o7777;
+}
+
+/** The latest change time below a folder, and a digest of all its entries. */
+export function treeState(root: string, folder: string): { readonly latest: number; readonly digest: string } {
+  const sum = createHash('sha256');
+  let latest = 0;
+  for (const name of namesIn(root, folder)) {
+    const stat = lstatOf(root, joined(folder, name))!;
+    const below = stat.isDirectory() ? treeState(root, joined(folder, name)) : undefined;
+    latest = Math.max(latest, Math.round(stat.ctimeMs), below?.latest ?? 0);
+    sum.update([name, stat.ino, stat.ctimeMs, below?.digest ?? '', ''].join('/'));
+  }
+  return { latest, digest: sum.digest('hex') };
 }
 
 /** Closes the one that lies beside, and writes down what was done. */
@@ -210,6 +224,7 @@ export function recorded(args: Ids, place: Place, names: Names, { fresh, keep }:
     at: call.agent.now(),
     ino: now.ino,
     ctime: now.ctimeMs.toFixed(0),
+    tree: now.isDirectory() && !isBefore150(call) ? treeState(place.disk.live(), fresh).digest : undefined,
   });
   call.agent.happened('file.restore', keyOf(args));
 }
@@ -240,84 +255,24 @@ function copyIn(
 const spaceOf = ({ root, relative, stat }: Seen): number =>
   stat.isDirectory() ? weigh(root, relative).space : stat.blocks * 512;
 
-/** Whether the storage has room for so many bytes, as the rest of the simulator counts. */
-export function mustFit(place: Place, need: number, what: string, { agent }: AgentCall): void {
+export const FREE_SPACE = 'free some space and try again; nothing was changed';
+
+/** The bytes for which the storage has room, as the rest of the simulator counts. */
+export function freeOn(place: Place, { agent }: AgentCall): number {
   const storage = agent.world.state.storages.get(place.disk.volume.storage)!;
-  const free = storage.total - agent.world.used(agent.node, storage);
+  return storage.total - agent.world.used(agent.node, storage);
+}
+
+export function mustFit(place: Place, need: number, what: string, call: AgentCall): void {
+  const free = freeOn(place, call);
   if (need <= free) return;
   const why = `the volume is full: it takes ${need} bytes, ${free} are free`;
-  fault('conflict', what, why, 'free some space and try again; nothing was changed');
+  fault('conflict', what, why, FREE_SPACE);
 }
-
-interface Undo {
-  readonly vmid: number;
-  readonly run: string;
-}
-
-/** The restore a record tells of, as its own request would have named it. */
-function restoreOf(args: Undo, call: AgentCall) {
-  const record =
-    recordOf(args, call) ??
-    fault(
-      'not-found',
-      'nothing was undone',
-      'no restore of this run is recorded on this node',
-      'ask the node the container was on',
-    );
-  const place = placeOf({ vmid: args.vmid, path: `${record.point}/${record.target}` }, call);
-  if (!isPlaceOfRecord(place, record))
-    fault(
-      'changed',
-      'nothing was undone',
-      'the path is on another volume than the restore was made on',
-      'check it inside the container',
-    );
-  return { record, place, names: namesOf(place, { run: args.run, stamp: record.stamp }) };
-}
-
-function undoProbe(args: Undo, call: AgentCall): object {
-  const { record } = restoreOf(args, call);
-  const states = { undone: 'done', undoing: 'unknown', done: 'absent', begun: 'absent' };
-  return { state: states[record.state], evidence: `recorded as ${record.state}` };
-}
-
-/** Nothing that changed since is touched, and nothing is deleted. */
-function undo(args: Undo, call: AgentCall): object {
-  const what = 'nothing was undone';
-  const { record, place, names } = restoreOf(args, call);
-  if (record.state === 'undone') return { vmid: args.vmid, changed: false, evidence: 'it was undone before' };
-  if (record.state !== 'done')
-    fault('in-doubt', what, `the restore is recorded as ${record.state}`, 'check it inside the container');
-  if (call.agent.now() - record.at > 86_400)
-    fault('conflict', what, 'more than 24 hours have passed', 'move the files by hand');
-  mustNotBeLocked(place.config!, what, `CT ${args.vmid}`);
-  const fresh = record.overwrite ? names.target : names.beside;
-  const now = stands(place, fresh);
-  if (now?.ino !== record.ino || now?.ctimeMs.toFixed(0) !== record.ctime)
-    fault('changed', what, `${shownPath(place, fresh)} was changed or moved since`, 'check it inside the container');
-  mustHoldNoMount(place, fresh, what, 'move the files by hand');
-  const files = hold(place, 'live', call);
-  files.moves(fresh, names.undone);
-  if (record.kept) files.moves(names.kept, names.target);
-  if (!call.would) {
-    if (record.keptMode !== undefined) chmodSync(hostPath(files.root, names.target), record.keptMode);
-    closeToOthers(place, names.undone, call);
-    call.agent.records.set(keyOf(args), { ...record, state: 'undone' });
-    call.agent.happened('file.undo', keyOf(args));
-  }
-  return {
-    vmid: args.vmid,
-    changed: true,
-    back: record.kept ? shownPath(place, names.target) : null,
-    aside: shownPath(place, names.undone),
-  };
-}
-
-const which = { vmid: field.vmid, run: field.id };
 
 export const restoreVerbs: Verbs = {
   'file.restore': verb({
-    needs: { ...which, from: field.version, overwrite: field.flag, stamp: field.stamp },
+    needs: { vmid: field.vmid, run: field.id, from: field.version, overwrite: field.flag, stamp: field.stamp },
     may: { path: field.path, pathBase64: field.path64, guid: field.guid },
     changes: true,
     run: restore,
@@ -326,5 +281,4 @@ export const restoreVerbs: Verbs = {
       return restoreState(args, place, namesOf(place, args), call);
     },
   }),
-  'file.undo': verb({ needs: which, may: {}, changes: true, run: undo, probe: undoProbe }),
 };

@@ -19,6 +19,7 @@ import { scriptVerbs } from './script.ts';
 import { setupVerbs } from './setup.ts';
 import { siteVerbs } from './sites.ts';
 import { systemVerbs } from './systems.ts';
+import { undoVerbs } from './undo.ts';
 import { userVerbs } from './users.ts';
 
 /** Every verb that the stand-in of bascule-node knows. */
@@ -61,5 +62,6 @@ export const verbs: Verbs = {
   ...siteVerbs,
   ...fileVersionVerbs,
   ...restoreVerbs,
+  ...undoVerbs,
   ...archiveVerbs,
 };

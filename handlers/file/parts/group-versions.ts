@@ -1,4 +1,5 @@
 import type { FileVersion } from '../../../src/core/nodes.ts';
+import { count } from '../../../src/core/text/format.ts';
 
 /** One version of a file, wherever it is. */
 export interface Version {
@@ -113,13 +114,14 @@ export function contentNames(versions: readonly Version[]): readonly string[] {
   };
   const read = versions.filter((version) => comparable(version) && version.source !== 'backup');
   const guessed = versions.filter((version) => comparable(version) && version.source === 'backup');
-  for (const version of read) group(namesOf(version));
-  for (const version of guessed) {
-    const like = read.find((other) => looksLike(version, other));
-    group([...(like ? namesOf(like) : []), looks(version)]);
+  const disputed = disputedIdentities(read);
+  const keys = new Map(read.map((version) => [version, namesOf(version, disputed)]));
+  for (const backup of guessed) {
+    const like = nearestLike(backup, read);
+    keys.set(backup, like ? keys.get(like)! : [looks(backup)]);
   }
-  const numberOf = (version: Version): number =>
-    lead(groups.get(version.source === 'backup' ? looks(version) : namesOf(version)[0]!)!);
+  for (const each of keys.values()) group(each);
+  const numberOf = (version: Version): number => lead(groups.get(keys.get(version)![0]!)!);
   const names = new Map<number, string>();
   const live = versions.find((version) => version.source === 'live' && comparable(version));
   if (live) names.set(numberOf(live), 'current');
@@ -161,14 +163,52 @@ function comparable({ type, source, sha256, identity, size, mtime }: Version): b
   return (type === 'file' || type === 'symlink') && (sha256 !== undefined || identity !== undefined);
 }
 
-const namesOf = ({ sha256, identity }: Version): string[] => [
-  ...(sha256 ? [`sha ${sha256}`] : []),
-  ...(identity ? [`identity ${identity}`] : []),
-];
+/** Identities that came with two hashes, as when a file is written while it is read. They prove nothing. */
+function disputedIdentities(versions: readonly Version[]): ReadonlySet<string | undefined> {
+  const hashed = Map.groupBy(
+    versions.filter(({ sha256 }) => sha256),
+    ({ identity }) => identity,
+  );
+  const disputed = [...hashed].filter(([, alike]) => alike.some(({ sha256 }) => sha256 !== alike[0]!.sha256));
+  return new Set(disputed.map(([identity]) => identity));
+}
+
+function namesOf({ sha256, identity }: Version, disputed: ReadonlySet<string | undefined>): readonly string[] {
+  if (!sha256) return [`identity ${identity ?? ''}`];
+  return identity && !disputed.has(identity) ? [`sha ${sha256}`, `identity ${identity}`] : [`sha ${sha256}`];
+}
 
 /** Backups tell whole seconds. */
 const looks = ({ size, mtime }: Version): string => `looks ${size ?? 'unknown'} ${Math.floor(mtime ?? 0)}`;
-const looksLike = (backup: Version, other: Version): boolean => other.type === 'file' && looks(backup) === looks(other);
+
+/** Several contents can share a size and a time. A backup most likely holds the one that was saved nearest to it. */
+function nearestLike(backup: Version, read: readonly Version[]): Version | undefined {
+  const distance = ({ source, taken }: Version): number =>
+    source === 'live' ? Number.MAX_SAFE_INTEGER : Math.abs(taken - backup.taken);
+  return read
+    .filter((other) => other.type === 'file' && looks(other) === looks(backup))
+    .toSorted((a, b) => distance(a) - distance(b))[0];
+}
+
+/** What the rows of {@link eachContent} cannot say: where nobody has read the content, and size and time are the same. */
+export function notCompared(
+  versions: readonly Version[],
+  rows: readonly (readonly [Version, string])[],
+): readonly string[] {
+  const shown = rows.map(([version]) => version).filter(({ type }) => type === 'file');
+  const folded = versions.filter((each) => each.source === 'backup' && comparable(each) && !shown.includes(each));
+  const isUnsure = (one: Version): boolean =>
+    shown.some((other) => other !== one && looks(other) === looks(one) && !(one.sha256 && other.sha256));
+  const unsure = rows.filter(([version, mark]) => mark !== '' && shown.includes(version) && isUnsure(version));
+  return [
+    ...(unsure.length > 0
+      ? [`Same size and time, content not compared: ${unsure.map(([, mark]) => mark).join(', ')}`]
+      : []),
+    ...(folded.length > 0
+      ? [`${count(folded.length, 'backup')} matched by size and time only; the content may differ.`]
+      : []),
+  ];
+}
 
 /**
  * At most `most` of them: those that are like both their neighbours go first, the oldest of them before the others,

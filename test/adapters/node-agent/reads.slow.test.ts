@@ -8,6 +8,7 @@ import {
   readdirSync,
   readFileSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
@@ -57,6 +58,18 @@ describe('file.versions', () => {
     const [live, s2, s1] = result.versions;
     expect([live.sha256 === s2.sha256, s1.sha256 === s2.sha256]).toEqual([true, false]);
     expect(live.identity).not.toBe(s2.identity);
+  });
+
+  test('tells apart contents that have one inode, size and time', async () => {
+    node.write('stable-inodes', '');
+    for (const [at, folder] of ['.zfs/snapshot/s1', '.zfs/snapshot/s2', ''].entries()) {
+      const file = join(volume, folder, 'etc/app.conf');
+      writeFileSync(file, `version=${at}`);
+      utimesSync(file, 1_700_000_000, 1_700_000_000);
+      // The call also lets the clock of change times tick before the next file is written.
+      const { versions } = (await ask('file.versions', { path: '/etc/app.conf' })).result;
+      expect(new Set(versions.map(({ sha256 }: { sha256: string }) => sha256)).size).toBe(at + 1);
+    }
   });
 
   test('finds the volume of a mount point, and its own snapshots', async () => {
@@ -283,9 +296,9 @@ describe('file.restore', () => {
     node.write('state', 'RUNNING\n');
     for (const root of [volume, join(volume, '.zfs/snapshot/s1')])
       mkdirSync(join(root, 'etc/big/deep'), { recursive: true });
-    mkdirSync(node.inside('proc/self'), { recursive: true });
-    writeFileSync(
-      node.inside('proc/self/mountinfo'),
+    mkdirSync(join(node.folder, 'machine/proc/4242'), { recursive: true });
+    node.write(
+      'machine/proc/4242/mountinfo',
       '31 1 0:40 / / rw - zfs x rw\n32 31 0:41 / /etc/bigger rw - tmpfs x rw\n33 31 0:42 / /etc/big/of\\040old rw - nfs x rw\n',
     );
     const why = '/etc/big/of old is mounted below it and would be moved away with it';

@@ -35,9 +35,8 @@ sub space_disks {
 # Nothing runs in the container: the node looks through the root of its first process, at what is mounted there now.
 sub space_of_container {
     my ($vmid) = @_;
-    my $info = command('lxc-info', ['-n', $vmid, '-p', '-H'], { wait => 3, limit => 4096 });
-    my ($pid) = $info->{out} =~ /\A\s*([0-9]{1,9})\s*\z/x or absent('it does not run');
-    my %mounted = map { s/\\([0-3][0-7]{2})/chr oct $1/gerx => 1 } (file_text("/proc/$pid/mountinfo") // '') =~ /^(?:[^ ]+[ ]){4}([^ ]+)/gmx;
+    my $pid = init_pid($vmid, 3) // absent('it does not run');
+    my %mounted = map { $_ => 1 } mounted_inside($pid);
     my @disks = grep { $mounted{ $_->{path} } } space_disks(guest_config($vmid)) or unreadable('none of its disks is mounted');
     my @lines = split /\n/x, printed('stat', ['-f', '-c', '%S %b %f %a', '--', map { "$ROOT/proc/$pid/root$_->{path}" } @disks], { wait => 3 });
     for my $disk (@disks) {
@@ -138,6 +137,17 @@ sub space_folders {
     return [map { { name => $_, bytes => 1024 * $kib{$_} } } grep { $kib{$_} } @folders];
 }
 
+# du gets the folders as handles, from $open: through them it writes no access times, and no link leads it elsewhere.
+sub space_measured {
+    my ($open, @folders) = @_;
+    my %handle = map { $_ => scalar $open->($_) } @folders;
+    my @there = grep { $handle{$_} } @folders or return [];
+    my %path = map { $_ => '/proc/self/fd/' . handed_on($handle{$_}) . '/.' } @there;
+    my %folder = reverse %path;
+    my $said = command('du', ['-skx', '--', @path{@there}], { wait => $QUESTION_WAIT * 0.4, limit => 65_536 });
+    return space_folders({ out => $said->{out} =~ s{\t(.+)}{"\t" . ($folder{$1} // '')}gerx }, @there);
+}
+
 # Those of the folders that are neither at nor below one of these mount points.
 sub space_outside {
     my ($folders, @mounts) = @_;
@@ -150,15 +160,18 @@ sub space_container_folders {
     my ($vmid) = @_;
     my $now = must_run($vmid)->{now};
     my @folders = space_outside(\@SPACE_FOLDERS, map { $now->{$_} =~ m{(?:\A|,)mp=(/[^,]*?)/*(?:,|\z)}x } grep { /\Amp[0-9]/x } keys %{$now});
-    return space_folders(inside($vmid, ['du', '-skx', @folders], { wait => $QUESTION_WAIT * 0.4, limit => 65_536 }), @folders);
+    # Only on ZFS can the node see the files without the container.
+    my $place = eval { place_of({ vmid => $vmid, path => '/' }) };
+    return space_folders(inside($vmid, ['du', '-skx', @folders], { wait => $QUESTION_WAIT * 0.4, limit => 65_536 }), @folders) if !$place;
+    my $root = open_root($place, 'live') or unreadable("its root disk cannot be opened: $!");
+    return space_measured(sub { open_beneath($root, substr($_[0], 1), O_RDONLY | O_DIRECTORY) }, @folders);
 }
 
 # On ZFS the folder of the storage local is a data set of its own, which shares the space of the root disk.
 sub space_node_folders {
     my @mounts = map { m{\A(?:[^ ]+[ ]){4}([^ ]+)[ ].*[ ]-[ ](?!zfs[ ]rpool/)}x } split /\n/x, file_text('/proc/self/mountinfo') // '';
     my @folders = space_outside(\@SPACE_NODE_FOLDERS, @mounts);
-    my $said = command('du', ['-skx', '--', map { "$ROOT$_" } @folders], { wait => $QUESTION_WAIT * 0.4, limit => 65_536 });
-    return space_folders({ out => $said->{out} =~ s/\t\Q$ROOT\E/\t/grx }, @folders);
+    return space_measured(sub { sysopen my $folder, "$ROOT$_[0]", O_RDONLY | O_DIRECTORY | O_NOFOLLOW or return; without_atime($folder) }, @folders);
 }
 
 sub space_holders {

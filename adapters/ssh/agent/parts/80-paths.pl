@@ -37,10 +37,15 @@ sub version_name {
     return $snapshot->{name} eq 'live' ? '@live' : $snapshot->{name};
 }
 
+sub snapshot_name {
+    my ($from) = @_;
+    return $from eq '@live' ? 'live' : $from;
+}
+
 # Where a snapshot is, counted from the root of its data set.
 sub snapshot_folder {
     my ($from) = @_;
-    return '.zfs/snapshot/' . ($from eq '@live' ? 'live' : $from);
+    return '.zfs/snapshot/' . snapshot_name($from);
 }
 
 # {storage, volume, owner}; the storage is undefined when only the name is given.
@@ -107,12 +112,6 @@ sub is_place_of_record {
     return $place->{dataset}{first_of_its_name} && $record->{volume} eq $place->{volume};
 }
 
-# The folder of a version on the node.
-sub version_root {
-    my ($place, $from) = @_;
-    return $from eq 'live' ? $place->{root} : "$place->{root}/" . snapshot_folder($from);
-}
-
 sub needed_snapshot {
     my ($place, $from, $guid) = @_;
     my ($snapshot) = grep { version_name($_) eq $from } snapshots_of($place->{config}, $place->{dataset});
@@ -135,24 +134,13 @@ sub open_beneath {
     my ($folder, $relative, $flags, $resolve) = @_;
     $relative = q{.} if $relative eq '';
     my $how = pack 'QQQ', $flags | $O_CLOEXEC, 0, $resolve // ($RESOLVE{NO_MAGICLINKS} | $RESOLVE{NO_SYMLINKS} | $RESOLVE{BENEATH});
-    my $fd = syscall $SYS_OPENAT2, fileno $folder, $relative, $how, length $how;
-    return if $fd < 0;
-    open my $handle, '<&=', $fd or return;    ## no critic (RequireBriefOpen)
-    return $handle;
-}
-
-sub open_root {
-    my ($place, $from) = @_;
-    my $root = version_root($place, $from);
-    # The trailing /. makes ZFS mount the snapshot.
-    sysopen my $folder, "$root/.", O_RDONLY | O_DIRECTORY or return;
-    return $folder;
+    return handle_of(syscall $SYS_OPENAT2, fileno $folder, $relative, $how, length $how);
 }
 
 # A version of the path, looked at: {handle, stat} or {missing => 1} or {trouble, real}.
 sub look {
     my ($place, $from, $relative) = @_;
-    my $root = open_root($place, $from) or return { trouble => "the snapshot cannot be opened: $!" };
+    my $root = open_root($place, $from) or return { trouble => ($from eq 'live' ? 'the volume' : 'the snapshot') . " cannot be opened: $!" };
     my $handle = open_beneath($root, $relative, $O_PATH | O_NOFOLLOW);
     if (!$handle) {
         return { missing => 1 } if $!{ENOENT} || $!{ENOTDIR};
@@ -169,7 +157,9 @@ sub real_path {
     my $handle = open_beneath($root, $relative, $O_PATH | O_NOFOLLOW, $RESOLVE{NO_MAGICLINKS} | $RESOLVE{IN_ROOT}) or return;
     my $there = readlink '/proc/self/fd/' . fileno $handle;
     my $base = readlink '/proc/self/fd/' . fileno $root;
-    return if !defined $there || !defined $base || index($there, "$base/") != 0;
+    return if !defined $there || !defined $base;
+    $base = '' if $base eq '/';
+    return if index($there, "$base/") != 0;
     return visible($place->{point} . substr($there, length $base), 4000);
 }
 

@@ -11,15 +11,21 @@ sub content_handle {
     return $file;
 }
 
-# Files with one inode, size and change time are one content; others are hashed while the budget lasts.
+# Files with one identity are one content; others are hashed while the budget lasts.
 sub content_of {
     my ($seen, $known, $budget) = @_;
     return if !S_ISREG($seen->{stat}[2]);
-    my $identity = join ':', @{ $seen->{stat} }[1, 7, 9];
-    return $known->{$identity} if exists $known->{$identity};
+    my $identity = identity($seen->{stat});
+    return $known->{$identity} if defined $known->{$identity};
     my $size = $seen->{stat}[7];
-    return $known->{$identity} = undef if $size > $HASH_FILE || $size > ${$budget};
+    return if $size > $HASH_FILE || $size > ${$budget};
     ${$budget} -= $size;
+    return $known->{$identity} = sha256_of($seen);
+}
+
+# Nothing when the file cannot be read, or is too large.
+sub sha256_of {
+    my ($seen) = @_;
     my $file = content_handle($seen) or return;
     my $sum = Digest::SHA->new(256);
     my $left = $HASH_FILE + 1;
@@ -31,7 +37,7 @@ sub content_of {
         $sum->add($bytes);
     }
     return if $left <= 0;
-    return $known->{$identity} = $sum->hexdigest;
+    return $sum->hexdigest;
 }
 
 sub file_versions {
@@ -44,25 +50,32 @@ sub file_versions {
         my $seen = look($place, $snapshot->{name}, $place->{relative});
         if ($seen->{missing}) { $absent++; next }
         if (!$seen->{stat}) { push @troubles, { from => $snapshot->{name}, why => $seen->{trouble}, real => $seen->{real} }; next }
+        # The current one may be written between its stat and its hash, so no snapshot takes that hash over.
+        my $known = $snapshot->{name} eq 'live' ? {} : \%known;
         push @versions, {
             from => $snapshot->{name}, class => $snapshot->{class}, guid => $snapshot->{guid}, taken => $snapshot->{taken}, hidden => $snapshot->{hidden},
-            %{ stat_facts($place, $seen->{stat}) }, sha256 => scalar content_of($seen, \%known, \$budget), identity => identity($seen->{stat}),
+            %{ stat_facts($place, $seen->{stat}) }, sha256 => scalar content_of($seen, $known, \$budget), identity => identity($seen->{stat}),
         };
     }
     return { vmid => $args->{vmid}, path => visible($place->{path}, 4000), dataset => $place->{dataset}{dataset}, storage => $place->{storage}, volume => $place->{volume},
         versions => \@versions, absent => $absent, troubles => \@troubles };
 }
 
-# Two versions with one identity are the very same file, unchanged between the two snapshots.
+# Two versions with one identity are the very same file, unchanged between the two snapshots. Snapshots keep inode numbers,
+# and programs set the time of modification as they like: only the change time shows every write.
 sub identity {
     my ($stat) = @_;
     return substr Digest::SHA::sha256_hex(join ':', @{$stat}[1, 2, 4, 5, 7, 9, 10]), 0, 16;
 }
 
-# Entries and bytes below a folder, without following anything. Gives up counting at the limits.
+our $WEIGH_ENTRIES = 500_000;
+our $WEIGH_WAIT    = 20;
+
+# Entries and bytes below a folder, without following anything. Gives up counting at the limits, and at what cannot be read.
+# $visit gets the name and stat of each entry, always in the same order.
 sub weigh {
-    my ($handle, $count) = @_;
-    $count ||= { entries => 0, bytes => 0, space => 0, complete => 1, end => Time::HiRes::time() + 20, depth => 0 };
+    my ($handle, $visit, $count) = @_;
+    $count ||= { entries => 0, bytes => 0, space => 0, complete => 1, end => Time::HiRes::time() + $WEIGH_WAIT, depth => 0 };
     if ($count->{depth} > 200) { $count->{complete} = 0; return $count }
     my $names = names_in($handle);
     if (!$names) { $count->{complete} = 0; return $count }
@@ -70,13 +83,18 @@ sub weigh {
     # One name in a folder that is held open: nothing of it is followed, and each costs one call.
     my $folder = '/proc/self/fd/' . fileno $handle;
     for my $name (@{$names}) {
-        if (++$count->{entries} > 500_000 || Time::HiRes::time() > $count->{end}) { $count->{complete} = 0; return $count }
-        my @stat = lstat "$folder/$name" or next;
+        if (++$count->{entries} > $WEIGH_ENTRIES || Time::HiRes::time() > $count->{end}) { $count->{complete} = 0; return $count }
+        my @stat = Time::HiRes::lstat("$folder/$name");
+        next if !@stat && $!{ENOENT};
+        if (!@stat) { $count->{complete} = 0; return $count }
+        $visit->($name, \@stat) if $visit;
         $count->{bytes} += $stat[7] if S_ISREG($stat[2]);
         $count->{space} += $stat[12] * 512;
         next if !S_ISDIR($stat[2]);
-        my $entry = open_beneath($handle, $name, $O_PATH | O_NOFOLLOW | O_DIRECTORY) or next;
-        weigh($entry, $count);
+        my $entry = open_beneath($handle, $name, $O_PATH | O_NOFOLLOW | O_DIRECTORY);
+        next if !$entry && ($!{ENOENT} || $!{ENOTDIR});
+        if (!$entry) { $count->{complete} = 0; return $count }
+        weigh($entry, $visit, $count);
         return $count if !$count->{complete};
     }
     return $count;

@@ -1,5 +1,5 @@
 
-# ---- moving a container's files: inside it while it runs, in the sandbox while it is stopped ------------------
+# ---- moving a container's files: in the sandbox, or inside a privileged one that runs -------------------------
 
 our $SANDBOX = <<'END_OF_SANDBOX';
 #include sandbox.pl
@@ -11,32 +11,52 @@ END_OF_MOVES
 
 our $COPY_WAIT = 1800;
 
-# Adds to a place how its files are to be touched now: `running`, and where the volume and the snapshot are there.
+$PROGRAM{unshare} = '/usr/bin/unshare';
+
+# Adds to a place how its files are to be touched now: `inside` or in the sandbox, and where the volume and the snapshot
+# are there. The sandbox shows the snapshot to nobody else. But its root can make neither devices nor trusted attributes,
+# which a privileged container may have.
 sub with_access {
     my ($place, $from) = @_;
     my $state = guest_state($place->{vmid});
     fault('conflict', 'nothing was done', "CT $place->{vmid} is " . lc $state, 'wait until it runs or is stopped') if $state ne 'RUNNING' && $state ne 'STOPPED';
     my $running = $state eq 'RUNNING';
-    return { %{$place}, running => $running, from => $from, live => $running ? $place->{point} : '/dst', snapshot => $running ? "$place->{point}/" . snapshot_folder($from) : '/src' };
+    my $inside = $running && ($place->{config}{now}{unprivileged} // '0') ne '1';
+    return { %{$place}, running => $running, inside => $inside, from => $from,
+        live => $inside ? $place->{point} : '/dst', snapshot => $inside ? "$place->{point}/" . snapshot_folder($from) : '/src' };
 }
 
 # Runs a command of coreutils on the container's files.
 sub act {
     my ($place, $argv, $opt) = @_;
-    return noted($place->{running} ? "CT $place->{vmid}:" : 'sandbox:', $argv, $opt) if $DRY_RUN;
-    return inside($place->{vmid}, $argv, $opt) if $place->{running};
-    return sandboxed($place, $place->{from} eq 'live' ? $place->{root} : version_root($place, $place->{from}), $place->{root}, $argv, $opt);
+    return noted($place->{inside} ? "CT $place->{vmid}:" : 'sandbox:', $argv, $opt) if $DRY_RUN;
+    return sandboxed($place, $place->{from}, 'live', $argv, $opt) if !$place->{inside};
+    my $work = sub { inside($place->{vmid}, $argv, $opt) };
+    return $place->{from} eq 'live' ? $work->() : with_automount($place, $place->{from}, $work);
 }
 
-# Runs a command of the node's /usr as the container's own root where only these two folders exist, the first read-only.
+# Runs a command of the node's /usr as the container's own root where only these two versions exist, the first read-only.
 sub sandboxed {
     my ($place, $source, $target, $argv, $opt) = @_;
+    my @sides = map { sandbox_side($place, $_) } $source, $target;
+    my @handles = map { handed_on($_->{mount}) . ':' . handed_on($_->{folder}) } @sides;
     my @maps = map { my $which = $_; map { ('-m', "$which:" . join ':', @{$_}) } id_map($place->{config}, $which) } qw(u g);
-    my @program = @{$argv};
-    $program[0] = "/usr/bin/$program[0]";
-    return command('lxc-usernsexec',
-        [@maps, '--', '/usr/bin/unshare', '--mount', '--net', '--ipc', '--pid', '--uts', '--fork', '--kill-child', '--mount-proc=/proc',
-            '/usr/bin/perl', '-e', $SANDBOX, $source, $target, @program], $opt);
+    my ($program, @arguments) = @{$argv};
+    my @room = ('/usr/bin/perl', '-e', $SANDBOX);
+    return command('unshare', [
+        '--mount', '--propagation', 'slave', @room, 'outer', @handles,
+        $PROGRAM{'lxc-usernsexec'}, @maps, '--',
+        $PROGRAM{unshare}, '--mount', '--net', '--ipc', '--pid', '--uts', '--fork', '--kill-child', '--mount-proc=/proc', @room, 'inner',
+        "/usr/bin/$program", @arguments,
+    ], $opt);
+}
+
+sub sandbox_side {
+    my ($place, $from) = @_;
+    my $mount = open_version($place, $from);
+    my $folder = $mount && container_folder($place, $mount);
+    fault('unavailable', 'nothing was done', "$place->{dataset}{dataset} ($from) cannot be opened: $!", 'check it on the node') if !$folder;
+    return { mount => $mount, folder => $folder };
 }
 
 # Is there something of this name now? Looked at from the node, so the container cannot lie about it.
@@ -89,12 +109,10 @@ sub must_hold_no_mount {
     my ($place, $relative, $what, $next) = @_;
     my %at = mount_points($place->{config});
     if ($place->{running}) {
-        for my $line (split /\n/x, inside($place->{vmid}, ['cat', '/proc/self/mountinfo'], {})->{out}) {
-            my $point = (split q{ }, $line)[4] // next;
-            $point =~ s/\\([0-7]{3})/chr oct $1/gex;
-            $at{$point} //= '';
-        }
+        my $pid = init_pid($place->{vmid}, 10) // fault('conflict', $what, "the mounts of CT $place->{vmid} are unknown: it may have stopped meanwhile", 'try again');
+        $at{$_} //= '' for mounted_inside($pid);
     }
+    fault('refused', $what, shown_path($place, $relative) . ' is a mount point', $next) if defined $at{"$place->{point}/$relative"};
     my ($below) = grep { index($_, "$place->{point}/$relative/") == 0 } sort keys %at;
     return if !defined $below;
     my $which = $at{$below} ? " ($at{$below})" : '';

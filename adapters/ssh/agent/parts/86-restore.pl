@@ -1,5 +1,5 @@
 
-# ---- file.restore, file.undo ------------------------------------------------------------------------------------
+# ---- file.restore -----------------------------------------------------------------------------------------------
 
 sub a_stamp {
     my ($name, $value) = @_;
@@ -113,6 +113,8 @@ sub file_restore {
     return { %{ settled($args, $place, $names, $new, $source, \%record) }, $left ? (left => shown_path($place, $names->{temporary})) : () };
 }
 
+our $FREE_SPACE = 'free some space and try again; nothing was changed';
+
 # Said before anything is begun, so that a dry run says it too. Counted as the disk counts: holes and compression do not.
 sub must_fit {
     my ($place, $snapshot, $source, $what) = @_;
@@ -121,7 +123,7 @@ sub must_fit {
     return if defined $free && defined $snapshot->{refer} && $snapshot->{refer} <= $free;
     my $need = $source->{stat}[12] * 512;
     $need = weigh($source->{handle})->{space} if S_ISDIR($source->{stat}[2]);
-    fault('conflict', $what, "the volume is full: it takes $need bytes, $free are free", 'free some space and try again; nothing was changed') if defined $free && $need > $free;
+    fault('conflict', $what, "the volume is full: it takes $need bytes, $free are free", $FREE_SPACE) if defined $free && $need > $free;
     return;
 }
 
@@ -155,37 +157,54 @@ my %MOVES_FAILED = (
     25  => ['in-doubt', 'something else has its name meanwhile'],
 );
 
+sub is_full {
+    my ($result) = @_;
+    return scalar $result->{err} =~ /No\sspace\sleft|quota\sexceeded/x;
+}
+
 # Says what went wrong and, looked at from the node, what is left of it. Never returns.
 sub restore_failed {
     my ($access, $names, $result, $wish) = @_;
     my $code = $result->{late} || $result->{cut} || !defined $result->{code} ? 0 : $result->{code};
     my $known = $MOVES_FAILED{$code};
-    my $full = $result->{err} =~ /No\sspace\sleft|quota\sexceeded/x;
+    my $full = is_full($result);
     my ($kind, $why, $words) = @{ $known || ['refused', 'moving it failed', 1] };
     ($kind, $why) = ('conflict', 'the volume is full') if $full;
     $why .= ': ' . reason($result) if $words;
     # Ended in the middle, it could not tidy up by itself.
-    moves($access, $names, 'clean', [$names->{temporary} =~ m{([^/]+)\z}x]) if stands_still($access, $names->{temporary});
-    $why .= '; still there: ' . shown_path($access, $names->{temporary}) if stands_still($access, $names->{temporary}) // 1;
+    moves({ %{$access}, from => 'live' }, $names, 'clean', [$names->{temporary} =~ m{([^/]+)\z}x]) if stands_still($access, $names->{temporary});
+    my $left = stands_still($access, $names->{temporary}) // 1;
+    $why .= '; still there: ' . shown_path($access, $names->{temporary}) if $left;
     my $aside = $wish->{kept} && stands_still($access, $names->{kept});
     $why .= '; the old one is ' . shown_path($access, $names->{kept}) if $aside;
     # Nobody knows how far an unknown end came, unless what stands there is what stood there before.
     my $now = look($access, 'live', $wish->{new});
     my $before = $wish->{old} && $wish->{new} eq $names->{target} ? $now->{stat} && $now->{stat}[1] == $wish->{old}{stat}[1] : $now->{missing};
-    $kind = 'in-doubt' if $aside || !$known && !$before;
-    missing_inside($access->{vmid}, ['cp'], $wish->{what}) if $code == 127 && $access->{running} && $before;
-    return fault($kind, $wish->{what}, $why, $full ? 'free some space and try again; nothing was changed' : 'check it inside the container');
+    $kind = 'in-doubt' if $aside || (!$known || $full) && !$before;
+    missing_inside($access->{vmid}, ['cp'], $wish->{what}) if $code == 127 && $access->{inside} && $before;
+    return fault($kind, $wish->{what}, $why, $full && !$left && $kind ne 'in-doubt' ? $FREE_SPACE : 'check it inside the container');
+}
+
+# How a copy differs from its source, if it does. Content is compared as far as files are hashed.
+sub difference {
+    my ($place, $copy, $source) = @_;
+    my ($now, $then) = ($copy->{stat}, $source->{stat});
+    return 'its type or mode differs' if $now->[2] != $then->[2];
+    # Owners outside the container's map become nobody: inside, they are that already.
+    return 'its owner differs' if owner_inside($place, $now) ne owner_inside($place, $then);
+    return 'its size differs' if S_ISREG($then->[2]) && $now->[7] != $then->[7];
+    return 'its time differs' if abs($now->[9] - $then->[9]) > 0.001;
+    return if !S_ISREG($then->[2]) || $then->[7] > $HASH_FILE;
+    my ($is, $was) = map { scalar sha256_of($_) } $copy, $source;
+    return 'its content cannot be read' if !defined $is || !defined $was;
+    return $is eq $was ? undef : 'its content differs';
 }
 
 # The container's own cp is not believed: what stands there now is held against the snapshot from the node.
 sub settled {
     my ($args, $place, $names, $new, $source, $record) = @_;
     my $seen = stands($place, $new);
-    my @now = $seen ? @{ $seen->{stat} } : ();
-    my @then = @{ $source->{stat} };
-    # Owners outside the container's map become nobody: inside, they are that already.
-    my $wrong = !@now ? 'it is not there' : $now[2] != $then[2] ? 'its type or mode differs' : owner_inside($place, \@now) ne owner_inside($place, \@then) ? 'its owner differs'
-      : S_ISREG($then[2]) && $now[7] != $then[7] ? 'its size differs' : abs($now[9] - $then[9]) > 0.001 ? 'its time differs' : undef;
+    my $wrong = $seen ? difference($place, $seen, $source) : 'it is not there';
     fault('in-doubt', 'what was restored is not what the snapshot holds', "$wrong (" . shown_path($place, $new) . ')', 'check it inside the container') if defined $wrong;
     return finished($args, $place, $names, $new, $record);
 }
@@ -196,8 +215,11 @@ sub finished {
     close_to_others($place, $new) if !$args->{overwrite};
     @{$record}{qw(kept_ino kept_uid kept_mode)} = close_to_others($place, $names->{kept}) if $record->{kept};
     my $seen = stands($place, $new) or fault('in-doubt', 'nothing was restored', shown_path($place, $new) . ' is not there', 'check it inside the container');
-    @{$record}{qw(state at ino ctime)} = ('done', time, $seen->{stat}[1], sprintf '%.3f', $seen->{stat}[10]);
+    @{$record}{qw(state at ino ctime)} = ('done', time, $seen->{stat}[1], change_time($seen->{stat}));
     write_record($args->{vmid}, $args->{run}, $record);
+    # This can take long, and the restore is done also when the call is ended meanwhile.
+    my $tree = S_ISDIR($seen->{stat}[2]) && tree_state($seen);
+    write_record($args->{vmid}, $args->{run}, { %{$record}, tree => $tree->{digest} }) if $tree && $tree->{complete};
     return restored($args, $place, $names, $new, $record->{kept}, 1);
 }
 
@@ -212,79 +234,7 @@ sub restored {
         changed => flag($changed), undoUntil => time + 86_400 };
 }
 
-# The restore a record tells of, as its own request would have named it.
-sub recorded {
-    my ($args) = @_;
-    my $record = record_of($args->{vmid}, $args->{run}) or fault('not-found', 'nothing was undone', 'no restore of this run is recorded on this node', 'ask the node the container was on');
-    my $path = sound_path('the recorded path', MIME::Base64::decode_base64($record->{point}) . '/' . MIME::Base64::decode_base64($record->{target}));
-    ($path) = $path =~ /\A(.*)\z/xs;
-    my $place = place_of({ vmid => $args->{vmid}, path => $path });
-    fault('changed', 'nothing was undone', 'the path is on another volume than the restore was made on', 'check it inside the container') if !is_place_of_record($place, $record);
-    return ($record, $place, names_of($place, { run => $args->{run}, stamp => $record->{stamp} }));
-}
-
-sub file_undo_probe {
-    my ($args) = @_;
-    my ($record) = recorded($args);
-    return { state => $record->{state} eq 'undone' ? 'done' : $record->{state} eq 'undoing' ? 'unknown' : 'absent', evidence => "recorded as $record->{state}" };
-}
-
-# Nothing that changed since is touched, and nothing is deleted.
-sub file_undo {
-    my ($args) = @_;
-    my $what = 'nothing was undone';
-    my ($record, $place, $names) = recorded($args);
-    return { vmid => $args->{vmid}, changed => false(), evidence => 'it was undone before' } if $record->{state} eq 'undone';
-    fault('in-doubt', $what, "the restore is recorded as $record->{state}", 'check it inside the container') if $record->{state} ne 'done';
-    fault('conflict', $what, 'more than 24 hours have passed', 'move the files by hand') if time - $record->{at} > 86_400;
-    fault('conflict', $what, "CT $args->{vmid} is locked (" . one_line($place->{config}{now}{lock}) . ')', 'wait until the lock is gone') if $place->{config}{now}{lock};
-    my $new = $record->{overwrite} ? $names->{target} : $names->{beside};
-    my $seen = stands($place, $new);
-    fault('changed', $what, shown_path($place, $new) . ' was changed or moved since', 'check it inside the container')
-      if !$seen || $seen->{stat}[1] ne $record->{ino} || sprintf('%.3f', $seen->{stat}[10]) ne $record->{ctime};
-    my $access = with_access($place, 'live');
-    must_hold_no_mount($access, $new, $what, 'move the files by hand');
-    write_record($args->{vmid}, $args->{run}, { %{$record}, state => 'undoing' });
-    my $aside = undo_moves($access, $names, $new, $record->{kept}, $what);
-    if (!$DRY_RUN) {
-        open_again($place, $names->{target}, $record);
-        close_to_others($place, $aside);
-    }
-    write_record($args->{vmid}, $args->{run}, { %{$record}, state => 'undone' });
-    return { vmid => $args->{vmid}, changed => true(), back => $record->{kept} ? shown_path($place, $names->{target}) : undef, aside => shown_path($place, $aside) };
-}
-
-# Only the very one that was closed: whoever can write the folder may have put another in its place.
-sub open_again {
-    my ($place, $relative, $record) = @_;
-    return if !defined $record->{kept_ino};
-    my $seen = stands($place, $relative);
-    return if !$seen || $seen->{stat}[1] != $record->{kept_ino} || $seen->{stat}[4] != root_outside($place) || S_ISLNK($seen->{stat}[2]);
-    return set_owner_and_mode($place, $relative, $seen, $record->{kept_uid}, $record->{kept_mode});
-}
-
-# The restored one becomes NAME.undone-TIME, then the old one gets its name back.
-sub undo_moves {
-    my ($access, $names, $new, $kept, $what) = @_;
-    my ($last, $undone, $old) = map { m{([^/]+)\z}x ? $1 : '' } $new, @{$names}{qw(undone kept)};
-    my $live = $access->{live};
-    my $result = moves($access, $names, 'undo', [$last, $undone, $names->{name}, $kept ? $old : ''], [
-        ['mv', '-T', '--no-clobber', '--', "$live/$new", "$live/$names->{undone}"],
-        ($kept ? ['mv', '-T', '--no-clobber', '--', "$live/$names->{kept}", "$live/$names->{target}"] : ()),
-    ]);
-    return $names->{undone} if $DRY_RUN;
-    my $aside = stands_still($access, $names->{undone});
-    my $back = $kept ? stands_still($access, $names->{target}) && !stands_still($access, $names->{kept}) : 1;
-    return $names->{undone} if ok($result) && $aside && $back;
-    my $why = $aside ? 'the old one could not be moved back; the restored one is ' . shown_path($access, $names->{undone})
-      : defined $result->{code} && $result->{code} == 24 ? 'the old one could not be moved back; the restored one stands where it stood'
-      :                                                    'the restored one could not be moved away';
-    return fault('in-doubt', $what, "$why (" . reason($result) . ')', 'check it inside the container');
-}
-
-my %WHERE = (vmid => [\&a_vmid, 1], run => [\&an_id, 1]);
 $VERB{'file.restore'} = {
-    args => { %WHERE, path => [\&a_path, 0], pathBase64 => [\&a_path64, 0], from => [\&a_version, 1], guid => [\&a_guid, 0], overwrite => [\&a_flag, 1], stamp => [\&a_stamp, 1] },
+    args => { vmid => [\&a_vmid, 1], run => [\&an_id, 1], path => [\&a_path, 0], pathBase64 => [\&a_path64, 0], from => [\&a_version, 1], guid => [\&a_guid, 0], overwrite => [\&a_flag, 1], stamp => [\&a_stamp, 1] },
     changes => 'vmid', run => \&file_restore, probe => \&file_restore_probe,
 };
-$VERB{'file.undo'} = { args => {%WHERE}, changes => 'vmid', run => \&file_undo, probe => \&file_undo_probe };

@@ -28,8 +28,7 @@ sub packed {
     my ($place, $args, $take) = @_;
     my ($above, $name) = $place->{relative} =~ m{\A(?:(.*)/)?([^/]+)\z}xs;
     fault('refused', 'nothing was packed', 'a whole volume is not restored by its files', 'name a file or a folder') if !defined $name;
-    my $root = version_root($place, $args->{from});
-    return sandboxed($place, $root, $root, [
+    return sandboxed($place, $args->{from}, $args->{from}, [
         'tar', '--create', '--file=-', '--format=posix', '--pax-option=exthdr.name=%d/PaxHeaders/%f,delete=atime,delete=ctime', '--sort=name', '--numeric-owner',
         '--sparse', '--acls', '--xattrs', '--xattrs-include=*', '--one-file-system', '--directory', join(q{/}, '/src', $above // ()), "./$name",
     ], { wait => $COPY_WAIT, take => $take });
@@ -141,8 +140,7 @@ sub file_unpack {
     my $parent = must_look($place, 'live', $names->{parent}, $what);
     fault('refused', $what, shown_path($place, $names->{parent}) . ' is not a folder now', 'check it inside the container') if !S_ISDIR($parent->{stat}[2]);
     # Also of a running container: no program of its own is trusted with a stranger's archive.
-    my $own = with_access($place, 'live');
-    my $access = { %{$own}, running => 0, live => '/dst' };
+    my $access = { %{ with_access($place, 'live') }, inside => 0, live => '/dst' };
     my $new = $args->{overwrite} ? $names->{target} : $names->{beside};
     my $keep = $old && $args->{overwrite} ? 1 : 0;
     my $before = unpack_state($args, $place, $names, 1);
@@ -150,9 +148,9 @@ sub file_unpack {
     fault('in-doubt', $what, "this restore was already started: $before->{evidence}", 'check it, then start a new restore') if $before->{state} ne 'absent';
     moves($access, $names, 'clean', [$names->{temporary} =~ m{([^/]+)\z}x], []) if $before->{left};
     fault('conflict', $what, shown_path($place, $_) . ' is there already', 'try again with another time') for grep { stands($place, $_) } $names->{temporary}, $names->{beside}, $names->{kept};
-    must_hold_no_mount($own, $names->{target}, $what, $BESIDE) if $keep;
+    must_hold_no_mount($access, $names->{target}, $what, $BESIDE) if $keep;
     my $free = $place->{dataset}{free};
-    fault('conflict', $what, "the volume is full: it takes $args->{bytes} bytes, $free are free", 'free some space and try again; nothing was changed') if defined $free && $args->{bytes} > $free;
+    fault('conflict', $what, "the volume is full: it takes $args->{bytes} bytes, $free are free", $FREE_SPACE) if defined $free && $args->{bytes} > $free;
     my %record = (vmid => $args->{vmid}, run => $args->{run}, from => $args->{from}, overwrite => $args->{overwrite}, stamp => $args->{stamp}, state => 'begun', at => time,
         dataset => $place->{dataset}{dataset}, volume => $place->{volume}, point => MIME::Base64::encode_base64($place->{point}, ''), target => MIME::Base64::encode_base64($names->{target}, ''), kept => $keep);
     write_record($args->{vmid}, $args->{run}, \%record);

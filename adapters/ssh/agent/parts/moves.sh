@@ -9,6 +9,8 @@ is() { [ -e "$1" ] || [ -L "$1" ]; }
 enter() { cd -P -- "$1" 2>/dev/null && [ "$(pwd -P)" = "$1" ]; }
 # --no-clobber says 0 also when it did nothing.
 move() { mv -T --no-clobber -- "$1" "$2" && ! is "$1" && is "$2"; }
+# On a full volume ZFS refuses a rename until it has counted what was freed, which takes some seconds.
+move_back() { for pause in 0 1 2 4 8; do sleep $pause; move "$1" "$2" && return; done; }
 what=$1 parent=$2
 enter "$parent" || exit 20
 case $what in
@@ -23,7 +25,8 @@ restore)
     if [ -n "$kept" ] && ! move "../$name" "../$kept"; then code=23
     elif ! move "./$name" "../$new"; then
       code=24
-      [ -z "$kept" ] || move "../$kept" "../$name" || code=25
+      rm -rf --one-file-system -- "./$name"
+      [ -z "$kept" ] || move_back "../$kept" "../$name" || code=25
     fi
   elif [ $code != 127 ]; then code=22; fi
   [ $code = 0 ] || rm -rf --one-file-system -- "./$name"
@@ -31,9 +34,9 @@ restore)
   exit $code ;;
 undo)
   new=$3 undone=$4 name=$5 kept=$6
-  move "./$new" "./$undone" || exit 23
+  [ -z "$new" ] || move "./$new" "./$undone" || exit 23
   [ -z "$kept" ] || move "./$kept" "./$name" && exit 0
-  move "./$undone" "./$new" || exit 25
+  [ -n "$new" ] && move "./$undone" "./$new" || exit 25
   exit 24 ;;
 clean) rm -rf --one-file-system -- "./$3" ;;
 esac

@@ -8,6 +8,7 @@ umask 077
 is() { [ -e "$1" ] || [ -L "$1" ]; }
 enter() { cd -P -- "$1" 2>/dev/null && [ "$(pwd -P)" = "$1" ]; }
 move() { mv -T --no-clobber -- "$1" "$2" && ! is "$1" && is "$2"; }
+move_back() { for pause in 0 1 2 4 8; do sleep $pause; move "$1" "$2" && return; done; }
 parent=$1 temporary=$2 name=$3 new=$4 kept=$5 bytes=$6
 enter "$parent" || exit 20
 mkdir -m 700 -- "./$temporary" || exit 21
@@ -29,7 +30,8 @@ if [ $code = 0 ]; then
   if [ -n "$kept" ] && ! move "../$name" "../$kept"; then code=23
   elif ! move "./$name" "../$new"; then
     code=24
-    [ -z "$kept" ] || move "../$kept" "../$name" || code=25
+    find . -xdev -mindepth 1 -delete
+    [ -z "$kept" ] || move_back "../$kept" "../$name" || code=25
   fi
 fi
 [ $code = 0 ] || find . -xdev -mindepth 1 -delete

@@ -1,0 +1,115 @@
+
+# ---- mounts that only this call sees ---------------------------------------------------------------------------
+
+# A look through .zfs/snapshot would make ZFS mount the snapshot for everybody and for minutes: it shows in the
+# container, and each mount namespace made meanwhile keeps it from being destroyed. A look at the live files would write
+# access times, which ZFS counts as `written` also on a replica. So each version gets a mount of its own that is in no
+# namespace, and that ends with its last handle, however this program ends. Nobody else's mount is touched.
+
+# These system calls have the same numbers on every architecture, and need Linux 5.12.
+my %SYS        = (open_tree => 428, fsopen => 430, fsconfig => 431, fsmount => 432, mount_setattr => 442);
+my %FSCONFIG   = (SET_FLAG => 0, SET_STRING => 1, CREATE => 6);
+my %MOUNT_ATTR = (RDONLY => 1, NOSUID => 2, NODEV => 4, NOATIME => 0x10, ATIME_MASK => 0x70);
+my ($FS_CLOEXEC, $OPEN_TREE_CLONE, $AT_EMPTY_PATH, $MS_PRIVATE) = (1, 1, 0x1000, 0x4_0000);
+
+$PROGRAM{umount} = '/usr/bin/umount';
+
+# The arguments are copied, since syscall wants texts that it could write to.
+sub system_call {
+    my ($name, @arguments) = @_;
+    return syscall $SYS{$name}, @arguments;
+}
+
+sub handle_of {
+    my ($fd) = @_;
+    return if $fd < 0;
+    open my $handle, '<&=', $fd or return;    ## no critic (RequireBriefOpen)
+    return $handle;
+}
+
+# The same folder through a mount that writes no access times, and without what is mounted below it. O_NOATIME would
+# serve neither for symbolic links nor for other programs. Like the functions below, it returns undef with $! set.
+sub without_atime {
+    my ($folder) = @_;
+    my $mount = handle_of(system_call('open_tree', fileno $folder, '', $OPEN_TREE_CLONE | $O_CLOEXEC | $AT_EMPTY_PATH)) or return;
+    my $change = pack 'QQQQ', $MOUNT_ATTR{NOATIME}, $MOUNT_ATTR{ATIME_MASK}, $MS_PRIVATE, 0;
+    return if system_call('mount_setattr', fileno $mount, '', $AT_EMPTY_PATH, $change, length $change) < 0;
+    return $mount;
+}
+
+# ZFS shares a snapshot among all its mounts, but calls it busy for the moment in which the first is made or the last ends.
+sub mount_snapshot {
+    my ($snapshot) = @_;
+    my $end = Time::HiRes::time() + 5;
+    while (my $context = handle_of(system_call('fsopen', 'zfs', $FS_CLOEXEC))) {
+        my $fd = fileno $context;
+        return if system_call('fsconfig', $fd, $FSCONFIG{SET_STRING}, 'source', $snapshot, 0) < 0;
+        return if system_call('fsconfig', $fd, $FSCONFIG{SET_FLAG}, 'ro', 0, 0) < 0;
+        if (system_call('fsconfig', $fd, $FSCONFIG{CREATE}, 0, 0, 0) == 0) {
+            return handle_of(system_call('fsmount', $fd, $FS_CLOEXEC, $MOUNT_ATTR{RDONLY} | $MOUNT_ATTR{NOSUID} | $MOUNT_ATTR{NODEV}));
+        }
+        return if !$!{EBUSY} || Time::HiRes::time() > $end;
+        Time::HiRes::sleep(0.01 + rand 0.04);
+    }
+    return;
+}
+
+# Whether the kernel has this data set or snapshot mounted on the node.
+sub is_zfs_mount {
+    my ($name) = @_;
+    return scalar grep { "@{$_}" eq "zfs $name" } values %{ node_mounts() };
+}
+
+# A whole data set as it is in one version. Where something stands in for ZFS, a snapshot is the folder of its name.
+sub open_version {
+    my ($place, $from) = @_;
+    my $dataset = $place->{dataset}{dataset};
+    return mount_snapshot("$dataset\@" . snapshot_name($from)) if $from ne 'live' && ($place->{on_zfs} //= is_zfs_mount($dataset));
+    sysopen my $folder, $from eq 'live' ? $place->{root} : "$place->{root}/" . snapshot_folder($from), O_RDONLY | O_DIRECTORY or return;
+    return without_atime($folder);
+}
+
+# The folder of such a version that the container has: all of it, or what `below` names.
+sub container_folder {
+    my ($place, $version) = @_;
+    return open_beneath($version, $place->{below} // '', $O_PATH | O_DIRECTORY);
+}
+
+sub open_root {
+    my ($place, $from) = @_;
+    my $version = open_version($place, $from) or return;
+    return container_folder($place, $version);
+}
+
+# A program inside a container finds a snapshot only below .zfs. It is unmounted afterwards unless it was mounted before,
+# and never by force: the kernel refuses while somebody uses it, and then ZFS lets it expire.
+sub with_automount {
+    my ($place, $from, $work) = @_;
+    my ($snapshot, $folder) = ("$place->{dataset}{dataset}\@" . snapshot_name($from), "$place->{root}/" . snapshot_folder($from));
+    my $was_mounted = is_zfs_mount($snapshot);
+    # The trailing /. makes ZFS mount it.
+    fault('unavailable', 'nothing was done', "$snapshot cannot be mounted: $!", 'check it on the node') if !-d "$folder/.";
+    my $result = $work->();
+    command('umount', ['--', $folder], {}) if !$was_mounted && is_zfs_mount($snapshot);
+    return $result;
+}
+
+# Where a running container has something mounted. The node reads it, so nothing runs inside.
+sub mounted_inside {
+    my ($pid) = @_;
+    return map { s/\\([0-3][0-7]{2})/chr oct $1/gerx } (file_text("/proc/$pid/mountinfo") // '') =~ /^(?:[^ ]+[ ]){4}([^ ]+)/gmx;
+}
+
+# The first process of a container, if it runs.
+sub init_pid {
+    my ($vmid, $wait) = @_;
+    my ($pid) = command('lxc-info', ['-n', $vmid, '-p', '-H'], { wait => $wait, limit => 4096 })->{out} =~ /\A\s*([0-9]{1,9})\s*\z/x;
+    return $pid;
+}
+
+# Lets the commands that this call starts have a handle, for as long as it is open. Returns its number.
+sub handed_on {
+    my ($handle) = @_;
+    fcntl $handle, F_SETFD, 0 or fault('internal', 'nothing was done', "a handle cannot be handed on: $!", 'report this');
+    return fileno $handle;
+}

@@ -1,0 +1,156 @@
+
+# ---- file.undo ------------------------------------------------------------------------------------------------
+
+# The restore a record tells of, as its own request would have named it.
+sub recorded {
+    my ($args) = @_;
+    my $record = record_of($args->{vmid}, $args->{run}) or fault('not-found', 'nothing was undone', 'no restore of this run is recorded on this node', 'ask the node the container was on');
+    my $path = sound_path('the recorded path', MIME::Base64::decode_base64($record->{point}) . '/' . MIME::Base64::decode_base64($record->{target}));
+    ($path) = $path =~ /\A(.*)\z/xs;
+    my $place = place_of({ vmid => $args->{vmid}, path => $path });
+    fault('changed', 'nothing was undone', 'the path is on another volume than the restore was made on', 'check it inside the container') if !is_place_of_record($place, $record);
+    return ($record, $place, names_of($place, { run => $args->{run}, stamp => $record->{stamp} }));
+}
+
+sub restored_name {
+    my ($record, $names) = @_;
+    return $record->{overwrite} ? $names->{target} : $names->{beside};
+}
+
+sub change_time {
+    my ($stat) = @_;
+    return sprintf '%.3f', $stat->[10];
+}
+
+# The latest change time below a folder, and a digest of all its entries. Each write, chmod and chown sets the change time
+# of a file, each new, removed or renamed entry that of its folder, and no program can set it back.
+sub tree_state {
+    my ($seen) = @_;
+    my ($sum, $latest) = (Digest::SHA->new(256), 0);
+    my $weight = weigh($seen->{handle}, sub {
+        my ($name, $stat) = @_;
+        my $changed = change_time($stat);
+        $latest = $changed if $changed > $latest;
+        $sum->add("$name/$stat->[1]/$changed/");
+    });
+    return { complete => $weight->{complete}, latest => $latest, digest => $sum->hexdigest };
+}
+
+# A restored folder got its name after all in it was written, so whatever is newer was changed since. That serves for the
+# records of older programs too. The digest, which they lack, also holds when the node's clock was set back.
+sub must_be_as_restored {
+    my ($place, $new, $record, $what) = @_;
+    my $seen = stands($place, $new);
+    my $shown = shown_path($place, $new);
+    fault('changed', $what, "$shown was changed or moved since", 'check it inside the container')
+      if !$seen || $seen->{stat}[1] ne $record->{ino} || change_time($seen->{stat}) ne ($record->{moved_back} // $record->{ctime});
+    return if !S_ISDIR($seen->{stat}[2]);
+    my $tree = tree_state($seen);
+    my $differs = $tree->{complete} && defined $record->{tree} && $tree->{digest} ne $record->{tree};
+    fault('changed', $what, "something in $shown was changed since", 'check it inside the container') if $differs || $tree->{latest} > $record->{ctime};
+    fault('refused', $what, "it is unknown whether something in $shown was changed since: it is too large to check, or cannot be read", 'move the files by hand')
+      if !$tree->{complete};
+    return;
+}
+
+# How far an undo came, by what stands where: 'none', 'half' (only the restored one was moved), 'all' or 'unknown'.
+sub undo_progress {
+    my ($place, $names, $record) = @_;
+    my $is_restored = sub { my $stat = look($place, 'live', $_[0])->{stat}; return $stat && $stat->[1] eq $record->{ino} };
+    return 'none' if $is_restored->(restored_name($record, $names));
+    return 'unknown' if !$is_restored->($names->{undone});
+    return 'all' if !$record->{kept};
+    my ($kept, $target) = map { scalar stands_still($place, $_) } @{$names}{qw(kept target)};
+    return 'unknown' if !defined $kept || !defined $target || $kept == $target;
+    return $kept ? 'half' : 'all';
+}
+
+sub file_undo_probe {
+    my ($args) = @_;
+    my ($record, $place, $names) = recorded($args);
+    my $evidence = "recorded as $record->{state}";
+    return { state => 'done', evidence => $evidence } if $record->{state} eq 'undone';
+    return { state => 'absent', evidence => $evidence } if $record->{state} ne 'undoing';
+    return { state => 'unknown', evidence => $evidence } if is_busy("ct-$args->{vmid}") || undo_progress($place, $names, $record) ne 'none';
+    return { state => 'absent', evidence => "$evidence, but nothing was moved" };
+}
+
+# Nothing that changed since is touched, and nothing is deleted. An undo that stopped goes on from where it is.
+sub file_undo {
+    my ($args) = @_;
+    my $what = 'nothing was undone';
+    my ($record, $place, $names) = recorded($args);
+    return { vmid => $args->{vmid}, changed => false(), evidence => 'it was undone before' } if $record->{state} eq 'undone';
+    my $progress = $record->{state} eq 'undoing' ? undo_progress($place, $names, $record) : 'none';
+    fault('in-doubt', $what, "the restore is recorded as $record->{state}", 'check it inside the container') if $record->{state} eq 'begun' || $progress eq 'unknown';
+    fault('conflict', $what, 'more than 24 hours have passed', 'move the files by hand') if time - $record->{at} > 86_400;
+    fault('conflict', $what, "CT $args->{vmid} is locked (" . one_line($place->{config}{now}{lock}) . ')', 'wait until the lock is gone') if $place->{config}{now}{lock};
+    my $access = with_access($place, 'live');
+    must_be_undoable($access, $names, $record, $what) if $progress eq 'none';
+    # On a full volume ZFS refuses even a rename.
+    fault('conflict', $what, 'the volume is full', $FREE_SPACE) if defined $place->{dataset}{free} && $place->{dataset}{free} == 0;
+    write_record($args->{vmid}, $args->{run}, { %{$record}, state => 'undoing' });
+    my $before = look($place, 'live', restored_name($record, $names))->{stat};
+    my $result = undo_moves($access, $names, $record, $progress);
+    return {} if $DRY_RUN;
+    undo_failed($args, $access, $names, $record, { %{$result}, before => $before }) if undo_progress($place, $names, $record) ne 'all';
+    open_again($place, $names->{target}, $record);
+    close_to_others($place, $names->{undone});
+    write_record($args->{vmid}, $args->{run}, { %{$record}, state => 'undone' });
+    return { vmid => $args->{vmid}, changed => true(), back => $record->{kept} ? shown_path($place, $names->{target}) : undef, aside => shown_path($place, $names->{undone}) };
+}
+
+sub must_be_undoable {
+    my ($access, $names, $record, $what) = @_;
+    my $new = restored_name($record, $names);
+    must_hold_no_mount($access, $new, $what, 'move the files by hand');
+    must_be_as_restored($access, $new, $record, $what);
+    fault('changed', $what, 'the previous one is gone: ' . shown_path($access, $names->{kept}), 'restore it from a snapshot') if $record->{kept} && !stands($access, $names->{kept});
+    fault('conflict', $what, shown_path($access, $names->{undone}) . ' is there already', 'move it away and try again') if stands($access, $names->{undone});
+    return;
+}
+
+# Only the very one that was closed: whoever can write the folder may have put another in its place.
+sub open_again {
+    my ($place, $relative, $record) = @_;
+    return if !defined $record->{kept_ino};
+    my $seen = stands($place, $relative);
+    return if !$seen || $seen->{stat}[1] != $record->{kept_ino} || $seen->{stat}[4] != root_outside($place) || S_ISLNK($seen->{stat}[2]);
+    return set_owner_and_mode($place, $relative, $seen, $record->{kept_uid}, $record->{kept_mode});
+}
+
+# The restored one becomes NAME.undone-TIME, then the old one gets its name back.
+sub undo_moves {
+    my ($access, $names, $record, $progress) = @_;
+    my $live = $access->{live};
+    my $new = $progress eq 'none' ? restored_name($record, $names) : '';
+    my $kept = $record->{kept} && $progress ne 'all' ? $names->{kept} : '';
+    my @steps = map { ['mv', '-T', '--no-clobber', '--', "$live/$_->[0]", "$live/$_->[1]"] } grep { $_->[0] ne '' } [$new, $names->{undone}], [$kept, $names->{target}];
+    # Where only modes are left to set, a dry run must not answer that there is nothing to do.
+    @steps = (['chmod', 'go=', '--', "$live/$names->{undone}"]) if !@steps;
+    return moves($access, $names, 'undo', [map { m{([^/]+)\z}x ? $1 : '' } $new, $names->{undone}, $names->{name}, $kept], \@steps);
+}
+
+# A failure after which the restored one stands where it stood leaves the restore as it was. Never returns.
+sub undo_failed {
+    my ($args, $access, $names, $record, $result) = @_;
+    my $what = 'nothing was undone';
+    my $said = ' (' . reason($result) . ')';
+    my $progress = undo_progress($access, $names, $record);
+    if ($progress eq 'half') {
+        fault('in-doubt', $what, 'the old one could not be moved back; the restored one is ' . shown_path($access, $names->{undone}) . $said,
+            is_full($result) ? 'free some space, then undo it again' : 'check it inside the container');
+    }
+    fault('in-doubt', $what, "it is unknown what was moved$said", 'check it inside the container') if $progress ne 'none' || $result->{late};
+    my %again = (%{$record}, state => 'done');
+    # Being moved away and back has set its change time.
+    my $moved_back = ($result->{code} // 0) == 24;
+    my ($now, $before) = (look($access, 'live', restored_name($record, $names))->{stat}, $result->{before});
+    $again{moved_back} = change_time($now) if $moved_back && $now && $before && "@{$now}[2, 4, 5, 7, 9]" eq "@{$before}[2, 4, 5, 7, 9]";
+    write_record($args->{vmid}, $args->{run}, \%again);
+    fault('conflict', $what, "the volume is full$said", $FREE_SPACE) if is_full($result);
+    my $why = $moved_back ? 'the old one could not be moved back' : 'the restored one could not be moved away';
+    return fault('refused', $what, "$why$said", 'check it inside the container and try again; nothing was changed');
+}
+
+$VERB{'file.undo'} = { args => { vmid => [\&a_vmid, 1], run => [\&an_id, 1] }, changes => 'vmid', run => \&file_undo, probe => \&file_undo_probe };
