@@ -17,8 +17,8 @@ import { planChanges } from './plan-changes.ts';
 import { type Planning, takesFactor } from './planning.ts';
 import type { Requests } from './requests.ts';
 
-/** Plans that a schedule may throw away in a minute. */
-const MOST_REPLANS = 30;
+/** Plans that a schedule may throw away for one thing that it asked for. */
+const MOST_REPLANS = 10;
 
 type Answer = Awaited<ReturnType<RunnerSide['lastCheck']>>;
 
@@ -178,12 +178,16 @@ export class LastCheck {
   }
 
   /** A person sees every new plan; a schedule's would be approved and planned anew as fast as the bot can. */
-  async #notForEver({ actor, requester, plan }: RequestRecord): Promise<void> {
+  async #notForEver({ actor, id, plan }: RequestRecord): Promise<void> {
     if (actor.platform !== 'bot') return;
-    const { clock, store } = this.#parts;
-    const since = clock.now() - 60_000;
-    const newest = await store.requests({ states: ['superseded'], requester, since, limit: MOST_REPLANS });
-    if (newest.length < MOST_REPLANS) return;
+    // They are counted however long they took: a large cluster plans slowly.
+    let earlier = id;
+    for (let replans = 0; replans < MOST_REPLANS; replans += 1) {
+      const asked = (await this.#parts.store.auditOf(earlier)).find(({ kind }) => kind === 'request');
+      const replaces = asked?.body['replaces'];
+      if (typeof replaces !== 'string') return;
+      earlier = replaces;
+    }
     fail('changed', {
       what: `Not run: ${planned(plan)}`,
       why: 'its plan changes each time it is made',

@@ -112,13 +112,14 @@ test('a schedule that a rule asks for a reason offers nobody a button for it, an
   await world.becomes('denied', 'ct start');
 });
 
-test('a schedule whose plan is another one each time it is looked at does not plan for ever', async () => {
+test('a schedule whose plan is another one each time it is looked at does not plan for ever, however slowly', async () => {
   const start = commands.find(({ name }) => name === 'ct start') as ChangeCommand;
   const { plan } = start;
   let planned = 0;
   Object.assign(start, {
     plan: async (...given: Parameters<typeof plan>) => {
       planned += 1;
+      world.clock.passes(10_000);
       const made = await plan(...given);
       return { ...made, intent: { ...made.intent, planned } };
     },
