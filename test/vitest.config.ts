@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
-import { retry, Shaky } from './setup/shaky.ts';
+import { patience, retry, Shaky } from './setup/shaky.ts';
 
 /** The everyday suite: whole bot, real wires on loopback, under three minutes on two cores. */
 export default defineConfig({
@@ -12,6 +12,7 @@ export default defineConfig({
     globalSetup: ['test/setup/memory-disk.ts'],
     setupFiles: ['test/setup/fixed-moment.ts', 'test/setup/seed.ts', 'test/setup/no-garbled-text.ts'],
     retry,
+    expect: patience,
     reporters: ['default', new Shaky()],
     // Tests wait for the network half of their time. A worker takes half a gigabyte.
     maxWorkers: Math.min(2 * availableParallelism(), 8),

@@ -1,5 +1,5 @@
 import { defineConfig } from 'vitest/config';
-import { retry, Shaky } from '../setup/shaky.ts';
+import { patience, retry, Shaky } from '../setup/shaky.ts';
 import { Sentences } from './sentences.ts';
 
 /** The attacks: whole bots on loopback, many attacks on each, under two minutes on two cores. */
@@ -13,6 +13,7 @@ export default defineConfig({
     testTimeout: 40_000,
     hookTimeout: 40_000,
     retry,
+    expect: patience,
     reporters: [new Sentences(), new Shaky()],
   },
 });

@@ -232,11 +232,11 @@ describe('the end of the audit', () => {
     const { anchors: hour, records, shown } = hourly(file);
     const ends = () => (existsSync(file) ? readAnchors(file).map((anchor) => anchor.seq) : []);
     hour.start();
-    await vi.waitFor(() => expect(shown).toEqual(['anchor/1']));
+    await expect.poll(() => shown).toEqual(['anchor/1']);
     for (const seq of [2, 5]) {
       records(seq);
       hour.soon();
-      await vi.waitFor(() => expect(ends().at(-1)).toBe(seq));
+      await expect.poll(() => ends().at(-1)).toBe(seq);
     }
     expect([ends(), shown]).toEqual([[1, 2, 5], ['anchor/1']]);
     await hour.stop();

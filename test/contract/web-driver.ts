@@ -196,7 +196,10 @@ function until(condition: () => boolean, waiting: Set<() => void>, seen: () => s
       }
     };
     const poll = setInterval(look, 20);
-    const limit = setTimeout(() => end(() => reject(new Error(`not within 5 s; seen: ${seen().join(' | ')}`))), 5_000);
+    const limit = setTimeout(
+      () => end(() => reject(new Error(`not within 30 s; seen: ${seen().join(' | ')}`))),
+      30_000,
+    );
     waiting.add(look);
     look();
   });

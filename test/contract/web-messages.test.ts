@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { createWeb, type Web } from '../../adapters/web/index.ts';
 import { createMessages } from '../../adapters/web/messages.ts';
 import type { Card } from '../../src/core/card.ts';
@@ -24,7 +24,7 @@ describe('messages of the web page', () => {
   const titles = ({ messages }: Listener) =>
     [...messages.values()].sort((a, b) => a.order - b.order).map((message) => message.card?.title ?? message.text);
   const shows = (listener: Listener, wanted: unknown[]) =>
-    vi.waitFor(() => expect(titles(listener)).toEqual(wanted), { timeout: 5_000, interval: 10 });
+    expect.poll(() => titles(listener), { interval: 10 }).toEqual(wanted);
 
   beforeEach(async () => {
     plugs.clear();
@@ -137,9 +137,9 @@ describe('messages of the web page', () => {
     const alice = await page('alice');
     await post(web.url, session, '/api/say', { id: '1', person: 'alice', channel: 'ops', input: { text: 'ct list' } });
     const pending = () => [...alice.messages.values()].some((message) => message.pending);
-    await vi.waitFor(() => expect(pending()).toBe(true));
+    await expect.poll(() => pending()).toBe(true);
     answer();
-    await vi.waitFor(() => expect(pending()).toBe(false));
+    await expect.poll(() => pending()).toBe(false);
     await shows(alice, ['ct list', 'done']);
   });
 
@@ -192,7 +192,7 @@ describe('messages of the web page', () => {
     expect((await post(web.url, session, '/api/flip', body)).status).toBe(200);
     expect(plugs.get('ovh1')).toBe(true);
     const switches = [{ id: 'ovh1', label: 'ovh1', on: false, hint: 'a\\u{202E}b' }];
-    await vi.waitFor(() => expect(bob.events).toContainEqual({ event: 'panel', data: { title: 'Plugs', switches } }));
+    await expect.poll(() => bob.events).toContainEqual({ event: 'panel', data: { title: 'Plugs', switches } });
   });
 
   test('a plug that does not exist or does not move says so', async () => {

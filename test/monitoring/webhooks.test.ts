@@ -1,5 +1,5 @@
 import { Agent, request } from 'undici';
-import { afterEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, test } from 'vitest';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import type { Observation } from '../../src/core/news.ts';
@@ -94,7 +94,7 @@ describe('webhooks', () => {
     expect(answers.indexOf(503)).toBeGreaterThan(20);
     expect(answers.at(-1)).toBe(503);
     told.resolve();
-    await vi.waitFor(async () => expect(await log(99)).toBe(202));
+    await expect.poll(() => log(99)).toBe(202);
   });
 
   test('the same one every few minutes is not folded for ever', async () => {

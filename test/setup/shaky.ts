@@ -6,6 +6,9 @@ import type { Reporter, TestModule } from 'vitest/node';
  */
 export const retry = process.env['CI'] || process.env['BASCULE_CI'] ? 1 : 0;
 
+/** `expect.poll` waits as long as the stand-ins do. By itself it gives up after a second, which a busy machine may lose. */
+export const patience = { poll: { timeout: 30_000 } };
+
 /** Names the tests that held only when tried again. */
 export class Shaky implements Reporter {
   onTestRunEnd(modules: readonly TestModule[]): void {

@@ -28,7 +28,7 @@ describe.each(['8.4', '9.2'] as const)('quorum on PVE %s', (pve) => {
   });
 
   test('the first node asked is cut off: the answer is the quorate side’s, and names who is cut off', async () => {
-    const { vera } = await open({ pve });
+    const { vera } = await open({ pve, simulator: { speed: 0 } });
     world.simulator.partition(['ovh1'], ['ovh2', 'ovh3', 'ovh4']);
     await vera.says('quorum');
     const card = await vera.reads('3 of 4 votes', 'Cut off: ovh1. It answers without quorum', 'Unreachable: ovh1');
@@ -36,7 +36,7 @@ describe.each(['8.4', '9.2'] as const)('quorum on PVE %s', (pve) => {
   });
 
   test('only a cut-off node can be asked: it says so itself', async () => {
-    const { vera } = await open({ pve, asks: ['ovh1'] });
+    const { vera } = await open({ pve, asks: ['ovh1'], simulator: { speed: 0 } });
     world.simulator.partition(['ovh1'], ['ovh2', 'ovh3', 'ovh4']);
     await vera.says('quorum');
     await vera.reads('ovh1 has NO quorum, no other node answers', '1 of 4 votes, 3 needed', 'Only ovh1 says so');

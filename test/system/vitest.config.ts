@@ -1,5 +1,5 @@
 import { defineConfig } from 'vitest/config';
-import { retry, Shaky } from '../setup/shaky.ts';
+import { patience, retry, Shaky } from '../setup/shaky.ts';
 
 /** The slow suites: crash harness, browser, clean install, PostgreSQL take-over, and what goes through every case. */
 export default defineConfig({
@@ -17,6 +17,7 @@ export default defineConfig({
     env: { BASCULE_THOROUGH: '1' },
     setupFiles: ['test/setup/fixed-moment.ts', 'test/setup/seed.ts', 'test/setup/no-garbled-text.ts'],
     retry,
+    expect: patience,
     reporters: ['default', new Shaky()],
     testTimeout: 300_000,
     hookTimeout: 120_000,

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import ssh2 from 'ssh2';
 import { Agent, fetch } from 'undici';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { examineNode } from '../../../adapters/ssh/doctor.ts';
@@ -170,7 +170,7 @@ describe('files', () => {
       ...(body ? { body } : {}),
     });
     const { data } = (await answer.json()) as { data: string };
-    await vi.waitFor(() => expect(simulator.tasks.find(data)?.exitstatus).toBe('OK'));
+    await expect.poll(() => simulator.tasks.find(data)?.exitstatus).toBe('OK');
     await agent.close();
   };
 
@@ -209,7 +209,7 @@ describe('files', () => {
     expect(await replica()).toBe(before);
     simulator.world.node('ovh2').replication.get('103-0')!.lastTry = 0;
     simulator.replicationRound();
-    await vi.waitFor(async () => expect(await replica()).toBe('new\n'));
+    await expect.poll(() => replica()).toBe('new\n');
     const { here, snapshots } = await ask('zfs.snapshots', { vmid: 103 }, 'run', 'ovh3');
     const source = await ask('zfs.snapshots', { vmid: 103 });
     expect(here).toBe(false);

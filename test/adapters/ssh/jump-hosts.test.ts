@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import ssh2 from 'ssh2';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { failureOf } from '../../fakes/failures.ts';
 import { botKey, nodesAndShells, run } from '../../fakes/ssh-client.ts';
 import { answer, type Call, newKey, type ShellServerOptions } from '../../fakes/ssh-server.ts';
@@ -66,7 +66,7 @@ describe('through a jump host', () => {
       behaviour: (call) => (held.length === 0 ? held.push(call) : answer(call, 'ok')),
     });
     const failure = failureOf(shell.ask('ovh1', run()));
-    await vi.waitFor(() => expect(held).toHaveLength(1));
+    await expect.poll(() => held).toHaveLength(1);
     gate.cut();
     expect(await failure).toMatchObject(doubt);
     expect(await shell.ask('ovh1', run())).toBe('ok');

@@ -1,5 +1,5 @@
 import { createServer, type Server, type Socket } from 'node:net';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { failureOf } from '../../fakes/failures.ts';
 import { botKey, nodesAndShells, type Opened, probe, run } from '../../fakes/ssh-client.ts';
 import { answer, type Call, newKey, startSshServer } from '../../fakes/ssh-server.ts';
@@ -24,7 +24,7 @@ describe('a connection that dies', () => {
     const server = await node({ behaviour: (call) => held.push(call) });
     const { shell } = to(server);
     const failures = Promise.all(['r1', 'r2', 'r3'].map((id) => failureOf(shell.ask('ovh1', run({}, id)))));
-    await vi.waitFor(() => expect(held).toHaveLength(3));
+    await expect.poll(() => held).toHaveLength(3);
     server.cut();
     for (const failure of await failures) expect(failure).toMatchObject(doubt);
   });
@@ -65,7 +65,7 @@ describe('a connection that dies', () => {
     const { shell, logged } = to(server);
     await shell.ask('ovh1', run());
     server.cut();
-    await vi.waitFor(() => expect(logged.some(({ text }) => text === 'the connection was lost')).toBe(true));
+    await expect.poll(() => logged.some(({ text }) => text === 'the connection was lost')).toBe(true);
     expect(await shell.ask('ovh1', run({ n: 2 }))).toEqual({ n: 2 });
   });
 
@@ -74,7 +74,7 @@ describe('a connection that dies', () => {
     const server = await node({ behaviour: (call) => held.push(call) });
     const { shell } = to(server, { timings: { keepalive: 20 } });
     const failure = failureOf(shell.ask('ovh1', run()));
-    await vi.waitFor(() => expect(held).toHaveLength(1));
+    await expect.poll(() => held).toHaveLength(1);
     server.freeze();
     expect(await failure).toMatchObject(doubt);
   });
@@ -84,7 +84,7 @@ describe('a connection that dies', () => {
     const server = await node({ behaviour: (call) => held.push(call) });
     const { shell } = to(server);
     const running = ['r1', 'r2', 'r3'].map((id) => failureOf(shell.ask('ovh1', run({}, id))));
-    await vi.waitFor(() => expect(held).toHaveLength(3));
+    await expect.poll(() => held).toHaveLength(3);
     const waiting = failureOf(shell.ask('ovh1', run({}, 'r4')));
     await shell.close();
     for (const failure of await Promise.all(running)) expect(failure).toMatchObject(doubt);
@@ -102,7 +102,7 @@ describe('an answer that does not come', () => {
     });
     const { shell, clock } = to(server);
     const failure = failureOf(shell.ask('ovh1', run(), { seconds: 30 }));
-    await vi.waitFor(() => expect(held).toHaveLength(1));
+    await expect.poll(() => held).toHaveLength(1);
     const hungUp = new Promise((resolve) => held[0]!.channel.once('close', resolve));
     clock.pass(29_999);
     expect(await shell.ask('ovh1', run({}, 'r2'))).toBe('ok');
@@ -118,7 +118,7 @@ describe('an answer that does not come', () => {
     const server = await node({ behaviour: (call) => (held.length === 0 ? held.push(call) : answer(call, 'mine')) });
     const { shell, clock } = to(server);
     const failure = failureOf(shell.ask('ovh1', run(), { seconds: 1 }));
-    await vi.waitFor(() => expect(held).toHaveLength(1));
+    await expect.poll(() => held).toHaveLength(1);
     clock.pass(1000);
     expect(await failure).toMatchObject(doubt);
     answer(held[0]!, 'late');
@@ -131,11 +131,11 @@ describe('an answer that does not come', () => {
     await shell.ask('ovh1', run());
     server.freeze();
     const failure = failureOf(shell.ask('ovh1', run()));
-    await vi.waitFor(() => expect(clock.pending()).toContain(15_000));
+    await expect.poll(() => clock.pending()).toContain(15_000);
     clock.pass(15_000);
     expect(await failure).toMatchObject(notSent);
     const closed = shell.close();
-    await vi.waitFor(() => expect(clock.pending()).toContain(1000));
+    await expect.poll(() => clock.pending()).toContain(1000);
     clock.pass(1000);
     await closed;
   });
@@ -264,7 +264,7 @@ describe('no SSH there', () => {
       }),
     );
     const failures = Promise.all(['r1', 'r2', 'r3'].map((id) => failureOf(shell.ask('ovh1', run({}, id)))));
-    await vi.waitFor(() => expect(knocks).toBe(1));
+    await expect.poll(() => knocks).toBe(1);
     clock.pass(10_000);
     for (const failure of await failures) expect(failure).toMatchObject(notSent);
     expect(knocks).toBe(1);
@@ -289,7 +289,7 @@ describe('no SSH there', () => {
       }),
     );
     const failure = failureOf(shell.ask('ovh1', run()));
-    await vi.waitFor(() => expect(knocks).toBe(1));
+    await expect.poll(() => knocks).toBe(1);
     await shell.close();
     expect(await failure).toMatchObject({ sent: 'no' });
   });

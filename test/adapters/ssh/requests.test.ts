@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { afterEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, test } from 'vitest';
 import { COMMAND, openSsh, type SshOptions } from '../../../adapters/ssh/index.ts';
 import { failureOf } from '../../fakes/failures.ts';
 import { botKey, type Opened, openTo, probe, run, turnedClock } from '../../fakes/ssh-client.ts';
@@ -61,7 +61,7 @@ describe('requests and answers', () => {
     const { shell } = to(server);
     const answers = Promise.all(Array.from({ length: 40 }, (_, n) => shell.ask('ovh1', probe({ n }, `p${n}`))));
     for (let done = 0; done < 40; done += 1) {
-      await vi.waitFor(() => expect(held.length).toBeGreaterThan(0));
+      await expect.poll(() => held.length).toBeGreaterThan(0);
       const call = held.shift()!;
       answer(call, call.request.args);
     }
@@ -75,15 +75,15 @@ describe('requests and answers', () => {
     const server = await node({ behaviour });
     const { shell } = to(server);
     const work = Promise.all([1, 2, 3, 4, 5].map((n) => shell.ask('ovh1', run({}, `r${n}`))));
-    await vi.waitFor(() => expect(held.length).toBe(3));
+    await expect.poll(() => held.length).toBe(3);
     const look = shell.ask('ovh1', probe({}, 'look'));
-    await vi.waitFor(() => expect(held.length).toBe(4));
+    await expect.poll(() => held.length).toBe(4);
     expect(held.map((call) => call.request.id)).toEqual(['r1', 'r2', 'r3', 'look']);
     answer(held[3]!, 'seen');
     expect(await look).toBe('seen');
     for (let n = 0; n < 6; n += 1) {
       if (n === 3) continue;
-      await vi.waitFor(() => expect(held.length).toBeGreaterThan(n));
+      await expect.poll(() => held.length).toBeGreaterThan(n);
       answer(held[n]!, n);
     }
     expect(await work).toHaveLength(5);
@@ -94,7 +94,7 @@ describe('requests and answers', () => {
     const server = await node({ behaviour });
     const { shell, clock } = to(server);
     const work = [1, 2, 3].map((n) => shell.ask('ovh1', run({}, `r${n}`), { seconds: 600 }));
-    await vi.waitFor(() => expect(held.length).toBe(3));
+    await expect.poll(() => held.length).toBe(3);
     const fourth = shell.ask('ovh1', run({}, 'r4'));
     clock.pass(60_000);
     expect(await failureOf(fourth)).toMatchObject({ kind: 'unavailable', sent: 'no' });

@@ -4,7 +4,7 @@ import { openWorld, type World } from '../../fakes/bot-world.ts';
 /** What a lost answer and a bot that ends between two steps leave of `ct recover`. */
 let world: World;
 beforeEach(async () => {
-  world = await openWorld({ ssh: true });
+  world = await openWorld({ ssh: true, simulator: { speed: 1 } });
   world.simulator.replicationRound();
   await world.simulator.unplug('ovh2');
 });
@@ -36,7 +36,7 @@ async function diesBeforeTheStart(meanwhile: () => Promise<void> | void): Promis
     died = step.name === 'take' && step.state === 'done';
   };
   await asked();
-  await expect.poll(() => died, { timeout: 10_000 }).toBe(true);
+  await expect.poll(() => died).toBe(true);
   await world.restart(meanwhile);
 }
 
