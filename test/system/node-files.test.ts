@@ -327,24 +327,25 @@ describe.skipIf(unfit() !== undefined)('files of a container', () => {
   });
 
   test('a full volume changes nothing and says so', async () => {
-    stage.container('start');
-    // A small file system in the place of the folder stands for a quota.
-    asRoot(
-      `truncate -s 8M ${stage.folder}/small.img; mkfs.ext4 -q ${stage.folder}/small.img; mkdir -p ${ROOTFS}/srv ${snapshot}/srv; head -c 20M /dev/urandom > ${snapshot}/srv/big; chown -R 100000:100000 ${snapshot}/srv`,
-    );
     stage.container('stop');
-    asRoot(
-      `mount -o loop ${stage.folder}/small.img ${ROOTFS}/srv; chown 100000:100000 ${ROOTFS}/srv; echo mine > ${ROOTFS}/srv/big; chown 100000:100000 ${ROOTFS}/srv/big`,
-    );
+    // A small file system stands for a volume with a quota.
+    const [image, small] = [`${stage.folder}/small.img`, ROOTFS.replace(/0$/, '1')];
+    const conf = `/etc/pve/lxc/${VMID}.conf`;
+    const old = readFileSync(conf, 'utf8');
+    writeFileSync(conf, `${old}mp0: local-zfs:subvol-${VMID}-disk-1,mp=/srv\n`);
+    asRoot(`truncate -s 8M ${image}; mkfs.ext4 -q ${image}; mkdir ${small}; mount -o loop ${image} ${small}`);
     try {
+      asRoot(`
+        cd ${small}; mkdir -p .zfs/snapshot/${SNAP}; echo mine > big
+        head -c 4M /dev/urandom > .zfs/snapshot/${SNAP}/big; chown -R 100000:100000 .`);
       const answer = await restore('/srv/big');
-      expect(answer.error).toMatchObject({ kind: 'conflict' });
-      expect(answer.error.why).toContain('the volume is full');
-      expect(readFileSync(`${ROOTFS}/srv/big`, 'utf8')).toBe('mine\n');
-      expect(asRoot(`ls -A ${ROOTFS}/srv`).split('\n').filter(Boolean).sort()).toEqual(['big', 'lost+found']);
+      expect(answer.error).toMatchObject({ kind: 'conflict', why: expect.stringContaining('the volume is full') });
+      expect(readFileSync(`${small}/big`, 'utf8')).toBe('mine\n');
+      expect(asRoot(`ls -A ${small}`).split('\n').filter(Boolean).sort()).toEqual(['.zfs', 'big', 'lost+found']);
     } finally {
-      sh('umount', `${ROOTFS}/srv`);
-      asRoot(`rm -rf ${ROOTFS}/srv`);
+      writeFileSync(conf, old);
+      sh('umount', small);
+      sh('rmdir', small);
     }
   });
 });
