@@ -27,6 +27,7 @@ import { RequestMessages } from './requests/messages.ts';
 import { Override } from './requests/override.ts';
 import { Planning, type PlanningParts } from './requests/planning.ts';
 import { Requests } from './requests/requests.ts';
+import { guardingOldPrograms } from './runs/old-programs.ts';
 
 /** What a bot is given. */
 export interface BotParts {
@@ -65,7 +66,12 @@ export type RequestSide = ReturnType<typeof requestSide>;
 export function requestSide(parts: BotParts, outbox: Outbox, systems: PlanningParts['systems']) {
   const { config, chats, store, clock, log, defaults, github } = parts;
   const clusters = new Map(parts.clusters.map((connection) => [connection.name, connection]));
-  const ssh = new Map(parts.ssh.map((connection) => [connection.cluster, connection]));
+  const ssh = new Map(
+    parts.ssh.map((connection) => [
+      connection.cluster,
+      guardingOldPrograms(connection, clusters.get(connection.cluster)!),
+    ]),
+  );
   const registry = makeRegistry(parts.commands, [...clusters.keys()], parts.sharedOptions);
   const names = new SeenNames({ store, log });
   const people = new People(config, chats, names);

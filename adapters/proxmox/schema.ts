@@ -148,9 +148,11 @@ export const PLACE_KEYS = [
   'options',
 ] as const;
 export const StorageConfig = z.array(
-  place.extend(
-    Object.fromEntries(PLACE_KEYS.map((key) => [key, text])) as Record<(typeof PLACE_KEYS)[number], typeof text>,
-  ),
+  place
+    .extend({ pool: text })
+    .extend(
+      Object.fromEntries(PLACE_KEYS.map((key) => [key, text])) as Record<(typeof PLACE_KEYS)[number], typeof text>,
+    ),
 );
 
 export const Content = z.array(

@@ -107,6 +107,11 @@ export class StorageReader extends Questions {
     return placesOf(await this.get(reads.storageConfig(), schema.StorageConfig));
   }
 
+  async zfsPools(): Promise<ReadonlyMap<string, string>> {
+    const rows = await this.get(reads.storageConfig(), schema.StorageConfig);
+    return new Map(rows.flatMap(({ storage, type, pool }) => (type === 'zfspool' && pool ? [[storage, pool]] : [])));
+  }
+
   async backupRule(node: string, storage: string): Promise<Keep> {
     const { name } = await this.named(node);
     const told = await this.get(reads.backupDefaults(name, storage), schema.BackupDefaults);

@@ -41,10 +41,20 @@ const name = text(400);
 export const zfsSnapshots: z.ZodType<ZfsSnapshots> = z.object({
   vmid: count,
   here: z.boolean(),
-  volumes: list(z.object({ dataset: name, volume: name, role: orEmpty(40), used: orZero })),
+  volumes: list(
+    z.object({
+      dataset: name,
+      storage: perhaps(400),
+      volume: name,
+      role: orEmpty(40),
+      used: orZero,
+      usedBySnapshots: count.nullish().transform((value) => value ?? undefined),
+    }),
+  ),
   snapshots: list(
     z.object({
       dataset: name,
+      storage: perhaps(400),
       volume: name,
       role: orEmpty(40),
       name,

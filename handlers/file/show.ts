@@ -7,7 +7,7 @@ import { Masker } from '../../src/core/text/mask-secrets.ts';
 import { visible } from '../../src/core/text/untrusted.ts';
 import { attempt, refusedAs } from '../parts/guests.ts';
 import { ct, from, optional, path } from '../parts/options.ts';
-import { isProtected, shownPath, typedPath } from '../parts/paths.ts';
+import { isProtected, quoted, shownPath, typedPath } from '../parts/paths.ts';
 import { seeBackups } from '../parts/privileges.ts';
 import { outsideBindMounts } from './parts/bind-mounts.ts';
 import { type Seen, see } from './parts/contents.ts';
@@ -60,7 +60,7 @@ async function answer(wanted: string, path: FilePath, from: string, context: Rea
     ...(compared.code.length + body.code.length > 0 ? { code: [...compared.code, ...body.code] } : {}),
     footer:
       picked.source === 'snapshot' || picked.source === 'replica'
-        ? `${context.root}file restore vmid:${guest.vmid} path:${typedPath(path)} from:${from}`
+        ? `${context.root}file restore vmid:${guest.vmid} path:${typedPath(path)} from:${quoted(from)}`
         : versions,
     private: true,
   };

@@ -6,7 +6,7 @@ import { guestLabel } from '../../src/core/pve/operations.ts';
 import { count, dateTime, dayNear, fileSize } from '../../src/core/text/format.ts';
 import { askedMoment } from '../parts/moment.ts';
 import { ct, moment, optional, path } from '../parts/options.ts';
-import { isProtected, shownPath, typedPath } from '../parts/paths.ts';
+import { isProtected, quoted, shownPath, typedPath } from '../parts/paths.ts';
 import { seeBackups } from '../parts/privileges.ts';
 import { outsideBindMounts } from './parts/bind-mounts.ts';
 import { containerOf, everyVersion, type Found, nowhere, olderOnes } from './parts/find-versions.ts';
@@ -83,7 +83,7 @@ async function answer({ vmid, path, before }: Wanted, context: ReadContext): Pro
         ? [`Without it: ${count(found.absent, 'snapshot')} or ${found.absent === 1 ? 'backup' : 'backups'}`]
         : []),
     ],
-    footer: `${context.root}file show vmid:${guest.vmid} path:${typedPath(path)} from:${example(versions)}`,
+    footer: `${context.root}file show vmid:${guest.vmid} path:${typedPath(path)} from:${quoted(example(versions))}`,
     offers: offersFor(each, { guest, path, contents }, context),
     private: true,
   };

@@ -1,5 +1,6 @@
 import type { Volume } from '../../src/core/cluster.ts';
 import type { FilePath } from '../../src/core/nodes.ts';
+import { zfsVolumeOf } from '../../src/core/pve/zfs-volumes.ts';
 import { visible } from '../../src/core/text/untrusted.ts';
 
 /** Paths inside containers. Names are bytes: a path that is not UTF-8 travels as base64. */
@@ -81,7 +82,7 @@ export function split(path: FilePath): { readonly folder: FilePath; readonly nam
 
 export interface OnVolume {
   readonly volume: Volume;
-  /** Of the dataset: `subvol-103-disk-0`. */
+  /** With its storage, since another one may have a volume of that name: `local-zfs:subvol-103-disk-0`. */
   readonly name: string;
   /** Counted from the volume's own root. */
   readonly path: FilePath;
@@ -104,8 +105,9 @@ export function mountOf<V extends Pick<Volume, 'mountpoint'>>(volumes: readonly 
 export function onVolume(volumes: readonly Volume[], path: FilePath): OnVolume | undefined {
   const bytes = bytesOf(path);
   const mounted = mountOf(volumes, path);
-  const name = /(?:^|[:/])((?:subvol|basevol)-\d+-disk-\d+)$/.exec(mounted?.volume.volid ?? '')?.[1];
-  if (!mounted || name === undefined) return undefined;
+  const named = zfsVolumeOf(mounted?.volume.volid ?? '');
+  if (!mounted || !named || !/^(?:subvol|basevol)-/.test(named.volume)) return undefined;
+  const name = `${named.storage}:${named.volume}`;
   const rest = mounted.point.length === 1 ? bytes : bytes.subarray(mounted.point.length);
   return { volume: mounted.volume, name, path: pathOf(rest.length === 0 ? Buffer.from('/') : rest) };
 }

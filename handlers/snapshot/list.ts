@@ -10,11 +10,13 @@ import { ageOf, groundOf, madeBy, remark } from '../parts/snapshots.ts';
 import {
   type Hidden,
   held,
+  heldByAll,
   hiddenOf,
   hiddenText,
   kindText,
   namesOf,
   newerThan,
+  OMITS_BLANKS,
   type OnNode,
   onNode,
 } from './parts/zfs.ts';
@@ -72,6 +74,7 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
       ...(list.base ? [{ label: 'Based on', value: list.base }] : []),
       ...reach(look),
       ...schedule(look),
+      ...together(node),
       ...(hidden.length > 0 ? [{ label: 'Hidden from Proxmox', value: hiddenText(hidden) }] : []),
       ...unread(node),
     ],
@@ -113,8 +116,17 @@ function schedule({ keep }: Look): readonly Fact[] {
   return [{ label: 'Schedule keeps', value: kept.join(', ') }];
 }
 
-const unread = (node: OnNode): readonly Fact[] =>
-  node.kind === 'failed' ? [{ label: 'On the node', value: `cannot be read: ${node.why}` }] : [];
+function unread(node: OnNode): readonly Fact[] {
+  const label = 'On the node';
+  if (node.kind === 'failed') return [{ label, value: `cannot be read: ${node.why}` }];
+  return node.kind === 'seen' && node.zfs.omitsBlanks ? [{ label, value: OMITS_BLANKS }] : [];
+}
+
+function together(node: OnNode): readonly Fact[] {
+  const bytes = node.kind === 'seen' ? heldByAll(node.zfs) : undefined;
+  if (bytes === undefined) return [];
+  return [{ label: 'All together', value: `${size(bytes)}; the table shows what deleting only that one frees` }];
+}
 
 /** Newest first, what Proxmox hides among what it shows. */
 function tableOf({ list, node, keep }: Look, hidden: readonly Hidden[], context: ReadContext): Card['table'] {

@@ -12,6 +12,7 @@ import { attempt, backupText, describe } from '../parts/guests.ts';
 import { guest, optional, snapshot, yesNo } from '../parts/options.ts';
 import { onGuests } from '../parts/privileges.ts';
 import { haServiceOf } from '../parts/risks.ts';
+import { shellWord } from '../parts/shell-word.ts';
 import { scheduledAs } from '../parts/snapshot-retention.ts';
 import {
   ageOf,
@@ -25,7 +26,7 @@ import {
 } from '../parts/snapshots.ts';
 import { mayRollBack } from '../parts/token-rights.ts';
 import { notNeeded } from './parts/replication-base.ts';
-import { namesOf, newerThan, type OnNode, onNode } from './parts/zfs.ts';
+import { namesOf, newerThan, OMITS_BLANKS, type OnNode, onNode } from './parts/zfs.ts';
 
 interface Wanted {
   readonly vmid: string;
@@ -183,22 +184,21 @@ function notBlocked(node: OnNode, wanted: Snapshot, found: Guest, what: string):
   fail('conflict', {
     what,
     why: `ZFS goes back only to the newest snapshot, and there are newer ones that Proxmox does not know of: ${namesOf(blocking)}`,
-    next: `if nobody needs them, delete them on ${found.node}: zfs destroy ${last.dataset}@${last.name}`,
+    next: `if nobody needs them, delete them on ${found.node}: zfs destroy ${shellWord(`${last.dataset}@${last.name}`)}`,
   });
 }
 
 /** What was seen there, so that people know whether anybody looked. */
 function looked(node: OnNode, wanted: Snapshot, { node: name }: Guest, { scheduled }: Newer): readonly Fact[] {
   const label = 'Newer on the node';
-  if (node.kind === 'seen') {
-    const { lost } = newerThan(node.zfs, wanted.name);
-    return [{ label, value: lost.length > 0 ? `${namesOf(lost)}: deleted with it` : 'nothing' }];
-  }
   const left = scheduled.length > 0 ? 'it fails, and only the scheduled ones are gone' : 'it fails and nothing changes';
-  return [
-    { label: 'If somebody made newer snapshots with zfs', value: left },
-    ...(node.kind === 'failed' ? [{ label, value: `unknown, ${name} did not answer: ${node.why}` }] : []),
-  ];
+  const unseen = { label: 'If somebody made newer snapshots with zfs', value: left };
+  if (node.kind === 'none') return [unseen];
+  if (node.kind === 'failed') return [unseen, { label, value: `unknown, ${name} did not answer: ${node.why}` }];
+  const { lost } = newerThan(node.zfs, wanted.name);
+  const deleted = lost.length > 0 ? `${namesOf(lost)}: deleted with it` : undefined;
+  if (!node.zfs.omitsBlanks) return [{ label, value: deleted ?? 'nothing' }];
+  return [unseen, { label, value: `${deleted ?? 'none seen'}; ${OMITS_BLANKS}` }];
 }
 
 const SHOWN = 5;

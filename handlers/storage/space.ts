@@ -115,7 +115,10 @@ function advice(goes: readonly Holder[], lines: readonly string[], name: string,
   ];
 }
 
-const sizeOf = ({ bytes, upTo }: Holder): string => `${upTo ? 'up to ' : ''}${size(bytes)}`;
+function sizeOf({ bytes, upTo, atLeast }: Holder): string {
+  if (atLeast) return `at least ${size(bytes)}`;
+  return upTo ? `up to ${size(bytes)}` : size(bytes);
+}
 
 function tableOf(holders: readonly Holder[]): NonNullable<Card['table']> {
   const rest = holders.slice(ROWS);

@@ -131,6 +131,7 @@ export function scopedView(
         ({ vmid }) => mine.has(vmid) || gone.has(vmid),
       );
     },
+    zfsPools: () => reader.zfsPools(),
     backupPlaces: () => reader.backupPlaces(),
     backupJobs: async () => {
       const mine = await vmids();

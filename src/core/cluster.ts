@@ -118,6 +118,8 @@ export interface ClusterReader {
   storedBackups(node: string, storage: string): Promise<readonly Backup[]>;
   /** Storages for backups that our token may see. */
   backupPlaces(): Promise<readonly BackupPlace[]>;
+  /** By each ZFS storage that our token may see, the data set that holds its volumes: `rpool/data`. */
+  zfsPools(): Promise<ReadonlyMap<string, string>>;
   /** Backup jobs as they are configured; throws no-privilege without Sys.Audit. */
   backupJobs(): Promise<readonly BackupJob[]>;
   /** Backups that run on that node now, our own and, with Sys.Audit, those of others. */

@@ -117,7 +117,7 @@ export interface NodeReader {
   webSites(node: string, vmid: number): Promise<WebSites>;
   /** Where a domain leads and whether a port is open, as container `vmid` sees it. */
   reached(node: string, asked: ReachArgs): Promise<Reached>;
-  /** `volume`: count the path from that volume's root, which is how replicas on other nodes are read. */
+  /** `volume`, as `storage:name`: count the path from that volume's root, which is how replicas on other nodes are read. */
   versions(node: string, vmid: number, path: FilePath, volume?: string): Promise<FileVersions>;
   stat(node: string, vmid: number, path: FilePath, from: string, volume?: string): Promise<FileFacts>;
   show(node: string, vmid: number, path: FilePath, from: string, volume?: string): Promise<FileShown>;
@@ -129,6 +129,8 @@ export interface NodeReader {
   checksFolders(node: string): Promise<boolean>;
   /** Whether `lostGuest` there tells of raw mounts, cloud-init snippets and shared folders. Earlier programs do not. */
   tellsTies(node: string): Promise<boolean>;
+  /** Whether its program knows a volume by its storage, as it does since 1.5.0, and not by its last name alone. */
+  knowsStorages(node: string): Promise<boolean>;
   /** How long a file or folder of a snapshot is as an archive, and its SHA-256. */
   packed(node: string, of: PackArgs): Promise<Packed>;
   /** That archive. `args`: of verb `file.pack`, with `bytes`. */
@@ -214,18 +216,29 @@ export interface ZfsSnapshots {
   readonly vmid: number;
   /** False: only replicas of a guest of another node are here. */
   readonly here: boolean;
-  readonly volumes: readonly {
-    readonly dataset: string;
-    readonly volume: string;
-    readonly role: string;
-    readonly used: number;
-  }[];
+  readonly volumes: readonly ZfsVolume[];
   /** Oldest first. */
   readonly snapshots: readonly ZfsSnapshot[];
+  /** The program is older than 1.5.0, and leaves out snapshots with a blank in their names. */
+  readonly omitsBlanks?: true;
+}
+
+export interface ZfsVolume {
+  readonly dataset: string;
+  /** A program from before 1.5.0 does not tell it. */
+  readonly storage?: string | undefined;
+  /** The last name of the data set, which a volume on another storage may have too. */
+  readonly volume: string;
+  readonly role: string;
+  /** Bytes, its snapshots included. */
+  readonly used: number;
+  /** Bytes that deleting all its snapshots would free. A program from before 1.5.0 does not tell it. */
+  readonly usedBySnapshots?: number | undefined;
 }
 
 export interface ZfsSnapshot {
   readonly dataset: string;
+  readonly storage?: string | undefined;
   readonly volume: string;
   /** `rootfs`, `mp0` … */
   readonly role: string;
@@ -235,7 +248,7 @@ export interface ZfsSnapshot {
   readonly hidden: boolean;
   /** Epoch seconds. */
   readonly taken: number;
-  /** Bytes only it holds. */
+  /** Bytes only it holds. What several snapshots share counts for none of them, so a sum of these is too low. */
   readonly used: number;
   readonly guid: string;
   readonly holds: number;

@@ -26,6 +26,7 @@ export function noNodes(cluster: string): NodeReader {
     stat: lacks('finding a file in snapshots'),
     show: lacks('reading a file of a container'),
     below: lacks('finding a file in snapshots'),
+    knowsStorages: lacks('seeing the volumes of a guest'),
     tellsTies: lacks('recovering a guest'),
     closesCopies: lacks('restoring files'),
     checksFolders: lacks('restoring files'),

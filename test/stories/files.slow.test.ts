@@ -308,7 +308,7 @@ describe('bad input', () => {
     ['a path that is nowhere',       'file versions vmid:103 path:/etc/nope',                     'No versions found', 'has no /etc/nope'],
     ['no such version',              `file restore vmid:103 path:${CONF} from:nope`,              'was not restored', 'no snapshot nope', 'file versions'],
     ['a version misspelt',           `file restore vmid:103 path:${CONF} from:manual-by-adm`,     'was not restored', 'did you mean from:manual-by-admin?'],
-    ['a version that cannot be one', `file restore vmid:103 path:${CONF} from:"a b"`,             'file restore was not run', 'is not a version'],
+    ['a version that cannot be one', `file restore vmid:103 path:${CONF} from:"a;b"`,             'file restore was not run', 'is not a version'],
     ['live as the version',          `file restore vmid:103 path:${CONF} from:live`,              'was not restored', 'That is the current version'],
     ['a version without the file',   'file restore vmid:103 path:/etc/nope from:manual-by-admin', 'was not restored', 'There is no /etc/nope in manual-by-admin'],
     ['no such container',            `file show vmid:999 path:${CONF}`,                           'There is no guest 999'],

@@ -28,6 +28,7 @@ export function fakeNodes(names: readonly string[], answers: Partial<Omit<NodeRe
     stat: missing('stat'),
     show: missing('show'),
     below: missing('below'),
+    knowsStorages: async () => true,
     tellsTies: async () => true,
     closesCopies: missing('closesCopies'),
     checksFolders: missing('checksFolders'),

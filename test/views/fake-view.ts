@@ -466,6 +466,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
         .filter((backup) => backup.storage === storage && sees(backup.vmid) && (backup.node ?? name) === name)
         .map((backup) => ({ protected: false, ...backup }));
     },
+    zfsPools: async () => new Map([['local-zfs', 'rpool/data']]),
     backupPlaces: async () => [
       {
         id: 'backups',

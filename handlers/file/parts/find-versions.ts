@@ -3,6 +3,7 @@ import type { ReadContext } from '../../../src/core/command.ts';
 import { Failed, type Failure, fail } from '../../../src/core/failure.ts';
 import type { FilePath, FileVersions } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { configuredDisks } from '../../../src/core/pve/zfs-volumes.ts';
 import { attempt } from '../../parts/guests.ts';
 import { type OnVolume, onVolume, shownPath, typedPath } from '../../parts/paths.ts';
 import { withNode } from '../../parts/reasons.ts';
@@ -146,19 +147,19 @@ export async function onReplica(
   what: string,
   { reader, nodes }: Asking,
 ): Promise<Pick<OnVolume, 'name' | 'path'>> {
-  const detail = await attempt(() => reader.guestDetail(guest));
-  if ('failed' in detail) {
-    // Its own node is down and its configuration with it; of a container with one volume there is no doubt.
-    const { volumes } = await nodes.zfsSnapshots(node, guest.vmid);
-    const [only, ...others] = [...new Set(volumes.map(({ volume }) => volume))];
-    if (only !== undefined && others.length === 0) return { name: only, path };
+  const disks = await attempt(() => configuredDisks(guest, node, { reader, nodes }));
+  if ('failed' in disks) {
+    // Its configuration cannot be read; of a container with one volume there is no doubt.
+    const [only, ...others] = (await nodes.zfsSnapshots(node, guest.vmid)).volumes;
+    if (only && others.length === 0)
+      return { name: only.storage ? `${only.storage}:${only.volume}` : only.volume, path };
     return fail('unavailable', {
       what,
-      why: `It is unknown which of its volumes has the path: ${detail.failed}`,
+      why: `It is unknown which of its volumes has the path: ${disks.failed}`,
       next: 'wait until its node is back',
     });
   }
-  const place = onVolume(detail.value.volumes, path);
+  const place = onVolume(disks.value, path);
   if (!place)
     return fail('bad-input', {
       what,

@@ -29,11 +29,15 @@ export interface Version {
   readonly volid?: string;
 }
 
+export const meansCurrent = (from: string): boolean => ['current', 'live', 'now'].includes(from.toLowerCase());
+
 /** What a node told of one version. `replica`: the node is not the guest's own. */
 export function versionOf(told: FileVersion, node: string, replica: boolean): Version {
   const { from, guid, taken, type, size, mtime, mode, uid, gid, sha256, identity } = told;
+  // A snapshot may be called `now` or `--all`. With its node before it, that is taken for nothing else.
+  const needsNode = replica || from.startsWith('--') || (from !== 'live' && meansCurrent(from));
   return {
-    name: replica ? `${node}:${from}` : from,
+    name: needsNode ? `${node}:${from}` : from,
     source: replica ? 'replica' : from === 'live' ? 'live' : 'snapshot',
     node,
     from,

@@ -5,7 +5,7 @@ import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { shownPath } from '../../parts/paths.ts';
 import { backupName, backupVersion, pbsBackups, reachedFrom } from './backups.ts';
 import { onReplica, type Reader } from './find-versions.ts';
-import type { Version } from './group-versions.ts';
+import { meansCurrent, type Version } from './group-versions.ts';
 
 /** Which version somebody means with `from:`. */
 export type Picked =
@@ -30,8 +30,7 @@ export async function pick(
   what: string,
   context: Reader,
 ): Promise<Picked> {
-  if (['current', 'live', 'now'].includes(wanted.toLowerCase()))
-    return { source: 'live', node: guest.node, from: 'live', path };
+  if (meansCurrent(wanted)) return { source: 'live', node: guest.node, from: 'live', path };
   if (BACKUP.test(wanted) || wanted.includes('/')) return pickBackup(guest, path, wanted, what, context);
   const [, before = '', after = ''] = /^([^:]+):(.+)$/.exec(wanted) ?? [];
   const node = before === '' ? undefined : await nodeNamed(before, context);

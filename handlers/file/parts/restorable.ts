@@ -6,7 +6,7 @@ import type { FileFacts, FilePath, FileVersion, FileVersions } from '../../../sr
 import { type Plan, stamp } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { refusedAs } from '../../parts/guests.ts';
-import { shownPath, split, typedPath } from '../../parts/paths.ts';
+import { quoted, shownPath, split, typedPath } from '../../parts/paths.ts';
 import { fromBackup, fromReplica, noWay, type Travelling } from './archive.ts';
 import { type Picked, pick } from './pick-version.ts';
 
@@ -110,7 +110,7 @@ async function notThere(
     .slice(0, 3);
   const next =
     near.length > 0
-      ? `did you mean from:${near.join(' or from:')}?`
+      ? `did you mean from:${near.map(quoted).join(' or from:')}?`
       : `${root}file versions vmid:${guest.vmid} path:${typedPath(path)} lists what there is`;
   const found = await nodes.stat(guest.node, guest.vmid, path, from).catch((error: unknown) => {
     if (!(error instanceof Failed)) throw error;

@@ -1,6 +1,6 @@
 import type { Storage } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
-import type { LostGuest, LostGuestArgs, ZfsSnapshots } from '../../../src/core/nodes.ts';
+import type { LostGuest, LostGuestArgs, ZfsSnapshot } from '../../../src/core/nodes.ts';
 import { isMedium } from '../../../src/core/pve/volumes.ts';
 import { setupOf } from './lost-guest.ts';
 
@@ -25,10 +25,12 @@ export async function copyOn(node: string, lost: LostGuestArgs, context: PlanCon
     everything.storages(node),
   ]);
   const disks = disksOf(guest).filter(({ storage }) => !isShared(storages, storage));
-  // Each storage numbers its disks by itself. Where two have the same name, two copies must be there.
-  const named = [...Map.groupBy(disks, ({ volume }) => volume)].map(([volume, same]) => ({
+  // Each storage numbers its disks by itself. Where the node tells no storages, each disk of a name needs a copy.
+  const tellsStorages = zfs.snapshots.every(({ storage }) => storage !== undefined);
+  const nameOf = ({ storage, volume }: Named) => (tellsStorages ? `${storage ?? ''}:${volume}` : volume);
+  const named = [...Map.groupBy(disks, nameOf)].map(([name, same]) => ({
     keys: same.map(({ key }) => key),
-    copies: lastReplications(zfs, volume),
+    copies: lastReplications(zfs.snapshots.filter((one) => nameOf(one) === name)),
   }));
   const last = named.flatMap(({ copies }) => copies);
   return {
@@ -45,9 +47,11 @@ export async function copyOn(node: string, lost: LostGuestArgs, context: PlanCon
 const isShared = (storages: readonly Storage[], id: string): boolean =>
   storages.some((storage) => storage.id === id && storage.shared && storage.active);
 
-/** One for each volume of that name. Without any replication it is somebody's leftover, and no copy. */
-function lastReplications({ snapshots }: ZfsSnapshots, volume: string): ZfsSnapshots['snapshots'] {
-  const all = snapshots.filter((one) => one.volume === volume && one.class === 'replication');
+type Named = Pick<ZfsSnapshot, 'storage' | 'volume'>;
+
+/** One for each data set. Without any replication it is somebody's leftover, and no copy. */
+function lastReplications(snapshots: readonly ZfsSnapshot[]): readonly ZfsSnapshot[] {
+  const all = snapshots.filter((one) => one.class === 'replication');
   return [...Map.groupBy(all, ({ dataset }) => dataset).values()].map((own) => own.at(-1)!);
 }
 

@@ -5,6 +5,7 @@ import type { Holdings } from '../../parts/failover.ts';
 import { restarted } from '../../parts/fit/arrival.ts';
 import { canRunOn } from '../../parts/fit/can-run.ts';
 import { linesToStart, moveInHa, notAMember } from '../../parts/recovery/by-hand.ts';
+import { shellWord } from '../../parts/shell-word.ts';
 import type { Member, State } from './state.ts';
 
 /** How a guest is started from copies that Proxmox has not made. It needs only what monitoring remembers of its disks. */
@@ -97,8 +98,6 @@ function canStartOn(
   return against.every(({ code }) => disks.some(({ key }) => code === `mount:${key}`));
 }
 
-const quoted = (word: string): string => (/^[\w./:@=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
-
 /**
  * Puts the newest snapshot of a copy where the guest's config expects the disk, and leaves the copy as it is. Within one
  * pool a clone does that at once. Nothing is overwritten: the line fails where a data set of that name exists.
@@ -114,17 +113,17 @@ function linesToBring({ disk, copy }: Chosen, to: string, pool: string, state: S
     // Proxmox gives these to the disks of containers, and syncoid sends no properties unless it is told to.
     ...(/\/(sub|base)vol-[^/]+$/.test(dataset) || mountpoint ? ['acltype=posixacl', 'xattr=sa'] : []),
     ...(mountpoint ? [`mountpoint=${mountpoint}`] : []),
-  ].flatMap((option) => ['-o', quoted(option)]);
-  const newest = `$(zfs list -H -t snapshot -s createtxg -o name ${quoted(copy.dataset)} | tail -n 1)`;
-  const into = [...options, quoted(target)].join(' ');
+  ].flatMap((option) => ['-o', shellWord(option)]);
+  const newest = `$(zfs list -H -t snapshot -s createtxg -o name ${shellWord(copy.dataset)} | tail -n 1)`;
+  const into = [...options, shellWord(target)].join(' ');
   const address =
     state.sent?.outside[copy.host] ?? state.membership.members.find(({ name }) => name === copy.host)?.address;
   const send = `zfs send "${newest}"`;
   const line =
     isHere && poolOf(copy.dataset) === poolOf(target)
-      ? ['zfs clone', ...options, `"${newest}"`, quoted(target)].join(' ')
-      : `${isHere ? send : `ssh ${quoted(`root@${address ?? copy.host}`)} ${quoted(send)}`} | zfs receive ${into}`;
+      ? ['zfs clone', ...options, `"${newest}"`, shellWord(target)].join(' ')
+      : `${isHere ? send : `ssh ${shellWord(`root@${address ?? copy.host}`)} ${shellWord(send)}`} | zfs receive ${into}`;
   if (!mountpoint) return [line];
   // Several containers may mount the same data set. What the node has mounted there itself must not be covered.
-  return [`{ zfs list ${quoted(target)} 2>/dev/null || { ! mountpoint ${quoted(mountpoint)} && ${line}; }; }`];
+  return [`{ zfs list ${shellWord(target)} 2>/dev/null || { ! mountpoint ${shellWord(mountpoint)} && ${line}; }; }`];
 }

@@ -27,6 +27,14 @@ export function held(zfs: ZfsSnapshots, name: string): number {
   return zfs.snapshots.filter((each) => each.name === name).reduce((sum, { used }) => sum + used, 0);
 }
 
+/** What deleting all snapshots would free; undefined where the node does not tell. */
+export function heldByAll({ volumes }: ZfsSnapshots): number | undefined {
+  if (volumes.some(({ usedBySnapshots }) => usedBySnapshots === undefined)) return undefined;
+  return volumes.reduce((sum, { usedBySnapshots = 0 }) => sum + usedBySnapshots, 0);
+}
+
+export const OMITS_BLANKS = 'its program is older than 1.5.0, and does not see snapshots with a blank in their names';
+
 /** One name over all disks of the guest. */
 export interface Hidden {
   readonly name: string;
@@ -49,7 +57,7 @@ export function hiddenOf({ snapshots }: ZfsSnapshots): readonly Hidden[] {
       kind: group[0]!.class,
       taken: Math.max(...group.map(({ taken }) => taken)),
       used: group.reduce((sum, { used }) => sum + used, 0),
-      roles: group.map(({ role }) => role),
+      roles: group.map(({ role, volume }) => role || volume),
     }))
     .sort((a, b) => b.taken - a.taken || (a.name < b.name ? 1 : -1));
 }
@@ -64,13 +72,13 @@ const KINDS: Readonly<Record<Hidden['kind'], string>> = {
 
 export const kindText = (kind: Hidden['kind']): string => KINDS[kind];
 
-/** `2 replication 64 MiB, 1 made with zfs 3 GiB` */
+/** `1 replication 64 MiB, 2 made with zfs at least 3 GiB`: what they share counts for none of them. */
 export function hiddenText(hidden: readonly Hidden[]): string {
   const groups = Map.groupBy(hidden, ({ kind }) => kind);
   return [...groups]
     .map(([kind, group]) => {
       const used = group.reduce((sum, one) => sum + one.used, 0);
-      return `${group.length} ${kindText(kind)} ${size(used)}`;
+      return `${group.length} ${kindText(kind)} ${group.length > 1 ? 'at least ' : ''}${size(used)}`;
     })
     .join(', ');
 }

@@ -3,10 +3,12 @@ import type { StoredVolume } from '../../../src/core/guest-settings.ts';
 import type { ZfsSnapshots } from '../../../src/core/nodes.ts';
 import { volumeName } from '../../../src/core/pve/volume-use.ts';
 import { isMedium } from '../../../src/core/pve/volumes.ts';
-import { count } from '../../../src/core/text/format.ts';
+import { listedAs } from '../../../src/core/pve/zfs-volumes.ts';
 import { attempt } from '../../parts/guests.ts';
 import { otherEnd } from '../../parts/newer-data.ts';
+import { shellWord } from '../../parts/shell-word.ts';
 import { free, type Holder, type Look, sum } from './holder.ts';
+import { apartFromSnapshots } from './snapshots.ts';
 
 /** The disks of one number on a storage, and what its node says of them where it can be asked. */
 interface Disks {
@@ -34,7 +36,7 @@ const nameOf = ({ volid }: StoredVolume): string => volumeName(volid);
 
 /** With the program on the node what they take, snapshots included; else what they may take. */
 function taken(some: readonly StoredVolume[], { zfs }: Disks): Pick<Holder, 'bytes' | 'upTo'> {
-  const sizes = some.map((disk) => zfs?.volumes.find(({ volume }) => volume === nameOf(disk))?.used);
+  const sizes = some.map((disk) => zfs && listedAs(disk.volid, zfs)?.used);
   if (sizes.some((size) => size === undefined)) return { bytes: sum(some), upTo: true };
   return { bytes: sizes.reduce<number>((total, size) => total + size!, 0) };
 }
@@ -82,13 +84,6 @@ async function ofGuestHere(guest: Guest, disks: Disks, look: Look): Promise<read
   const label = `${guest.vmid} ${guest.name}`;
   const { detached, strays } = await idleDisks(guest, disks.all, look);
   const used = disks.all.filter((disk) => !detached.has(disk) && !strays.includes(disk));
-  const names = new Set(used.map(nameOf));
-  const snapshots = (disks.zfs?.snapshots ?? []).filter(({ volume }) => names.has(volume));
-  const held = snapshots.reduce((total, { used: bytes }) => total + bytes, 0);
-  const all = taken(used, disks);
-  const [largest] = snapshots
-    .filter((one) => one.class === 'manual' && !one.hidden)
-    .toSorted((a, b) => b.used - a.used);
   const rescan = (unused: readonly StoredVolume[]) => ({
     why: 'no configuration names it',
     type: [
@@ -97,12 +92,7 @@ async function ofGuestHere(guest: Guest, disks: Disks, look: Look): Promise<read
   });
   const unnamed = { some: strays, what: `Unused disk of ${label}`, owner: guest.vmid, go: rescan };
   return [
-    { what: `Disks of ${label}`, ...all, bytes: all.upTo ? all.bytes : Math.max(0, all.bytes - held) },
-    {
-      what: `${count(snapshots.length, 'snapshot')} of ${label}`,
-      bytes: held,
-      ...(largest && largest.used > 0 ? { go: snapshotGoes(guest, largest.name) } : {}),
-    },
+    ...apartFromSnapshots(guest, used, taken(used, disks), disks.zfs),
     // Somebody detached it and kept it, so it is not for us to say that it can go.
     ...[...detached].map(([disk, key]) => ({ what: `Detached disk ${key} of ${label}`, ...taken([disk], disks) })),
     ...(strays.length > 0 ? await unlessUsed(unnamed, disks, look) : []),
@@ -131,16 +121,6 @@ async function idleDisks(guest: Guest, all: readonly StoredVolume[], { context: 
 /** A linked clone is written with or without its base. */
 const isSame = (one: string, other: string): boolean =>
   one.split(':')[0] === other.split(':')[0] && volumeName(one) === volumeName(other);
-
-const snapshotGoes = ({ name, vmid }: Guest, snapshot: string): NonNullable<Holder['go']> => ({
-  why: `the largest is ${snapshot}`,
-  offer: {
-    label: `Delete ${snapshot} of ${vmid} ${name}`,
-    style: 'danger',
-    command: 'snapshot delete',
-    options: { vmid: String(vmid), snapshot },
-  },
-});
 
 /**
  * A copy that no replication job keeps is old, but may be all there is: HA moves a guest without its disks. So it may go
@@ -171,11 +151,15 @@ async function copyOf(guest: Guest, disks: Disks, look: Look): Promise<readonly 
   const why = `${label} runs on ${guest.node} from its own disks, and no job renews this copy`;
   const go = (unused: readonly StoredVolume[]) => ({
     why,
-    type: [...(storage.type === 'zfspool' ? unused.map(changesCheck) : []), ...free(unused)],
+    type: [...(storage.type === 'zfspool' ? unused.map((disk) => changesCheck(disk, disks)) : []), ...free(unused)],
   });
   return unlessUsed({ ...candidates, what: `Old copy of ${label}`, go }, disks, look);
 }
 
 /** A snapshot that was taken since hides what was written before it. */
-const changesCheck = (disk: StoredVolume): string =>
-  `zfs list -t all -o name,written | grep ${nameOf(disk)}   # no __replicate_ line: a failed move left it. Otherwise, not 0B in the first line, or below the last __replicate_: KEEP it, it has changes of its own`;
+function changesCheck(disk: StoredVolume, { zfs }: Disks): string {
+  const dataset = zfs && listedAs(disk.volid, zfs)?.dataset;
+  // The path of a volume leads to its own data set, where its name may be that of several.
+  const which = dataset ? shellWord(dataset) : `"$(pvesm path ${disk.volid} | sed s,^/dev/zvol/,,)"`;
+  return `zfs list -r -t all -o name,written ${which}   # no __replicate_ line: a failed move left it. Otherwise, not 0B in the first line, or below the last __replicate_: KEEP it, it has changes of its own`;
+}

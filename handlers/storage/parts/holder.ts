@@ -9,6 +9,8 @@ export interface Holder {
   readonly bytes: number;
   /** It may take that much; what it does take is not known. */
   readonly upTo?: true;
+  /** It takes that much for sure, and perhaps more. */
+  readonly atLeast?: true;
   /** Why it could go, and how: a command of ours as a button, or lines for its node. */
   readonly go?: { readonly why: string; readonly offer?: Offer; readonly type?: readonly string[] };
   /** It looks unused, and this is why nobody can be sure of that. */

@@ -24,6 +24,7 @@ import { agentFindings } from './guest-agents.ts';
 import { kubernetesChecks } from './kubernetes.ts';
 import { keptChecks } from './store.ts';
 import { vnetFindings } from './vnets.ts';
+import { volumeFindings } from './volumes.ts';
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
@@ -55,7 +56,7 @@ export async function doctor(file: string, tell: (line: string) => void = print)
     ...Object.entries(config.clusters).flatMap(([name, entry]) => [
       ...entry.urls.map((url) => addressCheck(name, url, config)),
       clusterCheck(name, entry, config),
-      ...nodeChecks(name, entry),
+      ...nodeChecks(name, entry, config),
       ...copyHostChecks(name, entry),
       ...kubernetesChecks(name, entry),
     ]),
@@ -189,7 +190,7 @@ function rights(
   }));
 }
 
-function nodeChecks(cluster: string, entry: ClusterConfig): Check[] {
+function nodeChecks(cluster: string, entry: ClusterConfig, config: Config): Check[] {
   const { shell, house } = entry;
   if (!shell) {
     const says =
@@ -202,7 +203,10 @@ function nodeChecks(cluster: string, entry: ClusterConfig): Check[] {
       const opened = sshOf(shell, systemClock, makeLog('silent'));
       try {
         const jump = house.ssh.jump?.node === node ? { jump: house.ssh.jump.account } : {};
-        return await examineNode(node, opened, { account: shell.user, sudo: house.ssh.sudo, ...jump });
+        const found = await examineNode(node, opened, { account: shell.user, sudo: house.ssh.sudo, ...jump });
+        const nodes = connectNodes(cluster, opened, systemClock).reader;
+        const alone = { ...config, clusters: { [cluster]: entry } };
+        return [...found, ...(await withView(alone, (reader) => volumeFindings(node, reader, nodes)))];
       } finally {
         await opened.close();
       }

@@ -80,7 +80,7 @@ describe('zfs.snapshots', () => {
         row('vzdump', '4'),
         row('autofoo220602000007', '5'),
         'rpool/data/subvol-999-disk-0@foreign\t1\t1\t1\t6\t0',
-        'rpool/data/subvol-103-disk-0@bad name\t1\t1\t1\t7\t0',
+        'rpool/data/subvol-103-disk-0@a name\t1\t1\t1\t7\t0',
       ].join('\n'),
     );
     const told = await result('zfs.snapshots', { vmid: 103 });
@@ -96,6 +96,7 @@ describe('zfs.snapshots', () => {
       ['__replicate_103-0_1654177504__', 'replication', true],
       ['vzdump', 'vzdump', true],
       ['autofoo220602000007', 'manual', true],
+      ['a name', 'manual', true],
     ]);
     expect(told.snapshots[0].guid).toBe('18296906787995312180');
   });
@@ -105,6 +106,7 @@ describe('zfs.snapshots', () => {
     node.write('snapshots', 'rpool/data/subvol-107-disk-0@__replicate_107-0_1__\t1\t1\t1\t6\t0\n');
     const told = await result('zfs.snapshots', { vmid: 107 });
     expect([told.here, told.snapshots.length, told.snapshots[0].hidden]).toEqual([false, 1, true]);
+    node.write('datasets', `${node.read('datasets')}tank\tfilesystem\t1\t2\tyes\t/tank\n`);
     expect(await result('zfs.snapshots', { vmid: 108 })).toMatchObject({ volumes: [], snapshots: [] });
   });
 

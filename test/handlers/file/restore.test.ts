@@ -116,7 +116,7 @@ describe('file restore', () => {
       },
     };
     const plan = await restore({ from: 'ovh3:gone', overwrite: 'yes' }, { nodes });
-    const of = { vmid: 103, volume: 'subvol-103-disk-0', from: 'gone', guid: expect.any(String), path: CONF };
+    const of = { vmid: 103, volume: 'local-zfs:subvol-103-disk-0', from: 'gone', guid: expect.any(String), path: CONF };
     expect(asked).toEqual([['ovh3', of]]);
     expect(callOf(plan)).toMatchObject({
       node: 'ovh1',
@@ -143,7 +143,7 @@ describe('file restore', () => {
       const sums = { bytes: 10_240, sha256: 'ab'.repeat(32), sockets: 0 };
       const nodes = { ...filesOn({ versions: lost }), packed: async () => sums };
       const plan = await restore({ from }, { nodes }, disabled());
-      const of = { vmid: 103, volume: 'subvol-103-disk-0', from: 'live', path: CONF, bytes: 10_240 };
+      const of = { vmid: 103, volume: 'local-zfs:subvol-103-disk-0', from: 'live', path: CONF, bytes: 10_240 };
       expect(callOf(plan)).toMatchObject({
         node: 'ovh1',
         verb: 'file.unpack',

@@ -43,7 +43,7 @@ describe('storage space', () => {
     expect(card.code?.[0]).not.toContain('subvol-103');
     // A guest may have run from its copy until that node failed.
     expect(card.code?.[0]).toMatch(
-      /written \| grep subvol-117-disk-0 .* KEEP it.*\npvesm free local-zfs:subvol-117-disk-0/,
+      /written .*pvesm path local-zfs:subvol-117-disk-0 .* KEEP it.*\npvesm free local-zfs:subvol-117-disk-0/,
     );
   });
 
@@ -161,7 +161,7 @@ describe('storage space', () => {
       zfsSnapshots: async (_node, vmid) => zfsOf(vmid === 103 ? snapshots : [], vmid),
     });
     const card = await answerOf('storage space', { node: 'ovh1', storage: 'local-zfs' }, world, { nodes });
-    expect(card.table?.rows).toContainEqual(['3.1 GiB', '2 snapshots of 103 robotoff', 'yes']);
+    expect(card.table?.rows).toContainEqual(['at least 3.1 GiB', '2 snapshots of 103 robotoff', 'yes']);
     expect(card).toMatchObject({
       offers: [{ command: 'snapshot delete', options: { vmid: '103', snapshot: 'before-upgrade' } }],
     });

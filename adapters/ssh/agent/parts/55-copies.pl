@@ -35,7 +35,9 @@ sub copies_listed {
 # By id: {pool} of ZFS on this node, {shared} where every node sees it.
 sub copies_storages {
     my %storages;
-    for my $said (values %{ known_storages() }) {
+    # A machine that only receives copies has neither guests nor storages.
+    my $has_guests = grep { folder_names($_) } qw(/etc/pve/lxc /etc/pve/qemu-server);
+    for my $said (values %{ $has_guests ? known_storages() : storages() // {} }) {
         my $shared = $said->{type} =~ /\A(?:iscsi|iscsidirect|nfs|cifs|rbd|cephfs|glusterfs|zfs|drbd)\z/x || ($said->{shared} // '0') ne '0';
         $storages{ $said->{id} } = { shared => $shared, pool => is_zfs_here($said) ? $said->{pool} : undef };
     }

@@ -110,17 +110,20 @@ sub space_largest {
     return map { [$_, $bytes->{$_}] } splice @names, 0, 10;
 }
 
-# Each data set counts without those below it. Guests that this node does not allow are left out.
+# Each data set counts without those below it. Guests that this node does not allow are left out. A copy outside
+# of the storages is no disk of its guest.
 sub space_pools {
     my ($config) = @_;
     my (%guests, %sets, %snapshots);
+    my %is_storage = map { $_->{pool} => 1 } grep { is_zfs_here($_) } values %{ known_storages() };
     for my $line (split /\n/x, printed('zfs', ['list', '-Hp', '-t', 'filesystem,volume', '-o', 'name,used,usedbychildren,usedbysnapshots'])) {
-        my ($name, $used, $children, $held) = $line =~ /\A([^\t]+)\t([0-9]+)\t([0-9]+)\t([0-9]+)\z/x or next;
+        my ($name, $used, $children, $held) = $line =~ /\A([^\t]+)\t([0-9]+)\t([0-9]+)\t([0-9]+)\z/x or unknown_line('nothing was read', $line);
         my ($pool) = split m{/}x, $name;
-        my ($vmid) = $name =~ m{/(?:subvol|basevol|vm|base)-([1-9][0-9]{2,8})-}x;
+        my ($parent, $vmid) = $name =~ m{\A(.+?)/(?:subvol|basevol|vm|base)-([1-9][0-9]{2,8})-}x;
         $snapshots{$pool} += $held;
-        if    (!defined $vmid)            { $sets{$pool}{$name} = $used - $children }
-        elsif (may_touch($config, $vmid)) { $guests{$pool}{$vmid} += $used - $children }
+        next if defined $vmid && !may_touch($config, $vmid);
+        if   (defined $vmid && $is_storage{$parent}) { $guests{$pool}{$vmid} += $used - $children }
+        else                                         { $sets{$pool}{$name} = $used - $children }
     }
     return [map { {
         name      => one_line($_),
