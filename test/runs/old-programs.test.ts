@@ -19,7 +19,7 @@ function oldNode(datasets: readonly string[]) {
   const writer: NodeWriter = {
     send: async ({ verb }) => {
       sent.push(verb);
-      return { data: null };
+      return {};
     },
     probe: async () => ({ state: 'absent', evidence: 'nothing of it is there' }),
   };

@@ -81,7 +81,9 @@ test('a program before 1.5.0 takes the one for the other, so the bot does not le
   addSecondPool();
   putNamesakes();
   const args = { vmid: 104, path: '/srv/data/etc/x.conf', from: 'live' };
-  const told = await world.simulator.agent('ovh2').answer(JSON.stringify({ v: 1, id: 'a', verb: 'file.show', args }));
+  const told = await world.simulator
+    .agent('ovh2')
+    .answer(Buffer.from(JSON.stringify({ v: 1, id: 'a', verb: 'file.show', args })));
   expect(told.stdout).toContain('local-zfs now');
 
   const why = [`local-zfs:${NAME} and tank:${NAME} have the same name`, 'bascule setup node --script'];

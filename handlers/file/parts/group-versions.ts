@@ -34,8 +34,8 @@ export const meansCurrent = (from: string): boolean => ['current', 'live', 'now'
 /** What a node told of one version. `replica`: the node is not the guest's own. */
 export function versionOf(told: FileVersion, node: string, replica: boolean): Version {
   const { from, guid, taken, type, size, mtime, mode, uid, gid, sha256, identity } = told;
-  // A snapshot may be called `now` or `--all`. With its node before it, that is taken for nothing else.
-  const needsNode = replica || from.startsWith('--') || (from !== 'live' && meansCurrent(from));
+  // A snapshot may be called `now`. With its node before it, that is not taken for the current version.
+  const needsNode = replica || (from !== 'live' && meansCurrent(from));
   return {
     name: needsNode ? `${node}:${from}` : from,
     source: replica ? 'replica' : from === 'live' ? 'live' : 'snapshot',

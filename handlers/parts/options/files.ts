@@ -26,7 +26,7 @@ export const from = option<string>({
   example: 'from:autodaily261114020001',
   completes: 'version',
   read: (text) =>
-    /^(?:[\w.:/ -]{1,320}|(?:[\w-]+:)?@live)$/.test(text) && !/^(?:\.\.?$|--|[.-]*\/)/.test(text)
+    /^(?:[\w.:/ -]{1,320}|(?:[\w-]+:)?@live)$/.test(text) && !/^(?:\.\.?$|[.-]*\/)/.test(text)
       ? { value: text }
       : { problem: `${shown(text)} is not a version as {root}file versions lists them` },
 });

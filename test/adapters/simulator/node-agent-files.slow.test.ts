@@ -185,7 +185,7 @@ describe('both agree on files', () => {
         { bytes: '9' },
         { sha256: 'x' },
         { guid: '1' },
-        { from: 'a b' },
+        { from: 'a/b' },
         { path: '/' },
         { path: '/srv/data/x' },
         { path: '/etc/none/x' },
