@@ -35,7 +35,10 @@ async function nobodyElseUses(guest: GuestDetail, context: CheckContext): Promis
   const others = [...guests, ...templates].filter(({ vmid }) => vmid !== guest.vmid);
   // HA moves only the configuration of a guest, which then stands stopped on another node while its disks are here.
   const inReach = others.filter(({ node, status }) => !isLocal || node === guest.node || status === 'stopped');
-  const { users, unread } = await volumeUse(inReach, everything, { snapshots: inReach.length <= FEW_GUESTS });
+  const { users, unread } = await volumeUse(inReach, everything, {
+    storages: disks.map((volid) => volid.split(':')[0]!),
+    snapshots: inReach.length <= FEW_GUESTS,
+  });
   for (const volid of disks) {
     const [user] = users.get(volumeName(volid)) ?? [];
     if (!user) continue;

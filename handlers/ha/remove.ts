@@ -52,7 +52,7 @@ async function plan(
   const rule = currentRule(setup, sid);
   const steps: PlannedStep[] = [haStep('remove', `Taking ${label} out of HA`, removeFromHa(sid, doer))];
   // Rules of Proxmox VE 9 lose the guest by themselves; a group of 8 that was made for it alone would stay.
-  if (setup.kind === 'groups' && rule?.guests.length === 1 && rule.name.startsWith(`home-${found.vmid}`)) {
+  if (setup.kind === 'groups' && rule?.guests.length === 1 && `${rule.name}-`.startsWith(`home-${found.vmid}-`)) {
     const gone = setHaGroup({ name: rule.name, strict: false, failback: true, there: true }, doer);
     steps.push({ ...haStep('group', `Removing HA group ${rule.name}`, gone), alone: true, needs: ['remove'] });
   }

@@ -125,7 +125,7 @@ function unread(node: OnNode): readonly Fact[] {
 function together(node: OnNode): readonly Fact[] {
   const bytes = node.kind === 'seen' ? heldByAll(node.zfs) : undefined;
   if (bytes === undefined) return [];
-  return [{ label: 'All together', value: `${size(bytes)}; the table shows what deleting only that one frees` }];
+  return [{ label: 'All together', value: `${size(bytes)}. Beside each is what deleting it alone frees` }];
 }
 
 /** Newest first, what Proxmox hides among what it shows. */

@@ -98,6 +98,8 @@ test('the replicas of Proxmox are left out, and so is all of a guest that the no
 
 test('a suspended pool is named, a node without ZFS has nothing, and a list that fails is no empty one', async () => {
   expect((await nodeOf({}, { zpool: "printf 'pl\\tSUSPENDED\\nrpool\\tONLINE\\n'" })).facts.suspended).toEqual(['pl']);
+  const exported = { zpool: "printf 'rpool\\tONLINE\\n'", '/etc/pve/lxc/103.conf': 'rootfs: tank:subvol-103-disk-0\n' };
+  expect((await nodeOf({}, exported)).facts.suspended).toEqual(['tank']);
   expect((await nodeOf({}, { zpool: 'true' })).state).toBe('absent');
   expect((await nodeOf({}, { zfs: 'echo I/O error >&2; exit 1' })).state).toBe('failed');
 });

@@ -117,7 +117,8 @@ test('a snapshot with a blank in its name blocks a rollback, and the line that d
   const guest = world.guest(104)!;
   guest.snapshots = [{ name: 'good', description: '', snaptime: guest.onDisk![0]!.at - 1, config: guest.config }];
   guest.onDisk = guest.onDisk!.slice(1);
-  await answer('snapshot rollback 104 good', `${OLD} on rootfs`, `zfs destroy 'rpool/data/${NAME}@${OLD}'`);
+  await world.alice.says('snapshot rollback 104 good');
+  await world.alice.reads(`${OLD} on rootfs`, `zfs destroy 'rpool/data/${NAME}@${OLD}'`);
 });
 
 test('space that snapshots share is theirs, and is not called the disk’s where that is unknown', async () => {

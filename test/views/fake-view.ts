@@ -466,7 +466,11 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
         .filter((backup) => backup.storage === storage && sees(backup.vmid) && (backup.node ?? name) === name)
         .map((backup) => ({ protected: false, ...backup }));
     },
-    zfsPools: async () => new Map([['local-zfs', 'rpool/data']]),
+    zfsPools: async () =>
+      new Map([
+        ['local-zfs', 'rpool/data'],
+        ['tank', 'tank'],
+      ]),
     backupPlaces: async () => [
       {
         id: 'backups',

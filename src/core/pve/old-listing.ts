@@ -33,7 +33,10 @@ interface Sources {
 
 export async function oldListing(node: string, zfs: ZfsSnapshots, sources: Sources): Promise<OldListing> {
   const { reader } = sources;
-  const configured = async () => configuredDisks(await reader.findGuest(String(zfs.vmid)), node, sources);
+  const configured = async () => {
+    const guest = (await reader.guests()).find(({ vmid }) => vmid === zfs.vmid);
+    return guest ? configuredDisks(guest, node, sources) : [];
+  };
   const [volumes, pools] = await Promise.all([
     configured().catch(insteadOfFailure<readonly Volume[]>([])),
     reader.zfsPools().catch(insteadOfFailure(new Map<string, string>())),

@@ -91,6 +91,13 @@ describe('storage space', () => {
       expect([table?.rows, code]).toEqual([[['up to 2 GiB', 'subvol-999-disk-0, used by 106 user', '']], undefined]);
     });
 
+    test('is not said to be used by a guest that has its namesake on another pool', async () => {
+      const { table } = await shown({
+        volumes: [{ ...volumes[0]!, storage: 'tank', volid: 'tank:subvol-999-disk-0' }],
+      });
+      expect(table?.rows).toEqual([['up to 2 GiB', 'Disks of 999, which no longer exists', 'yes']]);
+    });
+
     test('is not offered when a snapshot of a hidden guest names it', async () => {
       const { code, table } = await shown(
         {},

@@ -182,12 +182,13 @@ sub copies_facts {
     my @all    = copies_guests($storages);
     my @guests = grep { may_touch($config, $_->{vmid}) } @all;
     my %used   = map { $_ => 1 } map { $_->{dataset} // () } map { @{ $_->{disks} } } @guests;
+    $health{ pool_of($_) } //= 'EXPORTED' for keys %used;
     my $found  = copies_snapshots($end);
     my %told   = map { $_ => 1 } grep { defined $found->{$_}{newest} } keys %{$found};
     delete @told{ copies_left_out($config, $storages, $found), map { $_->{dataset} // () } map { @{ $_->{disks} } } @all };
     return {
         vmids => $config->{vmids},
-        # zfs list leaves such a pool out without a word.
+        # zfs list leaves out such a pool, and one that is not imported, without a word.
         suspended => [map { one_line($_) } grep { $health{$_} !~ /\A(?:ONLINE|DEGRADED)\z/x } sort keys %health],
         guests    => \@guests,
         datasets  => copies_datasets($found, { %told, %used }, \%used, $end),

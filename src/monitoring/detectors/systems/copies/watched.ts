@@ -67,5 +67,7 @@ export function whyUnread(host: string, dataset: string, memory: CopiesMemory, s
 
 export function whySuspended(host: string, dataset: string, { hosts }: CopiesMemory): string | undefined {
   const pool = poolOf(dataset);
-  return hosts[host]?.good?.facts.suspended.includes(pool) ? `pool ${pool} on ${host} is suspended` : undefined;
+  return hosts[host]?.good?.facts.suspended.includes(pool)
+    ? `pool ${pool} on ${host} is suspended or not imported`
+    : undefined;
 }
