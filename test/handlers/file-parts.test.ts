@@ -111,10 +111,10 @@ describe('a path', () => {
       const found = onVolume(volumes, { path });
       return found && [found.name, shownPath(found.path)];
     };
-    expect(at('/etc/x')).toEqual(['subvol-103-disk-0', '/etc/x']);
-    expect(at('/srv/data/db/x')).toEqual(['subvol-103-disk-1', '/db/x']);
-    expect(at('/srv/data')).toEqual(['subvol-103-disk-1', '/']);
-    expect(at('/srv/database')).toEqual(['subvol-103-disk-0', '/srv/database']);
+    expect(at('/etc/x')).toEqual(['local-zfs:subvol-103-disk-0', '/etc/x']);
+    expect(at('/srv/data/db/x')).toEqual(['tank:subvol-103-disk-1', '/db/x']);
+    expect(at('/srv/data')).toEqual(['tank:subvol-103-disk-1', '/']);
+    expect(at('/srv/database')).toEqual(['local-zfs:subvol-103-disk-0', '/srv/database']);
     expect(at('/bind/x')).toBeUndefined();
   });
 

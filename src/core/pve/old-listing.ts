@@ -68,7 +68,7 @@ export function ambiguityIn(listing: OldListing): string | undefined {
   const inUse = disks.length > 0 ? disks.filter(isAttached) : zfs.volumes;
   for (const name of new Set(inUse.map(({ volume }) => volume))) {
     const named = disks.filter(({ volume }) => volume === name);
-    const volids = [...new Set(named.map(({ storage }) => `${storage}:${name}`))];
+    const volids = [...new Set(named.map(({ storage }) => `${storage}:${name}`))].sort();
     if (volids.length > 1) return `${volids.join(' and ')} have the same name`;
     const listed = zfs.volumes.filter(({ volume }) => volume === name);
     if (listed.length > 1) return `${listed.map(({ dataset }) => dataset).join(' and ')} have the same name`;

@@ -107,7 +107,7 @@ describe('file versions', () => {
   test('asks each node once, a replica by its volume', async () => {
     const asked: string[] = [];
     await versions({ nodes: filesOn(files, asked) });
-    expect(asked).toEqual([`versions ovh1 ${CONF}`, `versions ovh3 ${CONF} subvol-103-disk-0`]);
+    expect(asked).toEqual([`versions ovh1 ${CONF}`, `versions ovh3 ${CONF} local-zfs:subvol-103-disk-0`]);
   });
 
   test('shows hashes only to those who may see contents, and of no protected file', async () => {
