@@ -77,7 +77,7 @@ function computer({ system }: Hardware, key: string, log: string): string[] {
   const commandLine = [
     'console=ttyS0 panic=-1 net.ifnames=0',
     // These only cost time in a machine that is thrown away.
-    'quiet mitigations=off apparmor=0 init_on_alloc=0 cryptomgr.notests zfs.zfs_arc_max=536870912',
+    'quiet mitigations=off norandmaps apparmor=0 init_on_alloc=0 cryptomgr.notests zfs.zfs_arc_max=536870912',
     `root_key=${key}`,
   ];
   return [
