@@ -12,7 +12,7 @@ const mounted = (): Promise<string> => machine.sh(`grep -F ${ct.dataset}@ /proc/
 const written = async (dataset: string): Promise<string> =>
   (await machine.sh(`zpool sync rpool; zfs get -Hp -o value written ${dataset}`)).trim();
 
-/** Files that ZFS would give a new access time when they are read, and that it does not hold in memory. */
+/** Files that ZFS would give a new access time when they are read. */
 const unread = (dataset: string, paths: string): string =>
   `cd /${dataset}; find ${paths} -print0 | xargs -0 touch -ah -d 2020-01-01; cd /`;
 
