@@ -2,7 +2,10 @@ import { setTimeout } from 'node:timers/promises';
 import { Agent, request } from 'undici';
 import { Calendar, nothingKnown, questions, STATUS } from '../../src/monitoring/endpoints.ts';
 
-/** The requests of monitoring at their pace, and `JSON.parse`: nothing is checked, judged or stored. */
+/**
+ * The requests of monitoring at their pace, and `JSON.parse`: nothing is checked, judged or stored. So it cannot know,
+ * as Bascule does, which nodes need not be asked about replication this minute.
+ */
 const { url, clusters, nodes, guests, type, watch } = JSON.parse(process.argv[2]!);
 
 const known = {

@@ -62,8 +62,8 @@ const DISCORD = {
 test.each([
   ['Slack', slack, SLACK],
   ['Discord', discord, DISCORD],
-])('every limit of our adapter is within what %s takes', (_, ours, theirs: Record<string, number>) => {
-  const numbers = Object.entries(ours).filter(([, value]) => typeof value === 'number');
+])('every limit of our adapter is within what %s takes', (_, ours: object, theirs: Record<string, number>) => {
+  const numbers = Object.entries(ours).filter((entry): entry is [string, number] => typeof entry[1] === 'number');
   expect(numbers.map(([name]) => name).sort()).toEqual(Object.keys(theirs).sort());
   expect(numbers.filter(([name, value]) => value > theirs[name]!)).toEqual([]);
 });
