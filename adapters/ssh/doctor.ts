@@ -48,6 +48,7 @@ export async function examineNode(node: string, shell: Ssh, expected: ExpectedNo
     verbs(about('verbs'), hello),
     sudo(about('sudo for people'), hello, expected),
     ...jumps(about('jump account'), hello, expected),
+    ...binds(about('bind mounts'), hello),
   ];
   if (!hello.verbs.includes('setup.facts')) {
     const says = 'this node does not allow the check (verb setup.facts)';
@@ -91,6 +92,12 @@ function jumps(about: string, hello: Hello, { jump }: ExpectedNode): Finding[] {
   if (hello.jump.includes(jump)) return [{ about, state: 'ok', says: jump }];
   const remedy = `add it to jump in /etc/bascule-node.json and make the account: ${AGAIN}`;
   return [{ about, state: 'wrong', says: `the node does not let the keys of ${jump} be set`, remedy }];
+}
+
+function binds(about: string, { binds: allowed }: Hello): Finding[] {
+  if (allowed === undefined) return [];
+  if (allowed.length > 0) return [{ about, state: 'ok', says: `file commands work in ${allowed.join(', ')}` }];
+  return [{ about, state: 'ok', says: 'file commands work in none: `bascule setup node --binds` allows data sets' }];
 }
 
 async function setUp(node: string, shell: Ssh, { account, jump }: ExpectedNode): Promise<readonly Finding[]> {

@@ -23,6 +23,7 @@ const hello = z.object({
   vmids: names.default([]),
   sudo: z.boolean().default(false),
   jump: names.default([]),
+  binds: z.array(z.string().max(255)).max(10_000).optional(),
 });
 
 const helper = execWithSpare(COMMAND);

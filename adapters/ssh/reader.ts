@@ -113,8 +113,8 @@ export function nodeReader(shell: Ssh | undefined, cluster: string, clock: Clock
     closesCopies: isVersion13OrLater,
     checksFolders: isVersion15OrLater,
     tellsTies: isVersion13OrLater,
-    knowsStorages: async (node) =>
-      !/^1\.[0-4]\./.test((await reach(node, 'which program is there').hello(node)).version),
+    knowsStorages: isVersion15OrLater,
+    opensBindMounts: isVersion15OrLater,
     packed: (node, of) => look(node, 'file.pack', of, packed),
     async *pack(node, args) {
       const there = reach(node, 'what a replica holds');

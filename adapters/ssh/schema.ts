@@ -164,7 +164,13 @@ const facts = {
   mtime: z.number(),
 };
 
+const sharing = {
+  bind: z.object({ key: text(40), dataset: name, path: text(60_000) }).optional(),
+  sharers: list(z.object({ vmid: count.optional(), path: text(60_000) })).optional(),
+};
+
 export const fileVersions: z.ZodType<FileVersions> = z.object({
+  ...sharing,
   path,
   dataset: name,
   volume: name,
@@ -187,6 +193,7 @@ export const fileVersions: z.ZodType<FileVersions> = z.object({
 
 const stat = {
   ...facts,
+  ...sharing,
   path,
   from: name,
   links: count,

@@ -1,6 +1,7 @@
 import { fail } from '../../src/core/failure.ts';
 import { nodeProgram, nodeProgramSha256 } from './agent/program.ts';
 import { COMMAND, HELPER } from './agent-command.ts';
+import { ADD_BINDS, DATASET } from './setup-binds.ts';
 
 /** What one site wants of its nodes. Everything is checked, since it ends in a script that root runs. */
 export interface NodeSetupOptions {
@@ -16,6 +17,8 @@ export interface NodeSetupOptions {
   readonly verbs: readonly string[];
   /** Whether people may be given sudo in containers. */
   readonly sudo?: boolean;
+  /** ZFS data sets whose bind mounts the file commands may work in. They are added to those that a node allows already. */
+  readonly binds?: readonly string[];
   /** Addresses or networks the bot comes from (`10.0.0.5`, `10.0.0.0/24`); left out: any. */
   readonly from?: readonly string[];
   /** Lets the bot's key forward to the node's own API (127.0.0.1:8006), where the API is out of reach. */
@@ -70,7 +73,7 @@ const wrong = (why: string): never =>
   fail('bad-input', { what: 'the set-up of the nodes was not written', why, next: 'correct it and ask again' });
 
 function checked(options: NodeSetupOptions): Site {
-  const { account = 'bascule', jump, sudo = false, from = [], api = false, vmids, verbs } = options;
+  const { account = 'bascule', jump, sudo = false, from = [], api = false, binds = [], vmids, verbs } = options;
   for (const name of [account, ...(jump === undefined ? [] : [jump])])
     if (!/^[a-z_][a-z0-9_-]{0,31}$/.test(name)) wrong(`"${name}" is not a valid account name`);
   if (account === jump) wrong('the bot and the people cannot share one account');
@@ -86,18 +89,20 @@ function checked(options: NodeSetupOptions): Site {
     if (!/^[1-9]\d{2,8}(?:-[1-9]\d{2,8})?$/.test(range) || first > last) wrong(`"${range}" is no range of guests`);
   }
   for (const verb of verbs) if (!/^[a-z]+(?:\.[a-z]+){0,2}$/.test(verb)) wrong(`"${verb}" is no verb`);
+  for (const name of binds)
+    if (!DATASET.test(name)) wrong(`"${name}" is not the name of a ZFS data set, such as tank/photos`);
   for (const place of from) if (!/^[0-9A-Fa-f:.]+(?:\/\d{1,3})?$/.test(place)) wrong(`"${place}" is no address`);
   const keyLine = [
     `restrict,command="${COMMAND}"`,
     ...(from.length > 0 ? [`from="${from.join(',')}"`] : []),
     ...(api ? ['port-forwarding,permitopen="127.0.0.1:8006"'] : []),
   ].join(',');
-  return { account, jump, sudo, from, api, vmids, verbs, publicKey, keyLine: `${keyLine} ${publicKey}` };
+  return { account, jump, sudo, from, api, binds, vmids, verbs, publicKey, keyLine: `${keyLine} ${publicKey}` };
 }
 
-function configOf({ vmids, verbs, sudo, jump }: Site): string {
+function configOf({ vmids, verbs, sudo, jump, binds }: Site): string {
   const config = { v: 1, vmids, verbs, sudo, jump: jump === undefined ? [] : [jump] };
-  return `${JSON.stringify(config, undefined, 2)}\n`;
+  return `${JSON.stringify(binds.length > 0 ? { ...config, binds } : config, undefined, 2)}\n`;
 }
 
 function sudoersOf({ account }: Site): string {
@@ -164,10 +169,30 @@ function accountOf({ account, jump, keyLine }: Site): string {
 /** A quoted here-document: the shell changes nothing in it. */
 const here = (command: string, text: string): string => `${command} <<'BASCULE_END'\n${text}BASCULE_END\n`;
 
+function bindsOf({ binds }: Site): string {
+  if (binds.length === 0) return '';
+  const names = binds.map((name) => `'${name}'`).join(' ');
+  return `${here('cat > "$work/add-binds"', ADD_BINDS)}added=$(perl "$work/add-binds" /etc/bascule-node.json ${names})
+[ -z "$added" ] || { echo "$added"; changed=1; }
+`;
+}
+
+function bindsTask({ binds }: Site): string {
+  if (binds.length === 0) return '';
+  return `- name: The data sets whose bind mounts are allowed (only added)
+  ansible.builtin.command:
+    argv: ${JSON.stringify(['perl', '-', '/etc/bascule-node.json', ...binds])}
+    stdin: "{{ lookup('ansible.builtin.file', 'add-binds.pl') }}"
+  register: bascule_binds
+  changed_when: bascule_binds.stdout != ''
+`;
+}
+
 function scriptOf(site: Site, { helper, helperSha256, config, sudoers, sshd }: Pieces): string {
   return `#!/bin/sh
 # Sets up one Proxmox VE node for Bascule. Run it as root; run again, it changes only what differs.
 # It never replaces /etc/bascule-node.json, which is this node's own word on what Bascule may do.
+# Only data sets given with --binds are added to it.
 set -eu
 umask 077
 [ "$(id -u)" = 0 ] || { echo 'run this as root' >&2; exit 1; }
@@ -195,7 +220,7 @@ put ${HELPER} 0755 < "$work/helper"
 if [ ! -e /etc/bascule-node.json ]; then
 ${here('put /etc/bascule-node.json 0644', config)}
 fi
-
+${bindsOf(site)}
 # 3. the accounts
 ${accountOf(site)}
 # 4. sudo, only if sudo itself finds it sound
@@ -243,7 +268,7 @@ function ansibleOf(
     that: ansible_check_mode or bascule_helper.stat.checksum == '${helperSha256}'
 - name: What this node allows (never replaced)
   ansible.builtin.copy: { src: bascule-node.json, dest: /etc/bascule-node.json, owner: root, group: root, mode: '0644', force: false }
-${user(account, '/bin/sh')}${jump === undefined ? '' : user(jump, '/usr/sbin/nologin')}${folder(KEYS)}${jump === undefined ? '' : folder(JUMP_KEYS)}- name: The bot's key, each can only run bascule-node
+${bindsTask(site)}${user(account, '/bin/sh')}${jump === undefined ? '' : user(jump, '/usr/sbin/nologin')}${folder(KEYS)}${jump === undefined ? '' : folder(JUMP_KEYS)}- name: The bot's key, each can only run bascule-node
   ansible.builtin.copy:
     dest: ${KEYS}/${account}
     owner: root
@@ -267,6 +292,7 @@ ${indented(`${keyLine}\n`, 6)}- name: The one sudoers line
 `,
     'files/bascule-node': helper,
     'files/bascule-node.json': config,
+    ...(site.binds.length > 0 ? { 'files/add-binds.pl': ADD_BINDS } : {}),
     'files/sudoers': sudoers,
     'files/sshd.conf': sshd,
   };

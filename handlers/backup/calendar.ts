@@ -8,6 +8,7 @@ import type { Guest } from '../../src/core/guests.ts';
 import { covers } from '../../src/core/pve/backup-jobs.ts';
 import { count } from '../../src/core/text/format.ts';
 import { isGood } from '../parts/backups.ts';
+import { readOutside } from '../parts/outside.ts';
 import { seeBackups } from '../parts/privileges.ts';
 import { LACKING, lookAt } from './parts/all-backups.ts';
 
@@ -30,10 +31,11 @@ export const backupCalendar = defineCommand({
     await giveWay();
     const { last, guests } = lastNights(nights, all);
     const { says, tone } = lastNight(guests);
+    const outside = await readOutside(all, 'backup', reader);
     return {
       title: `${says}: cluster ${reader.name}`,
       tone,
-      lines: [...(look.blind ? [LACKING] : []), ...(tone === 'good' ? [] : [`Next: ${root}backup list`])],
+      lines: [...(look.blind ? [LACKING] : []), ...outside, ...(tone === 'good' ? [] : [`Next: ${root}backup list`])],
       picture: calendarPicture({ last, guests }),
       offers: offersFor(guests, uncovered(all, look.jobs)).filter(({ command }) => context.mayRun(command)),
     };

@@ -4,6 +4,7 @@ import { covers } from '../../src/core/pve/backup-jobs.ts';
 import { scheduleText } from '../../src/core/pve/calendar-event.ts';
 import { keepText } from '../../src/core/pve/retention.ts';
 import { count, dayNear } from '../../src/core/text/format.ts';
+import { readOutside } from '../parts/outside.ts';
 
 export const backupJobs = defineCommand({
   name: 'backup jobs',
@@ -17,6 +18,7 @@ export const backupJobs = defineCommand({
     const { reader, root } = context;
     const [jobs, guests] = await Promise.all([reader.backupJobs(), reader.guests()]);
     const without = guests.filter((guest) => !jobs.some((job) => job.enabled && covers(job, guest)));
+    const outside = await readOutside(guests, 'backup', reader);
     const of = `of ${count(guests.length, 'guest')}`;
     return {
       title:
@@ -28,9 +30,10 @@ export const backupJobs = defineCommand({
         without.length > 0
           ? [
               `Nothing backs up ${named(without)}.`,
+              ...outside,
               ...(jobs.some(({ enabled }) => enabled) ? [`Next: ${root}backup cover`] : []),
             ]
-          : [],
+          : outside,
       ...(jobs.length > 0
         ? {
             table: {

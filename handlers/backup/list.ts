@@ -1,14 +1,15 @@
 import type { Card, Fact } from '../../src/core/card.ts';
-import type { Backup, BackupJob, ClusterReader, Guest } from '../../src/core/cluster.ts';
+import type { Backup, BackupJob, ClusterReader, Guest, GuestDetail } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { perObject } from '../../src/core/per-object.ts';
 import { covers } from '../../src/core/pve/backup-jobs.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { fewAtOnce, inSlices } from '../../src/core/slices.ts';
 import { count, dateTime, size, span } from '../../src/core/text/format.ts';
-import { isGood, newestGood, notBackedUp, tooOld } from '../parts/backups.ts';
+import { disksNotBackedUp, isGood, newestGood, notBackedUp, tooOld } from '../parts/backups.ts';
 import { attempt, findOrGone } from '../parts/guests.ts';
 import { guest, optional } from '../parts/options.ts';
+import { outsideOf, outsideOfAll } from '../parts/outside.ts';
 import { seeBackups } from '../parts/privileges.ts';
 import { LACKING, type Look, lookAt } from './parts/all-backups.ts';
 
@@ -70,9 +71,8 @@ async function everyGuest(look: Look, context: ReadContext): Promise<Card> {
   const { reader, clock, root } = context;
   const now = clock.now() / 1000;
   const guests = await reader.guests();
-  const lacking = new Map(
-    await fewAtOnce(guests, async (guest) => [guest.vmid, await lacksOf(guest, reader)] as const),
-  );
+  const details = (await fewAtOnce(guests, (guest) => configurationOf(guest, reader))).flatMap((one) => one ?? []);
+  const lacking = new Map(details.map((detail) => [detail.vmid, notBackedUp(detail.volumes)]));
   const rows = (await inSlices(guests, (some) => some.map((guest) => rowOf(guest, look, now)))).sort(
     (a, b) => Number(b.overdue) - Number(a.overdue) || (a.last?.at ?? 0) - (b.last?.at ?? 0),
   );
@@ -90,6 +90,7 @@ async function everyGuest(look: Look, context: ReadContext): Promise<Card> {
       : [
           ...(none.length > 0 ? [`No backup found: ${named(none)}`] : []),
           ...(late.length > 0 ? [`Last successful backup too old: ${named(late)}`] : []),
+          ...outsideOfAll(details, 'backup'),
           ...(first ? [`Next: ${runOf(first.guest, look, root)}`] : []),
         ],
     facts: unreadFacts(look),
@@ -111,11 +112,11 @@ async function everyGuest(look: Look, context: ReadContext): Promise<Card> {
   };
 }
 
-/** Disks that no backup of it holds; none where its node does not tell. */
-async function lacksOf(guest: Guest, reader: ClusterReader): Promise<readonly string[]> {
-  if (guest.status === 'unknown') return [];
+/** It says which disks no backup holds. There is none where its node does not answer. */
+async function configurationOf(guest: Guest, reader: ClusterReader): Promise<GuestDetail | undefined> {
+  if (guest.status === 'unknown') return undefined;
   const detail = await attempt(() => reader.guestConfigured(guest));
-  return 'value' in detail ? notBackedUp(detail.value.volumes) : [];
+  return 'value' in detail ? detail.value : undefined;
 }
 
 /** The worst of it; without a job, nothing will get better by itself. */
@@ -150,7 +151,9 @@ async function oneGuest(guest: Guest, look: Look, context: ReadContext): Promise
   const now = clock.now() / 1000;
   const mine = backupsOf(guest, look);
   const { last, job, overdue, uncovered } = rowOf(guest, look, now);
-  const lacking = await lacksOf(guest, context.reader);
+  const detail = await configurationOf(guest, context.reader);
+  const lacking = detail ? disksNotBackedUp(detail) : [];
+  const next = overdue || uncovered ? [`Next: ${runOf(guest, look, root)}`] : [];
   const state = look.blind
     ? 'Backups cannot be read'
     : mine.length === 0
@@ -159,7 +162,7 @@ async function oneGuest(guest: Guest, look: Look, context: ReadContext): Promise
   return {
     title: `${state}: ${guestLabel(guest)}`,
     tone: overdue || uncovered || look.unread.length > 0 ? 'warning' : 'good',
-    lines: look.blind ? [LACKING] : overdue || uncovered ? [`Next: ${runOf(guest, look, root)}`] : [],
+    lines: [...(detail ? outsideOf(detail, 'backup') : []), ...(look.blind ? [LACKING] : next)],
     facts: [
       ...(last ? [{ label: 'Last successful', value: `${span(now - last.at)} ago on ${last.storage}` }] : []),
       { label: 'Job', value: job },

@@ -5,7 +5,7 @@ import { covers } from '../../src/core/pve/backup-jobs.ts';
 import { scheduleText } from '../../src/core/pve/calendar-event.ts';
 import { backupStep, guestLabel } from '../../src/core/pve/operations.ts';
 import { size, span } from '../../src/core/text/format.ts';
-import { jobsIfSeen, newestGood, notBackedUp } from '../parts/backups.ts';
+import { disksNotBackedUp, jobsIfSeen, newestGood } from '../parts/backups.ts';
 import { guestTarget, previewCard, resultCard, STAYS_AS_IT_IS } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
 import { attempt } from '../parts/guests.ts';
@@ -82,7 +82,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
   const last = newestGood(stored);
   await mayAddOne(stored, found.node, store, context, what);
   const guards = [guard, ...roomFor(store, last, found.node, what)];
-  const leftOut = notBackedUp(detail.volumes);
+  const leftOut = disksNotBackedUp(detail);
   return {
     refusal: what,
     target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),

@@ -13,7 +13,11 @@ export const fileAccess = defineCheck({
   async look(_changes, context) {
     const looks = (await fileMoves(context)).map(async (move) => {
       const why = await whyAccess(move, context.nodes);
-      return why === undefined ? [] : [{ guest: move.guest, why }];
+      if (why === undefined) return [];
+      const { guest } = move;
+      if (guest.vmid === context.plan.target.vmid) return [{ guest, why }];
+      const there = `in ${context.label(guest)}, ${context.sees(guest.vmid) ? why : `it ${DECIDES}`}`;
+      return [{ guest, why: there }];
     });
     const found = (await Promise.all(looks)).flat();
     return {

@@ -1,4 +1,4 @@
-import { defineCheck } from '../../src/core/changes/check.ts';
+import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { NodeReader } from '../../src/core/nodes.ts';
 import type { Risk } from '../../src/core/plan.ts';
 import { whyCopyStaysOpen } from '../file/parts/copy-beside.ts';
@@ -17,7 +17,7 @@ export const fileCopies = defineCheck({
   async look(_changes, context) {
     const looks = (await fileMoves(context)).map(async (move) => {
       if (!move.aside) return [];
-      return [...(await readable(move, move.aside, context.nodes)), ...loaded(move)];
+      return [...(await readable(move, move.aside, context.nodes)), ...loaded(move, context)];
     });
     return { risks: (await refusedAs(context.what, () => Promise.all(looks))).flat() };
   },
@@ -42,9 +42,11 @@ function readersOf({ type, mode, uid, gid }: Item): string | undefined {
   return readers.length > 0 ? `${readers.join(' and ')} (mode ${mode})` : undefined;
 }
 
-function loaded({ guest, path }: FileMove): readonly Risk[] {
+function loaded({ guest, path }: FileMove, { label, plan, sees }: CheckContext): readonly Risk[] {
   const folder = loadingFolder(shownPath(path));
   if (folder === undefined) return [];
-  const says = `A program may load EVERY file in ${folder}, the copy beside it too, and then fail or do things twice. Move the copy away before its next reload.`;
+  const there = sees(guest.vmid) ? folder : 'a folder';
+  const where = guest.vmid === plan.target.vmid ? folder : `${there} of ${label(guest)}`;
+  const says = `A program may load EVERY file in ${where}, the copy beside it too, and then fail or do things twice. Move the copy away before its next reload.`;
   return [{ code: 'copy-loaded', vmid: guest.vmid, says }];
 }

@@ -1,5 +1,6 @@
 import type { Check } from '../../src/core/changes/check.ts';
 import { backupsEnd } from './backups-end.ts';
+import { bindMounts } from './bind-mounts.ts';
 import { canRunThere } from './can-run-there.ts';
 import { diskLimit } from './disk-limit.ts';
 import { disksOfOthers } from './disks-of-others.ts';
@@ -8,6 +9,7 @@ import { emptiedNode } from './emptied-node.ts';
 import { failoverPrunes } from './failover-prunes.ts';
 import { fileAccess } from './file-access.ts';
 import { fileCopies } from './file-copies.ts';
+import { fileSharers } from './file-sharers.ts';
 import { gateway } from './gateway.ts';
 import { haCanStart } from './ha-can-start.ts';
 import { haState } from './ha-state.ts';
@@ -63,6 +65,7 @@ export const checks: readonly Check[] = [
   gateway,
   leavesGateway,
   wayIn,
+  fileSharers,
 
   // Which data is lost, now or later.
   secondCopy,
@@ -73,6 +76,7 @@ export const checks: readonly Check[] = [
   prunedBackups,
   failoverPrunes,
   backupsEnd,
+  bindMounts,
 
   // What a restore leaves out, and which addresses meet.
   rootOnly,

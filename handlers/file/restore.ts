@@ -10,10 +10,10 @@ import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
 import { refusedAs } from '../parts/guests.ts';
 import { ct, from, optional, overwrite, path } from '../parts/options.ts';
-import { asked, isProtected, shownPath, split, typedPath } from '../parts/paths.ts';
+import { asked, shownPath, split, typedPath } from '../parts/paths.ts';
 import { seeBackups } from '../parts/privileges.ts';
 import { prodTag } from '../parts/risks.ts';
-import { outsideBindMounts } from './parts/bind-mounts.ts';
+import { holdsSecrets, mindingBindMounts } from './parts/bind-mounts.ts';
 import { copyMayBeLoaded, whyCopyStaysOpen } from './parts/copy-beside.ts';
 import { containerOf } from './parts/find-versions.ts';
 import { lookByHand, type Restorable, type RestoreIntent, restorable, restoredNames } from './parts/restorable.ts';
@@ -43,6 +43,7 @@ export const fileRestore = defineCommand({
   preview: (plan) =>
     previewCard(plan, [
       whereTo(plan.intent),
+      ...inBindMount(plan.intent),
       `${plan.intent.keeps}.`,
       ...rootOnly(plan.intent),
       ...(plan.intent.replaces ? [RESTART] : []),
@@ -68,7 +69,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Rest
   const guest = await containerOf(wanted.vmid, what, context);
   const label = guestLabel(guest);
   await reachable(guest, context, what);
-  const found = await outsideBindMounts(guest, wanted.path, what, context, () =>
+  const found = await mindingBindMounts({ guest, path: wanted.path, from: wanted.from, what }, context, () =>
     restorable(guest, wanted.path, wanted.from, what, context),
   );
   const { version, live, archive } = found;
@@ -98,6 +99,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Rest
       path: shown,
       from: version.from,
       ...(archive ? {} : { guid: version.guid }),
+      ...(found.bind ? { onNode: found.bind.path } : {}),
       keeps: keepsOf(found, closed && !inPlace),
       type: version.type,
       inPlace,
@@ -117,7 +119,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Rest
         : { code: 'target-free', says: `there is no ${shown} now` },
     ],
     observations: observed(found, guest.status, context),
-    risks: risksOf(wanted.path, replaces, shown, prodTag(guest)),
+    risks: risksOf(holdsSecrets(wanted.path, found), replaces, shown, prodTag(guest)),
     steps: [
       nodeStep(call, {
         name: 'restore',
@@ -172,16 +174,19 @@ function rootOnly({ inPlace, owner, rootOnly: closed }: RestoreIntent): readonly
   return [`Only root can read the copy. Before it is used, give it ${owner ?? 'its owner and mode'}.`];
 }
 
+const inBindMount = ({ node, onNode }: RestoreIntent): readonly string[] =>
+  onNode === undefined ? [] : [`It is in a bind mount: this changes ${onNode} of ${node} itself.`];
+
 function whereTo({ path, inPlace, replaces }: RestoreIntent): string {
   if (!inPlace) return `The current one stays. The restored one is put beside it: ${path}.restored-<time of approval>`;
   if (!replaces) return `Puts it back in its place: there is no ${path} now.`;
   return `The current one is kept as ${path}.before-restore-<time of approval>`;
 }
 
-function risksOf(path: FilePath, replaces: boolean, shown: string, prod: readonly Risk[]): readonly Risk[] {
+function risksOf(isSecret: boolean, replaces: boolean, shown: string, prod: readonly Risk[]): readonly Risk[] {
   return [
     ...(replaces ? [{ code: 'overwrites', says: `REPLACES the current ${shown}.` }, ...prod] : []),
-    ...(isProtected(path)
+    ...(isSecret
       ? [
           {
             code: 'protected-data',

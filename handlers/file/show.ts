@@ -9,7 +9,7 @@ import { attempt, refusedAs } from '../parts/guests.ts';
 import { ct, from, optional, path } from '../parts/options.ts';
 import { isProtected, quoted, shownPath, typedPath } from '../parts/paths.ts';
 import { seeBackups } from '../parts/privileges.ts';
-import { outsideBindMounts } from './parts/bind-mounts.ts';
+import { holdsSecrets, mindingBindMounts } from './parts/bind-mounts.ts';
 import { type Seen, see } from './parts/contents.ts';
 import { beginning, difference } from './parts/diff.ts';
 import { containerOf } from './parts/find-versions.ts';
@@ -36,14 +36,15 @@ const NAMES = 60;
 async function answer(wanted: string, path: FilePath, from: string, context: ReadContext): Promise<Card> {
   const what = `${shownPath(path)} was not shown`;
   const guest = await containerOf(wanted, what, context);
-  const hidden = isProtected(path);
-  const contents = !hidden && context.may('file.contents', guest);
+  const mayRead = !isProtected(path) && context.may('file.contents', guest);
   const versions = `${context.root}file versions vmid:${guest.vmid} path:${typedPath(path)}`;
-  const { picked, seen } = await outsideBindMounts(guest, path, what, context, async () => {
+  const { picked, seen } = await mindingBindMounts({ guest, path, from, what }, context, async () => {
     const chosen = await pick(guest, path, from, what, context);
-    const look = () => see(guest, chosen, path, contents, context);
+    const look = () => see(guest, chosen, path, mayRead, context);
     return { picked: chosen, seen: await refusedAs(what, look, `${versions} lists what there is`) };
   });
+  const hidden = holdsSecrets(path, seen);
+  const contents = mayRead && !hidden;
   const masker = new Masker();
   const compared = contents ? await compare(guest, picked, path, seen, masker, context) : { lines: [], code: [] };
   const body = contents ? bodyOf(seen, masker) : { lines: [], code: [] };

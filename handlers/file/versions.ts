@@ -6,9 +6,9 @@ import { guestLabel } from '../../src/core/pve/operations.ts';
 import { count, dateTime, dayNear, fileSize } from '../../src/core/text/format.ts';
 import { askedMoment } from '../parts/moment.ts';
 import { ct, moment, optional, path } from '../parts/options.ts';
-import { isProtected, quoted, shownPath, typedPath } from '../parts/paths.ts';
+import { quoted, shownPath, typedPath } from '../parts/paths.ts';
 import { seeBackups } from '../parts/privileges.ts';
-import { outsideBindMounts } from './parts/bind-mounts.ts';
+import { bindMountLines, holdsSecrets, mindingBindMounts } from './parts/bind-mounts.ts';
 import { containerOf, everyVersion, type Found, nowhere, olderOnes } from './parts/find-versions.ts';
 import { contentNames, eachContent, notCompared, shorten, type Version } from './parts/group-versions.ts';
 
@@ -38,8 +38,11 @@ async function answer({ vmid, path, before }: Wanted, context: ReadContext): Pro
   const what = 'No versions found';
   const guest = await containerOf(vmid, what, context);
   const end = before === undefined ? undefined : askedMoment('before', before, what, context) / 1000;
-  const found = await outsideBindMounts(guest, path, 'Versions not checked', context, () =>
-    everyVersion(guest, path, context, end),
+  const found = await mindingBindMounts(
+    { guest, path, what: 'Versions not checked' },
+    context,
+    () => everyVersion(guest, path, context, end),
+    ({ failure }) => failure,
   );
   const versions = found.versions.filter(({ source, taken }) => !end || (source !== 'live' && taken < end));
   const limit = end === undefined ? '' : ` before ${dateTime(end * 1000, context.zone)}`;
@@ -50,7 +53,7 @@ async function answer({ vmid, path, before }: Wanted, context: ReadContext): Pro
   const left = versions.length - kept.length - alike;
   const cut = left > 0 ? versions[kept.at(-1)! + 1]?.taken : undefined;
   const next = Math.max(cut ?? 0, found.unopened ?? 0);
-  const contents = context.may('file.contents', guest) && !isProtected(path);
+  const contents = context.may('file.contents', guest) && !holdsSecrets(path, found);
   // A hash lets people guess what is in a small file.
   const hashes = contents && versions.some((each) => each.sha256);
   const listed = kept.map((at) => versions[at]!);
@@ -67,6 +70,7 @@ async function answer({ vmid, path, before }: Wanted, context: ReadContext): Pro
     tone: found.missing.length > 0 || found.versions[0]?.source !== 'live' ? 'warning' : 'plain',
     lines: [
       ...(gone(found) ? ['There is no current version.'] : []),
+      ...bindMountLines(found),
       ...found.troubles.slice(0, 3).map(({ from, why, real }) => `${from}: ${why}${real ? `, real path ${real}` : ''}`),
       ...found.missing.map((line) => `Not checked: ${line}`),
       ...notCompared(listed, each),

@@ -1,6 +1,7 @@
-import type { Backup, BackupJob, Storage, Volume } from '../../src/core/cluster.ts';
+import type { Backup, BackupJob, GuestDetail, Storage, Volume } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { longestGap } from '../../src/core/pve/backup-jobs.ts';
+import { bindMounts } from '../../src/core/pve/bind-mounts.ts';
 
 /** Which backups count, and when the last good one of a guest is too old. */
 
@@ -26,6 +27,12 @@ export const notBackedUp = (volumes: readonly Volume[]): readonly string[] =>
   volumes
     .filter(({ notBackedUp, storage, volid }) => notBackedUp || (storage === undefined && volid.startsWith('/')))
     .map(({ key, mountpoint, volid }) => `${key} ${mountpoint ?? volid}`);
+
+/** The same without bind mounts, of which cards say so in a line of its own (outside.ts). */
+export function disksNotBackedUp(guest: GuestDetail): readonly string[] {
+  const binds = new Set(bindMounts(guest).map(({ key }) => key));
+  return notBackedUp(guest.volumes.filter(({ key }) => !binds.has(key)));
+}
 
 export const takesBackups = (storage: Storage): boolean => storage.content.includes('backup');
 

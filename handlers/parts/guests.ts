@@ -20,6 +20,7 @@ import { count, mebibytes, percent, size, span, usedOf } from '../../src/core/te
 import { newestGood, notBackedUp } from './backups.ts';
 import { knownNode } from './checks.ts';
 import { graphCard, graphOffers } from './graphs.ts';
+import { outsideOf } from './outside.ts';
 import { haSid } from './risks.ts';
 import { copiesSeenBy } from './seen-copies.ts';
 
@@ -106,9 +107,11 @@ export async function showGuest(
   const status = statusOf(guest, offline);
   const seen = await copiesSeenBy(context);
   const sent = standingOf(copiedDisks(guest, seen), now, isSearched(guest, seen));
+  const outside = 'value' in detail ? outsideOf(detail.value, 'all') : [];
   return {
     title: `${guestLabel(guest)}: ${status} on ${guest.node}`,
     tone: status.startsWith('unknown') || guest.lock ? 'warning' : status === 'running' ? 'good' : 'plain',
+    ...(outside.length > 0 ? { lines: outside } : {}),
     facts: [
       ...usage(guest, status),
       ...configuration(detail),

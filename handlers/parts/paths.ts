@@ -116,11 +116,11 @@ export function onVolume(volumes: readonly Volume[], path: FilePath): OnVolume |
 const COPY =
   /(?:\.(?:restored|before-restore|undone)-\d{8}T\d{6}Z|~|-|\.(?:bak|old|orig|save|new|dpkg-\w+|ucf-\w+|rpm\w+|swp|\d{1,3}))$/;
 const SECRET: readonly RegExp[] = [
-  /^\/etc\/(?:shadow|gshadow|sudo-ldap\.conf|ldap\.secret|krb5\.keytab|machine-key|wireguard\/.+\.conf)$/,
+  /^\/etc\/(?:shadow|gshadow|sudo-ldap\.conf|ldap\.secret|krb5\.keytab|machine-key|corosync\/authkey|wireguard\/.+\.conf)$/,
   /^\/etc\/(?:ssl|pki|pve|letsencrypt|openvpn|ipsec\.d)\/(?:.*\/)?(?:private|priv|keys?)(?:\/.+)?$/,
   /\/(?:id_(?:rsa|dsa|ecdsa|ed25519|ecdsa_sk|ed25519_sk)|ssh_host_\w+_key|identity)$/,
   /\/\.ssh\/(?!(?:authorized_keys2?|known_hosts|config|rc|environment|.*\.pub)$)[^/]+$/,
-  /\.(?:pem|key|p12|pfx|jks|keystore|kdbx?|keytab|ppk|asc\.key|agekey)$/,
+  /\.(?:pem|key|p12|pfx|jks|keystore|kdbx?|keytab|keyring|ppk|asc\.key|agekey)$/,
   /\/(?:\.netrc|\.pgpass|\.my\.cnf|\.git-credentials|\.vault[-_]?(?:pass|token)\w*|secring\.gpg|wallet\.dat)$/,
   /\/(?:\.gnupg\/(?:private-keys.*|secring.*)|\.aws\/credentials|\.docker\/config\.json|\.kube\/config|\.config\/gh\/hosts\.yml)$/,
   /\/(?:ipsec\.secrets|(?:chap|pap)-secrets|sasl_passwd(?:\.\w+)?|userlist\.txt|users\.acl)$/,

@@ -3,6 +3,7 @@ import { defineCommand } from '../../src/core/command.ts';
 import { scheduleText } from '../../src/core/pve/calendar-event.ts';
 import { count, span } from '../../src/core/text/format.ts';
 import { guest, optional } from '../parts/options.ts';
+import { readOutside } from '../parts/outside.ts';
 import { jobState, replicationStates } from '../parts/replication-state.ts';
 
 export const replicationList = defineCommand({
@@ -26,7 +27,15 @@ export const replicationList = defineCommand({
       };
     }
     const [guests, nodes] = await Promise.all([reader.guests(), reader.nodes()]);
-    const { byJob: states } = await replicationStates(nodes, context);
+    const replicated = new Set(jobs.map((job) => job.guest));
+    const [{ byJob: states }, outside] = await Promise.all([
+      replicationStates(nodes, context),
+      readOutside(
+        guests.filter((each) => replicated.has(each.vmid)),
+        'replication',
+        reader,
+      ),
+    ]);
     const names = new Map(guests.map((each) => [each.vmid, each.name]));
     const now = clock.now() / 1000;
     const rows = jobs.map((job) => ({ job, state: jobState(job, states.get(job.id), now) }));
@@ -34,6 +43,7 @@ export const replicationList = defineCommand({
     return {
       title: `${bad === 0 ? `${count(jobs.length, 'replication job')} OK` : `${bad} of ${count(jobs.length, 'replication job')} NOT OK`}: cluster ${reader.name}`,
       tone: bad === 0 ? 'good' : 'warning',
+      ...(outside.length > 0 ? { lines: outside } : {}),
       table: {
         columns: ['Guest', 'State', 'Copy', 'Nodes', 'Schedule', 'Job'],
         rows: rows.map(({ job, state }) => [

@@ -1,10 +1,13 @@
 import type { Card, Fact } from '../../src/core/card.ts';
-import type { Snapshot, Snapshots } from '../../src/core/cluster.ts';
+import type { Guest, GuestDetail, Snapshot, Snapshots } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
+import { bindMounts } from '../../src/core/pve/bind-mounts.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { count, dateTime, size, span } from '../../src/core/text/format.ts';
 import { attempt } from '../parts/guests.ts';
 import { guest } from '../parts/options.ts';
+import { outsideOf } from '../parts/outside.ts';
+import { quoted } from '../parts/paths.ts';
 import { CLASSES, type Keep, keepOf, keptUntil, scheduledAs } from '../parts/snapshot-retention.ts';
 import { ageOf, groundOf, madeBy, remark } from '../parts/snapshots.ts';
 import {
@@ -56,12 +59,13 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
   const look: Look = { list, node, keep: keepOf(found, defaults.snapshots), zfs };
   const hidden = node.kind === 'seen' ? hiddenOf(node.zfs) : [];
   const label = guestLabel(found);
+  const outside = 'value' in detail ? outsideOf(detail.value, 'snapshot') : [];
   const footer = nodes.has(found.node) ? {} : { footer: LACKING };
   if (list.all.length + hidden.length === 0) {
     return {
       title: `No snapshots: ${label}`,
       tone: 'plain',
-      lines: [`Next: ${root}snapshot create vmid:${found.vmid} snapshot:before-upgrade`],
+      lines: [...outside, nextWithoutAny(found, 'value' in detail ? detail.value : undefined, root)],
       facts: [...schedule(look), ...unread(node)],
       ...footer,
     };
@@ -70,6 +74,7 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
   return {
     title: titleOf(label, list, hidden, halves),
     tone: halves > 0 ? 'warning' : 'plain',
+    ...(outside.length > 0 ? { lines: outside } : {}),
     facts: [
       ...(list.base ? [{ label: 'Based on', value: list.base }] : []),
       ...reach(look),
@@ -81,6 +86,13 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
     table: tableOf(look, hidden, context),
     ...footer,
   };
+}
+
+/** Proxmox takes no snapshot of a container that has a folder of the node as a mount point. */
+function nextWithoutAny({ vmid }: Guest, detail: GuestDetail | undefined, root: string): string {
+  const mount = detail && bindMounts(detail).find(({ key }) => key.startsWith('mp'));
+  if (!mount) return `Next: ${root}snapshot create vmid:${vmid} snapshot:before-upgrade`;
+  return `Next, for the snapshots that its node may have of them: ${root}file versions vmid:${vmid} path:${quoted(mount.mountpoint)}`;
 }
 
 function titleOf(label: string, { all }: Snapshots, hidden: readonly Hidden[], halves: number): string {

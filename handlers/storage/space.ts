@@ -7,6 +7,7 @@ import { percent, size } from '../../src/core/text/format.ts';
 import { knownNode, online } from '../parts/checks.ts';
 import { attempt } from '../parts/guests.ts';
 import { node, optional, storage } from '../parts/options.ts';
+import { readOutside } from '../parts/outside.ts';
 import { seeBackups } from '../parts/privileges.ts';
 import type { Holder, Place } from './parts/holder.ts';
 import { holdersOf } from './parts/holders.ts';
@@ -26,7 +27,9 @@ export const storageSpace = defineCommand({
   risk: 'read',
   async answer(wanted, context) {
     const place = await placeOf(wanted, context);
-    return cardOf(place, await holdersOf(place, context), context);
+    const [holders, outside] = await Promise.all([holdersOf(place, context), outsideOfDisks(place, context)]);
+    const card = cardOf(place, holders, context);
+    return { ...card, lines: [...(card.lines ?? []), ...outside] };
   },
 });
 
@@ -69,6 +72,17 @@ async function placeOf(wanted: Wanted, { reader }: ReadContext): Promise<Place> 
         ? `choose one of ${ids.map((id) => `storage:${id}`).join(', ')}`
         : "check that the bot's token has Datastore.Audit",
   });
+}
+
+/** They may fill the same pool, and no storage lists them. */
+async function outsideOfDisks({ node: name, storage: found }: Place, { reader }: ReadContext) {
+  if (!found.content.includes('rootdir')) return [];
+  const guests = await reader.guests();
+  return readOutside(
+    guests.filter((guest) => guest.node === name),
+    'size',
+    reader,
+  );
 }
 
 const ROWS = 12;

@@ -35,7 +35,8 @@ export function aspectsOf(plan: Judged, own: OwnAction, isSchedule: boolean): re
     const context = { riskCodes: codesOf(guest.vmid), sizes: guest.sizes };
     const about = { guest, resource: changedResource(guest) };
     // A permit for a command on a guest or a node never had to name the other guests that it touches.
-    const permitted = isSchedule || plan.target.vmid !== undefined || plan.target.kind === 'node';
+    const isOnOne = plan.target.vmid !== undefined || plan.target.kind === 'node';
+    const permitted = isSchedule || (isOnOne && !guest.actions.some(({ needsPermit }) => needsPermit));
     const itself = { ...about, action: own.action, context: { ...context, ...asked }, permitted };
     const isCovered = isSchedule || guest.isNew || isTarget(plan, guest);
     const effect = ({ action, risk }: GuestAction): PlanAspect => ({

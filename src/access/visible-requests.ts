@@ -85,7 +85,7 @@ export function recordsToShow(
 function requestToShow(request: RequestRecord, sight: Sight): RequestRecord {
   if (!sight.isLimited) return request;
   const { plan, note, left } = request;
-  const { title, intent, observations, steps } = plan;
+  const { title, intent, observations, notes, steps } = plan;
   // A danger stays on the card, whomever it is for.
   const risks = plan.risks.map((risk) => ({
     ...risk,
@@ -96,7 +96,7 @@ function requestToShow(request: RequestRecord, sight: Sight): RequestRecord {
   return {
     ...request,
     ...jsonWithoutHidden({ note, left }, sight),
-    plan: { ...plan, risks, ...jsonWithoutHidden({ title, intent, observations, steps }, sight) },
+    plan: { ...plan, risks, ...jsonWithoutHidden({ title, intent, observations, notes, steps }, sight) },
   };
 }
 

@@ -21,6 +21,7 @@ export interface OptionValues extends InitValues {
   readonly ansible?: string;
   readonly 'public-key'?: string;
   readonly vmids?: string;
+  readonly binds?: string;
   readonly from?: string;
   readonly for?: readonly string[];
   readonly file?: string;

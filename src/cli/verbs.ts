@@ -138,6 +138,10 @@ const settingUp: Readonly<Record<string, Verb>> = {
         says: 'Public SSH key of the bot. Default: the one that belongs to shell.key in the config.',
       },
       vmids: { value: 'LIST', says: 'Containers the bot may work in, such as 100-199,205. Default: all.' },
+      binds: {
+        value: 'LIST',
+        says: 'ZFS data sets whose bind mounts the file commands may work in, such as tank/photos. They are added to those that the node allows. Default: none.',
+      },
       from: { value: 'LIST', says: 'Addresses the bot may connect from, with commas between them. Default: any.' },
     },
     examples: ['bascule setup node --script | ssh root@ovh1 sh', 'bascule setup node --ansible roles/bascule'],

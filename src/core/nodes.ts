@@ -38,6 +38,8 @@ export interface Hello {
   readonly vmids: readonly string[];
   readonly sudo: boolean;
   readonly jump: readonly string[];
+  /** Data sets whose bind mounts it may work in. A program from before 1.5.0 knows none. */
+  readonly binds?: readonly string[] | undefined;
 }
 
 /** A machine is not the one it was, or somebody stands in between. Nothing was sent to it. */
@@ -131,6 +133,8 @@ export interface NodeReader {
   tellsTies(node: string): Promise<boolean>;
   /** Whether its program knows a volume by its storage, as it does since 1.5.0, and not by its last name alone. */
   knowsStorages(node: string): Promise<boolean>;
+  /** Whether its program looks into bind mounts, as it does since 1.5.0. */
+  opensBindMounts(node: string): Promise<boolean>;
   /** How long a file or folder of a snapshot is as an archive, and its SHA-256. */
   packed(node: string, of: PackArgs): Promise<Packed>;
   /** That archive. `args`: of verb `file.pack`, with `bytes`. */
@@ -324,7 +328,18 @@ export interface QuorumFacts {
   }[];
 }
 
-export interface FileVersions {
+/** Who else has the same data. A program from before 1.5.0 does not say. */
+export interface Sharing {
+  /** It is there where the path lies in a bind mount. `path` is the one that the node has for it. */
+  readonly bind?: { readonly key: string; readonly dataset: string; readonly path: string } | undefined;
+  /**
+   * Other mounts of containers on that node, its own too, that hold the path or lie in it, and where each has that.
+   * `vmid` is missing for a container that the node does not allow, or that has only its replica there.
+   */
+  readonly sharers?: readonly { readonly vmid?: number | undefined; readonly path: string }[] | undefined;
+}
+
+export interface FileVersions extends Sharing {
   readonly path: string;
   readonly dataset: string;
   readonly volume: string;
@@ -357,7 +372,7 @@ export interface FileVersion {
   readonly identity: string;
 }
 
-export interface FileFacts {
+export interface FileFacts extends Sharing {
   readonly path: string;
   readonly from: string;
   readonly type: string;

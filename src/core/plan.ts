@@ -48,6 +48,8 @@ export interface Plan<I extends Intent = AnyIntent> {
   readonly observations: readonly Fact[];
   /** Dangers found. Codes are hashed; a vanished risk does not need a new card, a new one does. */
   readonly risks: readonly Risk[];
+  /** What checks want said before and after the run, and is no danger. Not hashed. */
+  readonly notes?: readonly string[];
   readonly steps: readonly PlannedStep[];
   /** Names nobody else may plan with until this request ends: `vmid/<cluster>/<vmid>`, `address/<cluster>/<ip>`, `hostname/<cluster>/<name>`. */
   readonly reserves: readonly string[];

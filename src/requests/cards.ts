@@ -125,10 +125,12 @@ function doneCard(request: RequestRecord, scene: CardScene): Answered {
     endedAt: request.endedAt,
     ...(scene.over ? { over: true } : {}),
   };
-  const card = scene.command?.result(request.plan, run) ?? {
+  const result = scene.command?.result(request.plan, run) ?? {
     title: `Done: ${planned(request.plan)}`,
     tone: 'good' as const,
   };
+  const { notes } = request.plan;
+  const card = notes ? { ...result, lines: [...(result.lines ?? []), ...notes] } : result;
   const warnings = warningLines(
     request,
     scene.steps,

@@ -53,7 +53,7 @@ export function planCard(request: RequestRecord, scene: CardScene): Card {
   return {
     ...preview,
     lines: [
-      ...[...(preview.lines ?? []), ...risks].map((line: Text) => withWords(line, named)),
+      ...[...(preview.lines ?? []), ...risks, ...(plan.notes ?? [])].map((line: Text) => withWords(line, named)),
       ...(scene.rivals ?? []),
       ...(isTold ? [] : [`Reason: ${reason}`]),
     ],

@@ -30,6 +30,7 @@ export function noNodes(cluster: string): NodeReader {
     tellsTies: lacks('recovering a guest'),
     closesCopies: lacks('restoring files'),
     checksFolders: lacks('restoring files'),
+    opensBindMounts: lacks('restoring files'),
     packed: lacks('reading a replica'),
     async *pack() {
       yield await lacks('reading a replica')();

@@ -40,6 +40,7 @@ test('of a container the disks are measured that Proxmox manages, that are mount
   expect(containers).toMatchObject([
     {
       vmid: 103,
+      binds: true,
       disks: [
         { volume: 'mp0', storage: 'tank', path: '/srv/my data' },
         { volume: 'rootfs', storage: 'local-zfs', path: '/' },

@@ -28,8 +28,8 @@ async function outcomeOf(planning: Promise<Plan>): Promise<Plan | string> {
 
 function wordsOf(outcome: Plan | string): string {
   if (typeof outcome === 'string') return outcome;
-  const { risks, observations, guests = [] } = outcome;
-  return canonical([risks, observations, guests.map(({ actions }) => actions)]);
+  const { risks, observations, notes = [], guests = [] } = outcome;
+  return canonical([risks, observations, notes, guests.map(({ actions }) => actions)]);
 }
 
 /** The world of a case with the danger in it; there is none where this change cannot meet the danger. */
@@ -45,7 +45,7 @@ type Endangered = ReturnType<typeof endangered>[number];
 async function expectNoticed(one: Case, plan: Plan, check: Check, { change, world, around }: Endangered) {
   const { said } = dangers.get(check)!;
   // A command that has thought of nothing.
-  const careless = { ...one.command, plan: async () => ({ ...plan, risks: [], observations: [] }) };
+  const careless = { ...one.command, plan: async () => ({ ...plan, risks: [], observations: [], notes: [] }) };
   const alone = await outcomeOf(checkedPlan(careless, {}, planContext(world, around), [check]));
   expect(wordsOf(alone), `the check alone, for ${canonical(change)}`).toMatch(said);
 

@@ -11,6 +11,7 @@ terminal:
   - setup pve --config b.yaml --cluster off --pve 8.4 --for snapshot --for ct
   - setup node --config b.yaml --cluster off --public-key k.pub --vmids 100-199,205 --from 10.0.0.5,10.0.0.6 --script
   - setup node --config b.yaml --ansible roles/bascule
+  - setup node --config b.yaml --binds tank/photos,tank/mail --script
   - enrol alice --config b.yaml
   - enrol alice --remove
   - enrol --list

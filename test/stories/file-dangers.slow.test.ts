@@ -143,22 +143,6 @@ test('the card says who can read a copy that stays open, and where a program may
   expect((await restore('/opt/notes')).card).toContain('the bot cannot list all of /opt/notes');
 });
 
-test('a path in a bind mount is not called missing', async () => {
-  await open();
-  Object.assign(world.guest(103)!.config, {
-    mp0: '/tank/images,mp=/mnt/images',
-    lxc: 'lxc.mount.entry: /tank/logs mnt/logs none bind,create=dir 0 0',
-  });
-  for (const [line, title, source] of [
-    ['file versions 103 /mnt/images/a.jpg', 'Versions not checked', '/tank/images of ovh2 (mp0)'],
-    ['file show 103 /mnt/logs/b.log', 'b.log was not shown', '/tank/logs of ovh2 (lxc.mount.entry)'],
-    [`file restore 103 /mnt/images/c.jpg ${OLD}`, 'c.jpg was not restored', '/tank/images of ovh2 (mp0)'],
-  ] as const) {
-    await world.oscar.says(line);
-    expect(await world.oscar.reads(title, 'cannot look into bind mounts', source)).not.toContain('spelling');
-  }
-});
-
 test.each([
   ['1.5.0', 11, false],
   ['1.5.0', 5_000_000, true],

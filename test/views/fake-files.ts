@@ -97,6 +97,7 @@ export function filesOn(files: FakeFiles, asked: string[] = []): NodeReader {
     below: async () => [],
     closesCopies: async () => true,
     checksFolders: async () => true,
+    opensBindMounts: async () => true,
     async dryRun({ verb, node }) {
       asked.push(`dry-run ${verb} ${node}`);
       return { would: [{ command: ['CT 103:', 'mv'] }] };

@@ -32,6 +32,7 @@ export function fakeNodes(names: readonly string[], answers: Partial<Omit<NodeRe
     tellsTies: async () => true,
     closesCopies: missing('closesCopies'),
     checksFolders: missing('checksFolders'),
+    opensBindMounts: missing('opensBindMounts'),
     packed: missing('packed'),
     pack: () => new Blob([]).stream(),
     dryRun: (call) => missing('dryRun')(call.node),

@@ -124,6 +124,7 @@ export class Disks {
   readonly #copies: { node: string; dataset: string; disk: Disk }[] = [];
   readonly #archives = new Map<Volume, string>();
   readonly #shared = new Map<string, string>();
+  readonly #datasets: { node: string; dataset: string; disk: Disk }[] = [];
   #folder: string | undefined;
   #count = 0;
 
@@ -157,6 +158,20 @@ export class Disks {
 
   copiesOn(node: string, vmid: number): { dataset: string; disk: Disk }[] {
     return this.#copies.filter((copy) => copy.node === node && copy.disk.vmid === vmid);
+  }
+
+  /** A data set of a node that is no guest's volume, as containers bind them. It is mounted at `/` and its name. */
+  addDataset(node: string, dataset: string): Disk {
+    const storage = [...this.#world.state.storages.values()].find(({ type }) => type === 'zfspool')?.id;
+    if (storage === undefined) throw new Error('this world has no ZFS');
+    const sizes = { size: 0, used: 0, ctime: this.#began };
+    const disk = new Disk({ volid: dataset, storage, node, content: 'rootdir', format: 'subvol', ...sizes }, this);
+    this.#datasets.push({ node, dataset, disk });
+    return disk;
+  }
+
+  datasetsOn(node: string): { dataset: string; disk: Disk }[] {
+    return this.#datasets.filter((each) => each.node === node);
   }
 
   ofGuest(guest: Guest): Disk[] {

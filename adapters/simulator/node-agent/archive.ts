@@ -7,8 +7,9 @@ import { type AgentCall, type Verbs, verb } from './call.ts';
 import * as field from './fields.ts';
 import { mustFind, ownerOf } from './file-versions.ts';
 import { mustNotBeLocked } from './guest.ts';
-import { neededSnapshot, placeOf, versionRoot, type Where } from './paths.ts';
+import { neededSnapshot, type Place, placeOf, versionRoot, type Where } from './paths.ts';
 import { hold, mustFit, namesOf, type Restore, recorded, restoreState, roomFor, toldOf } from './restore.ts';
+import { mustBeWritable } from './sharers.ts';
 
 /** file.pack, file.unpack: a file or folder that comes from elsewhere, as an archive. */
 
@@ -20,9 +21,16 @@ interface Pack extends Where {
   readonly bytes?: number;
 }
 
+function mustBeVolume({ bind, path }: Place, what: string): void {
+  if (bind === undefined) return;
+  const why = `${visible(path, 300)} is in a bind mount, which no replica or backup holds`;
+  fault('refused', what, why, 'restore it from a snapshot of its data set');
+}
+
 async function pack(args: Pack, call: AgentCall): Promise<object> {
   const what = 'nothing was packed';
   const place = placeOf(args, call);
+  mustBeVolume(place, what);
   if (args.from !== 'live') neededSnapshot(place, args.from, args.guid);
   else if (place.config) badInput('from is live: it may change while it is read');
   const seen = mustFind(place, versionRoot(place, args.from), args.from, place.relative, what);
@@ -46,6 +54,8 @@ async function unpacked(args: Unpack, call: AgentCall): Promise<object> {
   const place = placeOf(args, call);
   const names = namesOf(place, args);
   mustNotBeLocked(place.config!, what, `CT ${args.vmid}`);
+  mustBeVolume(place, what);
+  mustBeWritable(place, what, call);
   const room = roomFor(args, place, names, call, what);
   if (room.done) return room.done;
   mustFit(place, args.bytes, what, call);

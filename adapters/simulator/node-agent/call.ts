@@ -85,6 +85,8 @@ export interface AgentConfig {
   jump: readonly string[];
   /** Only scripts with these SHA-256 may run; any when missing. */
   scripts?: readonly string[];
+  /** Data sets whose bind mounts the file verbs may work in. */
+  binds?: readonly string[];
 }
 
 /** What stands in for running a script inside a container. */

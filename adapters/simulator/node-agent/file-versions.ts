@@ -7,6 +7,7 @@ import { type AgentCall, isBefore130, isBefore150, type Verbs, verb } from './ca
 import * as field from './fields.ts';
 import { localConfig } from './guest.ts';
 import { neededSnapshot, type Place, placeOf, snapshotFacts, versionName, versionRoot, type Where } from './paths.ts';
+import { sharedFacts } from './sharers.ts';
 import { type Dataset, datasets, snapshotsOf } from './volumes.ts';
 
 /** zfs.snapshots, file.versions, file.stat, file.show. */
@@ -173,6 +174,7 @@ function fileVersions(args: Where, call: AgentCall): object {
     versions,
     absent,
     troubles,
+    ...sharedFacts(place, call),
   };
 }
 
@@ -199,7 +201,13 @@ function versionOf(args: Version, call: AgentCall, what: string) {
   if (args.from !== 'live') neededSnapshot(place, args.from);
   const root = versionRoot(place, args.from);
   const seen = mustFind(place, root, args.from, place.relative, what);
-  const head = { vmid: args.vmid, path: visible(place.path, 4000), from: args.from, ...statFacts(seen) };
+  const head = {
+    vmid: args.vmid,
+    path: visible(place.path, 4000),
+    from: args.from,
+    ...statFacts(seen),
+    ...sharedFacts(place, call),
+  };
   return { seen, head };
 }
 

@@ -1,7 +1,9 @@
-import type { Disk, DiskSnapshot } from '../disks/index.ts';
+import type { DiskSnapshot } from '../disks/index.ts';
 import { badInput, fault, visible } from './answer.ts';
+import { bindPlace, mustNotBeRaw } from './binds.ts';
 import { type AgentCall, isBefore150, type RestoreRecord } from './call.ts';
 import { type GuestConfig, guestConfig, localConfig } from './guest.ts';
+import type { Place } from './place.ts';
 import { diskSettings, neededVolume, parsedVolume, snapshotsOf } from './volumes.ts';
 
 /** Where a path of a container lies, and the snapshots of that place. */
@@ -25,21 +27,7 @@ export function snapshotFacts(config: GuestConfig | undefined, snapshot: DiskSna
   };
 }
 
-/** A path of a container: on which volume of this node, and where there. Paths are bytes. */
-export interface Place {
-  readonly vmid: number;
-  readonly config: GuestConfig | undefined;
-  readonly path: string;
-  /** The mount point inside, empty for `/`. */
-  readonly point: string;
-  readonly relative: string;
-  readonly dataset: string;
-  readonly storage: string | undefined;
-  readonly disk: Disk;
-  /** Those that the program sees, oldest first. */
-  readonly snapshots: readonly DiskSnapshot[];
-  readonly isFirstOfItsName: boolean;
-}
+export type { Place };
 
 export interface Where {
   readonly vmid: number;
@@ -84,6 +72,11 @@ export function placeOf(where: Where, call: AgentCall): Place {
     volume === undefined
       ? mountOf(config!, path)
       : { key: parsedVolume(volume)!.volume, settings: { volume }, point: '', relative: path.slice(1) };
+  if (volume === undefined && !isBefore150(call)) {
+    mustNotBeRaw(vmid, config!, path);
+    if (/^\/(?!dev\/)/.test(settings.volume))
+      return bindPlace({ vmid, config, path, point, relative, settings }, key, call);
+  }
   const wanted = parsedVolume(settings.volume);
   const isOn = `${visible(path, 300)} is on ${key} of CT ${vmid}`;
   if (wanted && wanted.owner !== vmid) {
@@ -96,7 +89,7 @@ export function placeOf(where: Where, call: AgentCall): Place {
   if (disk.volume.unmounted)
     fault('unavailable', nothing, `${dataset} is not mounted on this node`, `zfs mount ${dataset}`);
   const snapshots = snapshotsOf(call, disk);
-  return { vmid, config, path, point, relative, dataset, storage, disk, snapshots, isFirstOfItsName };
+  return { vmid, config, path, point, relative, settings, dataset, storage, disk, snapshots, isFirstOfItsName };
 }
 
 function mustBeItsVolume(volume: string, vmid: number, call: AgentCall): void {
@@ -106,7 +99,7 @@ function mustBeItsVolume(volume: string, vmid: number, call: AgentCall): void {
 
 /** Before 1.5.0 a record had only the name, and meant the first data set of that name. */
 export const isPlaceOfRecord = (place: Place, { dataset, volume }: RestoreRecord): boolean =>
-  dataset === undefined ? place.isFirstOfItsName && volume === place.disk.name : dataset === place.dataset;
+  volume === place.disk.name && (dataset === undefined ? place.isFirstOfItsName : dataset === place.dataset);
 
 /** As a request names it: a snapshot that is itself called `live` is `@live`. */
 export const versionName = ({ name }: DiskSnapshot): string => (name === 'live' ? '@live' : name);

@@ -16,6 +16,7 @@ import {
   versionRoot,
   type Where,
 } from './paths.ts';
+import { mustAnchorNoMount, mustBeWritable } from './sharers.ts';
 
 /** file.restore: copies and moves of real files. */
 
@@ -94,7 +95,7 @@ const base64 = (bytes: string): string => Buffer.from(bytes, 'latin1').toString(
 
 /** How commands name files: in a sandbox, or inside a container that runs. Since 1.5.0 that must be privileged. */
 export function hold(place: Place, from: string, call: AgentCall, where?: 'sandbox') {
-  const isEntered = isBefore150(call) || place.config!.now['unprivileged'] !== '1';
+  const isEntered = isBefore150(call) || (place.bind === undefined && place.config!.now['unprivileged'] !== '1');
   const inside = where === undefined && isEntered && isRunning(place.config!);
   const on = inside ? `CT ${place.vmid}:` : 'sandbox:';
   const live = inside ? `${place.point}/` : '/dst/';
@@ -117,6 +118,7 @@ function restore(args: Restore, call: AgentCall): object {
   const names = namesOf(place, args);
   mustNotBeLocked(place.config!, what, `CT ${args.vmid}`);
   if (args.from === 'live') badInput('from is live: there is nothing to restore');
+  mustBeWritable(place, what, call);
   neededSnapshot(place, args.from, args.guid);
   const source = mustFind(place, versionRoot(place, args.from), args.from, place.relative, what);
   const room = roomFor(args, place, names, call, what);
@@ -162,15 +164,19 @@ export function roomFor(
   for (const name of [names.temporary, names.beside, names.kept])
     if (stands(place, name))
       fault('conflict', what, `${shownPath(place, name)} is there already`, 'try again with another time');
-  if (room.keep) mustHoldNoMount(place, names.target, what, 'restore it beside the one there now, without overwrite');
+  if (room.keep)
+    mustHoldNoMount(place, names.target, what, 'restore it beside the one there now, without overwrite', call);
   return room;
 }
 
 /** A folder that is moved aside takes along what is mounted below it. */
-export function mustHoldNoMount(place: Place, relative: string, what: string, next: string): void {
+export function mustHoldNoMount(place: Place, relative: string, what: string, next: string, call: AgentCall): void {
   const at = mountPoints(place.config!);
   const below = [...at.keys()].sort().find((point) => point.startsWith(`${place.point}/${relative}/`));
-  if (below === undefined) return;
+  if (below === undefined) {
+    mustAnchorNoMount(place, relative, what, next, call);
+    return;
+  }
   const why = `${visible(below, 500)} is mounted below it (${at.get(below)}) and would be moved away with it`;
   fault('refused', what, why, next);
 }

@@ -18,6 +18,7 @@ import {
   stands,
   treeState,
 } from './restore.ts';
+import { mustBeWritable } from './sharers.ts';
 
 /** file.undo. Its two moves never fail halfway here. */
 
@@ -62,7 +63,7 @@ function undoProbe(args: Undo, call: AgentCall): object {
 function mustBeUndoable(record: RestoreRecord, place: Place, names: Names, call: AgentCall): void {
   const fresh = restoredName(record, names);
   const shown = shownPath(place, fresh);
-  mustHoldNoMount(place, fresh, what, 'move the files by hand');
+  mustHoldNoMount(place, fresh, what, 'move the files by hand', call);
   const now = stands(place, fresh);
   if (!now || now.ino !== record.ino || now.ctimeMs.toFixed(0) !== record.ctime)
     fault('changed', what, `${shown} was changed or moved since`, CHECK);
@@ -95,6 +96,7 @@ function undo(args: Undo, call: AgentCall): object {
   if (call.agent.now() - record.at > 86_400)
     fault('conflict', what, 'more than 24 hours have passed', 'move the files by hand');
   mustNotBeLocked(place.config!, what, `CT ${args.vmid}`);
+  mustBeWritable(place, what, call);
   mustBeUndoable(record, place, names, call);
   mustHaveRoom(args, record, place, call);
   const files = hold(place, 'live', call);

@@ -1,6 +1,6 @@
 import { archiveVerbs } from './archive.ts';
 import { backupJobVerbs } from './backup-jobs.ts';
-import { type Verbs, verb } from './call.ts';
+import { type AgentCall, isBefore150, type Verbs, verb } from './call.ts';
 import { cephVerbs } from './ceph.ts';
 import { configVerbs } from './config.ts';
 import { detachVerbs } from './detach.ts';
@@ -24,25 +24,23 @@ import { userVerbs } from './users.ts';
 
 /** Every verb that the stand-in of bascule-node knows. */
 
-const hello: Verbs = {
-  hello: verb({
-    needs: {},
-    may: {},
-    run: (_args, { agent, config }) => ({
-      version: agent.version,
-      sha256: agent.sha256,
-      known: agent.known,
-      verbs: [...config.verbs].sort(),
-      vmids: config.vmids.map(rangeOf).map(([from, to]) => (from === to ? `${from}` : `${from}-${to}`)),
-      sudo: config.sudo,
-      jump: [...config.jump].sort(),
-      scripts: config.scripts ? [...config.scripts].sort() : null,
-    }),
-  }),
-};
+function hello(_args: object, call: AgentCall): object {
+  const { agent, config } = call;
+  return {
+    version: agent.version,
+    sha256: agent.sha256,
+    known: agent.known,
+    verbs: [...config.verbs].sort(),
+    vmids: config.vmids.map(rangeOf).map(([from, to]) => (from === to ? `${from}` : `${from}-${to}`)),
+    sudo: config.sudo,
+    jump: [...config.jump].sort(),
+    ...(!isBefore150(call) && { binds: [...(config.binds ?? [])].sort() }),
+    scripts: config.scripts ? [...config.scripts].sort() : null,
+  };
+}
 
 export const verbs: Verbs = {
-  ...hello,
+  hello: verb({ needs: {}, may: {}, run: hello }),
   ...userVerbs,
   ...keyVerbs,
   ...configVerbs,

@@ -3,7 +3,9 @@ import type { Guest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
 import { badInput } from '../node-agent/answer.ts';
 import { type Check, flag, vmid } from '../node-agent/fields.ts';
+import { rawMounts } from '../node-agent/node-folders.ts';
 import { allows } from '../node-agent/ranges.ts';
+import { diskSettings } from '../node-agent/volumes.ts';
 import type { Questions } from './question.ts';
 
 /** How full the disks of guests are inside. Whatever fills them here is a log. */
@@ -42,6 +44,13 @@ function disksOf(world: World, guest: Guest) {
     });
 }
 
+function hasBindMount({ config }: Guest): boolean {
+  const points = Object.entries(config).filter(([key]) => /^mp\d+$/.test(key));
+  const sources = points.map(([, value]) => diskSettings(String(value)).volume);
+  const raw = rawMounts(String(config.lxc ?? '')).map(({ source = '' }) => source);
+  return [...sources, ...raw].some((source) => /^\/(?!(?:dev|proc|sys|run|lib\/modules)(?:\/|$))/.test(source));
+}
+
 function vmOf(guest: Guest | undefined) {
   if (guest && guest.config.agent === undefined) return { state: 'none' };
   const answers = guest?.running && !guest.lock && !guest.isAgentSilent;
@@ -61,7 +70,11 @@ export const spaceQuestions: Questions = {
     since: '1.4.0',
     answer({ world, node }, _fields, config) {
       const running = guestsOn(world, node, 'lxc').filter((guest) => guest.running && allows(config, guest.vmid));
-      const containers = running.map((guest) => ({ vmid: guest.vmid, disks: disksOf(world, guest) }));
+      const containers = running.map((guest) => ({
+        vmid: guest.vmid,
+        disks: disksOf(world, guest),
+        ...(hasBindMount(guest) && { binds: true }),
+      }));
       return { state: 'ok', facts: { containers } };
     },
   },

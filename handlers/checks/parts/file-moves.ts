@@ -3,14 +3,15 @@ import type { CheckContext } from '../../../src/core/changes/check.ts';
 import { changesOf } from '../../../src/core/changes/of-step.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import { pathIn } from '../../../src/core/effects.ts';
+import { fail } from '../../../src/core/failure.ts';
 import { asText } from '../../../src/core/json.ts';
-import type { FilePath, FileVersion } from '../../../src/core/nodes.ts';
+import type { FilePath, FileVersion, Sharing } from '../../../src/core/nodes.ts';
 import { perObject } from '../../../src/core/per-object.ts';
 import { type BackupSource, stamp } from '../../../src/core/plan.ts';
 import { attempt, refusedAs } from '../../parts/guests.ts';
 import { bytesOf, pathOf } from '../../parts/paths.ts';
 
-/** What a restore or its undo does in one folder of a container. */
+/** What a restore or its undo does in one folder of a container. There is one for each path that the same data has. */
 export interface FileMove {
   readonly guest: Guest;
   readonly path: FilePath;
@@ -40,25 +41,51 @@ export const fileMoves = perObject(async (context: CheckContext): Promise<readon
 async function ofRestore(change: ChangeOf<'restore-file'>, guest: Guest, context: CheckContext): Promise<FileMove[]> {
   const { path, inPlace, from } = change;
   const own = await itemsOf({ ...guest, path }, context);
-  const restored = typeof from === 'string' ? own.get(from) : await inArchive(from, guest, context);
+  const restored = typeof from === 'string' ? own.items.get(from) : await inArchive(from, guest, context);
   // A copy has one name, however many its original had.
   const copy = restored && { ...restored, links: 1 };
-  return [inPlace ? { guest, path, arrives: copy, aside: own.get('live') } : { guest, path, aside: copy }];
+  const move = inPlace ? { guest, path, arrives: copy, aside: own.items.get('live') } : { guest, path, aside: copy };
+  return withSharers(move, own, context);
 }
 
 /** A copy that lay beside only gets another name. Otherwise the two change places again. */
 async function ofUndo({ run }: ChangeOf<'undo-file'>, guest: Guest, context: CheckContext): Promise<FileMove[]> {
   const { plan, approvedAt = 0 } = await context.records.request(run);
   const restore = changesOf(plan).find((change) => change.kind === 'restore-file');
-  if (!restore?.inPlace) return [];
+  if (!restore) return [];
   const { path } = restore;
+  if (!restore.inPlace) return withSharers({ guest, path }, await itemsOf({ ...guest, path }, context), context);
   const keptAs = pathOf(Buffer.concat([bytesOf(path), Buffer.from(`.before-restore-${stamp(approvedAt)}`)]));
   const [now, kept] = await Promise.all([
     itemsOf({ ...guest, path }, context),
     itemsOf({ ...guest, path: keptAs }, context),
   ]);
-  return [{ guest, path, arrives: kept.get('live'), aside: now.get('live') }];
+  return withSharers({ guest, path, arrives: kept.items.get('live'), aside: now.items.get('live') }, now, context);
 }
+
+/** The node itself refuses to change data that a container outside its `vmids` has too. */
+async function withSharers(
+  move: FileMove,
+  { bind, sharers = [] }: Sharing,
+  context: CheckContext,
+): Promise<FileMove[]> {
+  const onNode = bind ? [{ ...move, path: { path: bind.path } }] : [];
+  if (sharers.length === 0) return [move, ...onNode];
+  const guests = (await Promise.all([context.everything.guests(), context.everything.guestTemplates()])).flat();
+  const others = sharers.flatMap(({ vmid, path }) => {
+    if (vmid === undefined) return [];
+    const guest = guests.find((each) => each.vmid === vmid) ?? unlisted(context.what);
+    return [{ ...move, guest, path: { path } }];
+  });
+  return [move, ...onNode, ...others];
+}
+
+const unlisted = (what: string): never =>
+  fail('no-privilege', {
+    what,
+    why: "Another container has the same data, and the bot's token does not see that one, so no policy can be asked about it",
+    next: 'an admin gives the token VM.Audit on it',
+  });
 
 interface Place {
   readonly node: string;
@@ -67,14 +94,19 @@ interface Place {
   readonly volume?: string;
 }
 
-/** By the name of the snapshot, or `live`. */
-async function itemsOf({ node, vmid, path, volume }: Place, { nodes }: CheckContext): Promise<Map<string, Item>> {
-  const { versions } = await nodes.versions(node, vmid, path, volume);
+interface Items extends Sharing {
+  /** By the name of the snapshot, or `live`. */
+  readonly items: ReadonlyMap<string, Item>;
+}
+
+async function itemsOf({ node, vmid, path, volume }: Place, { nodes }: CheckContext): Promise<Items> {
+  const { versions, bind, sharers } = await nodes.versions(node, vmid, path, volume);
   const below = async (from: string) => {
     const listed = await attempt(() => nodes.below(node, vmid, path, from, volume));
     return 'value' in listed ? listed.value?.map((entry) => entry.path) : undefined;
   };
-  return new Map(versions.map((version) => [version.from, { ...version, below: () => below(version.from) }]));
+  const items = new Map(versions.map((version) => [version.from, { ...version, below: () => below(version.from) }]));
+  return { items, bind, sharers };
 }
 
 async function inArchive(
@@ -84,7 +116,7 @@ async function inArchive(
 ): Promise<Item | undefined> {
   if (source.kind === 'backup') return inBackup(source, context);
   const { node, args } = source;
-  const items = await itemsOf({ node, vmid, path: pathIn(args), volume: asText(args['volume']) }, context);
+  const { items } = await itemsOf({ node, vmid, path: pathIn(args), volume: asText(args['volume']) }, context);
   return items.get(asText(args['from']));
 }
 

@@ -1,7 +1,7 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import { Failed, type Failure, fail } from '../../../src/core/failure.ts';
-import type { FilePath, FileVersions } from '../../../src/core/nodes.ts';
+import type { FilePath, FileVersions, Sharing } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { configuredDisks } from '../../../src/core/pve/zfs-volumes.ts';
 import { attempt } from '../../parts/guests.ts';
@@ -15,7 +15,7 @@ import { inOrder, onlyThere, type Replica, type Version, versionOf } from './gro
 
 export type Reader = Pick<ReadContext, 'reader' | 'nodes' | 'root'>;
 
-export interface Found {
+export interface Found extends Sharing {
   readonly guest: Guest;
   readonly versions: readonly Version[];
   /** Snapshots and backups without the file. */
@@ -52,11 +52,13 @@ export async function everyVersion(guest: Guest, path: FilePath, context: Reader
     replicaVersions(guest, path, context),
     attempt(() => inBackups(guest, path, context, before)),
   ]);
+  const told = own.told;
+  if (told?.bind) return inBindMount(guest, told);
   const there: InBackups =
     'value' in backups ? backups.value : { versions: [], absent: 0, missing: [`backups: ${backups.failed}`] };
-  const told = own.told;
   return {
     guest,
+    sharers: told?.sharers,
     versions: inOrder([
       ...(told ? told.versions.map((version) => versionOf(version, guest.node, false)) : own.unread),
       ...onlyThere(told?.versions ?? [], replicas.found),
@@ -69,6 +71,12 @@ export async function everyVersion(guest: Guest, path: FilePath, context: Reader
     looked: told !== undefined || replicas.found.length > 0 || there.versions.length + there.absent > 0,
     ...(own.failure ? { failure: own.failure } : {}),
   };
+}
+
+/** What a replica or backup has under that path is only what the mount covers. */
+function inBindMount(guest: Guest, { versions, absent, troubles, bind, sharers }: FileVersions): Found {
+  const own = inOrder(versions.map((version) => versionOf(version, guest.node, false)));
+  return { guest, versions: own, absent, troubles, bind, sharers, missing: [], looked: true };
 }
 
 interface Own {

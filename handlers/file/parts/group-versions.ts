@@ -56,9 +56,12 @@ export function versionOf(told: FileVersion, node: string, replica: boolean): Ve
 }
 
 const AUTO = /^auto([a-z]+)\d{12}$/;
+const SANOID = /^autosnap_[\d_:-]+_([a-z]+)$/;
 
 function kindOf({ from, class: kind, hidden }: Pick<FileVersion, 'from' | 'class' | 'hidden'>): string {
   if (from === 'live') return 'now';
+  const rhythm = SANOID.exec(from)?.[1];
+  if (rhythm) return `sanoid, ${rhythm}`;
   if (kind === 'autosnap') return AUTO.exec(from)?.[1] ?? kind;
   if (kind === 'manual') return hidden ? 'zfs, not in the GUI' : 'snapshot';
   return kind;

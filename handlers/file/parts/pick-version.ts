@@ -40,6 +40,14 @@ export async function pick(
   return { source: 'replica', node, from: after, path: place.path, volume: place.name };
 }
 
+/** Whether `from:` means the current one or a snapshot, and no replica or backup. */
+export async function isOnOwnNode(guest: Guest, wanted: string, context: Reader): Promise<boolean> {
+  if (BACKUP.test(wanted) || wanted.includes('/')) return false;
+  const [, before] = /^([^:]+):./.exec(wanted) ?? [];
+  const node = before === undefined ? undefined : await nodeNamed(before, context);
+  return node === undefined || node === guest.node;
+}
+
 /** Snapshots of ZFS may have a colon in their names too. */
 async function nodeNamed(name: string, { reader }: Reader): Promise<string | undefined> {
   return (await reader.nodes()).find((node) => node.name.toLowerCase() === name.toLowerCase())?.name;

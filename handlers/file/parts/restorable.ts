@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
-import type { FileFacts, FilePath, FileVersion, FileVersions } from '../../../src/core/nodes.ts';
+import type { FileFacts, FilePath, FileVersion, FileVersions, Sharing } from '../../../src/core/nodes.ts';
 import { type Plan, stamp } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { refusedAs } from '../../parts/guests.ts';
@@ -12,7 +12,7 @@ import { type Picked, pick } from './pick-version.ts';
 
 /** What can be brought back, and why the rest cannot. */
 
-export interface Restorable {
+export interface Restorable extends Sharing {
   readonly version: FileVersion;
   /** How it comes to the container's own node, when it is not there. */
   readonly archive?: Travelling;
@@ -28,6 +28,8 @@ export type RestoreIntent = {
   readonly path: string;
   readonly from: string;
   readonly guid?: string;
+  /** Where the node has it, if it is in a bind mount. */
+  readonly onNode?: string;
   readonly keeps: string;
   readonly type: string;
   readonly inPlace: boolean;
@@ -68,7 +70,7 @@ export async function restorable(
   const own = await refusedAs(what, () => nodes.versions(guest.node, guest.vmid, path));
   const live = own.versions.find((each) => each.from === 'live');
   const found = await chosen(picked, own, guest, path, what, context);
-  return { ...found, ...(live ? { live } : {}) };
+  return { ...found, bind: own.bind, sharers: own.sharers, ...(live ? { live } : {}) };
 }
 
 async function chosen(

@@ -1,6 +1,7 @@
 import type { BackupPlace } from '../../../src/core/cluster.ts';
 import { inSlices } from '../../../src/core/slices.ts';
 import { dateAndTime } from '../../../src/core/text/format.ts';
+import { outsideOf } from '../../parts/outside.ts';
 import { type Block, code, strong, type Text } from './document.ts';
 import type { State } from './state.ts';
 
@@ -25,6 +26,9 @@ export async function backupPart(state: State): Promise<readonly Block[]> {
         ]),
       ),
     },
+    ...members.flatMap(({ detail }) =>
+      outsideOf(detail, 'recovery').map((line) => ({ text: [strong(`${detail.vmid} ${detail.name}`), ` ${line}`] })),
+    ),
   ];
 }
 

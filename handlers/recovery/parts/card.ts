@@ -2,6 +2,7 @@ import type { Card } from '../../../src/core/card.ts';
 import { orderLine } from '../../../src/core/keep-off.ts';
 import { count } from '../../../src/core/text/format.ts';
 import { more } from '../../../src/core/text/untrusted.ts';
+import { outsideOfAll } from '../../parts/outside.ts';
 import { toHtml, toMarkdown } from './document.ts';
 import { awayOf, type Plan, pageOf, titleOf } from './page.ts';
 
@@ -24,6 +25,10 @@ export async function cardOf(plan: Plan, changes: readonly string[] = [], since 
       ...changes.slice(0, SHOWN).map((change) => `Changed since ${since}: ${change}`),
       ...(changes.length > SHOWN ? [more(changes.length - SHOWN, 'line')] : []),
       `If its node fails: HA starts ${count(ha, 'guest')}, you start ${hand} by hand, ${stuck} must wait for the node or a backup.`,
+      ...outsideOfAll(
+        state.members.map(({ detail }) => detail),
+        'recovery',
+      ),
       'Before you start a guest elsewhere, SEE that its own node is off: otherwise it runs twice and its data is damaged.',
       'Next: save or print the attached page. It says which lines to type when nothing else works.',
     ],

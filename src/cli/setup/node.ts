@@ -21,6 +21,7 @@ export function setupNode(options: OptionValues): void {
     vmids: options.vmids?.split(',') ?? ['100-999999999'],
     verbs: nodeVerbs(),
     sudo: house.ssh.sudo,
+    ...(options.binds ? { binds: options.binds.split(',') } : {}),
     ...(options.from ? { from: options.from.split(',') } : {}),
   });
   if (options.script) return void process.stdout.write(made.script);

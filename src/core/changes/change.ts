@@ -152,4 +152,6 @@ export interface GuestAction {
   /** As policies name it: `ct.migrate`. */
   readonly action: string;
   readonly risk: 'routine' | 'disruptive' | 'destructive';
+  /** It is changed just as the target is, so a permit for the target alone does not do. */
+  readonly needsPermit?: true;
 }

@@ -67,6 +67,7 @@ const eachOnce = (actions: readonly GuestAction[]): readonly GuestAction[] =>
   [...Map.groupBy(actions, ({ action }) => action)].map(([action, same]) => ({
     action,
     risk: highestRisk('routine', same),
+    ...(same.some(({ needsPermit }) => needsPermit) ? { needsPermit: true } : {}),
   }));
 
 /**

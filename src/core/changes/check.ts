@@ -25,6 +25,7 @@ export interface Findings {
   readonly guards?: readonly Guard[];
   readonly risks?: readonly Risk[];
   readonly observations?: readonly Fact[];
+  readonly notes?: readonly string[];
   /** Policies are also asked about these. The guest counts as changed from then on, even if no step names it. */
   readonly actions?: readonly (GuestAction & { readonly guest: Guest })[];
 }

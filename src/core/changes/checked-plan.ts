@@ -31,8 +31,10 @@ export async function checkedPlan(
     guestsHere(plan, changes, findings, context),
     guestsElsewhere(plan, all, context),
   ]);
+  const notes = findings.flatMap((found) => found.notes ?? []);
   return {
     ...plan,
+    ...(notes.length > 0 ? { notes } : {}),
     guards: withoutRepeats([...findings.flatMap(({ guards = [] }) => guards), ...plan.guards], ({ code }) => code),
     risks: withoutRepeats([...plan.risks, ...findings.flatMap(({ risks = [] }) => risks)], riskKey),
     observations: [...plan.observations, ...findings.flatMap(({ observations = [] }) => observations)],

@@ -80,7 +80,7 @@ describe('file.versions', () => {
     expect((await ask('file.versions', { path: '/srv/database' })).result.volume).toBe('subvol-103-disk-0');
   });
 
-  test('of a bind mount, or of no ZFS volume at all, are unavailable', async () => {
+  test('of a bind mount that is not on ZFS, or of no ZFS volume at all, are unavailable', async () => {
     expect((await ask('file.versions', { path: '/bind/x' })).error).toMatchObject({ kind: 'unavailable' });
     node.guest(103, 'rootfs: local-lvm:vm-103-disk-0,size=8G\n');
     expect((await ask('file.versions', { path: '/etc/x' })).error).toMatchObject({ kind: 'unavailable' });

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -59,6 +59,18 @@ test('the script carries the helper byte for byte, and a shell takes it', () => 
   rmSync(folder, { recursive: true });
 });
 
+test('data sets are added to what a node allows, and the rest of its config stays', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'bascule-setup-'));
+  const path = join(folder, 'bascule-node.json');
+  const own = { v: 1, vmids: ['300-310', 205], verbs: ['hello'], sudo: false, binds: ['tank/mail'] };
+  writeFileSync(path, JSON.stringify(own), { mode: 0o644 });
+  const input = nodeSetup({ ...site, binds: ['tank/my photos'] }).ansible['files/add-binds.pl'];
+  const add = () => execFileSync('perl', ['-', path, 'tank/my photos', 'tank/mail'], { input, encoding: 'utf8' });
+  expect([add(), add()]).toEqual([`allowed in ${path}: tank/my photos\n`, '']);
+  expect(JSON.parse(readFileSync(path, 'utf8'))).toEqual({ ...own, binds: ['tank/mail', 'tank/my photos'] });
+  rmSync(folder, { recursive: true });
+});
+
 test('nothing in the helper ends a here-document early', () => {
   expect(nodeProgram().split('\n')).not.toContain('BASCULE_END');
 });
@@ -74,6 +86,8 @@ test('the Ansible role is sound YAML with the same helper', () => {
 
 test.each<[string, Partial<NodeSetupOptions>]>([
   ['an account with a command in it', { account: 'bot; rm -rf /' }],
+  ['a folder in place of a data set', { binds: ['/tank/photos'] }],
+  ['a data set with a quote in it', { binds: ["tank/a'b"] }],
   ['a jump account that is the bot’s own', { jump: 'bascule' }],
   ['a key with a line break', { publicKey: `${key}\nssh-ed25519 ${'A'.repeat(68)}` }],
   ['a key with options', { publicKey: `no-pty ${key}` }],

@@ -1,4 +1,4 @@
-import { readFileSync, rmSync, statSync, symlinkSync, utimesSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, statSync, symlinkSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import {
@@ -76,6 +76,8 @@ describe('both agree on files', () => {
   test('on what is no ZFS volume', async () => {
     simulator.world.guest(103)!.config.mp0 = '/host/dir,mp=/bind';
     real.guest(103, conf('mp0: /host/dir,mp=/bind\n'));
+    mkdirSync(join(real.folder, 'machine/proc/self'), { recursive: true });
+    real.write('machine/proc/self/mountinfo', '25 1 8:1 / / rw shared:1 - ext4 /dev/sda1 rw\n');
     expect(await both('file.versions', { ...ids, path: '/bind/x' })).toMatchObject({ kind: 'unavailable' });
     await both('file.versions', { ...ids, path: '/bindings' });
     await both('file.versions', { ...ids });

@@ -34,10 +34,10 @@ sub read_all {
     return $text;
 }
 
-my %CONFIG_KEYS = map { $_ => 1 } qw(v vmids verbs sudo jump scripts);
+my %CONFIG_KEYS = map { $_ => 1 } qw(v vmids verbs sudo jump scripts binds);
 
 # /etc/bascule-node.json: {"v":1, "vmids":["100-199",205], "verbs":["hello",…], "sudo":false, "jump":["name"],
-# "scripts":["sha256 of a script that ct.script may run",…] or left out for any}
+# "scripts":["sha256 of a script that ct.script may run",…] or left out for any, "binds":["tank/photos"]}
 sub node_config {
     my $text = trusted_text($CONFIG, 65_536);
     fault('forbidden', 'nothing was done', "$CONFIG is missing", 'run what bascule setup node --script prints') if !defined $text;
@@ -52,6 +52,7 @@ sub node_config {
         verbs   => { map { $_ => 1 } map { known_verb($_) } config_list($config, 'verbs') },
         sudo    => exists $config->{sudo} ? config_flag($config->{sudo}) : 0,
         jump    => { map { $_ => 1 } map { config_name($_, qr/\A([a-z_][a-z0-9_-]{0,31})\z/x, 'jump') } config_list($config, 'jump', 1) },
+        binds   => { map { $_ => 1 } map { config_name($_, qr{\A([A-Za-z][A-Za-z0-9_.: -]*(?:/[A-Za-z0-9_.: -]+)*)\z}x, 'binds') } config_list($config, 'binds', 1) },
         scripts => exists $config->{scripts}
           ? { map { $_ => 1 } map { config_name($_, qr/\A([0-9a-f]{64})\z/x, 'scripts') } config_list($config, 'scripts') }
           : undef,

@@ -19,13 +19,14 @@ sub local_config {
     }
     my $text = read_all($file, 1_048_576, $path);
     close $file or fault('unavailable', "CT $vmid was not read", "$path cannot be read: $!", 'try again');
-    my %config = (now => {}, idmap => [], sections => {}, description => '');
+    my %config = (now => {}, idmap => [], entries => [], sections => {}, description => '');
     my $section;
     for my $line (split /\n/x, $text) {
         if ($line =~ /\A\[([^\]]+)\]\s*\z/x) { $section = $1; $config{sections}{$section} = 1 unless $section =~ /\Apve:/x; next }
         next if defined $section;
         if ($line =~ /\A\#(.*)\z/x) { $config{description} .= uri_decoded($1) . "\n"; next }
         if ($line =~ /\Alxc\.idmap\s*[:=]\s*(.*?)\s*\z/x) { push @{ $config{idmap} }, $1; next }
+        if ($line =~ /\Alxc\.mount\.entry\s*[:=]\s*(.*?)\s*\z/x) { push @{ $config{entries} }, $1; next }
         $config{now}{$1} = $2 if $line =~ /\A([a-z][a-z0-9_.-]*)\s*:\s*(.*?)\s*\z/x;
     }
     return \%config;

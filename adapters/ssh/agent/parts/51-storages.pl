@@ -58,13 +58,26 @@ sub parsed_volume {
     return { storage => $storage, volume => $volume, owner => $owner };
 }
 
-# By path: [type, source] of what is mounted on top. The folders themselves are not touched, since a share may hang.
-sub node_mounts {
-    my %mounts;
-    for my $line (split /\n/x, file_text('/proc/self/mountinfo') // '') {
-        my @fields = $line =~ m{\A(?:[^ ]+[ ]){4}([^ ]+)[ ].*?[ ]-[ ]([^ ]+)[ ]([^ ]*)[ ]}x or next;
-        my ($path, @what) = map { s/\\([0-3][0-7]{2})/chr oct $1/gerx } @fields;
-        $mounts{$path} = \@what;
+sub unescaped_mount_field {
+    my ($field) = @_;
+    return $field =~ s/\\([0-3][0-7]{2})/chr oct $1/gerx;
+}
+
+# The mounts that a process sees, oldest first: {device, root, point, read_only, type, source}; / is written as ''.
+# The folders themselves are not touched, since a share may hang.
+sub mount_table {
+    my ($pid) = @_;
+    my @table;
+    for my $line (split /\n/x, file_text("/proc/$pid/mountinfo") // '') {
+        my @fields = $line =~ m{\A(?:[^ ]+[ ]){2}([^ ]+)[ ]([^ ]+)[ ]([^ ]+)[ ]([^ ]+).*?[ ]-[ ]([^ ]+)[ ]([^ ]*)[ ]([^ ]*)}x or next;
+        my ($device, $root, $point, $own, $type, $source, $common) = map { unescaped_mount_field($_) } @fields;
+        s{\A/\z}{}x for $root, $point;
+        push @table, { device => $device, root => $root, point => $point, read_only => scalar("$own $common" =~ /(?:\A|[ ])ro\b/x), type => $type, source => $source };
     }
-    return \%mounts;
+    return @table;
+}
+
+# By path: [type, source] of what is mounted on top.
+sub node_mounts {
+    return { map { ($_->{point} || q{/}) => [@{$_}{qw(type source)}] } mount_table('self') };
 }

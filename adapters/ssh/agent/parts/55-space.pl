@@ -47,6 +47,13 @@ sub space_of_container {
     return \@disks;
 }
 
+sub has_bind_mount {
+    my ($vmid) = @_;
+    my $config = local_config($vmid) or return;
+    my @points = map { disk_settings($config->{now}{$_})->{volume} } grep { /\Amp[0-9]{1,3}\z/x } keys %{ $config->{now} };
+    return scalar grep { m{\A/(?!(?:dev|proc|sys|run|lib/modules)(?:/|\z))}x } @points, map { $_->{source} // () } raw_mounts($config);
+}
+
 sub space_volumes {
     my $config = node_config();
     opendir my $folder, $GUESTS or unreadable("$GUESTS: $!");
@@ -59,7 +66,8 @@ sub space_volumes {
         my $answers = Time::HiRes::time() < $end ? apart(\%work, $QUESTION_WAIT / 4) : {};
         for my $vmid (@some) {
             my $answer = $answers->{"volumes of $vmid"} // { state => 'hangs' };
-            push @containers, { vmid => 0 + $vmid, $answer->{facts} ? (disks => $answer->{facts}) : () } if $answer->{state} ne 'absent';
+            push @containers, { vmid => 0 + $vmid, $answer->{facts} ? (disks => $answer->{facts}) : (), has_bind_mount($vmid) ? (binds => true()) : () }
+              if $answer->{state} ne 'absent';
         }
     }
     return { containers => \@containers };

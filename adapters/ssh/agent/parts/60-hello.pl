@@ -18,6 +18,7 @@ sub hello {
         vmids   => [map { $_->[0] == $_->[1] ? "$_->[0]" : "$_->[0]-$_->[1]" } @{ $config->{vmids} }],
         sudo    => flag($config->{sudo}),
         jump    => [sort keys %{ $config->{jump} }],
+        binds   => [sort keys %{ $config->{binds} }],
         scripts => defined $config->{scripts} ? [sort keys %{ $config->{scripts} }] : undef,
     };
 }

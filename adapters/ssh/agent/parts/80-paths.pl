@@ -86,7 +86,7 @@ sub mount_of {
     return { key => $at{$longest}, settings => disk_settings($config->{now}{ $at{$longest} }), point => $point, relative => $relative };
 }
 
-# {vmid, config, path, point (mount point inside, '' for /), relative, storage, volume, dataset, root (on the node)}
+# {vmid, config, path, point (mount point inside, '' for /), relative, settings, storage, volume, dataset, root (on the node)}
 # With `volume` the path is counted from that volume's own root: how replicas of guests elsewhere are read.
 sub place_of {
     my ($args) = @_;
@@ -95,6 +95,8 @@ sub place_of {
     bad_input("volume does not belong to guest $vmid") if $named && $named->{owner} != $vmid;
     my $config = $named ? local_config($vmid) : guest_config($vmid);
     my $mount  = $named ? { key => $named->{volume}, point => '', relative => substr $path, 1 } : mount_of($config, $path);
+    must_not_be_raw($vmid, $config, $path) if !$named;
+    return bind_place($vmid, $config, $path, $mount) if !$named && $mount->{settings}{volume} =~ m{\A/(?!dev/)}x;
     my $wanted = $named // parsed_volume($mount->{settings}{volume});
     my $where  = visible($path, 300) . " is on $mount->{key} of CT $vmid";
     fault('refused', $what, "$where, which belongs to guest $wanted->{owner}", 'only files on its own volumes have versions here') if $wanted && $wanted->{owner} != $vmid;
@@ -102,13 +104,14 @@ sub place_of {
     fault('unavailable', $what, "$where, which is not a ZFS volume", 'only files on ZFS volumes have versions here') if !$dataset;
     my $root = mounted_root($what, $dataset);
     must_be_where_proxmox_looks($what, $dataset, $root) if $config;
-    return { vmid => $vmid, config => $config, path => $path, %{$mount}{qw(point relative)}, %{$dataset}{qw(storage volume)}, dataset => $dataset, root => $root };
+    return { vmid => $vmid, config => $config, path => $path, %{$mount}{qw(point relative settings)}, %{$dataset}{qw(storage volume)}, dataset => $dataset, root => $root };
 }
 
-# Is this the data set of a restore's record? Before 1.5.0 a record had only the name, and meant the first that zfs listed.
+# Is this the place of a restore's record? The `volume` of a bind mount is its source.
+# Before 1.5.0 a record had only the name, and meant the first that zfs listed.
 sub is_place_of_record {
     my ($place, $record) = @_;
-    return $record->{dataset} eq $place->{dataset}{dataset} if defined $record->{dataset};
+    return $record->{dataset} eq $place->{dataset}{dataset} && $record->{volume} eq $place->{volume} if defined $record->{dataset};
     return $place->{dataset}{first_of_its_name} && $record->{volume} eq $place->{volume};
 }
 
@@ -140,7 +143,12 @@ sub open_beneath {
 # A version of the path, looked at: {handle, stat} or {missing => 1} or {trouble, real}.
 sub look {
     my ($place, $from, $relative) = @_;
-    my $root = open_root($place, $from) or return { trouble => ($from eq 'live' ? 'the volume' : 'the snapshot') . " cannot be opened: $!" };
+    my $root = open_root($place, $from);
+    if (!$root && length $place->{below}) {
+        return { missing => 1 } if $!{ENOENT} || $!{ENOTDIR};
+        return { trouble => 'the source of its bind mount goes through a symbolic link' } if $!{ELOOP};
+    }
+    return { trouble => ($from eq 'live' ? 'the volume' : 'the snapshot') . " cannot be opened: $!" } if !$root;
     my $handle = open_beneath($root, $relative, $O_PATH | O_NOFOLLOW);
     if (!$handle) {
         return { missing => 1 } if $!{ENOENT} || $!{ENOTDIR};

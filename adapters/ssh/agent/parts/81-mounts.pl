@@ -97,7 +97,7 @@ sub with_automount {
 # Where a running container has something mounted. The node reads it, so nothing runs inside.
 sub mounted_inside {
     my ($pid) = @_;
-    return map { s/\\([0-3][0-7]{2})/chr oct $1/gerx } (file_text("/proc/$pid/mountinfo") // '') =~ /^(?:[^ ]+[ ]){4}([^ ]+)/gmx;
+    return map { $_->{point} || q{/} } mount_table($pid);
 }
 
 # The first process of a container, if it runs.

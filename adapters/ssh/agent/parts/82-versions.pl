@@ -58,7 +58,7 @@ sub file_versions {
         };
     }
     return { vmid => $args->{vmid}, path => visible($place->{path}, 4000), dataset => $place->{dataset}{dataset}, storage => $place->{storage}, volume => $place->{volume},
-        versions => \@versions, absent => $absent, troubles => \@troubles };
+        versions => \@versions, absent => $absent, troubles => \@troubles, shared_facts($place) };
 }
 
 # Two versions with one identity are the very same file, unchanged between the two snapshots. Snapshots keep inode numbers,
@@ -139,7 +139,7 @@ sub file_stat {
         my $weight = weigh($seen->{handle});
         @facts{qw(entries bytes complete)} = ($weight->{entries}, $weight->{bytes}, flag($weight->{complete}));
     }
-    return { vmid => $args->{vmid}, path => visible($place->{path}, 4000), from => $args->{from}, %facts };
+    return { vmid => $args->{vmid}, path => visible($place->{path}, 4000), from => $args->{from}, %facts, shared_facts($place) };
 }
 
 sub file_show {
@@ -147,7 +147,7 @@ sub file_show {
     my $place = place_of($args);
     needed_snapshot($place, $args->{from}) if $args->{from} ne 'live';
     my $seen = must_look($place, $args->{from}, $place->{relative}, 'nothing was shown');
-    my %facts = (vmid => $args->{vmid}, path => visible($place->{path}, 4000), from => $args->{from}, %{ stat_facts($place, $seen->{stat}) });
+    my %facts = (vmid => $args->{vmid}, path => visible($place->{path}, 4000), from => $args->{from}, %{ stat_facts($place, $seen->{stat}) }, shared_facts($place));
     return { %facts, shown_file($seen) } if $facts{type} eq 'file';
     return { %facts, shown_folder($seen) } if $facts{type} eq 'directory';
     return \%facts if $facts{type} ne 'symlink';

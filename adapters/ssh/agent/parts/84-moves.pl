@@ -15,13 +15,13 @@ $PROGRAM{unshare} = '/usr/bin/unshare';
 
 # Adds to a place how its files are to be touched now: `inside` or in the sandbox, and where the volume and the snapshot
 # are there. The sandbox shows the snapshot to nobody else. But its root can make neither devices nor trusted attributes,
-# which a privileged container may have.
+# which a privileged container may have. A bind mount need not have a .zfs that its container could read.
 sub with_access {
     my ($place, $from) = @_;
     my $state = guest_state($place->{vmid});
     fault('conflict', 'nothing was done', "CT $place->{vmid} is " . lc $state, 'wait until it runs or is stopped') if $state ne 'RUNNING' && $state ne 'STOPPED';
     my $running = $state eq 'RUNNING';
-    my $inside = $running && ($place->{config}{now}{unprivileged} // '0') ne '1';
+    my $inside = $running && !$place->{bind} && ($place->{config}{now}{unprivileged} // '0') ne '1';
     return { %{$place}, running => $running, inside => $inside, from => $from,
         live => $inside ? $place->{point} : '/dst', snapshot => $inside ? "$place->{point}/" . snapshot_folder($from) : '/src' };
 }
@@ -82,6 +82,8 @@ sub close_to_others {
     my $seen = stands($place, $relative) or return;
     my (undef, $inode, $mode, $links, $uid) = @{ $seen->{stat} };
     return if S_ISLNK($mode) || !S_ISDIR($mode) && $links > 1;
+    # What belongs to the node itself must not become the container's, whatever was put under this name meanwhile.
+    return if $place->{bind} && !is_mapped($place, @{ $seen->{stat} }[4, 5]);
     set_owner_and_mode($place, $relative, $seen, root_outside($place), S_ISDIR($mode) ? oct 700 : oct 600);
     return ($inode, $uid, S_IMODE($mode));
 }
@@ -114,7 +116,7 @@ sub must_hold_no_mount {
     }
     fault('refused', $what, shown_path($place, $relative) . ' is a mount point', $next) if defined $at{"$place->{point}/$relative"};
     my ($below) = grep { index($_, "$place->{point}/$relative/") == 0 } sort keys %at;
-    return if !defined $below;
+    return must_anchor_no_mount($place, $relative, $what, $next) if !defined $below;
     my $which = $at{$below} ? " ($at{$below})" : '';
     return fault('refused', $what, visible($below, 500) . " is mounted below it$which and would be moved away with it", $next);
 }

@@ -89,6 +89,7 @@ sub file_restore {
     my $names = names_of($place, $args);
     fault('conflict', $what, "CT $args->{vmid} is locked (" . one_line($place->{config}{now}{lock}) . ')', 'wait until the lock is gone') if $place->{config}{now}{lock};
     bad_input('from is live: there is nothing to restore') if $args->{from} eq 'live';
+    must_be_writable($place, $what);
     my $snapshot = needed_snapshot($place, $args->{from}, $args->{guid});
     my $source = must_look($place, $args->{from}, $place->{relative}, $what);
     my $old = stands($place, $names->{target});
@@ -101,6 +102,7 @@ sub file_restore {
     fault('in-doubt', $what, "this restore was already started: $before->{evidence}", 'check it, then start a new restore') if $before->{state} ne 'absent';
     fault('conflict', $what, shown_path($place, $_) . ' is there already', 'try again with another time') for grep { stands($place, $_) } $names->{temporary}, $names->{beside}, $names->{kept};
     must_hold_no_mount($access, $names->{target}, $what, $BESIDE) if $old && $args->{overwrite};
+    must_keep_owners($place, $source, $args->{overwrite} ? $old : undef, $what);
     must_fit($place, $snapshot, $source, $what);
     my %record = (vmid => $args->{vmid}, run => $args->{run}, from => $args->{from}, overwrite => $args->{overwrite}, stamp => $args->{stamp}, state => 'begun', at => time,
         dataset => $place->{dataset}{dataset}, volume => $place->{volume}, point => MIME::Base64::encode_base64($place->{point}, ''), target => MIME::Base64::encode_base64($names->{target}, ''), kept => $old && $args->{overwrite} ? 1 : 0);

@@ -85,6 +85,7 @@ sub file_undo {
     fault('in-doubt', $what, "the restore is recorded as $record->{state}", 'check it inside the container') if $record->{state} eq 'begun' || $progress eq 'unknown';
     fault('conflict', $what, 'more than 24 hours have passed', 'move the files by hand') if time - $record->{at} > 86_400;
     fault('conflict', $what, "CT $args->{vmid} is locked (" . one_line($place->{config}{now}{lock}) . ')', 'wait until the lock is gone') if $place->{config}{now}{lock};
+    must_be_writable($place, $what);
     my $access = with_access($place, 'live');
     must_be_undoable($access, $names, $record, $what) if $progress eq 'none';
     # On a full volume ZFS refuses even a rename.

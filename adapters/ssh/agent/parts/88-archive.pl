@@ -40,6 +40,12 @@ sub packed_well {
     return fault('refused', 'nothing was packed', $result->{err} ne '' || !$result->{cut} ? reason($result) : "it is more than $ARCHIVE_LIMIT bytes", 'restore parts of it one by one');
 }
 
+sub must_be_volume {
+    my ($place, $what) = @_;
+    return if !$place->{bind};
+    return fault('refused', $what, visible($place->{path}, 300) . ' is in a bind mount, which no replica or backup holds', 'restore it from a snapshot of its data set');
+}
+
 # What follows the answer of this call on standard output; main runs it.
 our $FOLLOWS;
 
@@ -48,6 +54,7 @@ sub file_pack {
     my ($args) = @_;
     my $what = 'nothing was packed';
     my $place = place_of($args);
+    must_be_volume($place, $what);
     # Into a replica nobody writes but replication, and what arrives is held against the SHA-256 that was told before.
     bad_input('from is live: it may change while it is read') if $args->{from} eq 'live' && $place->{config};
     # Its id map tells who owns what in its replica.
@@ -136,6 +143,8 @@ sub file_unpack {
     my $place = place_of($args);
     my $names = names_of($place, $args);
     fault('conflict', $what, "CT $args->{vmid} is locked (" . one_line($place->{config}{now}{lock}) . ')', 'wait until the lock is gone') if $place->{config}{now}{lock};
+    must_be_volume($place, $what);
+    must_be_writable($place, $what);
     my $old = stands($place, $names->{target});
     my $parent = must_look($place, 'live', $names->{parent}, $what);
     fault('refused', $what, shown_path($place, $names->{parent}) . ' is not a folder now', 'check it inside the container') if !S_ISDIR($parent->{stat}[2]);

@@ -91,6 +91,7 @@ export function diskTrouble({ disk, under, squeezer }: FullDisk, memory: SpaceMe
         ? [`A larger disk would not help: storage ${tight.name} has only ${size(freeOf(tight.gauge))} free.`]
         : []),
       ...(isRootDisk ? containerHolders(recentHolders(memory.holders, node, scene.at), vmid, gauge.used) : []),
+      ...(memory.guests[vmid]?.hasBindMounts ? ['NOT in these sizes: its bind mounts.'] : []),
     ],
     next: `delete files on it, or ${remedyFor(disk, tight)}.`,
     offers: [tight ? spaceOffer(tight) : resizeOffer(disk, gib)],

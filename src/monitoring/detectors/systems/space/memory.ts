@@ -35,6 +35,8 @@ export interface GuestSpace {
   readonly disks: Record<string, DiskGauge>;
   /** By disk of a container, as the program on its node says: its storage, and the bytes that only root may use. */
   volumes?: Record<string, { readonly storage: string; readonly reserved: number }>;
+  /** They are not measured. A program from before 1.5.0 does not say. */
+  hasBindMounts?: true;
   /** What came of the last question to the agent of a VM, through Proxmox and through the program on its node. */
   byApi?: Answer;
   byNode?: Answer;

@@ -91,6 +91,9 @@ export function gapsOf(memory: SpaceMemory, scene: Scene): Pick<MarkedParts, 'li
         ? ['Not seen: mount points of containers. That needs SSH access to the nodes.']
         : []),
       ...unread('Not seen: mount points of containers', Object.fromEntries(tooOld), scene),
+      ...(Object.values(memory.guests).some((guest) => guest.hasBindMounts)
+        ? ['Not measured: bind mounts of containers. They count for the pool or disk that they lie on.']
+        : []),
       ...(isRefused ? [NO_RIGHT] : []),
       ...without,
     ],

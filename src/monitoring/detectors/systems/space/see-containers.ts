@@ -53,7 +53,9 @@ const volume = z.object({
   reserved: bytes,
 });
 /** A container that did not answer in time has no `disks`. */
-const volumes = z.object({ containers: z.array(z.object({ vmid: z.int(), disks: z.array(volume).optional() })) });
+const volumes = z.object({
+  containers: z.array(z.object({ vmid: z.int(), disks: z.array(volume).optional(), binds: z.boolean().optional() })),
+});
 
 export function seeVolumes(memory: SpaceMemory, seen: Observation, { at, world }: Scene): void {
   keep(
@@ -62,11 +64,13 @@ export function seeVolumes(memory: SpaceMemory, seen: Observation, { at, world }
     seen,
   );
   const { node } = nodeQuestion(seen.endpoint)!;
-  for (const { vmid, disks: listed } of nextReading(undefined, volumes, seen).good?.facts.containers ?? []) {
+  for (const { vmid, disks: listed, binds } of nextReading(undefined, volumes, seen).good?.facts.containers ?? []) {
     const isMoved = (world.guests[vmid]?.node ?? node) !== node;
     if (!listed || isMoved || ignoringTag('space', vmid, world)) continue;
     const known = guestSpace(memory, vmid);
     known.volumes = Object.fromEntries(listed.map(({ volume, storage, reserved }) => [volume, { storage, reserved }]));
+    if (binds) known.hasBindMounts = true;
+    else delete known.hasBindMounts;
     for (const disk of Object.keys(known.disks))
       if (disk !== 'rootfs' && !known.volumes[disk]) delete known.disks[disk];
     for (const { volume, path, used, free } of listed) {

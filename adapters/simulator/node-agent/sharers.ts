@@ -1,0 +1,96 @@
+import { datasetOf } from '../cluster/zfs.ts';
+import { fault, visible } from './answer.ts';
+import { type AgentCall, isBefore150 } from './call.ts';
+import { localConfig } from './guest.ts';
+import { isWithin, type Mount, mountedDatasets, plainPath, rawMounts } from './node-folders.ts';
+import { mountPoints, type Place } from './paths.ts';
+import { allows } from './ranges.ts';
+import { diskSettings, parsedVolume } from './volumes.ts';
+
+/** Who else has the same data: through a bind mount, or a volume that another container binds. */
+
+function sourceOf(written: string, { agent }: AgentCall): string | undefined {
+  if (written.startsWith('/')) return plainPath(written);
+  const named = parsedVolume(written);
+  const storage = agent.world.state.storages.get(named?.storage ?? '');
+  return named && storage?.type === 'zfspool' ? `/${datasetOf(storage)}/${named.volume}` : undefined;
+}
+
+/** The mounts of each container of this node, in the order of their vmids. */
+function allMounts(call: AgentCall): { vmid: number; mounts: Mount[] }[] {
+  const vmids = [...call.agent.world.state.guests.keys()].sort((a, b) => a - b);
+  return vmids.flatMap((vmid) => {
+    const config = localConfig(call, vmid);
+    if (!config) return [];
+    const points = [...mountPoints(config)]
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([point, key]) => ({
+        point: plainPath(point),
+        source: sourceOf(diskSettings(config.now[key]).volume, call),
+      }));
+    return [{ vmid, mounts: [...rawMounts(config.now['lxc']), ...points] }];
+  });
+}
+
+const pathOnNode = (place: Place, relative = place.relative): string =>
+  plainPath(`${place.source ?? `/${place.dataset}`}/${relative}`);
+
+function sharersOf(place: Place, call: AgentCall): { vmid: number; path: string }[] {
+  const path = pathOnNode(place);
+  return allMounts(call).flatMap(({ vmid, mounts }) =>
+    mounts.flatMap(({ point, source, isRecursive }) => {
+      if (source === undefined) return [];
+      const holds = isWithin(path, source);
+      if (!holds && !isWithin(source, path)) return [];
+      // A container that binds a whole pool does not get the data sets below it that way.
+      if (holds && !isRecursive && !isWithin(source, `/${place.dataset}`)) return [];
+      const there = point + (holds ? path.slice(source.length) : '');
+      const isItself = vmid === place.vmid && (!holds || there === plainPath(place.path));
+      return isItself ? [] : [{ vmid, path: there || '/' }];
+    }),
+  );
+}
+
+/** For an answer. A guest outside `vmids` stays without its number. */
+export function sharedFacts(place: Place, call: AgentCall): object {
+  if (!place.config || isBefore150(call)) return {};
+  const sharers = sharersOf(place, call).map(({ vmid, path }) => ({
+    path: visible(path, 12_000),
+    ...(allows(call.config, vmid) && { vmid }),
+  }));
+  const bind = { key: place.bind, dataset: place.dataset, path: visible(pathOnNode(place) || '/', 12_000) };
+  return { ...(sharers.length > 0 && { sharers }), ...(place.bind !== undefined && { bind }) };
+}
+
+export function mustBeWritable(place: Place, what: string, call: AgentCall): void {
+  if (isBefore150(call)) return;
+  const mount = `${visible(place.point || '/', 200)} of CT ${place.vmid}`;
+  if (/^(?:1|on|yes|true)$/i.test(place.settings['ro'] ?? ''))
+    fault('refused', what, `${mount} is mounted read-only`, 'ask for it in a container that may write there');
+  if (place.bind !== undefined && place.settings['idmap'] !== undefined) {
+    const next = `as root on the node, move the files by hand in ${place.dataset}`;
+    fault('refused', what, `${mount} has an id map of its own (idmap), so owners would be wrong`, next);
+  }
+  if (sharersOf(place, call).every(({ vmid }) => allows(call.config, vmid))) return;
+  const next = `as root on ${call.agent.node}, find it by its mounts in /etc/pve/lxc, and add it to vmids in /etc/bascule-node.json`;
+  fault('forbidden', what, 'another container has the same data, and this node does not allow that one', next);
+}
+
+/** What is moved aside takes along the mounts in it, and stays the source of those that were bound from it. */
+export function mustAnchorNoMount(place: Place, relative: string, what: string, next: string, call: AgentCall): void {
+  if (isBefore150(call)) return;
+  const path = pathOnNode(place, relative);
+  const ofContainers = allMounts(call).flatMap(({ mounts }) =>
+    mounts.flatMap(({ point, source }) => {
+      if (source === undefined) return [];
+      const inside = mounts.filter((other) => other.point !== point && isWithin(other.point, point));
+      return [source, ...inside.map((other) => source + other.point.slice(point.length))];
+    }),
+  );
+  const anchors = [...mountedDatasets(call).map(({ point }) => point), ...ofContainers];
+  const anchor = anchors.sort().find((each) => isWithin(each, path));
+  if (anchor === undefined) return;
+  const there = visible(`${place.point}/${relative}${anchor.slice(path.length)}`, 300);
+  const why = `${there} is a mount, or the source of one, on the node or in a container, and would be moved away`;
+  fault('refused', what, why, next);
+}

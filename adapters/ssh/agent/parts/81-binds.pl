@@ -1,0 +1,173 @@
+
+# ---- bind mounts: folders of the node that a container has --------------------------------------------------------
+# A request names only a path of a container. The source comes from its config, which only root can give a bind mount.
+
+sub is_within {
+    my ($path, $folder) = @_;
+    return index("$path/", "$folder/") == 0;
+}
+
+# Without doubled and trailing slashes, . and .., so that / is ''.
+sub plain_path {
+    my ($written) = @_;
+    my @parts;
+    for my $part (grep { $_ ne q{.} } $written =~ m{([^/\0]+)}gx) {
+        if   ($part eq q{..}) { pop @parts }
+        else                  { push @parts, $part }
+    }
+    return join q{}, map { "/$_" } @parts;
+}
+
+# The lxc.mount.entry lines of a config: {point, source, recursive}. Only a bind mount has a source.
+sub raw_mounts {
+    my ($config) = @_;
+    my @mounts;
+    for my $line (@{ $config->{entries} }) {
+        my ($source, $target, undef, $options) = map { unescaped_mount_field($_) } split q{ }, $line;
+        # LXC skips a target that begins with a slash, unless it lies below the container's root on the node.
+        next if !defined $options || $target =~ m{\A/}x && $target !~ s{\A/var/lib/lxc/[0-9]+/rootfs(?=/)}{}x;
+        my $is_bind = $source =~ m{\A/}x && $options =~ /(?:\A|,)r?bind(?:,|\z)/x;
+        push @mounts, { point => plain_path($target), source => $is_bind ? plain_path($source) : undef, recursive => scalar($options =~ /\brbind\b/x) };
+    }
+    return @mounts;
+}
+
+# LXC mounts these over all that Proxmox has mounted, so a volume holds at most what they cover.
+sub must_not_be_raw {
+    my ($vmid, $config, $path) = @_;
+    my ($raw) = grep { is_within($path, $_->{point}) } reverse raw_mounts($config) or return;
+    my $why = visible($path, 300) . " is in a raw mount of CT $vmid (lxc.mount.entry), where Bascule does not look";
+    return fault('unavailable', 'nothing was done', $why, 'as root on the node, write a bind mount as a mount point (mpN) instead');
+}
+
+# What a path of the node lies on: that row of mount_table, with `inner`, the path from the root of its file system.
+sub mount_holding {
+    my ($path, @table) = @_;
+    my $holder;
+    for my $row (grep { is_within($path, $_->{point}) } @table) {
+        $holder = $row if !$holder || length $row->{point} >= length $holder->{point};
+    }
+    return if !$holder;
+    return { %{$holder}, inner => $holder->{root} . substr $path, length $holder->{point} };
+}
+
+# Where the whole of a data set is mounted. The node may have bound parts of it elsewhere too.
+sub whole_mount {
+    my ($dataset, @table) = @_;
+    my ($row) = grep { $_->{type} eq 'zfs' && $_->{source} eq $dataset && $_->{root} eq '' } @table;
+    return $row;
+}
+
+# One name for a folder of the node, by whichever mount it is reached.
+sub node_path {
+    my ($path, @table) = @_;
+    my $holder = mount_holding($path, @table);
+    my $whole = $holder && whole_mount($holder->{source}, @table);
+    return $whole ? $whole->{point} . $holder->{inner} : $path;
+}
+
+# A place as place_of tells it, and: `below` (the source, counted from the root of the data set) and `bind`.
+sub bind_place {
+    my ($vmid, $config, $path, $mount) = @_;
+    my $what  = 'nothing was done';
+    my @table = mount_table('self');
+    ($mount, my $source) = with_child_dataset($vmid, $mount, plain_path($mount->{settings}{volume}), @table);
+    my $where  = visible($path, 100) . " is in the bind mount $mount->{key} of CT $vmid";
+    my $holder = mount_holding($source, @table) // { type => 'unknown' };
+    if ($holder->{type} ne 'zfs' || $holder->{source} =~ /@/x) {
+        my $why = "$where, and " . visible($source, 100) . ' is not on a ZFS data set (' . one_line($holder->{type} eq 'zfs' ? 'a snapshot' : $holder->{type}) . ')';
+        fault('unavailable', $what, $why, 'only files on ZFS have versions here: use the backups of that folder');
+    }
+    my $name   = $holder->{source};
+    my @listed = zfs_datasets($what);
+    must_be_listed($what, $name, \@listed);
+    my ($dataset) = grep { $_->{dataset} eq $name } @listed;
+    my $whole = whole_mount($name, @table);
+    fault('unavailable', $what, "$where, whose data set " . one_line($name) . ' is not mounted as a whole', 'check zfs list -o name,mounted,mountpoint') if !$dataset || !$whole;
+    my $top = opened_mount($whole);
+    my ($below) = $holder->{inner} =~ m{\A/?(.*)\z}xs;
+    must_be_folder($top, $below, "$where, whose source " . visible($source, 100));
+    must_be_allowed($dataset->{dataset}, $where);
+    return {
+        vmid => $vmid, config => $config, path => $path, %{$mount}{qw(point relative)}, storage => undef, volume => visible("$name$holder->{inner}", 300),
+        dataset => $dataset, top => $top, root => '/proc/self/fd/' . fileno $top, below => $below, source => $whole->{point} . $holder->{inner},
+        bind => $mount->{key}, settings => $mount->{settings}, read_only => $holder->{read_only} || $whole->{read_only},
+    };
+}
+
+# Proxmox binds a folder without what is mounted below it. Only a data set that is mounted while the container runs
+# reaches it, and is then a source of its own. Returns the mount and the source that hold the path.
+sub with_child_dataset {
+    my ($vmid, $mount, $source, @table) = @_;
+    my $child = mount_holding("$source/$mount->{relative}", @table);
+    return ($mount, $source) if !$child || length $child->{point} <= length $source;
+    my $point = $mount->{point} . substr $child->{point}, length $source;
+    if (has_mounted($vmid, $child, $point)) {
+        my ($relative) = substr("$source/$mount->{relative}", length $child->{point}) =~ m{\A/?(.*)\z}xs;
+        return ({ %{$mount}, point => ($point =~ /\A(.*)\z/xs)[0], relative => $relative }, $child->{point});
+    }
+    my ($there, $here) = map { visible($_, 100) } $child->{point}, $point;
+    my $why = "on the node, $there is a file system of its own (" . one_line($child->{source}) . "), which the bind mount $mount->{key} does not bring into CT $vmid";
+    return fault('unavailable', 'nothing was done', $why, "as root on the node, give it a mount point of its own: $there,mp=$here");
+}
+
+# Whether a running container has this mount of the node at that point.
+sub has_mounted {
+    my ($vmid, $row, $point) = @_;
+    my $pid = init_pid($vmid, 10) or return 0;
+    return scalar grep { $_->{point} eq $point && $_->{device} eq $row->{device} && $_->{root} eq $row->{root} } mount_table($pid);
+}
+
+# A container that has a folder above it can rename that folder, and put a link in its place.
+sub opened_mount {
+    my ($row) = @_;
+    my ($relative) = $row->{point} =~ m{\A/?(.*)\z}xs;
+    sysopen my $node, q{/}, O_RDONLY | O_DIRECTORY or fault('unavailable', 'nothing was done', "/ cannot be opened: $!", 'try again');
+    my $top = open_beneath($node, $relative, $O_PATH | O_DIRECTORY);
+    my $device = $top ? (stat $top)[0] : 0;
+    return $top if $row->{device} eq ($device >> 8 & 0xfff) . q{:} . ($device & 0xff | $device >> 12 & 0xf_ff00);
+    return fault('changed', 'nothing was done', one_line($row->{source}) . ' is not at ' . visible($row->{point}, 200) . ' now', 'check zfs list -o name,mounted,mountpoint');
+}
+
+# This only tells why. Each version opens the source again, and follows no link either.
+sub must_be_folder {
+    my ($top, $below, $whose) = @_;
+    fault('refused', 'nothing was done', "$whose lies in .zfs", 'bind the data set itself') if is_within("/$below", '/.zfs');
+    return if open_beneath($top, $below, $O_PATH | O_DIRECTORY);
+    fault('refused', 'nothing was done', "$whose goes through a symbolic link", 'check on the node who put the link there') if $!{ELOOP};
+    return fault('unavailable', 'nothing was done', "$whose cannot be opened: $!", 'check on the node that its data set is mounted');
+}
+
+sub must_be_allowed {
+    my ($dataset, $where) = @_;
+    return if node_config()->{binds}{$dataset};
+    my $word = $dataset =~ /[ ]/x ? "'$dataset'" : $dataset;
+    my $next = qq{as root on $NODE, add "$dataset" to the list binds in $CONFIG; or repeat bascule setup node with --binds $word};
+    return fault('forbidden', 'nothing was done', "$where, and $NODE does not allow its data set $dataset", $next);
+}
+
+# Whether the container has both of these ids of the node.
+sub is_mapped {
+    my ($place, $uid, $gid) = @_;
+    my %id = (u => $uid, g => $gid);
+    for my $which (qw(u g)) {
+        return 0 if !grep { $id{$which} >= $_->[1] && $id{$which} < $_->[1] + $_->[2] } id_map($place->{config}, $which);
+    }
+    return 1;
+}
+
+# A folder of the node may hold files of ids that the container does not have. Its root cannot copy such an owner, and
+# the one that is kept would become its own. `old` is what is to be moved aside, if anything.
+sub must_keep_owners {
+    my ($place, $source, $old, $what) = @_;
+    return if !$place->{bind};
+    my $shown   = visible($place->{path}, 150);
+    my $foreign = (grep { $_ && !is_mapped($place, @{ $_->{stat} }[4, 5]) } $source, $old) ? $shown : undef;
+    if (!$foreign && S_ISDIR($source->{stat}[2])) {
+        my $weight = weigh($source->{handle}, sub { $foreign //= visible($_[0], 80) . " in $shown" if !is_mapped($place, @{ $_[1] }[4, 5]) });
+        fault('refused', $what, "$shown is too large to check who owns all in it", 'restore parts of it one by one') if !$foreign && !$weight->{complete};
+    }
+    return if !$foreign;
+    my $why = "$foreign has an owner or group of the node that CT $place->{vmid} does not have, and a restore would change that";
+    return fault('refused', $what, $why, "as root on the node, copy it from .zfs/snapshot of $place->{dataset}{dataset}");
+}

@@ -1,0 +1,118 @@
+
+# ---- who else has the same data: through a bind mount, or a volume that another container binds -------------------
+
+# The mounts of a container whose place on the node is known: {point, source}.
+sub mounts_on_node {
+    my ($config, $storages, @table) = @_;
+    my %at = mount_points($config);
+    my @mounts = raw_mounts($config);
+    for my $point (sort keys %at) {
+        my $written = disk_settings($config->{now}{ $at{$point} })->{volume};
+        my $volume  = parsed_volume($written);
+        my $storage = $volume && $storages->{ $volume->{storage} };
+        my $whole   = is_zfs_here($storage) && whole_mount("$storage->{pool}/$volume->{volume}", @table);
+        my $source  = $written =~ m{\A/}x ? plain_path($written) : undef;
+        push @mounts, { point => plain_path($point), source => $whole ? $whole->{point} : $source };
+    }
+    return map { +{ %{$_}, source => defined $_->{source} ? node_path($_->{source}, @table) : undef } } @mounts;
+}
+
+# By vmid, the mounts of every container of this node.
+sub all_mounts {
+    my (@table) = @_;
+    opendir my $folder, $GUESTS or fault('unavailable', 'nothing was done', "$GUESTS cannot be read: $!", 'is pve-cluster running on this node?');
+    my $storages = known_storages();
+    my %mounts;
+    for my $vmid (map { /\A([1-9][0-9]{2,8})[.]conf\z/x } readdir $folder) {
+        my $config = local_config($vmid) or next;
+        $mounts{$vmid} = [mounts_on_node($config, $storages, @table)];
+    }
+    return \%mounts;
+}
+
+sub path_on_node {
+    my ($place) = @_;
+    return plain_path(($place->{source} // $place->{root}) . "/$place->{relative}");
+}
+
+# A container that binds a whole pool does not get the data sets below it that way.
+sub reaches {
+    my ($vmid, $mount, $holder) = @_;
+    return 1 if !$holder || $mount->{recursive} || length $holder->{point} <= length $mount->{source};
+    return has_mounted($vmid, $holder, $mount->{point} . substr $holder->{point}, length $mount->{source});
+}
+
+# Every other mount that holds the path or lies in it: {vmid, path}, as that container has it.
+sub sharers_of {
+    my ($place) = @_;
+    my $path   = path_on_node($place);
+    my @table  = mount_table('self');
+    my $mounts = all_mounts(@table);
+    my $holder = mount_holding($path, @table);
+    my @sharers;
+    for my $vmid (sort { $a <=> $b } keys %{$mounts}) {
+        for my $mount (grep { defined $_->{source} } @{ $mounts->{$vmid} }) {
+            my $holds = is_within($path, $mount->{source});
+            next if !$holds && !is_within($mount->{source}, $path);
+            next if $holds && !reaches($vmid, $mount, $holder);
+            my $there = $mount->{point} . ($holds ? substr $path, length $mount->{source} : '');
+            next if $vmid == $place->{vmid} && (!$holds || $there eq plain_path($place->{path}));
+            push @sharers, { vmid => 0 + $vmid, path => $there || q{/} };
+        }
+    }
+    return @sharers;
+}
+
+# A bind mount may lead into the replica of a container of another node, which has a path of its own for it.
+sub paths_elsewhere {
+    my ($place) = @_;
+    my ($volume, $owner) = $place->{dataset}{dataset} =~ m{/($VOLUME_NAME)\z}x or return;
+    my $config = !local_config($owner) && config_elsewhere($owner) or return;
+    my %at = mount_points($config);
+    my @points = grep { disk_settings($config->{now}{ $at{$_} })->{volume} =~ m{[:/]\Q$volume\E\z}x } sort keys %at;
+    return map { +{ path => plain_path("$_/$place->{below}/$place->{relative}") } } @points;
+}
+
+# For an answer. By these paths the caller knows what is never shown. A guest outside vmids stays without its number.
+sub shared_facts {
+    my ($place) = @_;
+    return if !$place->{config};
+    my $allowed = node_config();
+    my @sharers = map { +{ path => visible($_->{path}, 12_000), $_->{vmid} && may_touch($allowed, $_->{vmid}) ? (vmid => $_->{vmid}) : () } }
+      sharers_of($place), $place->{bind} ? paths_elsewhere($place) : ();
+    return (
+        @sharers       ? (sharers => \@sharers) : (),
+        $place->{bind} ? (bind => { key => $place->{bind}, dataset => $place->{dataset}{dataset}, path => visible(path_on_node($place) || q{/}, 12_000) }) : (),
+    );
+}
+
+# The sandbox could write where the container itself cannot, and it writes for all that have the same data.
+sub must_be_writable {
+    my ($place, $what) = @_;
+    my $mount = visible($place->{point} || q{/}, 200) . " of CT $place->{vmid}";
+    my $by_hand = "as root on the node, move the files by hand in $place->{dataset}{dataset}";
+    fault('refused', $what, "$mount is mounted read-only", 'ask for it in a container that may write there') if ($place->{settings}{ro} // '') =~ /\A(?:1|on|yes|true)\z/ix;
+    fault('refused', $what, "$place->{dataset}{dataset} is mounted read-only on the node", "check zfs get readonly $place->{dataset}{dataset}") if $place->{read_only};
+    fault('refused', $what, "$mount has an id map of its own (idmap), so owners would be wrong", $by_hand) if $place->{bind} && defined $place->{settings}{idmap};
+    my $allowed = node_config();
+    return if !grep { !may_touch($allowed, $_->{vmid}) } sharers_of($place);
+    return fault('forbidden', $what, 'another container has the same data, and this node does not allow that one', "as root on $NODE, find it by its mounts in $GUESTS, and add it to vmids in $CONFIG");
+}
+
+# What is moved aside takes along the mounts in it, of the node and of other containers, and stays the source of those
+# that were bound from it. They would go on with the old data.
+sub must_anchor_no_mount {
+    my ($place, $relative, $what, $next) = @_;
+    my $path  = path_on_node({ %{$place}, relative => $relative });
+    my @table = mount_table('self');
+    my @anchors = map { $_->{point} } @table;
+    for my $mounts (values %{ all_mounts(@table) }) {
+        for my $mount (grep { defined $_->{source} } @{$mounts}) {
+            my @inside = grep { $_ ne $mount->{point} && is_within($_, $mount->{point}) } map { $_->{point} } @{$mounts};
+            push @anchors, $mount->{source}, map { $mount->{source} . substr $_, length $mount->{point} } @inside;
+        }
+    }
+    my ($anchor) = grep { is_within($_, $path) } sort @anchors or return;
+    my $there = visible("$place->{point}/$relative" . substr($anchor, length $path), 300);
+    return fault('refused', $what, "$there is a mount, or the source of one, on the node or in a container, and would be moved away", $next);
+}
