@@ -2,10 +2,10 @@ import type { Backup, BackupJob, GuestDetail, Storage, Volume } from '../../src/
 import { Failed } from '../../src/core/failure.ts';
 import { longestGap } from '../../src/core/pve/backup-jobs.ts';
 import { bindMounts } from '../../src/core/pve/bind-mounts.ts';
+import { DAY } from '../../src/core/time-units.ts';
 
 /** Which backups count, and when the last good one of a guest is too old. */
 
-const DAY = 86_400;
 /** A backup takes its time, and a day has up to 25 hours. */
 const GRACE = 2 * 3600;
 

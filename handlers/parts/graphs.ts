@@ -4,6 +4,7 @@ import { PERIODS, type Period, type Sample } from '../../src/core/history.ts';
 import type { Chart, Curve } from '../../src/core/picture.ts';
 import { amount } from '../../src/core/text/curves.ts';
 import { count, dayNear } from '../../src/core/text/format.ts';
+import { DAY } from '../../src/core/time-units.ts';
 import { oneOf, optional } from './options/define.ts';
 
 /** The last day, week or month of a guest or node: a picture, and the same in words. */
@@ -23,7 +24,6 @@ export function graphOffers({ command, options }: Shown, but?: Period): readonly
   }));
 }
 
-const DAY = 86_400;
 const SECONDS: Readonly<Record<Period, number>> = { day: DAY, week: 7 * DAY, month: 30 * DAY };
 /** A phone is not much wider than this many dots. */
 const MOST_POINTS = 180;
@@ -49,7 +49,7 @@ export function graphCard(
   const when = (at: number) => dayNear(at * 1000, clock.now(), zone);
   const facts = charts.map((chart): Fact => ({ label: chart.title, value: inWords(chart, when) }));
   const alt = `${name}, last ${period}. ${facts.map(({ label, value }) => `${label}: ${value}.`).join(' ')}`;
-  const thinned = charts.map((chart) => ({ ...chart, curves: chart.curves.map(thin) }));
+  const thinned = charts.map(({ summary: _, ...chart }) => ({ ...chart, curves: chart.curves.map(thin) }));
   const hasGaps = samples.some(({ cpu }) => cpu === undefined);
   return {
     title: `${name}: the last ${period}`,
@@ -61,7 +61,26 @@ export function graphCard(
   };
 }
 
-function chartsOf(samples: readonly Sample[]): readonly Chart[] {
+/** The values of a curve in a few words, and the figure that these end with. */
+type Summary = (values: readonly number[], unit: Chart['unit']) => { readonly says: string; readonly figure: string };
+
+const average: Summary = (values, unit) => {
+  const figure = amount(values.reduce((sum, value) => sum + value, 0) / values.length, unit);
+  return { says: `${figure} on average`, figure };
+};
+
+/** Of a disk people want to know where it is heading, and not what is usual. */
+const course: Summary = (values, unit) => {
+  const [first, figure] = [amount(values[0]!, unit), amount(values.at(-1)!, unit)];
+  return { says: first === figure ? `${figure}, as at the start` : `from ${first} to ${figure}`, figure };
+};
+
+interface SummedChart extends Chart {
+  /** Without one it is the average. */
+  readonly summary?: Summary;
+}
+
+function chartsOf(samples: readonly Sample[]): readonly SummedChart[] {
   const curve = (measure: Measure, name?: string): Curve => ({
     ...(name ? { name } : {}),
     points: samples.map((sample) => [sample.at, sample[measure] ?? null]),
@@ -70,12 +89,18 @@ function chartsOf(samples: readonly Sample[]): readonly Chart[] {
   const largest = (measure: Measure) => Math.max(0, ...samples.map((sample) => sample[measure] ?? 0));
   const cores = samples.findLast((sample) => sample.cores !== undefined)?.cores;
   const processor = cores ? `Processor, ${count(Math.round(cores), 'core')}` : 'Processor';
-  const charts: Chart[] = [
+  const charts: SummedChart[] = [
     { title: processor, unit: 'fraction', limit: 1, curves: [curve('cpu')] },
     { title: 'Memory', unit: 'bytes', limit: largest('memoryTotal'), curves: [curve('memoryUsed')] },
   ];
   if (isKnown('diskUsed'))
-    charts.push({ title: 'Root disk', unit: 'bytes', limit: largest('diskTotal'), curves: [curve('diskUsed')] });
+    charts.push({
+      title: 'Root disk',
+      unit: 'bytes',
+      limit: largest('diskTotal'),
+      curves: [curve('diskUsed')],
+      summary: course,
+    });
   if (isKnown('diskRead'))
     charts.push({
       title: 'Disks',
@@ -86,21 +111,16 @@ function chartsOf(samples: readonly Sample[]): readonly Chart[] {
   return charts;
 }
 
-function inWords({ title, unit, curves }: Chart, when: (at: number) => string): string {
+function inWords({ unit, curves, summary = average }: SummedChart, when: (at: number) => string): string {
   const said = curves.map(({ name, points }) => {
     const known = points.flatMap(([at, value]) => (value === null ? [] : [{ at, value }]));
-    const [first, last] = [known[0], known.at(-1)];
     const before = name ? `${name} ` : '';
-    if (!first || !last) return `${before}not recorded`;
+    if (known.length === 0) return `${before}not recorded`;
+    const values = known.map(({ value }) => value);
+    const { says, figure } = summary(values, unit);
     const peak = known.reduce((most, one) => (one.value > most.value ? one : most));
-    const mean = known.reduce((sum, { value }) => sum + value, 0) / known.length;
-    // Of a disk people want to know where it is heading, and of the others what is usual.
-    const usual =
-      title === 'Root disk'
-        ? `from ${amount(first.value, unit)} to ${amount(last.value, unit)}`
-        : `${amount(mean, unit)} on average`;
-    const isFlat = amount(peak.value, unit) === amount(title === 'Root disk' ? last.value : mean, unit);
-    return `${before}${usual}${isFlat ? '' : `, at most ${amount(peak.value, unit)} (${when(peak.at)})`}`;
+    const most = amount(peak.value, unit);
+    return `${before}${says}${most === figure ? '' : `, at most ${most} (${when(peak.at)})`}`;
   });
   return said.join('; ');
 }

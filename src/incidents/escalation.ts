@@ -1,6 +1,7 @@
 import type { Escalation, Incident } from '../core/incident.ts';
 import type { News, NewsKind, Severity } from '../core/news.ts';
 import { SEVERITIES, weight } from '../core/severity.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../core/time-units.ts';
 import { followsFromFailures, haveOneCause } from './causes.ts';
 import { headline } from './ending.ts';
 import { FLAPPING, GROUPED, isFlapping, openMembers } from './group.ts';
@@ -13,13 +14,11 @@ import { isOfSystem } from './system-groups.ts';
  * something is new, is worse, or asks for another step. Times are epoch milliseconds.
  */
 
-const MINUTE = 60_000;
 /** The pause between two escalations of one alert doubles up to these, so that a storm does not become a flood. */
-const LONGEST_PAUSE = 60 * MINUTE;
-const LONGEST_CRITICAL_PAUSE = MINUTE;
+const LONGEST_PAUSE = HOUR_MS;
+const LONGEST_CRITICAL_PAUSE = MINUTE_MS;
 /** So many of a day are told without a pause. */
 const AT_ONCE = 2;
-const DAY = 24 * 60 * MINUTE;
 const SAME_MOMENT = 15_000;
 const KEPT = 10;
 const MOST_POINTS = 200;
@@ -222,11 +221,11 @@ const together = (waiting: Change, change: Change): Change => ({
 });
 
 function endOfPause(done: readonly Escalation[], severity: Severity, at: number): number {
-  const today = done.filter((one) => at - one.at < DAY);
+  const today = done.filter((one) => at - one.at < DAY_MS);
   const last = today.at(-1);
   if (!last || today.length < AT_ONCE) return at;
   const longest = severity === 'critical' ? LONGEST_CRITICAL_PAUSE : LONGEST_PAUSE;
-  return last.at + Math.min(MINUTE * 2 ** (today.length - AT_ONCE), longest);
+  return last.at + Math.min(MINUTE_MS * 2 ** (today.length - AT_ONCE), longest);
 }
 
 /** The newest escalation whose time has come, and that is at least so grave. */

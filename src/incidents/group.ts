@@ -4,24 +4,24 @@ import type { News } from '../core/news.ts';
 import { canonical } from '../core/plan.ts';
 import { weight } from '../core/severity.ts';
 import { eachInSlices } from '../core/slices.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../core/time-units.ts';
 import { followsFromFailures, haveOneCause } from './causes.ts';
 import { groupOf, isDigest, isFailedBackup, isMoment, isNote } from './kinds.ts';
 import { haveOneWire, isDamage, isOfSystem, isOnWire, outgrows, saysWire, wouldHide } from './system-groups.ts';
 
 /** News become incidents: pure, and the same news twice change nothing. Times: epoch milliseconds. */
 
-const HOUR = 3_600_000;
 /** Opened again within this time it is the same trouble; from the third time on it is held down until it is calm. */
-export const FLAPPING = 30 * 60_000;
+export const FLAPPING = 30 * MINUTE_MS;
 const HELD_DOWN = 2;
-const CALM = 30 * 60_000;
+const CALM = 30 * MINUTE_MS;
 /** A group takes in what opens within this time of the last one, and for so long at most. */
-export const GROUPED = 15 * 60_000;
-const GROUP_LASTS = 6 * HOUR;
+export const GROUPED = 15 * MINUTE_MS;
+const GROUP_LASTS = 6 * HOUR_MS;
 /** With so many cards of one group within an hour it is a storm, whatever its cause: what follows joins the newest. */
 const STORM = 3;
 /** What only happened, and never ends by itself. */
-const MOMENT_LASTS = 24 * HOUR;
+const MOMENT_LASTS = DAY_MS;
 
 const FIRST = 20;
 const LAST = 80;
@@ -162,7 +162,7 @@ function groupFor(known: readonly Incident[], news: News, at: number): Incident 
   );
   const unposted = alike.find(({ openedAt }) => openedAt === at);
   const ofTheHour = known.filter(
-    (one) => one.state === 'open' && groupOf(one.kind) === group && at - one.openedAt < HOUR,
+    (one) => one.state === 'open' && groupOf(one.kind) === group && at - one.openedAt < HOUR_MS,
   );
   const newest = ofTheHour.length >= STORM ? alike.toSorted((a, b) => b.openedAt - a.openedAt)[0] : undefined;
   return withItsCause ?? unposted ?? newest;

@@ -22,6 +22,12 @@ import { heldThere, type Route, routesFor, routesOf } from './routes.ts';
 import { saysWire } from './system-groups.ts';
 import { linesNow, withAdvisingLines } from './thread-lines.ts';
 
+/** A card, and what its buttons stand for. */
+interface Shown {
+  readonly card: Card;
+  readonly offers: readonly StoredOffer[];
+}
+
 /** An incident where it belongs: one message at each place, edited in place, and its thread. */
 export class IncidentMessages {
   readonly #parts: IncidentMessagesParts;
@@ -63,17 +69,9 @@ export class IncidentMessages {
     const routed = new Set(this.routes(incident).map(({ place }) => placeKey(place)));
     for (const route of this.#all(incident.cluster)) {
       const key = messageKey(incident.id, route.place);
-      const { card, offers } = this.#withOffers(incident, scene, {
-        ...incidentCard(incident, scene),
-        ...mentioned(route),
-      });
-      const text = JSON.stringify(card);
-      if (this.#shows.get(key) === text) continue;
-      const there = (await this.#parts.store.message(key)) !== undefined;
-      if (!there && !(routed.has(placeKey(route.place)) && this.mayPost(incident, route, now))) continue;
-      await this.#parts.store.saveOffers(offers);
-      await this.#parts.outbox.show(key, route.place, card);
-      this.#shows.set(key, text);
+      const shown = this.#withOffers(incident, scene, { ...incidentCard(incident, scene), ...mentioned(route) });
+      const mayPost = routed.has(placeKey(route.place)) && this.mayPost(incident, route, now);
+      if (!(await this.#showChanged(key, shown, mayPost ? route.place : undefined))) continue;
       for (let n = 1; n <= incident.reminders; n += 1) await this.#reminder(incident, route, n, true);
     }
     await this.#showEscalations(incident, scene);
@@ -84,6 +82,22 @@ export class IncidentMessages {
       this.#waiting.delete(incident.id);
       this.#forget(incident.id);
     }
+  }
+
+  /**
+   * Edits the message of this key, unless it shows that card already. Where there is none, it is posted at `postAt`, if
+   * that is given. Says whether the card was handed to the outbox.
+   */
+  async #showChanged(key: string, { card, offers }: Shown, postAt?: Place): Promise<boolean> {
+    const { outbox, store } = this.#parts;
+    const text = JSON.stringify(card);
+    if (this.#shows.get(key) === text) return false;
+    const place = (await store.message(key))?.place ?? postAt;
+    if (!place) return false;
+    await store.saveOffers(offers);
+    await outbox.show(key, place, card);
+    this.#shows.set(key, text);
+    return true;
   }
 
   /** The keys of the places whose platform has its card, so that a change of it is only an edit there. */
@@ -118,22 +132,16 @@ export class IncidentMessages {
     scene: CardScene,
     isOutdated: boolean,
   ): Promise<void> {
-    const { outbox, store } = this.#parts;
     const key = `${messageKey(incident.id, route.place)}/escalation/${escalation.number}`;
     const isCurrent = !isOutdated && stillHolds(incident, escalation);
     const plain = isOutdated ? outdatedCard(incident, escalation) : escalationCard(incident, escalation, scene);
-    const { card, offers } = isCurrent
+    const shown = isCurrent
       ? this.#withOffers(incident, scene, { ...plain, ...mentioned(route) })
       : { card: plain, offers: [] };
-    const text = JSON.stringify(card);
-    if (this.#shows.get(key) === text) return;
     const isQuiet = heldThere(route, escalation.severity, scene.zone, scene.now) !== undefined;
     const mayPost =
       isCurrent && incident.held === undefined && !isQuiet && !isAnswered(incident, escalation, scene.now);
-    if (!mayPost && !(await store.message(key))) return;
-    await store.saveOffers(offers);
-    await outbox.show(key, route.place, card);
-    this.#shows.set(key, text);
+    await this.#showChanged(key, shown, mayPost ? route.place : undefined);
   }
 
   /** Ids of those whose card changes once somebody has done what it asks for, although they are resolved. */
@@ -197,17 +205,10 @@ export class IncidentMessages {
 
   /** Edits the lines of its thread whose advice is no longer right, or is right again. */
   async #correctThread(incident: Incident, scene: CardScene): Promise<void> {
-    const { outbox, store } = this.#parts;
     for (const line of incident.advising ?? []) {
-      const card = threadLine(incident, line, scene);
-      const text = JSON.stringify(card);
-      for (const { place } of this.#all(incident.cluster)) {
-        const key = `${messageKey(incident.id, place)}/${line.print}`;
-        if (this.#shows.get(key) === text) continue;
-        const message = await store.message(key);
-        if (message && JSON.stringify(message.card) !== text) await outbox.show(key, message.place, card);
-        this.#shows.set(key, text);
-      }
+      const shown = { card: threadLine(incident, line, scene), offers: [] };
+      for (const { place } of this.#all(incident.cluster))
+        await this.#showChanged(`${messageKey(incident.id, place)}/${line.print}`, shown);
     }
   }
 
@@ -262,11 +263,7 @@ export class IncidentMessages {
     await this.#parts.outbox.show(key, route.place, shown.card);
   }
 
-  #withOffers(
-    incident: Incident,
-    scene: CardScene,
-    card: Card,
-  ): { readonly card: Card; readonly offers: readonly StoredOffer[] } {
+  #withOffers(incident: Incident, scene: CardScene, card: Card): Shown {
     const at = scene.now;
     const wanted = offersFor(incident, scene, this.#parts.known);
     const offers = wanted.map((offer) => ({ ...storedOffer(incident.cluster, noticeOf(incident.id), offer), at }));

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { Detector, DetectorWorld, News, Observation, Severity } from '../../core/news.ts';
+import { DAY } from '../../core/time-units.ts';
 import { isWebhook, readNotification } from './notification-text.ts';
 import { maybe, name, num, pathOf, rows, text } from './read.ts';
 import { stepped } from './step.ts';
@@ -20,7 +21,6 @@ const file = z.object({ filename: name });
 const row = file.extend({ notafter: num, subject: maybe(text), fingerprint: maybe(name) });
 type Row = z.output<typeof row>;
 
-const DAY = 86_400;
 /** Proxmox renews its own certificate by itself, from two weeks before its end on and once a day (PVE 9.2, source). */
 const OWN = 'pve-ssl.pem';
 const NOT_RENEWED = 12 * DAY;

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { wasKilled } from '../../../core/pve/upid.ts';
+import { DAY } from '../../../core/time-units.ts';
 import { flag, maybe, name, num, rows, text } from '../read.ts';
 import type { Command } from './vzdump-log.ts';
 
@@ -96,8 +97,6 @@ function named(job: BackupJob, exit: string | undefined): boolean {
 function sameSet(a: readonly number[], b: readonly number[]): boolean {
   return a.length === b.length && a.every((one) => b.includes(one));
 }
-
-const DAY = 86_400;
 
 /** Within ten minutes of the hour it runs at; a change of the clocks in between counts for nothing. */
 export function timeOfDayNear(nextRun: number | undefined, start: number): boolean {

@@ -1,7 +1,7 @@
 import { guestName } from '../guest-names.ts';
+import { sayMovedBack } from '../nodes/back.ts';
 import { nodeOf } from '../nodes/evidence.ts';
 import { isFenced, noteFoundLate, openLost } from '../nodes/index.ts';
-import { sayMovedBack } from '../nodes/news.ts';
 import { GUEST_CONFIG } from '../resources.ts';
 import type { ServiceRow, Task } from './answers.ts';
 import { missingDisks, NO_VOLUME } from './copies.ts';

@@ -1,7 +1,9 @@
 import type { News } from '../../../core/news.ts';
 import { ageOf, type Move, type NodeMemory, type NodeTrouble, type Saying, type ServiceMemory } from '../ha/memory.ts';
+import { hasFailed, leave, sayBack } from './back.ts';
 import { type Absence, absence, isGone, nodeOf } from './evidence.ts';
-import { hasFailed, leave, sayBack, sayTrouble, seeGuests } from './news.ts';
+import { seeGuests } from './guests.ts';
+import { sayTrouble } from './news.ts';
 
 /** Which node lives, and what kind of absence it is. */
 

@@ -1,3 +1,5 @@
+import { DAY } from '../../../core/time-units.ts';
+
 /** A backup server or a NAS that runs for some hours a night. Times: epoch seconds. */
 
 export interface Absence {
@@ -5,7 +7,6 @@ export interface Absence {
   readonly to: number;
 }
 
-const DAY = 86_400;
 /** Seconds that it may be earlier or later than the day before. */
 const HABIT = 3600;
 

@@ -1,7 +1,8 @@
+import { DAY } from '../../../../core/time-units.ts';
 import { type Absence, isHabit } from '../habit.ts';
 import type { Disk, Link } from './memory.ts';
 import type { Beat } from './rhythm.ts';
-import { DAY, patience, renewalOf } from './rhythm.ts';
+import { patience, renewalOf } from './rhythm.ts';
 
 /** Whether snapshots and copies come on time, as of the last look at them. Seconds. */
 

@@ -1,6 +1,7 @@
+import { DAY } from '../../../../core/time-units.ts';
 import type { Snapshot } from './answer.ts';
 import type { CopiesMemory, Disk, Held, Link } from './memory.ts';
-import { DAY, GAPS_KEPT, pauseOf, renewalOf } from './rhythm.ts';
+import { GAPS_KEPT, pauseOf, renewalOf } from './rhythm.ts';
 
 /** Which data set is a copy of which disk: they share a snapshot, whose guid `zfs send` carries along. */
 

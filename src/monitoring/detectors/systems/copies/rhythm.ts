@@ -1,9 +1,8 @@
+import { DAY } from '../../../../core/time-units.ts';
 import type { Absence } from '../habit.ts';
 import type { Snapshot, ToldDataset } from './answer.ts';
 
 /** How often snapshots are made and copies renewed, from their own past. Seconds. */
-
-export const DAY = 86_400;
 
 /** So long nothing new need come: 3 h where it comes hourly, and 37 h 30 min where it comes daily. */
 export const patience = (every: number): number => 1.5 * every + 5400;

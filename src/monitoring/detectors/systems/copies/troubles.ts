@@ -1,9 +1,9 @@
 import { count, span } from '../../../../core/text/format.ts';
+import { DAY, HOUR } from '../../../../core/time-units.ts';
 import { someOf } from '../../guest-names.ts';
 import type { Judged, Scene, Trouble } from '../system.ts';
 import { GIVEN_UP, type Timing } from './lateness.ts';
 import { type CopiesMemory, isOutside } from './memory.ts';
-import { DAY } from './rhythm.ts';
 import { copiesKey, snapshotsKey, type WatchedGuest } from './watched.ts';
 
 /** One job makes the snapshots of a node, and one the copies on a machine. So each is one trouble, for all its guests. */
@@ -74,8 +74,6 @@ function whyUnproven(vmids: readonly number[], members: readonly Member[]): stri
   if (left) return `were not renewed for ${span(GIVEN_UP)}, and now count as made once`;
   return new Set(own.map(vmidOf)).size < vmids.length ? 'were removed, or whose guests were' : undefined;
 }
-
-const HOUR = 3600;
 
 /** The title should change seldom. */
 function roughly(seconds: number): string {

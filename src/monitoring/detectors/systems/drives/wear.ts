@@ -1,3 +1,4 @@
+import { DAY } from '../../../../core/time-units.ts';
 import type { WearValue } from './smart.ts';
 
 /** How much life an SSD has left, and how fast it goes. Some count the other way, which shows once their value moves. */
@@ -10,7 +11,6 @@ export interface Wear {
   readonly isFast?: boolean;
 }
 
-const DAY = 86_400;
 const STEPS = 6;
 /** A value that jumps so far is of another drive or another firmware. */
 const JUMP = 30;

@@ -1,9 +1,9 @@
 import { span } from '../../../../core/text/format.ts';
+import { DAY } from '../../../../core/time-units.ts';
 import { someOf } from '../../guest-names.ts';
 import type { Scene, Trouble } from '../system.ts';
 import { type KubernetesMemory, PATIENCE } from './memory.ts';
 
-const DAY = 86_400;
 /** Seconds: an API server that is upgraded is back by then. */
 const RESTART = 300;
 export const SNAPSHOT_TOO_OLD = 2 * DAY;

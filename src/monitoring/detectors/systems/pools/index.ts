@@ -1,6 +1,7 @@
 import { unhurried } from '../../../../core/system-paces.ts';
 import type { SystemAdvice } from '../../../../core/systems.ts';
 import { count } from '../../../../core/text/format.ts';
+import { DAY } from '../../../../core/time-units.ts';
 import { someOf } from '../../guest-names.ts';
 import { lastGood, nodeEndpoint, unread } from '../readings.ts';
 import type { Ask, Judged, Scene, System } from '../system.ts';
@@ -10,7 +11,6 @@ import { keyOf, type PlacedPool, troublesOf, wordOf } from './trouble.ts';
 
 /** ZFS pools, from what monitoring asks Proxmox anyway. Only the bays need SSH. */
 
-const DAY = 86_400;
 /** Days: Debian scrubs on the second Sunday of each month, so at most 35 apart, and a scrub may take some. */
 const OVERDUE = 45;
 

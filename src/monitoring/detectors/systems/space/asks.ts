@@ -1,10 +1,11 @@
 import type { DetectorWorld } from '../../../../core/news.ts';
 import { unhurried } from '../../../../core/system-paces.ts';
+import { HOUR } from '../../../../core/time-units.ts';
 import { ignoringTag } from '../../by-tag.ts';
 import { nodeEndpoint } from '../readings.ts';
 import type { Ask, Scene } from '../system.ts';
 import type { Gauge } from './gauge.ts';
-import { fillOf, HOUR } from './history.ts';
+import { fillOf } from './history.ts';
 import type { Answer, GuestSpace, SpaceMemory } from './memory.ts';
 
 /** What is asked besides the lists that monitoring reads anyway. */

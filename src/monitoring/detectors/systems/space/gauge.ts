@@ -1,15 +1,6 @@
 import type { Severity } from '../../../../core/news.ts';
-import {
-  DAY,
-  type Forecast,
-  fillOf,
-  forecastOf,
-  type History,
-  HOUR,
-  type Level,
-  pastWith,
-  type TrendName,
-} from './history.ts';
+import { DAY, HOUR } from '../../../../core/time-units.ts';
+import { type Forecast, fillOf, forecastOf, type History, type Level, pastWith, type TrendName } from './history.ts';
 
 /** One thing that can fill up: how full it is, and whether that is worth an alert. */
 

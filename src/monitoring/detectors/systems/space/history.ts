@@ -1,3 +1,5 @@
+import { DAY, HOUR } from '../../../../core/time-units.ts';
+
 /** How much of a disk was used over the last days, and when it is full if that goes on. Times are epoch seconds. */
 
 export type Sample = readonly [at: number, used: number];
@@ -13,9 +15,6 @@ export interface History extends Level {
   /** The oldest comes first. Between two of them, and up to the present, the use changed evenly or hardly at all. */
   readonly past: readonly Sample[];
 }
-
-export const HOUR = 3600;
-export const DAY = 86_400;
 
 export const fillOf = ({ used, total }: Level): number => used / total;
 export const freeOf = ({ used, total }: Level): number => Math.max(0, total - used);

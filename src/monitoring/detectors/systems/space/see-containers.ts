@@ -1,11 +1,12 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
+import { HOUR } from '../../../../core/time-units.ts';
 import { ignoringTag } from '../../by-tag.ts';
 import { guestRows } from '../../resources.ts';
 import { keep, nextReading, nodeQuestion } from '../readings.ts';
 import type { Scene } from '../system.ts';
 import { measured } from './gauge.ts';
-import { fillOf, HOUR } from './history.ts';
+import { fillOf } from './history.ts';
 import { guestSpace, type SpaceMemory } from './memory.ts';
 import { diskRule } from './rules.ts';
 import { levelOf } from './see-storages.ts';

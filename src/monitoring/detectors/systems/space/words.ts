@@ -1,7 +1,8 @@
 import type { Curve, Curves } from '../../../../core/picture.ts';
 import { count, size, span } from '../../../../core/text/format.ts';
+import { DAY, HOUR } from '../../../../core/time-units.ts';
 import { type Alarm, type Gauge, isFull } from './gauge.ts';
-import { DAY, type Forecast, fillOf, freeOf, HOUR, type Level, samplesOf } from './history.ts';
+import { type Forecast, fillOf, freeOf, type Level, samplesOf } from './history.ts';
 
 /** What every card about space says in the same way. */
 
