@@ -105,6 +105,30 @@ test('what takes the space names no guest that the node does not allow, and no f
       ],
     },
   ]);
-  expect(facts.containers).toEqual([{ vmid: 103, folders: [{ name: '/var/log', bytes: 7168 }] }]);
+  expect(facts.containers).toEqual([
+    { vmid: 103, folders: [{ name: '/var/log', bytes: 7168 }], mounts: [{ volume: 'mp0', folders: [] }] },
+  ]);
   expect(facts.root).toMatchObject([{ name: '/var/log' }]);
+});
+
+test('on a mount point only folders with known names are measured, and none on a bind mount', async () => {
+  const { node, ask } = nodeWith({
+    'lxc-info': 'echo RUNNING',
+    // It answers for every folder that it is asked about, and for one more.
+    'lxc-attach': String.raw`for one; do case $one in /*/log|/var/lib/mysql|*/tmp) printf '3\t%s\n' "$one";; esac; done; printf '9\t/my data/secret\n'`,
+  });
+  const config = [
+    'rootfs: tank:subvol-103-disk-0',
+    'mp0: tank:subvol-103-disk-1,mp=/my data/',
+    'mp1: tank:subvol-103-disk-2,mp=/var/lib',
+    'mp2: /mnt/host,mp=/my data/tmp',
+    'mp3: /mnt/other,mp=/bind',
+  ];
+  node.guest(103, config.join('\n'));
+  const [{ mounts }] = (await ask('holders', { vmids: [103], root: false })).facts.containers;
+  const measured = (...names: string[]) => names.map((name) => ({ name, bytes: 3072 }));
+  expect(mounts).toEqual([
+    { volume: 'mp0', folders: measured('/my data/log') },
+    { volume: 'mp1', folders: measured('/var/lib/log', '/var/lib/mysql', '/var/lib/tmp') },
+  ]);
 });

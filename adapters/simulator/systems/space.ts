@@ -51,6 +51,15 @@ function hasBindMount({ config }: Guest): boolean {
   return [...sources, ...raw].some((source) => /^\/(?!(?:dev|proc|sys|run|lib\/modules)(?:\/|$))/.test(source));
 }
 
+const mountFolders = (world: World, guest: Guest) =>
+  disksOf(world, guest)
+    .filter(({ volume }) => volume !== 'rootfs')
+    .slice(0, 4)
+    .map(({ volume, path }) => {
+      const bytes = guest.filled?.[volume];
+      return { volume, folders: bytes ? [{ name: `${path}/log`, bytes }] : [] };
+    });
+
 function vmOf(guest: Guest | undefined) {
   if (guest && guest.config.agent === undefined) return { state: 'none' };
   const answers = guest?.running && !guest.lock && !guest.isAgentSilent;
@@ -93,7 +102,7 @@ export const spaceQuestions: Questions = {
   holders: {
     since: '1.4.0',
     needs: { vmids, root: flag },
-    answer({ world, node }, fields, config) {
+    answer({ world, node, version }, fields, config) {
       const pools = world
         .storagesOf(node, world.state)
         .filter(({ type }) => type === 'zfspool')
@@ -115,6 +124,7 @@ export const spaceQuestions: Questions = {
         .map((guest) => ({
           vmid: guest.vmid,
           folders: [{ name: '/var/log', bytes: Math.max(0, usedOn(guest, 'rootfs') - INSTALLED) }],
+          ...(version >= '1.5.0' ? { mounts: mountFolders(world, guest) } : {}),
         }));
       return { state: 'ok', facts: { pools, root, containers } };
     },

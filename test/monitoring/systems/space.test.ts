@@ -94,6 +94,34 @@ describe('the disk of a container', () => {
   });
 });
 
+describe('what takes the space of a mount point', () => {
+  function cardOf(path: string, measured: object): string {
+    const watch = new Filling({ withAgent: ['pve1'] });
+    const mp0 = { volume: 'mp0', path, storage: 'tank', used: 19 * GIB, free: GIB, reserved: 0 };
+    watch.lists(node(), container(101, 5));
+    expect(watch.sees('ssh:pve1/volumes', { containers: [{ vmid: 101, disks: [mp0] }] })).toEqual([]);
+    expect(watch.asked).toContain('ssh:pve1/holders');
+    const folders = [{ name: '/var/log', bytes: 4 * GIB }];
+    watch.sees('ssh:pve1/holders', { pools: [], root: [], containers: [{ vmid: 101, folders, ...measured }] });
+    return watch.last.text;
+  }
+  const logs = (gib: number) => ({ mounts: [{ volume: 'mp0', folders: [{ name: '/data/log', bytes: gib * GIB }] }] });
+
+  test('is named, with a line to type where that explains less than half', () => {
+    expect(cardOf('/data', logs(17))).toMatch(/\nLarge folders: \/data\/log \(17 GiB\)\.\nNext: [^\n]*$/);
+    expect(cardOf('/data', logs(3))).toMatch(/\(3 GiB\)\.\nThe bot does not know what takes the rest\.\n.*\npct exec/);
+  });
+
+  test('is unknown to an older node program, and no path puts a command into the line', () => {
+    expect(cardOf('/my data', {}).split('\n').slice(1)).toEqual([
+      'The bot does not know what takes the space.',
+      'Next: delete files on it, or make it larger.',
+      "pct exec 101 -- du -xh -d 2 '/my data' | sort -h | tail  # on pve1",
+    ]);
+    expect(cardOf('/a;reboot', {})).not.toContain('pct exec');
+  });
+});
+
 describe('by pace', () => {
   test('a log is told half a day ahead with its curve, and is over when it is deleted', () => {
     const watch = new Filling();
@@ -248,6 +276,8 @@ describe('a VM', () => {
       'opens warning: Disk 96 % full: /srv of 200 erp, 96 GiB of 100 GiB',
     ]);
     expect(watch.last.offers).toMatchObject([{ command: 'vm resize', options: { volume: 'scsi1' } }]);
+    expect(watch.last.text).toContain('The bot cannot see what takes the space inside a VM.');
+    expect(watch.last.facts?.['commands']).toEqual(['du -xh -d 2 /srv | sort -h | tail  # in VM 200']);
   });
 
   test('whose agent falls silent or says nonsense keeps its alert, and is not asked during its backup', () => {

@@ -6,10 +6,13 @@ $PROGRAM{du} = '/usr/bin/du';
 
 my $SPACE_AT_ONCE = 16;
 my $SPACE_GUESTS  = 8;
+my $SPACE_MOUNTS  = 4;
 
 # Only these folders are measured, so no name that somebody chose ever leaves a container. None lies inside another.
 my @SPACE_FOLDERS = qw(/var/log /tmp /var/tmp /var/cache /var/backups /var/spool /var/lib/mysql /var/lib/postgresql
   /var/lib/mongodb /root /var/lib/docker /var/www /srv /opt /home);
+# What a mount point such as /data often holds.
+my @SPACE_SUBFOLDERS = qw(log logs tmp cache backup backups dump docker mysql postgresql pg_wal uploads);
 my @SPACE_NODE_FOLDERS = qw(/var/log /var/lib/vz/dump /var/lib/vz/template /var/lib/vz/images /tmp /var/tmp /var/cache
   /usr/lib/modules /root /home);
 
@@ -145,7 +148,7 @@ sub space_pools {
 sub space_folders {
     my ($said, @folders) = @_;
     my %kib = reverse $said->{out} =~ /^([0-9]{1,15})\t(.+)$/gmx;
-    return [map { { name => $_, bytes => 1024 * $kib{$_} } } grep { $kib{$_} } @folders];
+    return [map { { name => substr(one_line($_), 0, 200), bytes => 1024 * $kib{$_} } } grep { $kib{$_} } @folders];
 }
 
 # du gets the folders as handles, from $open: through them it writes no access times, and no link leads it elsewhere.
@@ -167,15 +170,31 @@ sub space_outside {
     return @outside;
 }
 
+# The known folders on the disk at this path. What is mounted below it, such as a bind mount, is not its own.
+sub space_folders_on {
+    my ($now, $path) = @_;
+    my @mounts = map { $now->{$_} =~ m{(?:\A|,)mp=(/[^,]*?)/*(?:,|\z)}x } grep { /\Amp[0-9]/x } keys %{$now};
+    return space_outside(\@SPACE_FOLDERS, @mounts) if $path eq '/';
+    my %own = map { $_ => 1 } grep { index($_, "$path/") == 0 } @SPACE_FOLDERS, map { "$path/$_" } @SPACE_SUBFOLDERS;
+    return space_outside([sort keys %own], grep { index($_, "$path/") == 0 } @mounts);
+}
+
 sub space_container_folders {
-    my ($vmid) = @_;
-    my $now = must_run($vmid)->{now};
-    my @folders = space_outside(\@SPACE_FOLDERS, map { $now->{$_} =~ m{(?:\A|,)mp=(/[^,]*?)/*(?:,|\z)}x } grep { /\Amp[0-9]/x } keys %{$now});
+    my ($vmid, $path) = @_;
+    my @folders = space_folders_on(must_run($vmid)->{now}, $path) or return [];
     # Only on ZFS can the node see the files without the container.
-    my $place = eval { place_of({ vmid => $vmid, path => '/' }) };
-    return space_folders(inside($vmid, ['du', '-skx', @folders], { wait => $QUESTION_WAIT * 0.4, limit => 65_536 }), @folders) if !$place;
-    my $root = open_root($place, 'live') or unreadable("its root disk cannot be opened: $!");
-    return space_measured(sub { open_beneath($root, substr($_[0], 1), O_RDONLY | O_DIRECTORY) }, @folders);
+    my $place = eval { place_of({ vmid => $vmid, path => $path }) };
+    return space_folders(inside($vmid, ['du', '-skx', @folders], { wait => $QUESTION_WAIT * 0.4, limit => 65_536 }), @folders) if !$place || length $place->{relative};
+    my $root = open_root($place, 'live') or unreadable("its disk cannot be opened: $!");
+    return space_measured(sub { open_beneath($root, $_[0] =~ s{\A\Q$path\E/?}{}rx, O_RDONLY | O_DIRECTORY) }, @folders);
+}
+
+# Each is measured by a process of its own, so only the first few are.
+sub space_mounts {
+    my ($vmid) = @_;
+    my $config = eval { guest_config($vmid) } or return [];
+    my @mounts = grep { $_->{volume} ne 'rootfs' } space_disks($config);
+    return [splice @mounts, 0, $SPACE_MOUNTS];
 }
 
 # On ZFS the folder of the storage local is a data set of its own, which shares the space of the root disk.
@@ -190,13 +209,19 @@ sub space_holders {
     my $config = node_config();
     my @vmids = grep { may_touch($config, $_) } @{ $args->{vmids} };
     my %work = ('holders of pools' => sub { space_pools($config) }, $args->{root} ? ('holders of root' => \&space_node_folders) : ());
-    for my $vmid (@vmids) { $work{"holders of $vmid"} = sub { space_container_folders($vmid) } }
+    my %mounts = map { $_ => space_mounts($_) } @vmids;
+    for my $vmid (@vmids) {
+        $work{"holders of $vmid"} = sub { space_container_folders($vmid, '/') };
+        for my $disk (@{ $mounts{$vmid} }) { $work{"holders of $vmid $disk->{volume}"} = sub { space_container_folders($vmid, $disk->{path}) } }
+    }
     my $answers = apart(\%work, $QUESTION_WAIT * 0.75);
-    return {
-        pools      => $answers->{'holders of pools'}{facts} // [],
-        root       => $answers->{'holders of root'}{facts} // [],
-        containers => [map { { vmid => 0 + $_, folders => $answers->{"holders of $_"}{facts} // [] } } @vmids],
-    };
+    my $found = sub { $answers->{"holders of $_[0]"}{facts} // [] };
+    my @containers;
+    for my $vmid (@vmids) {
+        my @mounts = map { { volume => $_->{volume}, folders => $found->("$vmid $_->{volume}") } } @{ $mounts{$vmid} };
+        push @containers, { vmid => 0 + $vmid, folders => $found->($vmid), mounts => \@mounts };
+    }
+    return { pools => $found->('pools'), root => $found->('root'), containers => \@containers };
 }
 
 $QUESTION{volumes}     = { run => \&space_volumes };

@@ -122,8 +122,13 @@ function ofHolders({ guests, roots, pools, storages, holders }: SpaceMemory, { a
     const fields = want(node, root);
     if (fields) fields.root = true;
   }
-  for (const [vmid, { disks }] of Object.entries(guests))
-    if (disks['rootfs']?.alarm) want(world.guests[Number(vmid)]?.node, disks['rootfs'])?.vmids.push(Number(vmid));
+  for (const [key, { disks }] of Object.entries(guests))
+    for (const id in disks) {
+      const guest = disks[id]!.alarm && world.guests[Number(key)];
+      if (guest?.type !== 'lxc') continue;
+      const vmids = want(guest.node, disks[id]!)?.vmids;
+      if (vmids && !vmids.includes(guest.vmid)) vmids.push(guest.vmid);
+    }
   return [...wanted].map(([node, { vmids, root = false }]) => ({
     endpoint: nodeEndpoint(node, 'holders'),
     every: world.limits.pace.systems,

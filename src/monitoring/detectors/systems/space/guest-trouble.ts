@@ -5,7 +5,7 @@ import { guestName } from '../../guest-names.ts';
 import type { Scene, Trouble } from '../system.ts';
 import { isFull } from './gauge.ts';
 import { fillOf, freeOf } from './history.ts';
-import { containerHolders, recentHolders } from './holders.ts';
+import { diskHolders, recentHolders } from './holders.ts';
 import { type DiskGauge, diskKey, type SpaceMemory } from './memory.ts';
 import { haveSameFree, isZfs, leewayOf, type Member } from './places.ts';
 import { whenToPost } from './when-to-post.ts';
@@ -79,7 +79,7 @@ export function diskTrouble({ disk, under, squeezer }: FullDisk, memory: SpaceMe
   const gib = Math.ceil(said.total / 4 / GIB);
   const hasNoRoom = under.length > 0 && under.every((one) => freeOf(one.gauge) < gib * GIB);
   const tight = squeezer ?? (hasNoRoom ? under[0] : undefined);
-  const isRootDisk = id === 'rootfs';
+  const holders = diskHolders(recentHolders(memory.holders, node, scene.at), disk);
   return {
     key,
     severity: alarm.severity,
@@ -90,10 +90,11 @@ export function diskTrouble({ disk, under, squeezer }: FullDisk, memory: SpaceMe
       ...(tight
         ? [`A larger disk would not help: storage ${tight.name} has only ${size(freeOf(tight.gauge))} free.`]
         : []),
-      ...(isRootDisk ? containerHolders(recentHolders(memory.holders, node, scene.at), vmid, gauge.used) : []),
+      ...holders.lines,
       ...(memory.guests[vmid]?.hasBindMounts ? ['NOT in these sizes: its bind mounts.'] : []),
     ],
     next: `delete files on it, or ${remedyFor(disk, tight)}.`,
+    commands: holders.commands,
     offers: [tight ? spaceOffer(tight) : resizeOffer(disk, gib)],
     parts: partsOf(alarm),
     cause: squeezer?.key,
@@ -101,7 +102,7 @@ export function diskTrouble({ disk, under, squeezer }: FullDisk, memory: SpaceMe
     nodes: node ? [node] : [],
     picture: curveOf(gauge, subjectOf(disk)),
     seenAt: gauge.at,
-    after: whenToPost([gauge], isRootDisk ? node : undefined, memory, scene),
+    after: whenToPost([gauge], type === 'lxc' ? node : undefined, memory, scene),
     subject: subjectOf(disk),
     over: roomAgain(disk),
     facts: {
