@@ -21,6 +21,7 @@ import type { Schedule } from './core/schedule.ts';
 import type { Factors } from './core/second-factors.ts';
 import type { Store } from './core/store.ts';
 import type { AskAddress } from './core/web.ts';
+import { storedOrders } from './incidents/node-orders.ts';
 import { Notices } from './messages/notices.ts';
 import type { Outbox } from './messages/outbox.ts';
 import { RequestMessages } from './requests/messages.ts';
@@ -77,14 +78,15 @@ export function requestSide(parts: BotParts, outbox: Outbox, systems: PlanningPa
   const people = new People(config, chats, names);
   const readOnly = new ReadOnly({ config, store, clock, nameOf: (id) => people.nameOf(id) });
   const judge = saysWhoHolds(parts.judge, readOnly);
-  const notices = new Notices({ config, store, outbox, clock });
+  const orders = (cluster: string) => storedOrders({ config, store, clock }, cluster);
+  const notices = new Notices({ config, store, outbox, clock, orders });
   const secondFactor = new SecondFactor({ config, factors: parts.factors, store, notices, clock, log });
   const factor = (person: string) => secondFactor.enrolled(person);
   const { checks } = parts;
   const looking = { readOnly, config, store, judge, checks, clusters, ssh, defaults, github, people, clock, factor };
-  const planning = new Planning({ ...looking, systems });
+  const planning = new Planning({ ...looking, systems, orders });
   const override = new Override({ config, store, people, planning, outbox, clock });
   const messages = new RequestMessages({ config, store, people, registry, planning, override, outbox, clock, log });
   const requests = new Requests({ override, config, store, people, planning, messages, clock });
-  return { ...looking, names, registry, notices, secondFactor, planning, messages, override, requests };
+  return { ...looking, orders, names, registry, notices, secondFactor, planning, messages, override, requests };
 }

@@ -6,7 +6,6 @@ import { type BotParts, type RequestSide, requestSide } from './bot-parts.ts';
 import { connectChats } from './chat/connect.ts';
 import { ChatReceiver } from './chat/receive.ts';
 import type { Platform } from './core/chat.ts';
-import { NO_ORDERS } from './core/keep-off.ts';
 import type { Observation } from './core/news.ts';
 import type { StoredOffer } from './core/store.ts';
 import { AuditAnchors } from './health/audit-anchors.ts';
@@ -147,8 +146,6 @@ export class Bot {
       card: (incident, escalation) => incidents.card(incident, escalation),
     });
     incidents.pagers = this.pagers;
-    // Only the leader hears when an order is lifted.
-    notices.orders = async (cluster) => (this.#leading ? incidents.orders(cluster) : NO_ORDERS);
     const leading = () => this.connected && !spread?.stalled.length;
     const looks = () => this.#looks();
     this.#heartbeat = config.deadMan && new Heartbeat({ ...config.deadMan, clock, log, leading, looks });

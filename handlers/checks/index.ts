@@ -13,6 +13,7 @@ import { fileSharers } from './file-sharers.ts';
 import { gateway } from './gateway.ts';
 import { haCanStart } from './ha-can-start.ts';
 import { haState } from './ha-state.ts';
+import { keptOff } from './kept-off.ts';
 import { leavesGateway } from './leaves-gateway.ts';
 import { lock } from './lock.ts';
 import { newerDataCheck } from './newer-data.ts';
@@ -40,6 +41,7 @@ import { wayIn } from './way-in.ts';
 export const checks: readonly Check[] = [
   // Whether anything can be changed now.
   quorum,
+  keptOff,
   nodeSpare,
   nodeBusy,
   nodeMissed,

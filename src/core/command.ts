@@ -8,6 +8,7 @@ import type { SeenCopies } from './copies.ts';
 import type { Defaults } from './defaults.ts';
 import type { Github } from './github.ts';
 import type { Alerts, AlertWriter, Incident, TestSent } from './incident.ts';
+import type { KeepOff } from './keep-off.ts';
 import type { Severity } from './news.ts';
 import type { NodeReader } from './nodes.ts';
 import type { Person, RoleSource } from './person.ts';
@@ -288,6 +289,8 @@ export interface PlanContext<I extends Intent = AnyIntent> extends AskContext {
   readonly copies?: SeenCopies;
   /** Of a node that is away; undefined: monitoring has never missed it. */
   outage(node: string): Promise<Outage | undefined>;
+  /** The nodes that an open alert says must stay off. */
+  keptOff(): Promise<readonly KeepOff[]>;
   /** What was done before (`file undo`); only what the asker may see. */
   readonly records: Pick<Records, 'run' | 'request' | 'requests'>;
   readonly github: Pick<Github, 'keys'>;

@@ -16,11 +16,18 @@ interface Known {
 /** Seconds that monitoring may need, beyond its pace, to see what a run has changed. */
 const SEEN_WITHIN = 30;
 
+type Parts = Pick<IncidentMessagesParts, 'clock' | 'config' | 'marks'> & {
+  readonly store: Pick<IncidentMessagesParts['store'], 'incidents' | 'requests'>;
+};
+
+/** Read anew from the store: only the bot that leads hears when an order is given or lifted. */
+export const storedOrders = (parts: Parts, cluster: string): Promise<NodeOrders> => new OpenOrders(parts).of(cluster);
+
 export class OpenOrders {
-  readonly #parts: IncidentMessagesParts;
+  readonly #parts: Parts;
   readonly #known = new Map<string, Known>();
 
-  constructor(parts: IncidentMessagesParts) {
+  constructor(parts: Parts) {
     this.#parts = parts;
   }
 

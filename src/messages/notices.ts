@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Config } from '../config/schema.ts';
 import type { Card, Offer } from '../core/card.ts';
 import type { Clock } from '../core/clock.ts';
-import { heededCard, NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
+import { heededCard, type NodeOrders } from '../core/keep-off.ts';
 import { canonical } from '../core/plan.ts';
 import type { Notice } from '../core/schedule.ts';
 import type { Store, StoredOffer } from '../core/store.ts';
@@ -13,14 +13,14 @@ export interface NoticeParts {
   readonly config: Config;
   readonly store: Store;
   readonly outbox: Outbox;
+  /** Which nodes must stay off. */
+  readonly orders: (cluster: string) => Promise<NodeOrders>;
   readonly clock: Clock;
 }
 
 /** Messages of the bot's own accord, at every place where a cluster's alerts go. */
 export class Notices {
   readonly #parts: NoticeParts;
-  /** Which nodes must stay off. It is set once the alerts are there, which are made later. */
-  orders: (cluster: string) => Promise<NodeOrders> = async () => NO_ORDERS;
 
   constructor(parts: NoticeParts) {
     this.#parts = parts;
@@ -38,7 +38,7 @@ export class Notices {
       ...(style ? { style } : {}),
     }));
     // A message of a channel has no asker who alone could see it.
-    const { private: _, ...open } = heededCard(card, await this.orders(cluster));
+    const { private: _, ...open } = heededCard(card, await this.#parts.orders(cluster));
     const shown: Card = { ...open, ...(actions.length > 0 ? { actions } : {}) };
     for (const [n, place] of places(config, cluster, whole && tellsOfAll).entries())
       await outbox.show(noticeKey(cluster, key, n), place, shown);

@@ -31,6 +31,7 @@ import { seenCopies } from '../core/copies.ts';
 import type { Defaults } from '../core/defaults.ts';
 import { fail } from '../core/failure.ts';
 import type { Github } from '../core/github.ts';
+import type { NodeOrders } from '../core/keep-off.ts';
 import type { NodeReader, SshConnection } from '../core/nodes.ts';
 import type { Person } from '../core/person.ts';
 import type { OffNode, Plan } from '../core/plan.ts';
@@ -60,6 +61,7 @@ export interface PlanningParts {
   readonly clock: Clock;
   /** As monitoring last saw them. */
   readonly systems?: (cluster: string) => readonly SystemReport[] | undefined;
+  readonly orders: (cluster: string) => Promise<NodeOrders>;
   /** Whose second factors count. */
   readonly factor: PlanContext['factor'];
 }
@@ -200,6 +202,7 @@ export class Planning {
       nodes: this.nodes(who.cluster),
       copies: seenCopies(this.#parts.systems?.(who.cluster)),
       outage: (node) => outageOf(store, who.cluster, node),
+      keptOff: async () => (await this.#parts.orders(who.cluster)).keepOff,
       kept,
       records: this.records(who.person, who.place),
       github: { keys: (login, options) => github.keys(login, options) },

@@ -1,5 +1,9 @@
 import { afterEach, expect, test } from 'vitest';
 import { addCeph } from '../../adapters/simulator/systems/ceph.ts';
+import { sharedOptions } from '../../handlers/parts/options.ts';
+import { requestSide } from '../../src/bot-parts.ts';
+import type { Card } from '../../src/core/card.ts';
+import { wordsOf } from '../../src/core/text/said.ts';
 import { OPS, openWorld, type World } from '../fakes/bot-world.ts';
 
 /** A node with Ceph disks loses power. People act in Proxmox as well as in chat, and no card contradicts another. */
@@ -22,7 +26,7 @@ const everything = () => world.slack.messages(OPS).map((one) => world.slack.visi
 async function answerTo(command: string): Promise<string> {
   const before = world.alice.sees().length;
   await world.alice.says(command);
-  await expect.poll(() => world.alice.sees().length).toBeGreaterThan(before);
+  await expect.poll(() => world.alice.sees().length, { timeout: 20_000 }).toBeGreaterThan(before);
   return world.alice.sees().at(-1)!;
 }
 
@@ -80,4 +84,47 @@ test('one order holds on every card until the changes are safe, and what is left
   await goesOn(90);
   expect(await answerTo('alert list')).not.toContain('ovh2');
   await world.alice.reads('Resolved: ovh2 is back after its failover');
+}, 120_000);
+
+async function afterFailover(pve: '8.4' | '9.2'): Promise<void> {
+  world = await openWorld({ pve, ssh: true, automations: [], simulator: { speed: 1 } });
+  if (pve === '8.4') {
+    const { ha } = world.simulator.world.state;
+    ha.groups.set('home', { group: 'home', nodes: 'ovh2:2,ovh3:1' });
+    ha.resources.get('ct:103')!.group = 'home';
+  }
+  await goesOn(60);
+  await world.simulator.unplug('ovh2');
+  await goesOn(240);
+  world.simulator.world.state.jobs.get('103-0')!.disable = true;
+  await goesOn(70);
+}
+
+test('a request that needs the node says the order, and so do the notices of a bot that does not lead', async () => {
+  await afterFailover('9.2');
+  await world.oscar.says('replication enable 103-0');
+  await world.oscar.reads('needs ovh2, which must stay OFF', 'Keep ovh2 OFF.');
+
+  const posted: Card[] = [];
+  const outbox = { show: async (_key: string, _place: unknown, card: Card) => void posted.push(card) };
+  const { config, store, clock } = world;
+  const follower = { config, store, clock, chats: [], clusters: [], ssh: [], commands: [], sharedOptions, judge: {} };
+  const { notices } = requestSide(follower as never, outbox as never, undefined);
+  const card: Card = { title: 'Something hangs', tone: 'warning', lines: ['Next: reboot ovh2.'] };
+  await notices.post('off', { key: 'first', card });
+  world.simulator.world.state.ha.resources.get('ct:103')!.failback = 0;
+  await goesOn(20);
+  await notices.post('off', { key: 'second', card });
+  expect(posted.map(({ lines = [] }) => wordsOf(lines[0]!))).toEqual([
+    expect.stringMatching(/^Next: keep ovh2 OFF/),
+    'Next: reboot ovh2.',
+  ]);
+}, 120_000);
+
+test('on 8.4 the order holds while the group of the guest would take it home', async () => {
+  await afterFailover('8.4');
+  await world.alice.reads('Failover from ovh2', 'When it starts, the HA failback deletes them');
+  Object.assign(world.simulator.world.state.ha.groups.get('home')!, { nofailback: 1 });
+  await goesOn(50);
+  await world.alice.reads('Failover from ovh2', 'ovh2 may be started now');
 }, 120_000);

@@ -23,6 +23,7 @@ import type { Defaults } from '../../src/core/defaults.ts';
 import { Failed, type Failure } from '../../src/core/failure.ts';
 import type { Github } from '../../src/core/github.ts';
 import type { Alerts } from '../../src/core/incident.ts';
+import type { KeepOff } from '../../src/core/keep-off.ts';
 import { NO_ORDERS } from '../../src/core/keep-off.ts';
 import type { NodeReader } from '../../src/core/nodes.ts';
 import type { Person, RoleSource } from '../../src/core/person.ts';
@@ -128,6 +129,7 @@ export interface Around {
   readonly menu?: readonly MenuEntry[];
   readonly nodes?: NodeReader;
   readonly outage?: Outage;
+  readonly keptOff?: readonly KeepOff[];
   readonly may?: ReadContext['may'];
   readonly kept?: KeptRecords;
   readonly github?: Pick<Github, 'keys'>;
@@ -189,6 +191,7 @@ export function planContext(world: FakeWorld, around: Around = {}): PlanContext 
     findPerson: around.findPerson ?? nobody,
     records: around.records ?? noRecords,
     outage: async () => around.outage,
+    keptOff: async () => around.keptOff ?? [],
     underWay: async () => [],
     people: async () => around.people ?? [],
     clusters: [{ name: world.name, reader: fakeView(world, around.sees), nodes: around.nodes ?? fakeNodes([]) }],
