@@ -3,11 +3,12 @@ import { Failed, fail } from '../../src/core/failure.ts';
 import type { Call } from '../../src/core/plan.ts';
 import { badAddress, baseUrl, checkPath, checkToken, isClean } from './addresses.ts';
 import { parse } from './answer-parser.ts';
-import type { Read } from './endpoints.ts';
-import { type Attempt, closed, refused, unanswered, unreadable } from './errors.ts';
+import { type Read, reads } from './endpoints.ts';
+import { type Attempt, closed, messageOf, refused, unanswered, unreadable } from './errors.ts';
 import { encode, exchange, type Params, type Raw, statusOf } from './http.ts';
-import { tokenId } from './missing-privileges.ts';
+import { type Held, heldOf, missingRight, tokenId } from './missing-privileges.ts';
 import { cannotBegin, entryBroken, sentOf, wasCut } from './retry.ts';
+import { Permissions } from './schema.ts';
 import { connectorFor, NotConnected, PinMismatch, type Trust } from './tls.ts';
 
 /** Milliseconds. */
@@ -164,7 +165,7 @@ export class Client {
         const broken = entryBroken(answer, read.path);
         if (url === undefined && !broken) this.prefer(base);
         if (answer.status === 200) return { answer, base };
-        if (last || !broken) throw new Failed(refused(attempt, answer));
+        if (last || !broken) throw await this.#refused(attempt, answer, base);
         this.#report(base, new Error(`${answer.status} ${answer.reason}`));
       } catch (error) {
         if (error instanceof Failed) throw error;
@@ -217,7 +218,7 @@ export class Client {
           this.#report(base, new Error(answer.reason));
           continue;
         }
-        if (answer.status !== 200) throw new Failed(refused(attempt, answer));
+        if (answer.status !== 200) throw await this.#refused(attempt, answer, base);
         this.prefer(base);
         return this.#success(attempt, answer, base);
       } catch (error) {
@@ -234,6 +235,20 @@ export class Client {
   async close(): Promise<void> {
     this.#closing.abort();
     await Promise.all([this.#reading.destroy(), this.#writing.destroy(), this.#streaming.destroy()]);
+  }
+
+  /** The line that grants a right on guests must repeat what the token has from `/`, so its rights are read for that. */
+  async #refused(attempt: Attempt, answer: Raw, base: string): Promise<Failed> {
+    const isOfGuests = missingRight(messageOf(answer))?.path?.startsWith('/vms');
+    return new Failed(refused({ ...attempt, held: isOfGuests ? await this.#held(base) : undefined }, answer));
+  }
+
+  /** It never throws: the refusal is certain, whatever becomes of this question. */
+  async #held(base: string): Promise<Held | undefined> {
+    const read = reads.permissions();
+    const answer = await this.#once(base, this.attempt(read), read.query).catch(() => undefined);
+    const rights = Permissions.safeParse((answer?.body as { data?: unknown } | null | undefined)?.data).data;
+    return rights && heldOf(rights);
   }
 
   /** One read, repeated once on the same URL when the connection was cut under it. */

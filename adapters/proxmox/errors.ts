@@ -1,5 +1,5 @@
 import { type Failure, type FailureKind, failure, type Sent } from '../../src/core/failure.ts';
-import { grantLine, type MissingRight, missingRight, tokenId } from './missing-privileges.ts';
+import { grantLine, type Held, type MissingRight, missingRight, tokenId } from './missing-privileges.ts';
 import { cannotBegin } from './retry.ts';
 import { PinMismatch } from './tls.ts';
 
@@ -12,6 +12,8 @@ export interface Attempt {
   /** `the guests` for reads. */
   readonly says?: string;
   readonly token: string;
+  /** The token's rights, where they were read for the line that grants one more. */
+  readonly held?: Held | undefined;
   readonly params?: Readonly<Record<string, string | number | boolean>>;
 }
 
@@ -137,7 +139,7 @@ function refusalOf(attempt: Attempt, answer: Refusal): Failure {
     return unreached(attempt, answer.status, message);
   if (answer.status === 401) return failure('no-privilege', { ...base, ...badToken(attempt, message) });
   const right = missingRight(message);
-  if (right) return failure('no-privilege', { ...base, next: grantHint(right, attempt.token) });
+  if (right) return failure('no-privilege', { ...base, next: grantHint(right, attempt) });
   if (parameters) return badParameters(base, parameters);
   const known = kindOf(message);
   if (known) return failure(known[0], { ...base, next: known[1] });
@@ -181,10 +183,10 @@ function badParameters(base: Omit<Failure, 'kind' | 'next'>, parameters: Readonl
   return failure(kind, { ...base, why: list.join(' · '), next, parameters });
 }
 
-function grantHint(right: MissingRight, token: string): string {
+function grantHint(right: MissingRight, { token, held }: Attempt): string {
   if (right.path === undefined || right.privileges.length === 0)
     return 'give the token this right on the guest, or name a pool where it has it';
-  return `on a node, as root: ${grantLine(right.path, right.privileges, token)}`;
+  return `on a node, as root: ${grantLine(right.path, right.privileges, token, held)}`;
 }
 
 /** Our own finding that an empty list means missing rights: Proxmox answers 200 and nothing, not 403. */
@@ -192,7 +194,7 @@ export function nothingVisible(attempt: Attempt, path: string, privilege: string
   return failure('no-privilege', {
     what: whatOf(attempt),
     why: `the list is empty and the token ${tokenId(attempt.token)} lacks ${privilege} on ${path}`,
-    next: `on a node, as root: ${grantLine(path, [privilege], attempt.token)}`,
+    next: `on a node, as root: ${grantLine(path, [privilege], attempt.token, attempt.held)}`,
     sent: 'refused',
   });
 }

@@ -7,7 +7,7 @@ import type { Asker } from './client.ts';
 import { type Read, reads } from './endpoints.ts';
 import { nothingVisible } from './errors.ts';
 import { nodesFrom } from './guests.ts';
-import { holds } from './missing-privileges.ts';
+import { heldOf, holds } from './missing-privileges.ts';
 import { arePlainResources } from './plain-resources.ts';
 import * as schema from './schema.ts';
 
@@ -57,7 +57,7 @@ export class Questions {
   ): Promise<void> {
     const rights = await this.get(reads.permissions(), schema.Permissions);
     if (privileges.some((privilege) => paths.some((path) => holds(rights, privilege, path, anywhere)))) return;
-    throw new Failed(nothingVisible(this.client.attempt(read), paths[0]!, privileges[0]!));
+    throw new Failed(nothingVisible({ ...this.client.attempt(read), held: heldOf(rights) }, paths[0]!, privileges[0]!));
   }
 
   /** A storage that we may not look into holds nothing for us. */

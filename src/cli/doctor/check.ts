@@ -16,6 +16,13 @@ export const wrong = (about: string, says: string, remedy: string): Finding => (
   remedy,
 });
 
+export const warning = (about: string, says: string, remedy: string): Finding => ({
+  about,
+  state: 'warning',
+  says,
+  remedy,
+});
+
 const MARK = { ok: 'ok', warning: 'WARN', wrong: 'FAIL', unknown: '?' } as const;
 
 /** Runs the checks one after the other and prints each result as it comes. Resolves false when anything is wrong. */

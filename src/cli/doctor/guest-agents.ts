@@ -19,5 +19,5 @@ export async function agentFindings(
   if (major < 9 || isHeld || shell || !watch.enabled) return [];
   if (!(await reader.guests()).some(({ type }) => type === 'qemu')) return [];
   const says = `no ${RIGHT} on /vms: no alert comes when a disk in a VM fills`;
-  return [{ about, state: 'warning', says, remedy: grantLine('/vms', [RIGHT], token) }];
+  return [{ about, state: 'warning', says, remedy: grantLine('/vms', [RIGHT], token, held) }];
 }

@@ -1,10 +1,9 @@
 import { isOnRequest, lacks } from '../../../adapters/proxmox/command-privileges.ts';
 import { grantLine } from '../../../adapters/proxmox/missing-privileges.ts';
-import { connectNodes } from '../../../adapters/ssh/cluster.ts';
 import { examineNode } from '../../../adapters/ssh/doctor.ts';
 import { automations, commands } from '../../../handlers/index.ts';
 import { lintPolicies } from '../../../policies/index.ts';
-import { connectBackupServers, connectClusters, knownNames, policyOptions } from '../../app.ts';
+import { connectBackupServers, knownNames, policyOptions } from '../../app.ts';
 import { type ConfigRead, examineConfig } from '../../config/read.ts';
 import type { ClusterConfig, Config } from '../../config/schema.ts';
 import { systemClock } from '../../core/clock.ts';
@@ -20,8 +19,11 @@ import { certificateOf } from '../init/proxmox-server.ts';
 import { missing } from '../start.ts';
 import { chatChecks } from './chats.ts';
 import { type Check, examine, fine, wrong } from './check.ts';
+import { withCluster, withNodes } from './connections.ts';
+import { externalCephChecks } from './external-ceph.ts';
 import { agentFindings } from './guest-agents.ts';
 import { kubernetesChecks } from './kubernetes.ts';
+import { siteChecks } from './sites.ts';
 import { keptChecks } from './store.ts';
 import { vnetFindings } from './vnets.ts';
 import { volumeFindings } from './volumes.ts';
@@ -59,6 +61,8 @@ export async function doctor(file: string, tell: (line: string) => void = print)
       ...nodeChecks(name, entry, config),
       ...copyHostChecks(name, entry),
       ...kubernetesChecks(name, entry),
+      ...externalCephChecks(name, entry, config),
+      ...siteChecks(name, entry, config),
     ]),
     ...Object.keys(config.pbs).map((name) => pbsCheck(name, config)),
     ...chatChecks(config),
@@ -135,14 +139,8 @@ const clusterCheck = (name: string, entry: ClusterConfig, config: Config): Check
     withView({ ...config, clusters: { [name]: entry } }, (reader) => clusterFindings(name, entry, config, reader)),
 });
 
-async function withView(config: Config, look: (reader: ClusterReader) => Promise<Finding[]>): Promise<Finding[]> {
-  const [connection] = connectClusters(config, systemClock, makeLog('silent'));
-  try {
-    return connection ? await look(connection.reader()) : [];
-  } finally {
-    await connection?.close();
-  }
-}
+const withView = (config: Config, look: (reader: ClusterReader) => Promise<Finding[]>): Promise<Finding[]> =>
+  withCluster(config, (connection) => look(connection.reader()));
 
 async function clusterFindings(name: string, entry: ClusterConfig, config: Config, reader: ClusterReader) {
   const [version, members, held] = await Promise.all([reader.version(), reader.membership(), reader.permissions()]);
@@ -186,7 +184,9 @@ function rights(
     state: 'warning',
     says: `no ${privilege} on ${path}: ${commands.join(', ')} ${without}`,
     // What a reader may lack are the rights to see backups, and those are not to be given on every storage.
-    remedy: readonly ? 'type the lines for backups that bascule setup pve prints' : grantLine(path, [privilege], token),
+    remedy: readonly
+      ? 'type the lines for backups that bascule setup pve prints'
+      : grantLine(path, [privilege], token, held),
   }));
 }
 
@@ -219,18 +219,14 @@ function copyHostChecks(cluster: string, { shell }: ClusterConfig): Check[] {
   if (!shell) return [];
   return Object.keys(shell.copyHosts ?? {}).map((host) => ({
     about: `copies on ${host}`,
-    async look() {
-      const about = `copies on ${host}`;
-      const { reader, close } = connectNodes(cluster, sshOf(shell, systemClock, makeLog('silent')), systemClock);
-      try {
+    look: () =>
+      withNodes(cluster, shell, async (reader) => {
+        const about = `copies on ${host}`;
         const { copies } = await reader.systemFacts(host, { copies: {} });
         if (copies?.state === 'ok') return [fine(about, 'its snapshots can be read')];
         const remedy = 'check ZFS there, and run what `bascule setup node --script` prints, as root';
         return [{ about, state: 'warning', says: copies?.why ?? 'it gave no answer', remedy }];
-      } finally {
-        await close();
-      }
-    },
+      }),
   }));
 }
 

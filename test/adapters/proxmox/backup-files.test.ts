@@ -35,6 +35,7 @@ async function viewOf(answer: (path: string, tool: string) => Behaviour) {
   const server = await replay(({ path }) => {
     const url = new URL(path, 'https://x');
     if (url.pathname.endsWith('/resources')) return resources;
+    if (url.pathname.endsWith('/permissions')) return refusal(500, 'not recorded');
     const filepath = url.searchParams.get('filepath')!;
     expect(url.searchParams.get('volume')).toBe(VOLID);
     expect(url.pathname).toMatch(/^\/api2\/json\/nodes\/ovh2\/storage\/pbs\/file-restore\/(list|download)$/);

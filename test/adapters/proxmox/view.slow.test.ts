@@ -338,7 +338,7 @@ describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
       return all.get(path) ?? all.get(path.replace(/\/[^/]+$/, '')) ?? new Set();
     };
     const before = await held();
-    const line = grantLine(path, [privilege], token);
+    const line = grantLine(path, [privilege], token, await world.connect({ token }).reader().permissions());
     const [, id = '', privs = '', at = ''] =
       /role add (\S+) --privs '(.+?)' && pveum acl modify (\S+)/.exec(line) ?? [];
     await rebuild((spec) => ({
@@ -348,10 +348,18 @@ describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
     }));
     const after = await held();
     const kind = privilege.split('.', 1)[0]!;
-    // 8.4 does not know this right, so no line can name it. `setup pve` gives it on /vms, where roles add up.
-    const ofItsOwnRole = 'VM.GuestAgent.Audit';
     expect([...after]).toContain(privilege);
-    expect([...before].filter((one) => one.startsWith(kind) && !after.has(one) && one !== ofItsOwnRole)).toEqual([]);
+    expect([...before].filter((one) => one.startsWith(kind) && !after.has(one))).toEqual([]);
+  });
+
+  test('the line in a refusal of Proxmox repeats what the token has on guests from /', async () => {
+    const { writer, reader } = world.connect({ token: 'bascule@pve!watch' });
+    const { node } = (await reader().guests()).find(({ vmid }) => vmid === 103)!;
+    const ofGuests = [...((await reader().permissions()).get('/') ?? [])].filter((one) => one.startsWith('VM.'));
+    const { next } = await failureOf(
+      writer.send({ method: 'POST', path: `/nodes/${node}/lxc/103/status/stop`, params: {} }),
+    );
+    expect(next).toContain(`--privs '${[...ofGuests, 'VM.PowerMgmt'].sort().join(',')}'`);
   });
 
   test('does not say "no templates" to a token that may only fill the storage', async () => {

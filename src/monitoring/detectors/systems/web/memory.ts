@@ -112,7 +112,7 @@ function siteNamed({ sites }: WebMemory, sort: 'site' | 'address', name: string)
   return sites[id];
 }
 
-const wasAsked = ({ status, failure }: Visit): boolean => status !== undefined || failure !== undefined;
+export const wasAsked = ({ status, failure }: Visit): boolean => status !== undefined || failure !== undefined;
 
 function seeProxy(memory: WebMemory, seen: Observation): void {
   const { at } = seen;
@@ -170,9 +170,13 @@ function seeOwners(site: Site, guests: NonNullable<ProxyAnswer['guests']>): void
 /** 520 to 524 are what Cloudflare says for 502 to 504. */
 const GATEWAY_ERRORS = /^5(0[2-4]|2[0-4])$/;
 
+export const hasFailed = ({ status = 0, failure }: Visit): boolean =>
+  failure !== undefined || GATEWAY_ERRORS.test(String(status));
+
 /** Another error of the server opens no alert. But it does not end one either, unless the site always answered so. */
-function isDown(site: Site, { status = 0, failure }: Visit): boolean {
-  if (failure !== undefined || GATEWAY_ERRORS.test(String(status))) return true;
+function isDown(site: Site, visit: Visit): boolean {
+  if (hasFailed(visit)) return true;
+  const { status = 0 } = visit;
   return site.failing !== undefined && status >= 500 && status !== site.usualStatus;
 }
 

@@ -46,8 +46,8 @@ export interface View {
   readonly user?: string | undefined;
 }
 
-const QUESTION = 'ceph';
-const STORAGES = '/storage';
+export const CEPH_QUESTION = 'ceph';
+export const STORAGES = '/storage';
 const RESOURCES = '/cluster/resources';
 /** So many nodes are tried for one storage, each only while those before it get no status. */
 const WITNESSES = 3;
@@ -61,7 +61,7 @@ const storageConfig = z.object({
 });
 
 /** Of adapters/ssh/agent/parts/53-cephstatus.pl: one for each list of monitors. */
-const answer = z.array(
+export const cephAnswer = z.array(
   z.object({
     storages: z.array(name).min(1),
     state: z.enum(STATES),
@@ -72,7 +72,7 @@ const answer = z.array(
 );
 
 export const wants = (endpoint: string): boolean =>
-  nodeQuestion(endpoint)?.question === QUESTION ||
+  nodeQuestion(endpoint)?.question === CEPH_QUESTION ||
   [STORAGES, RESOURCES].includes(pathOf(endpoint)) ||
   isStatus(endpoint);
 
@@ -86,7 +86,7 @@ export function asks(memory: ExternalMemory, scene: Scene): Ask[] {
   return [
     { endpoint: STORAGES, every: memory.onCeph.join() === memory.configured.join() ? health : systems },
     ...[...nodes].map((node) => ({
-      endpoint: nodeEndpoint(node, QUESTION),
+      endpoint: nodeEndpoint(node, CEPH_QUESTION),
       every: memory.unasked[node]?.isRefused ? health : systems,
     })),
   ];
@@ -126,12 +126,21 @@ function seeResources(memory: ExternalMemory, data: unknown): void {
   if (all.length > 0) memory.onCeph = [...new Set(onCeph.map(({ storage }) => storage))].sort();
 }
 
+const enabledOnCeph = (data: unknown) => rows(storageConfig, data).filter(({ disable }) => !disable);
+
+/** Those in the config of the storages that have monitors of their own. */
+export const externalStorages = (data: unknown): ExternalMemory['storages'] =>
+  enabledOnCeph(data)
+    .filter(({ monhost }) => monhost)
+    .map(({ storage, nodes }) => ({ id: storage, nodes: nodes?.split(',') }));
+
 function seeConfig(memory: ExternalMemory, data: unknown): void {
-  const enabled = rows(storageConfig, data).filter(({ disable }) => !disable);
-  const external = enabled.filter(({ monhost }) => monhost);
-  const gone = memory.storages.filter(({ id }) => !external.some(({ storage }) => storage === id)).map(({ id }) => id);
-  memory.configured = enabled.map(({ storage }) => storage).sort();
-  memory.storages = external.map(({ storage, nodes }) => ({ id: storage, nodes: nodes?.split(',') }));
+  const external = externalStorages(data);
+  const gone = memory.storages.filter(({ id }) => !external.some((one) => one.id === id)).map(({ id }) => id);
+  memory.configured = enabledOnCeph(data)
+    .map(({ storage }) => storage)
+    .sort();
+  memory.storages = external;
   for (const [called, cluster] of Object.entries(memory.clusters)) {
     cluster.storages = cluster.storages.filter((id) => !gone.includes(id));
     if (cluster.storages.length === 0) delete memory.clusters[called];
@@ -139,7 +148,7 @@ function seeConfig(memory: ExternalMemory, data: unknown): void {
 }
 
 function seeNode(memory: ExternalMemory, node: string, { status, data, error, at }: Observation, scene: Scene): void {
-  const said = status === ANSWERED.absent ? [] : answer.safeParse(data).data;
+  const said = status === ANSWERED.absent ? [] : cephAnswer.safeParse(data).data;
   if (!said) {
     const why = error?.slice(0, 200) ?? 'its answer has a form that Bascule does not know';
     memory.unasked[node] = { isRefused: status === ANSWERED.refused, why };

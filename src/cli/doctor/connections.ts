@@ -1,0 +1,36 @@
+import { connectNodes } from '../../../adapters/ssh/cluster.ts';
+import { connectClusters } from '../../app.ts';
+import type { ClusterConfig, Config } from '../../config/schema.ts';
+import { systemClock } from '../../core/clock.ts';
+import type { ClusterConnection } from '../../core/cluster.ts';
+import type { Finding } from '../../core/finding.ts';
+import { makeLog } from '../../core/log.ts';
+import type { NodeReader } from '../../core/nodes.ts';
+import { sshOf } from '../connect-ssh.ts';
+
+/** Each check has its own connections, which end with it. */
+
+type Look<T> = (given: T) => Promise<Finding[]>;
+
+/** Of the first cluster of that config. */
+export async function withCluster(config: Config, look: Look<ClusterConnection>): Promise<Finding[]> {
+  const [connection] = connectClusters(config, systemClock, makeLog('silent'));
+  try {
+    return connection ? await look(connection) : [];
+  } finally {
+    await connection?.close();
+  }
+}
+
+export async function withNodes(
+  cluster: string,
+  shell: NonNullable<ClusterConfig['shell']>,
+  look: Look<NodeReader>,
+): Promise<Finding[]> {
+  const { reader, close } = connectNodes(cluster, sshOf(shell, systemClock, makeLog('silent')), systemClock);
+  try {
+    return await look(reader);
+  } finally {
+    await close();
+  }
+}

@@ -1,0 +1,68 @@
+import { askAddress } from '../../../adapters/sites/index.ts';
+import type { ClusterConfig, Config } from '../../config/schema.ts';
+import type { Finding } from '../../core/finding.ts';
+import type { NodeReader } from '../../core/nodes.ts';
+import { count } from '../../core/text/format.ts';
+import { addressAnswer, proxyAnswer, SITES_QUESTION, type Visit } from '../../core/web.ts';
+import { someOf } from '../../monitoring/detectors/guest-names.ts';
+import { hasFailed, wasAsked } from '../../monitoring/detectors/systems/web/memory.ts';
+import { type Check, fine, warning } from './check.ts';
+import { withCluster, withNodes } from './connections.ts';
+
+/** Whether monitoring can ask the sites. One that is down is a warning, since the bot works all the same. */
+export function siteChecks(cluster: string, entry: ClusterConfig, config: Config): Check[] {
+  if (!entry.watch.enabled) return [];
+  const addresses = Object.entries(entry.systems.web).map(([name, site]): Check => {
+    const about = `${cluster}: site ${name}`;
+    return { about, look: async () => [await addressFinding(about, typeof site === 'string' ? site : site.address)] };
+  });
+  return [...proxyChecks(cluster, entry, config), ...addresses];
+}
+
+const FAILURES: Readonly<Record<NonNullable<Visit['failure']>, string>> = {
+  refused: 'refuses the connection',
+  silent: 'does not answer',
+  closed: 'closes the connection without an answer',
+  unreachable: 'cannot be reached',
+  unresolved: 'has a name that is not found',
+  handshake: 'does not agree on TLS',
+};
+
+async function addressFinding(about: string, address: string): Promise<Finding> {
+  const visit = addressAnswer.parse(await askAddress(address));
+  const answered = visit.status === undefined ? 'takes connections' : `answers ${visit.status}`;
+  const says = `${visit.address} ${visit.failure ? FAILURES[visit.failure] : answered}`;
+  if (!hasFailed(visit)) return fine(about, says);
+  return warning(about, says, 'check its address in systems.web, and that this machine may reach it');
+}
+
+function proxyChecks(cluster: string, entry: ClusterConfig, config: Config): Check[] {
+  const { shell, house } = entry;
+  if (!house.proxy) return [];
+  const { vmid } = house.proxy;
+  const about = `${cluster}: sites of the proxy`;
+  const unseen = (why: string, remedy: string) => [warning(about, `they are not monitored: ${why}`, remedy)];
+  const look = () =>
+    withCluster({ ...config, clusters: { [cluster]: entry } }, async (connection) => {
+      const proxy = (await connection.reader().guests()).find((guest) => guest.vmid === vmid);
+      if (!proxy) return unseen(`the token sees no guest ${vmid}`, 'check house.proxy.vmid');
+      if (proxy.status !== 'running') return unseen(`${vmid} does not run`, 'start it');
+      if (!shell?.nodes[proxy.node]) return unseen(`there is no SSH access to ${proxy.node}`, 'bascule init --ssh');
+      return withNodes(cluster, shell, async (nodes) => [await proxyFinding(about, proxy, nodes)]);
+    });
+  return [{ about, look }];
+}
+
+async function proxyFinding(about: string, { vmid, node }: { vmid: number; node: string }, nodes: NodeReader) {
+  const answer = (await nodes.systemFacts(node, { [SITES_QUESTION]: { vmid, guests: false } }))[SITES_QUESTION];
+  if (answer?.state !== 'ok') {
+    const remedy = `check that ${node} allows ${vmid}, and that nginx, bash and openssl are in it`;
+    return warning(about, `they are not monitored: ${answer?.why ?? `${node} gave no answer`}`, remedy);
+  }
+  const { valid, runs, sites } = proxyAnswer.parse(answer.facts);
+  if (!valid) return warning(about, 'nginx refuses its configuration', `on ${node}: pct exec ${vmid} -- nginx -t`);
+  if (!runs) return warning(about, 'nginx does not run', `on ${node}: pct exec ${vmid} -- systemctl start nginx`);
+  const down = sites.filter(hasFailed).map(({ name }) => name);
+  if (down.length > 0) return warning(about, `down: ${someOf(down, 5)}`, 'type system show web in the chat');
+  return fine(about, `${sites.filter(wasAsked).length} of ${count(sites.length, 'site')} asked, none is down`);
+}
