@@ -25,6 +25,7 @@ import type { GuestSetup } from '../../src/core/guests.ts';
 import type { Period, Sample } from '../../src/core/history.ts';
 import { perObject } from '../../src/core/per-object.ts';
 import { fromConfig, tagsOf } from '../../src/core/pve/guest-config.ts';
+import { readUpid } from '../../src/core/pve/upid.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import { backupJobsFrom, runningBackupsFrom } from './backup-jobs.ts';
 import { cephFrom } from './ceph.ts';
@@ -34,6 +35,7 @@ import { detailFrom, guestsFrom, guestTemplatesFrom, objectionsFrom } from './gu
 import { homesFrom, managerFrom, setupFrom } from './ha-homes.ts';
 import { samplesFrom } from './history.ts';
 import { membership } from './membership.ts';
+import { heldOf } from './missing-privileges.ts';
 import { unlessMissing } from './probes/lookups.ts';
 import { jobFrom, stateFrom } from './replication.ts';
 import * as schema from './schema.ts';
@@ -41,6 +43,7 @@ import { settingsFrom } from './settings.ts';
 import { snapshotsFrom } from './snapshots.ts';
 import { stillAnswers } from './still-answers.ts';
 import { StorageReader } from './storage-reader.ts';
+import { tasksOf } from './tasks.ts';
 import { nextVmid } from './vmids.ts';
 
 /** Proxmox reads one address of each family, and keeps other lines as they are: `post-up ip addr add 10.1.0.1/24 dev vmbr1`. */
@@ -323,6 +326,13 @@ export class View extends StorageReader implements ClusterReader {
     return runningBackupsFrom(await this.get(reads.runningBackups(name), schema.Tasks), this.client.tokenId);
   }
 
+  async madeAt({ node, vmid }: Pick<Guest, 'vmid' | 'node'>, since: number): Promise<number | undefined> {
+    // The task of a clone has the number of its original.
+    const types = ['vzcreate', 'vzrestore', 'qmcreate', 'qmrestore'];
+    const [newest] = await tasksOf(this.client, node, vmid, types, since * 1000);
+    return readUpid(newest)?.start;
+  }
+
   async snapshots({ node, type, vmid }: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<Snapshots> {
     return snapshotsFrom(await this.get(reads.snapshots(node, type, vmid), schema.SnapshotRows));
   }
@@ -356,8 +366,7 @@ export class View extends StorageReader implements ClusterReader {
   }
 
   async permissions(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
-    const paths = await this.get(reads.permissions(), schema.Permissions);
-    return new Map(Object.entries(paths).map(([path, privileges]) => [path, new Set(Object.keys(privileges))]));
+    return heldOf(await this.get(reads.permissions(), schema.Permissions));
   }
 }
 

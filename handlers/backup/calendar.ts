@@ -91,6 +91,6 @@ function lastNight(guests: readonly GuestNights[]): {
   const [failed, none, unknown] = ['x', '-', ' '].map(those) as [GuestNights[], GuestNights[], GuestNights[]];
   if (failed.length > 0) return { says: `Backup FAILED last night, ${whom(failed)}`, tone: 'warning' };
   if (none.length > 0) return { says: `NO backup last night, ${whom(none)}`, tone: 'warning' };
-  if (unknown.length > 0) return { says: `No backup of last night known yet, ${whom(unknown)}`, tone: 'plain' };
+  if (unknown.length > 0) return { says: `Last night’s backup is not known yet for ${whom(unknown)}`, tone: 'plain' };
   return { says: `Backups OK last night, ${count(guests.length, 'guest')}`, tone: 'good' };
 }

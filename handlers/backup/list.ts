@@ -5,8 +5,8 @@ import { perObject } from '../../src/core/per-object.ts';
 import { covers } from '../../src/core/pve/backup-jobs.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { fewAtOnce, inSlices } from '../../src/core/slices.ts';
-import { count, dateTime, size, span } from '../../src/core/text/format.ts';
-import { disksNotBackedUp, isGood, newestGood, notBackedUp, tooOld } from '../parts/backups.ts';
+import { count, dateTime, sentence, size, span } from '../../src/core/text/format.ts';
+import { disksNotBackedUp, isFirstDue, isGood, newestGood, notBackedUp, tooOld } from '../parts/backups.ts';
 import { attempt, findOrGone } from '../parts/guests.ts';
 import { guest, optional } from '../parts/options.ts';
 import { outsideOf, outsideOfAll } from '../parts/outside.ts';
@@ -36,20 +36,40 @@ interface Row {
   readonly job: string;
   readonly overdue: boolean;
   readonly uncovered: boolean;
+  /** It has no backup, and none was due since it was made. */
+  readonly isNew: boolean;
 }
 
 const byGuest = perObject((backups: readonly Backup[]) => Map.groupBy(backups, ({ vmid }) => vmid));
 
-function rowOf(guest: Guest, { backups, jobs }: Look, now: number): Row {
+function rowOf(guest: Guest, { backups, jobs }: Look, now: number, isNew: boolean): Row {
   const last = newestGood(byGuest(backups).get(guest.vmid) ?? []);
   const mine = jobs?.filter((job) => covers(job, guest)) ?? [];
   return {
     guest,
     last,
     job: jobs ? jobText(mine) : 'unknown',
-    overdue: !last || now - last.at > tooOld(mine),
+    overdue: last ? now - last.at > tooOld(mine) : !isNew,
+    isNew,
     uncovered: jobs !== undefined && !mine.some((job) => job.enabled),
   };
+}
+
+/** Each costs a question. Of more guests without a backup, those with the highest numbers are likely the new ones. */
+const MOST_ASKED = 30;
+
+/** The numbers of those whose first backup was not due yet. Where the node does not tell, a guest is not new. */
+async function newAmong(guests: readonly Guest[], look: Look, context: ReadContext): Promise<ReadonlySet<number>> {
+  if (look.blind) return new Set();
+  const now = context.clock.now() / 1000;
+  const without = guests.filter(({ vmid, status }) => status !== 'unknown' && !byGuest(look.backups).has(vmid));
+  const found = await fewAtOnce(without.slice(-MOST_ASKED), async (guest) => {
+    const jobs = look.jobs?.filter((job) => covers(job, guest)) ?? [];
+    const made = await attempt(() => context.reader.madeAt(guest, now - tooOld(jobs)));
+    const isNew = 'value' in made && made.value !== undefined && !isFirstDue(made.value, jobs, now, context.zone);
+    return isNew ? [guest.vmid] : [];
+  });
+  return new Set(found.flat());
 }
 
 function jobText(jobs: readonly BackupJob[]): string {
@@ -59,6 +79,8 @@ function jobText(jobs: readonly BackupJob[]): string {
     ? enabled.map((job) => job.id).join(', ')
     : `ONLY DISABLED: ${jobs.map((job) => job.id).join(', ')}`;
 }
+
+const NOT_DUE = 'new, no backup due yet';
 
 const SHOWN = 5;
 const named = (rows: readonly Row[]): string =>
@@ -71,14 +93,18 @@ async function everyGuest(look: Look, context: ReadContext): Promise<Card> {
   const { reader, clock, root } = context;
   const now = clock.now() / 1000;
   const guests = await reader.guests();
-  const details = (await fewAtOnce(guests, (guest) => configurationOf(guest, reader))).flatMap((one) => one ?? []);
+  const [configured, fresh] = await Promise.all([
+    fewAtOnce(guests, (guest) => configurationOf(guest, reader)),
+    newAmong(guests, look, context),
+  ]);
+  const details = configured.flatMap((one) => one ?? []);
   const lacking = new Map(details.map((detail) => [detail.vmid, notBackedUp(detail.volumes)]));
-  const rows = (await inSlices(guests, (some) => some.map((guest) => rowOf(guest, look, now)))).sort(
-    (a, b) => Number(b.overdue) - Number(a.overdue) || (a.last?.at ?? 0) - (b.last?.at ?? 0),
-  );
+  const rows = (
+    await inSlices(guests, (some) => some.map((guest) => rowOf(guest, look, now, fresh.has(guest.vmid))))
+  ).sort((a, b) => Number(b.overdue) - Number(a.overdue) || (a.last?.at ?? 0) - (b.last?.at ?? 0));
   if (rows.length === 0) return { title: `No guest that you may see: cluster ${reader.name}`, tone: 'plain' };
   const uncovered = rows.filter((row) => row.uncovered);
-  const none = rows.filter(({ last }) => !last);
+  const none = rows.filter(({ last, overdue }) => !last && overdue);
   const late = rows.filter(({ last, overdue }) => last && overdue);
   const first = rows.find(({ overdue }) => overdue);
   const isBad = uncovered.length + none.length + late.length + look.unread.length > 0;
@@ -96,11 +122,12 @@ async function everyGuest(look: Look, context: ReadContext): Promise<Card> {
     facts: unreadFacts(look),
     table: {
       columns: ['Guest', 'Last successful', 'Note', 'Storage', 'Size', 'Job'],
-      rows: rows.map(({ guest, last, job, overdue }) => [
+      rows: rows.map(({ guest, last, job, overdue, isNew }) => [
         `${guest.vmid} ${guest.name}`,
         last ? `${span(now - last.at)} ago` : look.blind ? 'unknown' : 'none found',
         [
           ...(overdue && !look.blind ? ['OVERDUE'] : []),
+          ...(isNew ? [NOT_DUE] : []),
           ...(last?.protected ? ['protected'] : []),
           ...(lacking.get(guest.vmid) ?? []).map((disk) => `without ${disk}`),
         ].join(', '),
@@ -128,6 +155,8 @@ function titleOf(rows: readonly Row[], { blind, unread }: Look): string {
   if (blind) return 'Backups cannot be read';
   if (overdue > 0) return `Backup OVERDUE for ${overdue} ${of}`;
   if (unread.length > 0) return `Backups OK, but ${count(unread.length, 'storage')} could not be read`;
+  const fresh = rows.filter(({ isNew }) => isNew).length;
+  if (fresh > 0) return `No backup is overdue, ${fresh} ${of} ${fresh === 1 ? 'is' : 'are'} new`;
   return `Backups OK, ${count(rows.length, 'guest')}`;
 }
 
@@ -150,15 +179,12 @@ async function oneGuest(guest: Guest, look: Look, context: ReadContext): Promise
   const { clock, root } = context;
   const now = clock.now() / 1000;
   const mine = backupsOf(guest, look);
-  const { last, job, overdue, uncovered } = rowOf(guest, look, now);
-  const detail = await configurationOf(guest, context.reader);
+  const [detail, fresh] = await Promise.all([configurationOf(guest, context.reader), newAmong([guest], look, context)]);
+  const row = rowOf(guest, look, now, fresh.has(guest.vmid));
+  const { last, job, overdue, uncovered } = row;
   const lacking = detail ? disksNotBackedUp(detail) : [];
   const next = overdue || uncovered ? [`Next: ${runOf(guest, look, root)}`] : [];
-  const state = look.blind
-    ? 'Backups cannot be read'
-    : mine.length === 0
-      ? 'NO backup found'
-      : `${count(mine.length, 'backup')}${overdue ? ', the last successful one is too old' : ''}`;
+  const state = look.blind ? 'Backups cannot be read' : stateOf(row, mine.length);
   return {
     title: `${state}: ${guestLabel(guest)}`,
     tone: overdue || uncovered || look.unread.length > 0 ? 'warning' : 'good',
@@ -171,6 +197,11 @@ async function oneGuest(guest: Guest, look: Look, context: ReadContext): Promise
     ],
     ...(mine.length === 0 ? {} : { table: tableOf(mine, context) }),
   };
+}
+
+function stateOf({ isNew, overdue }: Row, backups: number): string {
+  if (backups === 0) return isNew ? sentence(NOT_DUE) : 'NO backup found';
+  return `${count(backups, 'backup')}${overdue ? ', the last successful one is too old' : ''}`;
 }
 
 const tableOf = (backups: readonly Backup[], { clock, zone }: ReadContext): NonNullable<Card['table']> => ({

@@ -2,6 +2,7 @@ import type { Backup, BackupJob, GuestDetail, Storage, Volume } from '../../src/
 import { Failed } from '../../src/core/failure.ts';
 import { longestGap } from '../../src/core/pve/backup-jobs.ts';
 import { bindMounts } from '../../src/core/pve/bind-mounts.ts';
+import { runsWithin } from '../../src/core/pve/calendar-event.ts';
 import { DAY } from '../../src/core/time-units.ts';
 
 /** Which backups count, and when the last good one of a guest is too old. */
@@ -13,6 +14,14 @@ const GRACE = 2 * 3600;
 export function tooOld(jobs: readonly BackupJob[]): number {
   const gaps = jobs.filter((job) => job.enabled).map((job) => longestGap(job.schedule));
   return (gaps.length > 0 ? Math.min(...gaps) : DAY) + GRACE;
+}
+
+/** Whether a guest that was made then should have a backup by now. Without a job it gets a day. */
+export function isFirstDue(madeAt: number, jobs: readonly BackupJob[], now: number, zone: string): boolean {
+  const enabled = jobs.filter((job) => job.enabled);
+  if (now - madeAt > tooOld(enabled)) return true;
+  const days = Math.ceil((now - madeAt) / DAY);
+  return enabled.some(({ schedule = '' }) => runsWithin(schedule, madeAt, days, zone).some((at) => at + GRACE < now));
 }
 
 /** What a verify found broken is no backup. */

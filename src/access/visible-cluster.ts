@@ -150,6 +150,8 @@ export function scopedView(
     backupRule: async (node, storage) => reader.backupRule(await spelled(node), storage),
     backupLimit: async (node, storage) => reader.backupLimit(await spelled(node), storage),
     snapshots: async (guest) => ((await visible(guest.vmid)) ? reader.snapshots(guest) : hidden(`guest ${guest.vmid}`)),
+    madeAt: async (guest, since) =>
+      (await visible(guest.vmid)) ? reader.madeAt(guest, since) : hidden(`guest ${guest.vmid}`),
     canSnapshot: async (guest) =>
       (await visible(guest.vmid)) ? reader.canSnapshot(guest) : hidden(`guest ${guest.vmid}`),
     snapshotSetup: async (guest, name) =>

@@ -124,6 +124,8 @@ export interface ClusterReader {
   backupJobs(): Promise<readonly BackupJob[]>;
   /** Backups that run on that node now, our own and, with Sys.Audit, those of others. */
   runningBackups(node: string): Promise<readonly RunningBackup[]>;
+  /** When it was created or restored on the node that it is on, if that was after `since`. Both are epoch seconds. */
+  madeAt(guest: Pick<Guest, 'vmid' | 'node'>, since: number): Promise<number | undefined>;
   /** What that storage keeps of each guest where a backup job has no rule of its own. */
   backupRule(node: string, storage: string): Promise<Keep>;
   /** How many unprotected backups of one guest that storage takes from that node; undefined: any number. */

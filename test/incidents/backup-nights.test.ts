@@ -96,5 +96,7 @@ test('a night of which nothing is known yet is not shown as a good one', async (
   const fresh = await openWorld({ automations: [] });
   onTestFinished(() => fresh.close());
   await fresh.vera.says('backup calendar');
-  expect(await fresh.vera.reads('No backup of last night known yet', 'Next: /pve backup list')).not.toContain('✅');
+  expect(await fresh.vera.reads('Last night’s backup is not known yet for', 'Next: /pve backup list')).not.toContain(
+    '✅',
+  );
 });

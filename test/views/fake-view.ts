@@ -69,6 +69,8 @@ export interface FakeWorld {
   backupJobs: BackupJob[];
   /** By node. */
   runningBackups: Record<string, RunningBackup[]>;
+  /** By vmid, in epoch seconds. */
+  madeAt?: Record<number, number>;
   backupLimit?: number;
   /** Of the storages; undefined: all are kept. */
   backupRule?: Keep;
@@ -483,6 +485,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
     backupJobs: async () => world.backupJobs,
     backupRule: async () => world.backupRule ?? 'all',
     backupLimit: async () => world.backupLimit,
+    madeAt: async ({ vmid }) => world.madeAt?.[vmid],
     async runningBackups(name) {
       nodeUp(name);
       return world.runningBackups[name] ?? [];

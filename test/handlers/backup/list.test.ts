@@ -1,0 +1,31 @@
+import { expect, test } from 'vitest';
+import { answerOf } from '../../views/ask.ts';
+import { backup, backupJob, fourNodes, NOW } from '../../views/fake-view.ts';
+
+/** It is 14:02 in Paris, and the job runs at 02:30. */
+function madeHoursAgo(hours: number | undefined) {
+  const world = fourNodes();
+  const vmids = world.guests.map(({ vmid }) => vmid);
+  world.backupJobs = [backupJob('nightly', vmids)];
+  world.backups = vmids.filter((vmid) => vmid !== 103).map((vmid) => backup(vmid, 11));
+  if (hours !== undefined) world.madeAt = { 103: NOW / 1000 - hours * 3600 };
+  return world;
+}
+
+test('a guest that was made after the last run of its job is not overdue', async () => {
+  const all = await answerOf('backup list', {}, madeHoursAgo(11));
+  expect(all).toMatchObject({
+    title: expect.stringMatching(/^No backup is overdue, 1 of \d+ guests is new/),
+    tone: 'good',
+  });
+  expect(all.table?.rows[0]?.slice(1, 3)).toEqual(['none found', 'new, no backup due yet']);
+  const one = await answerOf('backup list', { vmid: '103' }, madeHoursAgo(11));
+  expect(one).toMatchObject({ title: expect.stringMatching(/^New, no backup due yet: CT 103/), tone: 'good' });
+});
+
+test.each([
+  ['that the last run has missed', 12],
+  ['whose age is not known', undefined],
+])('a guest %s is overdue', async (_, hours) => {
+  expect((await answerOf('backup list', {}, madeHoursAgo(hours))).title).toMatch(/^Backup OVERDUE for 1 of/);
+});
