@@ -160,6 +160,8 @@ export interface DataLoss {
   }[];
 }
 
+export type Culprit = 'script' | 'node' | 'guest' | 'storage';
+
 /** One thing that happened, or changed its state. Pure data; also one line of `bascule replay --json`. */
 export interface News {
   readonly kind: NewsKind;
@@ -178,6 +180,10 @@ export interface News {
   readonly parts?: readonly string[];
   /** What has the same cause shares a card and notifies once: `pool/ovh1/rpool`. */
   readonly cause?: string;
+  /** The keys of the alerts that would explain it, if one is open: `guest/104` for a site of that guest. */
+  readonly explainedBy?: readonly string[];
+  /** Of a failed backup: whose fault its errors are, as far as they say it. */
+  readonly blames?: readonly Culprit[];
   readonly guest?: GuestName;
   readonly guests?: readonly (GuestName & {
     readonly result?: string;

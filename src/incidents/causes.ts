@@ -10,12 +10,16 @@ const ONE_LOOK = 20;
 export function haveOneCause(one: News, other: News): boolean {
   // An alert of a system that moves to another node keeps its start, which says nothing of the new trouble's cause.
   if (one.incident === other.incident && isOfSystem(one)) return false;
-  if (haveOneWire(one, other) || haveOneStorage(one, other)) return true;
-  // A site names as its cause the guest that is down, whose alert has that key.
-  if (one.cause === other.incident || other.cause === one.incident) return true;
-  if (one.cause !== undefined && other.cause !== undefined) return one.cause === other.cause;
+  if (stateOneCause(one, other) || haveOneWire(one, other) || haveOneStorage(one, other)) return true;
+  if (one.cause !== undefined && other.cause !== undefined) return false;
   return failAlike(one, other) || beganTogether(one, other);
 }
+
+/** Their detectors say so. That holds however long ago the first began, unlike what is only guessed from words and times. */
+export const stateOneCause = (one: News, other: News): boolean =>
+  (one.cause !== undefined && one.cause === other.cause) || explains(one, other) || explains(other, one);
+
+const explains = ({ incident }: News, { explainedBy = [] }: News): boolean => explainedBy.includes(incident);
 
 /** A guest whose backup failed soon has none that is recent. That is told already, with the last good one. */
 export function followsFromFailures(news: News, open: readonly News[]): boolean {
@@ -33,7 +37,7 @@ function haveOneStorage(one: News, other: News): boolean {
   if (storage === undefined || storage !== other.facts?.['storage']) return false;
   const groups = [groupOf(one.kind), groupOf(other.kind)].sort().join();
   // A backup that failed for its hook script or its guest names its storage too.
-  const blamesOther = ({ kind, cause }: News) => isFailedBackup(kind) && cause?.includes('storage/') === false;
+  const blamesOther = ({ blames }: News) => blames !== undefined && !blames.includes('storage');
   if (groups === 'backup,storage') return !blamesOther(one) && !blamesOther(other);
   // Each node has a `local` of its own, and those fill one by one.
   const isOfTwoNodes = one.node !== undefined && other.node !== undefined && one.node !== other.node;

@@ -19,7 +19,8 @@ export function stillHolds(incident: Incident, { members }: Escalation): boolean
 
 /** It says what is true now, and not what was true when it was posted: an old order must not stand in the channel. */
 export function escalationCard(incident: Incident, escalation: Escalation, scene: CardScene): Card {
-  const { title, tone, lines = [], table, code, footer } = incidentCard(partOf(incident, escalation), scene);
+  const part = partOf(incident, escalation);
+  const { title, tone, lines = [], table, code, footer } = incidentCard(part, scene);
   const details = said`Details: ${{ says: `alert ${incident.id}`, to: { alert: incident.id } }}`;
   if (!stillHolds(incident, escalation)) return { title, tone, lines: [details] };
   const step = lines.map(wordsOf).find((line) => line.startsWith('Next: '));
@@ -28,7 +29,7 @@ export function escalationCard(incident: Incident, escalation: Escalation, scene
   return {
     title: isOrder ? `${sentence(order)}. ${title}` : `${WORDS[escalation.why]}: ${title}`,
     tone,
-    lines: [...lines, details],
+    lines: [...(part === incident ? [] : jobLine(part)), ...lines, details],
     ...(table ? { table } : {}),
     ...(code ? { code } : {}),
     ...(footer ? { footer } : {}),
@@ -45,7 +46,17 @@ export function outdatedCard(incident: Incident, { why, title }: Escalation): Ca
 function partOf(incident: Incident, { members }: Escalation): Incident {
   const news = incident.news.filter((one) => members.includes(one.incident));
   const [first] = news;
-  if (!first || members.includes(incident.key)) return incident;
+  // The first member of a storm is one of many. Of any other alert it is the trouble itself, and the rest follows from it.
+  const isOneOfMany = openMembers(incident).some(
+    (one) => !members.includes(one.incident) && one.kind === incident.kind,
+  );
+  if (!first || (members.includes(incident.key) && !isOneOfMany)) return incident;
   const state = openMembers({ news }).length > 0 ? incident.state : 'resolved';
   return { ...incident, ...gravest(news, first), state, news };
+}
+
+/** The jobs of a storm may all have the same title. The card of several has a table that names them. */
+function jobLine(part: Incident): string[] {
+  const [only, ...others] = openMembers(part);
+  return only?.jobId && others.length === 0 && !only.text.includes(only.jobId) ? [`Job: ${only.jobId}`] : [];
 }

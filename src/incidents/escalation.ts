@@ -54,7 +54,7 @@ export function changeOf(before: Incident, now: Incident, at: number): Change | 
   const untold = standing(now.news)
     .filter((news) => atLeast(news.severity, 'warning'))
     .flatMap(pointsOf)
-    .filter(({ name }) => !told.has(name));
+    .filter((point) => !told.has(point.name) && !isStepBack(point, before));
   const explained = explainedBy(before, [...new Set(untold.map(({ news }) => news))], at);
   const points = untold.filter((point) => isKeepOff(point) || !explained.has(point.news));
   const last = points.at(-1);
@@ -71,6 +71,13 @@ export function changeOf(before: Incident, now: Incident, at: number): Change | 
 /** That a node must stay off matters more than all that came with it, and no storm explains it away. */
 const KEEP_OFF = 'keep off';
 const isKeepOff = ({ name }: Point): boolean => name.endsWith(KEEP_OFF);
+
+/** A drive or a disk that has got better asks for less, which is no reason to notify. */
+function isStepBack({ why, news }: Point, before: Incident): boolean {
+  if (why !== 'asks' || !HAS_LEVELS.test(news.kind)) return false;
+  const last = openMembers(before).find(({ incident }) => incident === news.incident);
+  return last !== undefined && weight(news.severity) < weight(last.severity);
+}
 
 const graver = (one: Severity, other: Severity): Severity => (weight(other) > weight(one) ? other : one);
 

@@ -5,7 +5,7 @@ import { canonical } from '../core/plan.ts';
 import { weight } from '../core/severity.ts';
 import { eachInSlices } from '../core/slices.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../core/time-units.ts';
-import { followsFromFailures, haveOneCause } from './causes.ts';
+import { followsFromFailures, haveOneCause, stateOneCause } from './causes.ts';
 import { groupOf, isDigest, isFailedBackup, isMoment, isNote } from './kinds.ts';
 import { haveOneWire, isDamage, isOfSystem, isOnWire, outgrows, saysWire, wouldHide } from './system-groups.ts';
 
@@ -100,9 +100,8 @@ function take(known: readonly Incident[], news: News, at: number): Incident | 'n
     const { resolvedAt: _, ...again } = before;
     return appended({ ...again, state: 'open', flaps }, news, at);
   }
-  // A switch that fails a second time is one card again.
-  const group =
-    sameWire(known, news, at) ?? (flaps === 0 ? (failedFor(known, news) ?? groupFor(known, news, at)) : undefined);
+  // What fails together a second time is one card again. The first of them brings the count of flaps.
+  const group = sameWire(known, news, at) ?? failedFor(known, news) ?? groupFor(known, news, at);
   return group ? appended(group, news, at) : opened(known, news, at, flaps);
 }
 
@@ -146,13 +145,12 @@ export function latest(news: readonly News[]): readonly News[] {
 
 /** A trouble with another cause gets a card of its own, which notifies and is acknowledged by itself. */
 function groupFor(known: readonly Incident[], news: News, at: number): Incident | undefined {
-  // A drive is polled once a day, so smartd's mail about it comes hours earlier or later.
-  const ofDrive =
-    news.cause?.startsWith('drive/') &&
-    known.find((one) => takesIn(one, news, at) && openMembers(one).some(({ cause }) => cause === news.cause));
-  if (ofDrive) return ofDrive;
+  if (isDamage(news)) return undefined;
+  const stated = known.find(
+    (one) => takesIn(one, news, at) && openMembers(one).some((member) => stateOneCause(member, news)),
+  );
   const group = groupOf(news.kind);
-  if (group === undefined || isDamage(news)) return undefined;
+  if (stated || group === undefined) return stated;
   const recent = known.filter(
     (one) => at - one.changedAt <= GROUPED && at - one.openedAt <= GROUP_LASTS && takesIn(one, news, at),
   );

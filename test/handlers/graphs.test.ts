@@ -51,6 +51,14 @@ describe('from what Proxmox has recorded', () => {
     }));
   const chartsOf = (rows: unknown[]) => (cardOf(rows).picture as Curves).charts;
 
+  test('of a root disk the words say where it is heading, or that it is as it was', () => {
+    const words = (disk: (minute: number) => number) =>
+      cardOf(day((minute) => ({ disk: disk(minute) * GIB }))).facts?.find(({ label }) => label === 'Root disk')?.value;
+    expect(words(() => 2)).toBe('2 GiB, as at the start');
+    expect(words((minute) => (minute < 700 ? 2 : 5))).toBe('from 2 GiB to 5 GiB');
+    expect(words((minute) => (minute === 843 ? 9 : 2))).toBe('2 GiB, as at the start, at most 9 GiB (Tue 03:03)');
+  });
+
   test('a peak of one minute is in the words, with its time, and in the picture', () => {
     const rows = day((minute) => (minute === 843 ? { cpu: 0.97 } : {}));
     expect(cardOf(rows).facts?.[0]).toEqual({

@@ -151,3 +151,29 @@ test('a disk that dies on another node just as the first returns is told', async
   await night.hears(down('osd.7', 'ovh3'));
   expect(night.told().phone).toHaveLength(2);
 });
+
+test.each(['s-1', 's-3'])(
+  'when the sync %s of a storm fails for a new reason, the message names that job',
+  async (job) => {
+    night = await openNight();
+    const sync = (jobId: string, reason: string, more: Partial<News> = {}) =>
+      news({
+        kind: 'backup-sync-failed',
+        severity: 'error',
+        phase: 'opens',
+        incident: `sync/${jobId}`,
+        jobId,
+        cause: 'unreachable',
+        text: `Sync FAILED: datastore main to offsite\n${reason}`,
+        facts: { datastore: 'main', reason },
+        ...more,
+      });
+    await night.hears(...['s-1', 's-2', 's-3'].map((id) => sync(id, 'No route to host')));
+    await night.passes(60);
+    night.told();
+    await night.hears(sync(job, 'Permission denied', { phase: 'goes-on', cause: 'denied', parts: ['denied'] }));
+    expect(night.told().chat).toEqual([
+      expect.stringContaining(`NEW: Sync FAILED: datastore main to offsite\nJob: ${job}\nPermission denied\n`),
+    ]);
+  },
+);

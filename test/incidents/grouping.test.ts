@@ -122,6 +122,45 @@ describe('a dead storage and the backups that fail for it', () => {
   });
 });
 
+describe('a cause that is stated', () => {
+  const down = (vmid: number, minute: number, more: Partial<News> = {}): News =>
+    backup(vmid, { kind: 'guest-down', incident: `guest/${vmid}`, startedAt: T0 / 1000 + minute * 60, ...more });
+  const cardsOf = (...steps: Parameters<typeof lived>[0]) =>
+    lived(steps).all.map(({ news }) => [...new Set(news.map(({ incident }) => incident))].join(' '));
+
+  test('joins its open card a day later, and another cause does not', () => {
+    const failed = (vmid: number, cause: string) => backup(vmid, { cause });
+    expect(cardsOf([0, failed(101, 'hook/a')], [1440, failed(102, 'hook/a')], [1500, failed(103, 'hook/b')])).toEqual([
+      'backup/101 backup/102',
+      'backup/103',
+    ]);
+  });
+
+  test('puts a site on the card of its guest, and never a backup on that of its node', () => {
+    const site = backup(104, { kind: 'site-down', incident: 'web/104', explainedBy: ['guest/104'] });
+    expect(cardsOf([0, down(104, 0)], [60, site])).toEqual(['guest/104 web/104']);
+    expect(cardsOf([0, node()], [1, backup(104, { cause: 'node/ovh2' })])).toHaveLength(2);
+  });
+
+  test('keeps a backup off the card of its storage, whatever its script is called', () => {
+    const facts = { storage: 'nfs' };
+    const full = backup(0, { kind: 'storage-full', incident: 'storage/nfs', facts });
+    const failed = backup(101, { cause: 'hook/storage/sync.sh', blames: ['script'], facts });
+    expect(cardsOf([0, full], [1, failed])).toHaveLength(2);
+  });
+
+  test('or is not: two guests that go down at once share a card also when they have done so before', () => {
+    const up = (vmid: number) => down(vmid, 0, { kind: 'guest-up', phase: 'ends', text: 'runs again' });
+    const { all } = lived([
+      [0, down(101, 0), down(102, 0)],
+      [5, up(101), up(102)],
+      [10, down(101, 10), down(102, 10)],
+    ]);
+    const open = all.filter(({ state }) => state === 'open');
+    expect(open.map((one) => [openMembers(one).length, one.flaps])).toEqual([[2, 1]]);
+  });
+});
+
 describe('the same again', () => {
   test('the same news change nothing, whether open or over', () => {
     const once = lived([[0, node()]]).all;

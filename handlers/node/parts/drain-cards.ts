@@ -29,7 +29,7 @@ export function drainPreview(plan: Plan<DrainIntent>): Card {
   return previewCard(plan, [
     ...(moves.length > 0 ? [`${how ?? ''} You can stop it at any time.`, ...why] : ['No guest has to move.']),
     quiet === null
-      ? 'When it goes off, that is posted as usual.'
+      ? `Alerts about ${node} are not silenced: switching it off raises one.`
       : `While ${node} is off, that raises no alarm ${quiet}. If it is still off then, it alarms.`,
   ]);
 }

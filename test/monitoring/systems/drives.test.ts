@@ -125,6 +125,15 @@ describe('errors', () => {
     ]);
   });
 
+  test('that clear on a worn drive notify nobody of its milder step', () => {
+    const worn = (raw: number) => ({
+      ...smart({ attributes: [{ id: '197', name: 'Current_Pending_Sector', raw: `${raw}` }] }),
+      'disks/list': [ssd({ wearout: 8 })],
+    });
+    expect(daily(...[2, 0].map(worn)).at(-1)).toMatch(/^goes-on warning: Drive WORN/);
+    expect(notified([2, 0].map(worn)).at(-1)).toBe('2 unreadable sectors');
+  });
+
   test('of an NVMe drive are read from its text', () => {
     expect(daily(...['0', '1,204'].map((n) => smart({ text: `Media and Data Integrity Errors:    ${n}\n` })))).toEqual([
       'opens error: Drive errors GROW on ovh1: /dev/sda, 1204 media errors',

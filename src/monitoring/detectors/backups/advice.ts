@@ -1,3 +1,4 @@
+import type { Culprit } from '../../../core/news.ts';
 import { ID_MAP } from '../../../core/pve/id-map.ts';
 
 /** What the error of a backup is a fault of, and what helps against it. */
@@ -12,7 +13,8 @@ export interface Scene {
 }
 
 export interface Fault {
-  /** The same for failures that have one cause. */
+  readonly blames: Culprit;
+  /** The same for failures that have one cause. That of a storage is the key of its alert. */
   readonly cause: string;
   /** What to do, without the last step of trying again. */
   readonly step?: string;
@@ -32,11 +34,24 @@ const OF_ITS_DISKS = /snapshot|lvcreate|thin pool|fleecing/i;
 
 /** Undefined where the error does not say whose fault it is. */
 export function faultOf(error: string, scene: Scene): Fault | undefined {
-  return ofScript(error, scene) ?? ofNode(error, scene) ?? ofGuest(error, scene) ?? ofStorage(error, scene);
+  for (const [blames, read] of READERS) {
+    const found = read(error, scene);
+    if (found) return { blames, ...found };
+  }
+  return undefined;
 }
 
+type Found = Omit<Fault, 'blames'> | undefined;
+
+const READERS = [
+  ['script', ofScript],
+  ['node', ofNode],
+  ['guest', ofGuest],
+  ['storage', ofStorage],
+] as const;
+
 /** A script may say anything of its own servers and disks. */
-function ofScript(error: string, { node }: Scene): Fault | undefined {
+function ofScript(error: string, { node }: Scene): Found {
   const [, script] =
     /^Hook script (\S+) failed/.exec(error) ?? /The hook script '(?:[^']*\/)?([^'/]+)'/.exec(error) ?? [];
   if (script === undefined) return undefined;
@@ -44,7 +59,7 @@ function ofScript(error: string, { node }: Scene): Fault | undefined {
   return { cause, step: `check the script ${script} on ${node}` };
 }
 
-function ofNode(error: string, { node }: Scene): Fault | undefined {
+function ofNode(error: string, { node }: Scene): Found {
   if (WAITED_FOR_LOCK.test(error))
     return { cause: lockCause(node), step: `another backup ran on ${node}. End it if it hangs` };
   // The copy of a container is made on its node first where there are no snapshots.
@@ -66,9 +81,9 @@ function ofNode(error: string, { node }: Scene): Fault | undefined {
   return undefined;
 }
 
-function ofGuest(error: string, { node, vmid }: Scene): Fault | undefined {
+function ofGuest(error: string, { node, vmid }: Scene): Found {
   if (vmid === undefined) return undefined;
-  const cause = `guest/${vmid}`;
+  const cause = `backup/guest/${vmid}`;
   const [, locked] = /^(CT|VM) is locked\b/.exec(error) ?? [];
   if (locked) {
     const step = `if no task uses it, run on ${node}: ${locked === 'CT' ? 'pct' : 'qm'} unlock ${vmid}`;
@@ -77,7 +92,7 @@ function ofGuest(error: string, { node, vmid }: Scene): Fault | undefined {
   return /(qmp|qga) socket| in the container$/.test(error) ? { cause } : undefined;
 }
 
-function ofStorage(error: string, { node, storage, isShared }: Scene): Fault | undefined {
+function ofStorage(error: string, { node, storage, isShared }: Scene): Found {
   const causeOf = (id = '') => (isShared(id) ? `storage/${id}` : `storage/${node}/${id}`);
   if (FULL.test(error)) return { cause: causeOf(storage), step: 'free space on the backup storage' };
   const [, refused] = /activate storage '([^']+)': .*\b40[13]\b/.exec(error) ?? [];

@@ -121,7 +121,7 @@ export function backupNews(verdict: Verdict, log: VzdumpLog, run: Run, world: Wo
     guests,
     ...(run.startedAt === undefined ? {} : { startedAt: run.startedAt }),
     ...(run.endedAt === undefined ? {} : { endedAt: run.endedAt, at: run.endedAt }),
-    ...(cause ? { cause } : {}),
+    ...cause,
     text: [...linesOf(verdict, run, guests, remarks), ...nextStep(verdict, run, failed, faults)].join('\n'),
     facts: {
       okCount,
@@ -205,10 +205,20 @@ function faultsOf({ reason }: Verdict, failed: readonly GuestNews[], scene: Scen
 }
 
 /** A run with several causes shares a card only with those that have them all. */
-function causeOf({ nodeDied }: Verdict, faults: readonly (Fault | undefined)[], node: string): string | undefined {
-  const causes = [...new Set(faults.flatMap((fault) => fault?.cause ?? []))].sort();
-  if (causes.length > 0) return causes.slice(0, LINES).join(' ');
-  return nodeDied ? `node/${node}` : undefined;
+function causeOf(
+  { nodeDied }: Verdict,
+  faults: readonly (Fault | undefined)[],
+  node: string,
+): Pick<News, 'cause' | 'blames' | 'explainedBy'> {
+  const known = faults.filter((fault) => fault !== undefined);
+  if (known.length === 0) return nodeDied ? { cause: `node/${node}`, blames: ['node'] } : {};
+  const causes = [...new Set(known.map(({ cause }) => cause))].sort();
+  const isOneStorage = causes.length === 1 && known[0]!.blames === 'storage';
+  return {
+    cause: causes.slice(0, LINES).join(' '),
+    blames: [...new Set(known.map(({ blames }) => blames))],
+    ...(isOneStorage ? { explainedBy: causes } : {}),
+  };
 }
 
 /** One thing to do by hand, for errors that say it. Without a guest there is no button to retry. */
@@ -226,7 +236,7 @@ function nextStep(
   if (/^backup-succeeded/.test(kind)) return [];
   const again = failed.length > 0 ? 'retry.' : 'run the job again in Proxmox, Datacenter → Backup.';
   // A step for one guest says nothing of the others.
-  const fault = faults.find((one) => one?.step && (failed.length <= 1 || !one.cause.startsWith('guest/')));
+  const fault = faults.find((one) => one?.step && (failed.length <= 1 || one.blames !== 'guest'));
   if (fault?.step) return [`Next: ${fault.step}${fault.isLast ? '' : `, then ${again}`}`];
   if (allGuestsMissed) return [`Next: ${again}`];
   return failed.length === 0 && reason === undefined ? [`Next: open its log in Proxmox, ${node} → Task History.`] : [];

@@ -138,7 +138,7 @@ function ripened(system: System, memory: SystemMemory, trouble: Trouble, at: num
   const waits = seenAt - since < after || (after >= PASSING && seenAt < (open.excusedUntil ?? 0));
   if (told ? isAsTold(told, trouble) : waits) return [];
   const where = nodes.length === 1 && !trouble.isWider ? { node: nodes[0]! } : {};
-  const { next, parts, cause, offers, picture, guest, kinds } = trouble;
+  const { next, parts, cause, explainedBy, offers, picture, guest, kinds } = trouble;
   open.told = { title, severity, over, subject, next, parts, guest, kinds, ...where };
   const suffering = guests?.all.length ? [`${guests.says}: ${guestNames(guests.all, 8)}`] : [];
   const lines = [title, ...trouble.means, ...suffering, `Next: ${next}`, ...commands];
@@ -151,7 +151,7 @@ function ripened(system: System, memory: SystemMemory, trouble: Trouble, at: num
       ...where,
       ...(guests?.all.length ? { guests: guests.all.map(named) } : {}),
       ...(nodes.length > 0 && !('node' in where) ? { nodes } : {}),
-      ...withoutUndefined({ guest, parts, cause, offers, picture }),
+      ...withoutUndefined({ guest, parts, cause, explainedBy, offers, picture }),
       at,
       startedAt: since,
       // A name with a line break must not become a line of ours.

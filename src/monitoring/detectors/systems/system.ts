@@ -50,7 +50,9 @@ export interface Judged
   readonly news?: readonly Omit<News, 'cluster'>[];
 }
 
-export interface Trouble extends Omit<SystemTrouble, 'since'>, Pick<News, 'parts' | 'cause' | 'offers' | 'picture'> {
+export interface Trouble
+  extends Omit<SystemTrouble, 'since'>,
+    Pick<News, 'parts' | 'cause' | 'explainedBy' | 'offers' | 'picture'> {
   /** It is given where they are not those of the system. */
   readonly kinds?: System['kinds'];
   /** Where the system itself knows it; else it is when it was first seen. */

@@ -87,7 +87,7 @@ function ofMachine(key: string, down: readonly Standing[], scene: Scene): Troubl
     ...advice,
     title: `${down.length === 1 ? one : count(down.length, 'site')} DOWN: ${base.subject}`,
     means: [symptom(site, down.length > 1), ...means, ...(down.length > 3 ? [`Sites: ${someOf(base.parts, 12)}`] : [])],
-    ...(guest ? { guest, cause: `guest/${guest.vmid}` } : {}),
+    ...(guest ? { guest, cause: `guest/${guest.vmid}`, explainedBy: [`guest/${guest.vmid}`] } : {}),
   };
 }
 

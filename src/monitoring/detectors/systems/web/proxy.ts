@@ -52,6 +52,7 @@ export function proxyTroubles(
     since: stoppedSince ?? dead?.since,
     after: isDue ? 0 : 'shown',
     cause: `guest/${guest.vmid}`,
+    explainedBy: [`guest/${guest.vmid}`],
     subject: `proxy ${name}`,
     over: `Proxy ${name} answers again`,
   };
