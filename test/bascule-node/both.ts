@@ -141,7 +141,7 @@ export function plain(value: unknown): unknown {
   return JSON.parse(text, (key, inner) => {
     if (['uid', 'gid'].includes(key) && inner !== 1000 && inner !== 1001) return 'an id';
     if (key === 'identity') return 'an identity';
-    if (key === 'undoUntil') return Math.round(inner / 1000);
+    if (key === 'undoUntil') return `in ${Math.round((inner - Date.now() / 1000) / 3600)} h`;
     if (key === 'size' && inner > 1000) return 'a folder';
     if (['used', 'refer', 'usedBySnapshots'].includes(key)) return 'bytes';
     if (key === 'mode' || key === 'links') return 'a mode';
