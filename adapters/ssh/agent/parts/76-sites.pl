@@ -79,7 +79,8 @@ sub proxy_reach {
     my $found = inside($vmid, ['getent', 'ahosts', "$domain."], { wait => 15 });
     missing_inside($vmid, ['getent'], $what) if defined $found->{code} && $found->{code} == 127;
     fault('unavailable', $what, "the address of $domain cannot be looked up: " . reason($found), 'check its DNS servers: /etc/resolv.conf') if !ok($found) && ($found->{code} // 0) != 2;
-    my %address = map { /\A([0-9A-Fa-f.:]{3,45})\s/x ? ($1 => 1) : () } split /\n/x, $found->{out};
+    # Where the container has only IPv6, getent writes an IPv4 address as ::ffff:203.0.113.10.
+    my %address = map { /\A(?:::ffff:(?=[0-9]+[.]))?([0-9A-Fa-f.:]{3,45})\s/x ? ($1 => 1) : () } split /\n/x, $found->{out};
     my $tried = inside($vmid, ['bash', '-c', 'exec 3<>"/dev/tcp/$0/$1"', $args->{address}, $args->{port}], { wait => 5 });    ## no critic (RequireInterpolationOfMetachars)
     missing_inside($vmid, ['bash'], $what) if defined $tried->{code} && $tried->{code} == 127;
     return { vmid => $vmid, addresses => [sort keys %address], open => flag(ok($tried)) };
