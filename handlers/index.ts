@@ -13,6 +13,7 @@ import { approvalShow } from './approval/show.ts';
 import { auditShow } from './audit/show.ts';
 import { backupCalendar } from './backup/calendar.ts';
 import { backupCover } from './backup/cover.ts';
+import { backupDelete } from './backup/delete.ts';
 import { backupJobs } from './backup/jobs.ts';
 import { backupList } from './backup/list.ts';
 import { backupRetention } from './backup/retention.ts';
@@ -133,6 +134,7 @@ export const commands: readonly Command[] = [
   auditShow,
   backupCalendar,
   backupCover,
+  backupDelete,
   backupJobs,
   backupList,
   backupRetention,

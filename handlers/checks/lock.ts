@@ -15,6 +15,7 @@ export const lock = defineCheck({
     'rollback',
     'snapshot',
     'back-up',
+    'delete-backup',
     'configure',
     'resize-disk',
     'ha',

@@ -5,7 +5,18 @@ import { guestsOf } from './parts/guests.ts';
 /** Who approves an interruption or a loss should know that the guest is tagged as production. */
 export const production = defineCheck({
   name: 'production',
-  kinds: ['replace', 'destroy', 'stop', 'move', 'recover', 'rollback', 'resize-disk', 'ha', 'replication'],
+  kinds: [
+    'replace',
+    'destroy',
+    'stop',
+    'move',
+    'recover',
+    'rollback',
+    'delete-backup',
+    'resize-disk',
+    'ha',
+    'replication',
+  ],
   concerns: (change) => change.kind !== 'replication' || change.how === 'remove',
   async look(changes, context) {
     const tagged = guestsOf(changes, context).filter((guest) => prodTag(guest).length > 0);

@@ -15,6 +15,7 @@ const KINDS = [
   'rollback',
   'snapshot',
   'back-up',
+  'delete-backup',
   'join-backup-job',
   'set-retention',
   'replication',

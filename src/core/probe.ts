@@ -140,6 +140,13 @@ export type Probe =
       readonly storage: string;
       readonly holds?: readonly string[];
     }
+  | {
+      readonly kind: 'backup-gone';
+      readonly node: string;
+      readonly vmid: number;
+      readonly storage: string;
+      readonly volid: string;
+    }
   /** Whether a backup job takes all of these guests, or none of them. */
   | {
       readonly kind: 'backup-job-takes';

@@ -19,6 +19,7 @@ const LONG: ReadonlySet<ChangeKind> = new Set([
   'rollback',
   'snapshot',
   'back-up',
+  'delete-backup',
   'restore-file',
   'run-script',
   'download-template',

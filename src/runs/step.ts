@@ -89,7 +89,7 @@ const STATE_PROBES: readonly Probe['kind'][] = [
 
 /** The other probes say "done" of a task, which may be that of an earlier run. */
 const isAboutState = ({ kind }: Probe): boolean =>
-  STATE_PROBES.includes(kind) || kind === 'guest-gone' || kind === 'snapshot-gone';
+  STATE_PROBES.includes(kind) || kind === 'guest-gone' || kind === 'snapshot-gone' || kind === 'backup-gone';
 
 /** Brings the step to done, failed or in-doubt and resolves its final row. Resumes from whatever state the row is in. */
 export async function performStep(work: StepWork, row: StoredStep, tools: StepTools): Promise<StoredStep> {

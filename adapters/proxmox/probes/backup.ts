@@ -82,3 +82,14 @@ export async function backupJobKeeps(
   const now = job.keep === undefined ? '' : keepParameter(job.keep);
   return answer(now === keep ? 'already' : 'absent', `backup job ${id} keeps ${now || 'what its storage says'}`);
 }
+
+/** The task of a deletion is filed under the storage and not under the guest, so only the list tells. */
+export async function backupGone(
+  client: Asker,
+  { node, storage, vmid, volid }: Extract<Probe, { readonly kind: 'backup-gone' }>,
+): Promise<ProbeAnswer> {
+  const read = reads.backups(node, storage, vmid);
+  const rows = readAs(Content, (await client.get(read)).data, client.attempt(read));
+  if (rows.some((row) => row.volid === volid)) return answer('absent', `${volid} is still there`);
+  return answer('done', `there is no ${volid}`);
+}

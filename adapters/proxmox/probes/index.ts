@@ -3,7 +3,7 @@ import type { ProbeAnswer, Trace } from '../../../src/core/cluster.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { Probe } from '../../../src/core/plan.ts';
 import type { Asker } from '../client.ts';
-import { backupJobKeeps, backupJobTakes, backupMade } from './backup.ts';
+import { backupGone, backupJobKeeps, backupJobTakes, backupMade } from './backup.ts';
 import { cephNoout } from './ceph.ts';
 import { ctCreated, guestConfig, guestGone, guestRestored, guestRunning, guestTask } from './guest.ts';
 import { haEntry } from './ha.ts';
@@ -82,6 +82,8 @@ function ask(client: Asker, clock: Clock, wanted: Probe, trace: Timed): Promise<
       return replicationRan(client, wanted, trace);
     case 'backup-made':
       return backupMade(client, wanted, trace);
+    case 'backup-gone':
+      return backupGone(client, wanted);
     case 'backup-job-takes':
       return backupJobTakes(client, wanted);
     case 'backup-job-keeps':

@@ -102,6 +102,7 @@ async function unpack(call: Call, guest: Guest, archive: string, run: TaskRun): 
   run.log(`Total bytes read: ${root?.used ?? 0} (${Math.round((root?.used ?? 0) / 1024 ** 2)}MiB, 237MiB/s)`);
   run.log('merging backed-up and given configuration..');
   guest.config = { ...merged(call, withoutRawLines(then, run)), ...Object.fromEntries(volumes) };
+  call.disks.restore(backup, guest);
   guest.lock = undefined;
   await run.pass(0.2, 'complete');
 }

@@ -1,9 +1,9 @@
 import type { Storage, Volume } from '../cluster/state.ts';
 import { digestOf } from '../cluster/world.ts';
 import { datasetOf } from '../cluster/zfs.ts';
-import { broken, type Call, may, needAny, type Route } from './call.ts';
+import { ApiError, broken, type Call, may, need, needAny, type Route } from './call.ts';
 import { splitList } from './formats.ts';
-import { flag, format, node, optional, type Rule, vmid } from './verify.ts';
+import { flag, format, node, optional, type Rule, text, vmid } from './verify.ts';
 
 const seen = (call: Call, id: string) =>
   may(call, `/storage/${id}`, 'Datastore.Audit') || may(call, `/storage/${id}`, 'Datastore.AllocateSpace');
@@ -79,6 +79,26 @@ function content(call: Call): unknown[] {
     }));
 }
 
+/** Whoever may make backups of a guest may delete them. Whether the file is there or protected, only the task says. */
+function remove(call: Call): string {
+  const storage = find(call);
+  const { volume: named = '' } = call.params;
+  const volid = named.startsWith(`${storage.id}:`) ? named : `${storage.id}:${named}`;
+  const owner = /:backup\/(?:vzdump-(?:lxc|qemu)-|(?:ct|vm)\/)(\d+)/.exec(volid)?.[1];
+  if (owner === undefined) throw new ApiError(501, 'Deleting other volumes than backups is not implemented');
+  need(call, `/storage/${storage.id}`, 'Datastore.AllocateSpace');
+  need(call, `/vms/${owner}`, 'VM.Backup');
+  const { caller, node: here, tasks, world } = call;
+  return tasks.start({ node: here.name, type: 'imgdel', id: `${owner}@${storage.id}`, caller }, async (run) => {
+    await run.pass(0.5, 'delete');
+    const volume = world.volumesOn(here.name, storage.id).find((each) => each.volid === volid);
+    if (volume?.protected)
+      throw new Error(`cannot remove protected volume '${volid.slice(storage.id.length + 1)}' on '${storage.id}'`);
+    world.dropVolume(volid, here.name);
+    run.log(`Removed volume '${volid}'`);
+  });
+}
+
 const config = (call: Call) => {
   const all = [...call.state.storages.values()];
   const digest = digestOf(all);
@@ -143,6 +163,12 @@ export const storageRoutes: Route[] = [
     run: content,
     may: audits,
     rules: { ...ids, content: optional(format('pve-storage-content')), vmid: optional(vmid) },
+  },
+  {
+    method: 'DELETE',
+    path: '/nodes/{node}/storage/{storage}/content/{volume}',
+    run: remove,
+    rules: { node, storage: optional(format('pve-storage-id')), volume: text() },
   },
   {
     method: 'GET',

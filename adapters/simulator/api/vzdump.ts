@@ -1,5 +1,5 @@
 import { keepFrom, pruned } from '../../../src/core/pve/retention.ts';
-import type { Guest, Storage } from '../cluster/state.ts';
+import type { Guest, Storage, Volume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import type { Task } from '../cluster/types.ts';
 import { guestName, type World } from '../cluster/world.ts';
@@ -205,7 +205,7 @@ async function write(
   const notes = notesOf(call, guest);
   if (notes !== undefined) run.log('INFO: adding notes to backup');
   if (call.params.protected === '1') run.log('INFO: marking backup as protected');
-  call.world.volumes.push({
+  const backup: Volume = {
     volid,
     storage: storage.id,
     ...(storage.shared ? {} : { node: guest.node }),
@@ -218,7 +218,9 @@ async function write(
     config: configText(guest),
     ...(notes === undefined ? {} : { notes }),
     ...(call.params.protected === '1' ? { protected: true } : {}),
-  });
+  };
+  call.world.volumes.push(backup);
+  call.disks.backUp(guest, backup);
   prune(call, guest, storage, run);
   // Listed with its notes a little before the lock is gone and the task ends (PVE 8.4).
   await run.pass(0.4, 'written');

@@ -99,6 +99,16 @@ export class Disk {
     this.drop((each) => each.by === 'job' && each.at >= to.at);
   }
 
+  get isChanged(): boolean {
+    return this.#changed;
+  }
+
+  /** A new disk gets the files of that folder. */
+  fill(folder: string): void {
+    this.#live = this.#disks.copied(folder);
+    this.#changed = true;
+  }
+
   /** Becomes what another one is, as `zfs receive` does. */
   receive(source: Disk): void {
     if (this.#live) rmSync(this.#live, { recursive: true, force: true });
@@ -122,6 +132,7 @@ export class Disks {
   readonly #old: ReadonlySet<Volume>;
   readonly #facts = new Map<number, Omit<SeedFacts, 'at'>>();
   readonly #copies: { node: string; dataset: string; disk: Disk }[] = [];
+  readonly #kept = new Map<Volume, string>();
   readonly #archives = new Map<Volume, string>();
   readonly #shared = new Map<string, string>();
   readonly #datasets: { node: string; dataset: string; disk: Disk }[] = [];
@@ -285,6 +296,19 @@ export class Disks {
     if (root) writeSeed(folder, moment);
     else writeDataSeed(folder, moment);
     return folder;
+  }
+
+  /** A backup keeps the root disk's files once somebody has changed them; until then they are the seed. */
+  backUp(guest: Guest, backup: Volume): void {
+    const volid = String(guest.config.rootfs ?? '').split(',')[0];
+    const volume = this.#world.volumes.find((each) => each.volid === volid && (each.node ?? guest.node) === guest.node);
+    const root = volume && this.#disks.get(volume);
+    if (root?.isChanged) this.#kept.set(backup, this.copied(root.live()));
+  }
+
+  restore(backup: Volume, guest: Guest): void {
+    const kept = this.#kept.get(backup);
+    if (kept !== undefined) this.root(guest).fill(kept);
   }
 
   /** The files in a container's backup; backups are as old as the world, or older. */

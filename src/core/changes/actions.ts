@@ -31,6 +31,8 @@ export function actionsOf(
       return destructive('snapshot.rollback');
     case 'back-up':
       return routine('backup.run');
+    case 'delete-backup':
+      return destructive('backup.delete');
     case 'join-backup-job':
       return routine('backup.cover');
     case 'replication':

@@ -45,6 +45,7 @@ type Data =
   | { readonly kind: 'rollback'; readonly snapshot: string }
   | { readonly kind: 'snapshot'; readonly how: 'create' | 'delete'; readonly snapshot: string }
   | { readonly kind: 'back-up'; readonly storage: string }
+  | { readonly kind: 'delete-backup'; readonly backup: string }
   /** From its next run on, the job also prunes the backups that the guest has on its storage. */
   | { readonly kind: 'join-backup-job'; readonly job: string; readonly pool?: string }
   /** `add`, `enable` and `run` write over what the target has; `remove` deletes it. `target` is known of a new job only. */

@@ -56,6 +56,8 @@ function changesOfProbe(probe: Probe, call: Call | undefined, before: Effect | u
       return [{ kind: 'rollback', vmid: probe.vmid, snapshot: probe.snapshot }];
     case 'backup-made':
       return [{ kind: 'back-up', vmid: probe.vmid, storage: probe.storage }];
+    case 'backup-gone':
+      return [{ kind: 'delete-backup', vmid: probe.vmid, backup: probe.volid }];
     case 'backup-job-takes': {
       if (!probe.want) return unknown('leaving a backup job');
       const pool = params['poolid'] === undefined ? undefined : String(params['poolid']);

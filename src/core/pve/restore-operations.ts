@@ -1,3 +1,4 @@
+import type { Backup } from '../backups.ts';
 import { asText } from '../json.ts';
 import { type Call, MARKER, type PlannedStep } from '../plan.ts';
 import { apiPath, backupStep, type GuestRef, guestLabel } from './operations.ts';
@@ -80,5 +81,20 @@ export function replaceStep(
     probe: { kind: 'guest-replaced', node, type, vmid, identity },
     repeat: 'never',
     byHand: [`ssh root@${node} ${tool} config ${vmid}`, `ssh root@${node} ${tool} unlock ${vmid}`],
+  };
+}
+
+/** Deletes one backup with its log and notes. Its name holds the second it was made, so a repeat meets no other. */
+export function deleteBackupStep(
+  node: string,
+  { storage, vmid, volid }: Pick<Backup, 'storage' | 'vmid' | 'volid'>,
+): PlannedStep<Call> {
+  return {
+    name: 'delete',
+    says: `Deleting backup ${volid}`,
+    call: { method: 'DELETE', path: apiPath('nodes', node, 'storage', storage, 'content', volid), params: {} },
+    probe: { kind: 'backup-gone', node, vmid, storage, volid },
+    repeat: 'refused',
+    byHand: [`ssh root@${node} pvesm list ${storage} --vmid ${vmid}`],
   };
 }
