@@ -7,6 +7,7 @@ import { connectPbs } from '../adapters/proxmox/pbs.ts';
 import { askAddress } from '../adapters/sites/index.ts';
 import { openEnrolments } from '../adapters/store/enrolments.ts';
 import type { SealerOf } from '../adapters/store/index.ts';
+import { lineOver } from '../adapters/store/terminal.ts';
 import { SecondFactors } from '../adapters/totp/index.ts';
 import { aliases } from '../handlers/aliases.ts';
 import { checks } from '../handlers/checks/index.ts';
@@ -158,6 +159,7 @@ export function assemble(parts: OpenParts): Bot {
       ),
     ),
     askAddress,
+    wished: lineOver(config.store, store).wished,
     github,
     factors: openFactors(config),
     defaults: readDefaults(config),

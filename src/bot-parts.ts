@@ -55,6 +55,8 @@ export interface BotParts {
   /** By cluster. Closed with the bot. */
   readonly kubernetes?: ReadonlyMap<string, KubernetesConnection>;
   readonly askAddress?: AskAddress;
+  /** What a terminal that wants a selftest has written last. */
+  readonly wished: () => Promise<string | undefined>;
   /** by hand: nothing is looked at until `poller.poll` is called (tests). */
   readonly polls?: 'always' | 'by hand';
   /** The journal is out of reach or another process leads: the process must end and be started again. */

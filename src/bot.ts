@@ -33,6 +33,7 @@ import { Alive, type Gap, gapNotice } from './runs/downtime.ts';
 import type { RunnerSide } from './runs/parts.ts';
 import { Runner } from './runs/runner.ts';
 import { Schedules } from './schedules/schedules.ts';
+import { Selftests } from './selftest/selftests.ts';
 import { type LeaderSide, readLeftLetters } from './spread/leader.ts';
 import { Spread } from './spread/spread.ts';
 
@@ -58,6 +59,7 @@ export class Bot {
   readonly runner: Runner;
   readonly outbox: Outbox;
   readonly automations: Schedules;
+  readonly selftests: Selftests;
   readonly incidents: Incidents;
   readonly poller: Poller;
   readonly #parts: BotParts;
@@ -152,7 +154,9 @@ export class Bot {
     const working = { ...side, incidents, log };
     const stands = async (offer: StoredOffer) =>
       (await incidents.stands(offer)) || (await this.#messages.stands(offer)) || notices.stands(offer);
-    this.receiver = new ChatReceiver({ ...working, notices: { stands }, aliases: parts.aliases });
+    const selftests = new Selftests({ ...side, log, wished: parts.wished, onBroken });
+    this.selftests = selftests;
+    this.receiver = new ChatReceiver({ ...working, notices: { stands }, selftests, aliases: parts.aliases });
     this.automations = new Schedules({ ...working, automations: parts.automations, onBroken });
   }
 
@@ -317,6 +321,7 @@ export class Bot {
         await this.#override.tick();
         await this.runner.wake();
         this.automations.tick();
+        await this.selftests.tick();
         await this.#webhooks?.takeUp();
         await this.#spread?.refresh();
         await this.incidents.tick();
@@ -345,6 +350,7 @@ export class Bot {
     await this.#spread?.stop();
     await this.poller.stop();
     await this.automations.stop();
+    await this.selftests.stop();
     await this.runner.stop();
     await this.#ticking;
     await this.#lapses.settled();

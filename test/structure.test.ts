@@ -10,6 +10,7 @@ const FLOORS: Readonly<Record<string, number>> = {
   'bot.ts': 8,
   'bot-parts.ts': 7,
   schedules: 7,
+  selftest: 7,
   chat: 6,
   spread: 6,
   requests: 5,

@@ -90,6 +90,7 @@ export function nodeReader(shell: Ssh | undefined, cluster: string, clock: Clock
   }
   return {
     has: (node) => shell?.has(node) ?? false,
+    hello: async (node) => reach(node, 'which program is there').hello(node),
     zfsSnapshots: (node, vmid) => look(node, 'zfs.snapshots', { vmid }, zfsSnapshots),
     users: async (node, vmid) => (await look(node, 'ct.users', { vmid }, users)).users,
     jumpKeys: async (node, account) => (await look(node, 'jump.keys', { user: account }, jumpKeys)).keys,

@@ -37,6 +37,7 @@ const takes = {
   docker: options.optional(options.yesNo('docker', 'Allow Docker in it (nesting and keyctl); default: no')),
   setup: options.optional(options.setup),
   backup: options.optional(options.backupOrNone),
+  protection: options.optional(options.yesNo('protection', 'Protect it against removal; default: as the config says')),
 };
 
 type Wanted = Values<typeof takes>;
@@ -96,6 +97,7 @@ async function choose(wanted: Wanted, context: PlanContext<CreateIntent>, what: 
     hostname,
     start,
     docker: wanted.docker ?? false,
+    protection: wanted.protection ?? ct.protection,
     setup,
     people,
     place,
@@ -111,13 +113,13 @@ async function choose(wanted: Wanted, context: PlanContext<CreateIntent>, what: 
 type Chosen = Awaited<ReturnType<typeof choose>>;
 
 async function stepsOf(chosen: Chosen, context: PlanContext, what: string): Promise<readonly PlannedStep[]> {
-  const { docker, hostname, job, mac, numbered, people, place, setup, size, start, tags } = chosen;
+  const { docker, hostname, job, mac, numbered, people, place, protection, setup, size, start, tags } = chosen;
   const { address, vmid } = numbered;
   const guest = { node: place.node.name, type: 'lxc', vmid, name: hostname } as const;
   const made: NewGuest = { ...guest, cluster: context.reader.name, mac: mac ?? '', ip: address.ip };
   const extra = insideSteps(docker, setup, people, made);
   await nodesAgree([...extra.before, ...extra.after], context, what);
-  const params = parameters(hostname, place, { ...numbered, mac }, size, tags, context);
+  const params = parameters(hostname, place, { ...numbered, mac }, size, { tags, protection }, context);
   const create = createCtStep(place.node.name, vmid, hostname, params);
   const { download, template } = place;
   return [
@@ -152,7 +154,7 @@ async function plan(wanted: Wanted, context: PlanContext<CreateIntent>): Promise
       vmid,
       tags,
       ...pool,
-      protected: defaults.ct.protection,
+      protected: chosen.protection,
     },
     title: `Create CT ${vmid} ${hostname} on ${node}`,
     intent: { ...intentOf(chosen, context), ...backup.intent },
@@ -201,7 +203,7 @@ function intentOf(chosen: Chosen, { defaults: { ct }, zone }: PlanContext): Crea
     swapMiB: ct.swap,
     unprivileged: ct.unprivileged,
     onboot: ct.onboot,
-    protection: ct.protection,
+    protection: chosen.protection,
     tags,
     pool: ct.pool ?? null,
     start,
@@ -222,7 +224,7 @@ function parameters(
   place: Place,
   { address, mac }: Numbered & { readonly mac: string | undefined },
   size: { readonly cores: number; readonly memory: number },
-  tags: readonly string[],
+  { protection, tags }: Pick<Chosen, 'protection' | 'tags'>,
   { defaults, asker }: PlanContext,
 ): Call['params'] {
   const { ct } = defaults;
@@ -238,7 +240,7 @@ function parameters(
     ...(ct.searchdomain ? { searchdomain: ct.searchdomain } : {}),
     unprivileged: ct.unprivileged ? 1 : 0,
     onboot: ct.onboot ? 1 : 0,
-    protection: ct.protection ? 1 : 0,
+    protection: protection ? 1 : 0,
     ...(tags.length > 0 ? { tags: tags.join(';') } : {}),
     ...(ct.pool ? { pool: ct.pool } : {}),
     description: `Made for ${asker.id} by Bascule\n${MARKER}`,

@@ -17,6 +17,7 @@ import type {
 } from '../core/chat.ts';
 import { Failed, type Failure, fail } from '../core/failure.ts';
 import type { Person } from '../core/person.ts';
+import type { StoredOffer } from '../core/store.ts';
 import type { Notices } from '../messages/notices.ts';
 import { isFreshAnswer } from '../messages/notices.ts';
 import { newId } from '../requests/draft.ts';
@@ -35,6 +36,11 @@ import { whichCluster } from './which-cluster.ts';
 
 export interface ChatReceiverParts extends ChatParts {
   readonly notices: Pick<Notices, 'stands'>;
+  /** The button of a selftest stands for no command: who presses it agrees to a row of requests. */
+  readonly selftests: {
+    owns(offer: StoredOffer): boolean;
+    pressed(offer: StoredOffer, click: Click, person: Person, doubt: string | undefined): Promise<void>;
+  };
 }
 
 /** The one door: every command and every click of every platform comes in here. */
@@ -91,7 +97,7 @@ export class ChatReceiver implements Receiver {
 
   /** As if the person who pressed had typed the command there: judged for them, and planned for them. */
   async #offered(click: Click, meant: MeantCommand, person: Person, doubt: string | undefined): Promise<void> {
-    const { clock, clusters, config, notices, registry } = this.#parts;
+    const { clock, clusters, config, notices, registry, selftests } = this.#parts;
     const { actor, delivery, place, reply } = click;
     const { command, offer, options } = meant;
     if (offer && !(clusters.has(offer.cluster) && (isFreshAnswer(offer, clock.now()) || (await notices.stands(offer)))))
@@ -100,6 +106,7 @@ export class ChatReceiver implements Receiver {
         why: 'Its message has changed since',
         next: 'use the buttons the message shows now',
       });
+    if (offer && selftests.owns(offer)) return selftests.pressed(offer, click, person, doubt);
     const root = rootOf(place, config);
     const parsed = parseStructured(command, options, registry, root);
     const ask: Ask = { delivery, actor, place, input: { command, options }, reply };

@@ -84,6 +84,8 @@ export async function startDemo(options: DemoOptions = {}) {
     url: web.url,
     simulator,
     bot,
+    config,
+    store,
     /** Folder with a start file for `bash` for each node. */
     shells: shells.folder,
     stop: async () => {

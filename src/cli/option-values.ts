@@ -31,6 +31,13 @@ export interface OptionValues extends InitValues {
   readonly until?: string;
   readonly action?: string;
   readonly vmid?: string;
+  readonly node?: string;
+  readonly storage?: string;
+  readonly 'backup-storage'?: string;
+  readonly template?: string;
+  readonly report?: string;
+  readonly 'dry-run'?: boolean;
+  readonly demo?: boolean;
   readonly list?: boolean;
   readonly remove?: boolean;
 }

@@ -69,6 +69,32 @@ const running: Readonly<Record<string, Verb>> = {
     examples: ['bascule doctor'],
     run: async (_, options) => ((await (await import('./doctor/index.ts')).doctor(options.config)) ? 0 : 1),
   },
+  selftest: {
+    group: RUN,
+    says: 'Tries the main job on your cluster, with a container that it removes again.',
+    more: 'The bot must be running. An admin starts it in chat, and each step is approved there as always. The exit code is 0 if all held that the site allows, 2 if nothing could be tried, and else 1.',
+    options: {
+      config,
+      cluster,
+      node: { value: 'NAME', says: 'Node for the container. Default: the one with most free memory.' },
+      storage: { value: 'NAME', says: 'Storage for its disk. Default: as the config says.' },
+      'backup-storage': {
+        value: 'NAME',
+        says: 'Storage for its backup. Default: the one with most room; a backup server last.',
+      },
+      template: { value: 'NAME', says: 'Its template, which must be on the node. Default: as the config says.' },
+      report: { value: 'FILE', says: 'Where the report is saved. Default: bascule-selftest-ID.txt in this folder.' },
+      'dry-run': { says: 'Only shows what it would do. The bot need not run.' },
+      demo: { says: 'Tries it on the simulated cluster of the demo. You need no config.' },
+      pve: { value: '8.4|9.2', says: 'With --demo: version of the simulated Proxmox VE. Default: 9.2.' },
+    },
+    examples: [
+      'bascule selftest --dry-run',
+      'bascule selftest --node ovh1 --storage local-zfs',
+      'bascule selftest --demo',
+    ],
+    run: async (_, options) => (await import('./selftest/index.ts')).selftest(options),
+  },
   enrol: {
     group: RUN,
     words: 'PERSON',

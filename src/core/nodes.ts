@@ -102,6 +102,8 @@ export interface NodeWriter {
 export interface NodeReader {
   /** Whether this node can be asked at all. */
   has(node: string): boolean;
+  /** Which program is there, and what root allows it. */
+  hello(node: string): Promise<Hello>;
   zfsSnapshots(node: string, vmid: number): Promise<ZfsSnapshots>;
   users(node: string, vmid: number): Promise<readonly CtUser[]>;
   /** Every line of a jump account of this node. */

@@ -12,6 +12,7 @@ export function noNodes(cluster: string): NodeReader {
     });
   return {
     has: () => false,
+    hello: lacks('seeing which program is there'),
     zfsSnapshots: lacks('seeing snapshots that Proxmox does not know'),
     users: lacks('seeing who can log in to a container'),
     jumpKeys: lacks('seeing the keys of the jump account'),

@@ -22,6 +22,7 @@ export function fakeNodes(names: readonly string[], answers: Partial<Omit<NodeRe
     logins: missing('logins'),
     ports: missing('ports'),
     lostGuest: missing('lostGuest'),
+    hello: missing('hello'),
     webSites: missing('webSites'),
     reached: missing('reached'),
     versions: missing('versions'),

@@ -2,13 +2,17 @@ import type { ClusterConfig, Config } from '../../config/schema.ts';
 import { fail } from '../../core/failure.ts';
 
 /** The cluster that was named, or the only one. Throws Failed when it is not clear which. */
-export function oneCluster(config: Config, named: string | undefined): { name: string; entry: ClusterConfig } {
+export function oneCluster(
+  config: Config,
+  named: string | undefined,
+  what = 'Nothing was printed',
+): { name: string; entry: ClusterConfig } {
   const names = Object.keys(config.clusters);
   const name = named ?? (names.length === 1 ? names[0] : undefined);
   const entry = name === undefined ? undefined : config.clusters[name];
   if (name !== undefined && entry) return { name, entry };
   return fail('bad-input', {
-    what: 'Nothing was printed',
+    what,
     why: named === undefined ? `the config has ${names.length} clusters` : `the config has no cluster ${named}`,
     next: `name one: --cluster ${names.join(' or --cluster ') || 'NAME'}`,
   });

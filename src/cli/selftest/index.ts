@@ -1,0 +1,142 @@
+import { existsSync, writeFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { openStore } from '../../../adapters/store/index.ts';
+import { lineOver, openLine, type TerminalLine } from '../../../adapters/store/terminal.ts';
+import { assemble, connectClusters } from '../../app.ts';
+import { readConfig } from '../../config/read.ts';
+import type { Config } from '../../config/schema.ts';
+import { systemClock as clock } from '../../core/clock.ts';
+import { fail } from '../../core/failure.ts';
+import { makeLog } from '../../core/log.ts';
+import { visibleBlock } from '../../core/text/untrusted.ts';
+import { withRoot } from '../../messages/command-prefix.ts';
+import { places } from '../../messages/places.ts';
+import { newId } from '../../requests/draft.ts';
+import { rootOf } from '../../requests/planning.ts';
+import { type Site, type Verdict, verdictOf, type Wish, wishSchema } from '../../selftest/progress.ts';
+import { planLines } from '../../selftest/words.ts';
+import { connectSsh } from '../connect-ssh.ts';
+import { type OptionValues, pveOf } from '../option-values.ts';
+import { print } from '../print.ts';
+import { oneCluster } from '../setup/cluster.ts';
+import { endNow } from '../start.ts';
+import { reportOf } from './report.ts';
+import { NOT_BEGUN, noBot, watch } from './watch.ts';
+
+/** `bascule selftest`. It asks nothing at the terminal: whoever presses Start in chat is the one who agrees. */
+
+const EXIT_CODES: Readonly<Record<Verdict, number>> = { passed: 0, failed: 1, incomplete: 1, skipped: 2 };
+
+export async function selftest(options: OptionValues): Promise<number> {
+  if (options.demo) return inDemo(options);
+  const config = readConfig(options.config);
+  const wish = wishOf(options, config);
+  if (options['dry-run']) return dryRun(wish, config);
+  if (places(config, wish.cluster).length === 0)
+    fail('bad-input', {
+      what: NOT_BEGUN,
+      why: `cluster ${wish.cluster} has no channel in which somebody could start it`,
+      next: 'add alerts: or channels: to it in the config, and restart the bot',
+    });
+  if ('file' in config.store && !existsSync(config.store.file)) noBot('the bot has never run with this store');
+  const line = openLine(config.store);
+  try {
+    await line.setting('leading').catch((error: Error) => noBot(`its store cannot be read: ${error.message}`));
+    return await run(wish, line, config, options);
+  } finally {
+    await line.close();
+  }
+}
+
+async function inDemo(options: OptionValues): Promise<number> {
+  const { config, stop, store, url } = await (await import('../demo.ts')).startDemo({
+    pve: pveOf(options.pve),
+    speed: 5,
+  });
+  try {
+    const wish = wishOf(options, config);
+    if (options['dry-run']) return await dryRun(wish, config);
+    print(`The chat of the demo: ${url}\nPress Start there as Alice, and approve as Oscar.`);
+    return await run(wish, lineOver(config.store, store), config, options);
+  } finally {
+    await stop();
+  }
+}
+
+function wishOf(options: OptionValues, config: Config): Wish {
+  const { node, storage, template, 'backup-storage': backupStorage } = options;
+  const cluster = oneCluster(config, options.cluster, NOT_BEGUN).name;
+  const wish = wishSchema.safeParse({ id: newId(), cluster, node, storage, backupStorage, template, at: 0 });
+  return (
+    wish.data ??
+    fail('bad-input', {
+      what: NOT_BEGUN,
+      why: 'a node, storage or template is not named as Proxmox names them',
+      next: 'write it as Proxmox shows it, for example --node pve1 --storage local-zfs',
+    })
+  );
+}
+
+/** Looks with a bot of its own that is never started, so that it needs no running one and writes nothing anywhere. */
+async function dryRun(wish: Wish, given: Config): Promise<number> {
+  const config = { ...given, spread: false, store: { file: ':memory:' } };
+  const log = makeLog('error');
+  print('Waiting for the cluster');
+  const bot = assemble({
+    config,
+    chats: [],
+    store: await openStore(config.store),
+    clusters: connectClusters(config, clock, log),
+    ssh: connectSsh(config, clock, log),
+    clock,
+    log,
+    onBroken: (error) => endNow(log, error),
+  });
+  let site: Site;
+  try {
+    site = await bot.selftests.survey(wish);
+  } finally {
+    await bot.stop();
+  }
+  const lines = [`A selftest on cluster ${site.cluster} would do this:`, ...planLines(site), 'Nothing was changed.'];
+  sayer(config, site.cluster)(lines.join('\n'));
+  return site.skips.create ? EXIT_CODES.skipped : 0;
+}
+
+/** Some of these texts are a node's own, and must not steer the terminal. */
+function sayer(config: Config, cluster: string): (text: string) => void {
+  const root = rootOf(places(config, cluster)[0] ?? { platform: 'slack' }, config);
+  return (text) => print(visibleBlock(withRoot(text, root)));
+}
+
+async function run(wish: Wish, line: TerminalLine, config: Config, { report: named }: OptionValues): Promise<number> {
+  const progress = await watch(wish, { line, clock, say: sayer(config, wish.cluster), interrupted: onInterrupt() });
+  const report = reportOf(progress, config);
+  print(`\n${report}\n`);
+  if (progress.onlyRemoves && progress.left.length === 0) print('For a new selftest, run this again.');
+  const file = resolve(named ?? `bascule-selftest-${wish.id}.txt`);
+  try {
+    writeFileSync(file, `${report}\n`);
+    print(`This report has no names, addresses or secrets. It is saved as ${file}`);
+  } catch (error) {
+    print(`The report was not saved: ${(error as Error).message}. Next: copy it from above, or use --report FILE`);
+  }
+  return EXIT_CODES[verdictOf(progress)];
+}
+
+/** npm passes a Ctrl-C on that has come already, so a second one counts only after a while. Milliseconds. */
+const SAME_PRESS = 1000;
+
+function onInterrupt(): AbortSignal {
+  const interrupted = new AbortController();
+  let firstAt = 0;
+  const interrupt = () => {
+    if (!interrupted.signal.aborted) {
+      firstAt = clock.now();
+      interrupted.abort();
+      print('\nInterrupted. What was made is removed now; Ctrl-C again leaves that to the bot and the chat.');
+    } else if (clock.now() - firstAt > SAME_PRESS) process.exit(EXIT_CODES.incomplete);
+  };
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, interrupt);
+  return interrupted.signal;
+}

@@ -1,0 +1,70 @@
+import type { Config } from '../../config/schema.ts';
+import { duration } from '../../core/text/format.ts';
+import {
+  CAUSES,
+  LEFTOVERS,
+  outcomeOf,
+  type Progress,
+  type Result,
+  STEP_NAMES,
+  STEPS,
+  verdictOf,
+} from '../../selftest/progress.ts';
+import { tally, VERDICTS } from '../../selftest/words.ts';
+import { version } from '../help.ts';
+
+/**
+ * The report is for strangers. Nothing is masked in it, since nothing of a site gets in: it is made of Bascule's own
+ * words, of numbers, and of the few answers that are recognised below.
+ */
+
+const STORAGE_TYPES = ['btrfs', 'cephfs', 'cifs', 'dir', 'glusterfs', 'lvm', 'lvmthin', 'nfs', 'pbs', 'rbd', 'zfspool'];
+
+const versionOf = (text: string | undefined): string =>
+  /^\d{1,2}\.\d{1,2}(?:\.\d{1,3})?(?![\d.])/.exec(text ?? '')?.[0] ?? 'unknown';
+
+function storageOf(type: string | undefined): string {
+  if (type === undefined) return 'unknown';
+  return STORAGE_TYPES.find((known) => known === type) ?? 'another kind';
+}
+
+export function reportOf(progress: Progress, { policy, store }: Pick<Config, 'policy' | 'store'>): string {
+  const { left, removals, results, site, sponsor } = progress;
+  const { facts } = site;
+  const rows = [
+    ...STEP_NAMES.flatMap((step) => (results[step] ? [row(STEPS[step], results[step])] : [])),
+    ...removals.map((one) => row(`remove: ${one.order.command}`, one)),
+  ];
+  return [
+    `Bascule selftest ${VERDICTS[verdictOf(progress)]}: ${tally(progress)}`,
+    '',
+    `Version:        ${version()} on Node ${versionOf(process.versions.node)}`,
+    `Proxmox VE:     ${versionOf(facts.pve)}, nodes: ${facts.nodes ?? 'unknown'}`,
+    `Node program:   ${versionOf(facts.program)}`,
+    `Storage:        ${storageOf(facts.storage)}`,
+    `Backup storage: ${storageOf(facts.backupStorage)}`,
+    `Chat:           ${sponsor?.place.platform ?? 'not used'}`,
+    `Store:          ${'url' in store ? 'PostgreSQL' : 'SQLite'}`,
+    `Policies:       ${policy.preset}${policy.directory ? ', and the site’s own' : ''}`,
+    '',
+    columns(['Step', 'Outcome', 'Took', 'For people', 'Cause']),
+    ...rows,
+    '',
+    `Still there: ${left.map(({ kind }) => LEFTOVERS[kind]).join('; ') || 'nothing'}`,
+  ].join('\n');
+}
+
+function row(step: string, result: Result): string {
+  const { ms, obstacle, waitedMs } = result;
+  const time = (part: number) => (ms === 0 ? '-' : duration(Math.round(Math.max(0, part) / 1000)));
+  const cause = obstacle ? `${CAUSES[obstacle.cause][1]}${obstacle.code ? ` (${obstacle.code})` : ''}` : '';
+  return columns([step, outcomeOf(result), time(ms - waitedMs), time(waitedMs), cause]);
+}
+
+const WIDTHS = [22, 10, 11, 11];
+
+const columns = (cells: readonly string[]): string =>
+  cells
+    .map((cell, n) => cell.padEnd(WIDTHS[n] ?? 0))
+    .join(' ')
+    .trimEnd();

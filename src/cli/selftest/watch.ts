@@ -1,0 +1,115 @@
+import type { TerminalLine } from '../../../adapters/store/terminal.ts';
+import type { Clock } from '../../core/clock.ts';
+import { fail } from '../../core/failure.ts';
+import { HEARD, type Progress, readProgress, readWish, type Wish } from '../../selftest/progress.ts';
+import { leftLines, offerLines, resultLines } from '../../selftest/words.ts';
+import { howToCall, howToStart } from '../how-to-call.ts';
+
+/** The terminal's side of a selftest: it says that it is there, and shows what the bot has written down. */
+
+export interface Terminal {
+  readonly line: TerminalLine;
+  readonly clock: Clock;
+  readonly say: (text: string) => void;
+  /** Ctrl-C. */
+  readonly interrupted: AbortSignal;
+}
+
+export const NOT_BEGUN = 'The selftest did not begin';
+
+/** Milliseconds between two looks, and after which a bot or another terminal counts as silent. */
+const PACE = 500;
+const BOT_SILENT = 25_000;
+const TERMINAL_SILENT = 3000;
+
+export function noBot(why: string): never {
+  return fail('unavailable', {
+    what: NOT_BEGUN,
+    why,
+    next: `start the bot with this config, then run this again in another terminal: ${howToStart()}. To try it without a cluster: ${howToCall('selftest --demo')}`,
+  });
+}
+
+/** Resolves the selftest once it has ended. Throws Failed when it does not begin. */
+export async function watch(wish: Omit<Wish, 'at'>, terminal: Terminal): Promise<Progress> {
+  const { clock, interrupted, line, say } = terminal;
+  if ((await line.setting('leading')) !== 'yes') noBot('the bot does not run');
+  await beAlone(terminal);
+  const first = await readProgress(line);
+  const screen = new Screen(say);
+  let heard = { text: await line.setting(HEARD), at: clock.now() };
+  for (;;) {
+    await line.wish(JSON.stringify({ ...wish, at: clock.now(), stop: interrupted.aborted } satisfies Wish));
+    const [progress, text] = [await readProgress(line), await line.setting(HEARD)];
+    if (text !== heard.text) heard = { text, at: clock.now() };
+    const isSilent = clock.now() - heard.at > BOT_SILENT;
+    if (progress?.id === wish.id) {
+      screen.show(progress, isSilent);
+      if (progress.phase === 'ended') return line.wish('').then(() => progress);
+    } else {
+      if (progress && progress.id !== first?.id) runsAlready();
+      if (interrupted.aborted) fail('conflict', { what: NOT_BEGUN, why: 'it was interrupted', next: 'run it again' });
+      if (isSilent)
+        await line.wish('').then(() => noBot('the bot does not answer: it does not run, or is an older version'));
+      screen.wait(beforeOwn(progress));
+    }
+    await clock.wait(PACE);
+  }
+}
+
+function beforeOwn(earlier: Progress | undefined): string {
+  if (!earlier || earlier.phase === 'ended') return 'Waiting for the bot to look at the cluster';
+  return `An earlier selftest lost its terminal, and removes what it made first. ${earlier.waiting}`;
+}
+
+/** A terminal that was killed has left its wish too, but writes it no more. */
+async function beAlone({ clock, line, say }: Terminal): Promise<void> {
+  const other = readWish(await line.wished());
+  if (!other) return;
+  say('Waiting to see whether another selftest runs');
+  for (const began = clock.now(); clock.now() - began < TERMINAL_SILENT; await clock.wait(PACE)) {
+    const now = readWish(await line.wished());
+    if (now && now.at !== other.at) runsAlready();
+  }
+}
+
+function runsAlready(): never {
+  return fail('conflict', {
+    what: NOT_BEGUN,
+    why: 'another selftest is running',
+    next: 'wait for its end, or stop it: Ctrl-C at its terminal, or cancel its request in chat',
+  });
+}
+
+/** Prints each thing once, line by line, so that it also reads well in a log. */
+class Screen {
+  readonly #say: Terminal['say'];
+  #hasPlan = false;
+  #results = 0;
+  #waiting = '';
+
+  constructor(say: Terminal['say']) {
+    this.#say = say;
+  }
+
+  show(progress: Progress, isBotSilent: boolean): void {
+    if (!this.#hasPlan)
+      this.#say(['', `Selftest on cluster ${progress.site.cluster}`, ...offerLines(progress), ''].join('\n'));
+    this.#hasPlan = true;
+    const results = progress.sponsor ? resultLines(progress) : [];
+    for (const result of results.slice(this.#results)) this.#say(result);
+    this.#results = results.length;
+    if (progress.phase === 'ended') this.#say(['', ...leftLines(progress)].join('\n'));
+    else
+      this.wait(
+        isBotSilent
+          ? 'Waiting for the bot, which does not answer. Start it: it then goes on from here'
+          : progress.waiting,
+      );
+  }
+
+  wait(text: string): void {
+    if (text !== this.#waiting) this.#say(`  ${text}`);
+    this.#waiting = text;
+  }
+}

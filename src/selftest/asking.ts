@@ -1,0 +1,162 @@
+import { question } from '../access/questions.ts';
+import { checkOptions, parseStructured } from '../commands/parse.ts';
+import { CLUSTER_OPTION } from '../commands/registry.ts';
+import { changesOf } from '../core/changes/of-step.ts';
+import { Failed, type Failure, fail } from '../core/failure.ts';
+import type { Plan } from '../core/plan.ts';
+import { planned } from '../core/plan-title.ts';
+import type { RequestRecord } from '../core/request.ts';
+import { approversOf } from '../requests/approvers.ts';
+import { waitsFor } from '../requests/waiting.ts';
+import { type Asker, commandNamed } from './allowed.ts';
+import type { SelftestParts } from './parts.ts';
+import type { Obstacle, Order, Progress, Sponsor } from './progress.ts';
+
+/** One ordinary request of whoever pressed Start, from asking for it to its end. Nothing here approves or runs anything. */
+
+export type Standing = { readonly request?: RequestRecord } & (
+  | { readonly waiting: string }
+  | { readonly obstacle: Obstacle }
+  | { readonly done: RequestRecord }
+);
+
+/** A lock or a list that lags behind is gone by then, milliseconds. */
+const PASSING = 30_000;
+
+/** Asks for the current order unless that was done before, and says how its request stands. `givesUp`: what has not begun is cancelled. */
+export async function follow(progress: Progress, givesUp: boolean, parts: SelftestParts): Promise<Standing> {
+  const { current, sponsor } = progress;
+  if (!current || !sponsor) throw new Error('the selftest follows a request that nobody made');
+  const request = await requestOf(current.order, sponsor, progress, parts);
+  if (request) return { request, ...(await standingOf(request, givesUp, parts)) };
+  if (givesUp) return { obstacle: { cause: 'interrupted' } };
+  const { cluster } = progress.site;
+  try {
+    return await ask(current.order, sponsor, cluster, parts);
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    const { failure } = error;
+    const at = parts.clock.now();
+    const mayPass = failure.kind === 'conflict' || failure.kind === 'unavailable';
+    if (mayPass && at - current.since < PASSING) return { waiting: `Waiting to ask again: ${failure.why}` };
+    const body = { ...current.order, cluster, failure: { ...failure } };
+    await parts.store.audit([{ at, id: progress.id, kind: 'not-planned', who: sponsor.person, body }]);
+    return { obstacle: obstacleOf(failure) };
+  }
+}
+
+/** A plan that was made anew has another id and the same options. */
+async function requestOf(
+  { command, options }: Order,
+  { person }: Sponsor,
+  { offeredAt, site }: Progress,
+  { store }: SelftestParts,
+): Promise<RequestRecord | undefined> {
+  const own = await store.requests({ requester: person, cluster: site.cluster, since: offeredAt, limit: 500 });
+  return own.find(
+    (request) =>
+      request.state !== 'superseded' &&
+      request.command === command &&
+      Object.entries(options).every(([name, value]) => request.options[name] === value),
+  );
+}
+
+export function planOf(
+  { command, options }: Order,
+  asker: Asker,
+  cluster: string,
+  parts: SelftestParts,
+): Promise<Plan> {
+  const values = checkOptions(parseStructured(command, options, parts.registry, ''), '');
+  return parts.planning.plan(commandNamed(command, parts), values, { ...asker, cluster });
+}
+
+/** With the roles that they have now, as if they had typed it. */
+export async function askerOf({ actor, place }: Sponsor, { people }: SelftestParts): Promise<Asker> {
+  const { person, doubt } = await people.identify(actor);
+  if (doubt) fail('unavailable', { what: 'Nothing was asked for', why: doubt, next: 'try again in a minute' });
+  return { person, place };
+}
+
+async function ask(order: Order, sponsor: Sponsor, cluster: string, parts: SelftestParts): Promise<Standing> {
+  const { clusters, judge, planning, requests } = parts;
+  const asker = await askerOf(sponsor, parts);
+  if (asker.person.id !== sponsor.person)
+    fail('changed', {
+      what: 'Nothing was asked for',
+      why: 'the account that pressed Start is somebody else’s now',
+      next: '',
+    });
+  const command = commandNamed(order.command, parts);
+  const scene = planning.scene(asker.person, asker.place, cluster);
+  const early = judge.decide(
+    question(scene, command.action, command.risk, { type: 'Cluster', cluster }, { early: true }),
+  );
+  if (early.answer === 'denied') fail('forbidden', { what: `${command.name} NOT ALLOWED`, why: early.why, next: '' });
+  const plan = await planOf(order, asker, cluster, parts);
+  const obstacle = planAgainst(plan);
+  if (obstacle) return { obstacle };
+  const options = clusters.size < 2 ? order.options : { ...order.options, [CLUSTER_OPTION]: cluster };
+  const { request, refused } = await requests.submit(command, options, plan, { ...asker, actor: sponsor.actor });
+  if (!request) return { obstacle: { cause: 'policy', detail: refused?.why } };
+  return { request, ...(await standingOf(request, false, parts)) };
+}
+
+/** What a command may do, and a selftest may not: it would touch or leave something that is not its own. */
+export function planAgainst(plan: Plan): Obstacle | undefined {
+  if (changesOf(plan).some(({ kind }) => kind === 'download-template'))
+    return { cause: 'no-template', detail: 'download it first, or name another one with --template' };
+  return plan.risks.some(({ code }) => code === 'used-number') ? { cause: 'used-number' } : undefined;
+}
+
+export function obstacleOf({ kind, sent, why }: Failure): Obstacle {
+  if (kind === 'no-privilege') return { cause: 'no-right', detail: why };
+  if (kind === 'forbidden') return { cause: sent === 'refused' ? 'node-forbids' : 'policy', detail: why };
+  return { cause: 'not-planned', code: kind, detail: why };
+}
+
+async function standingOf(request: RequestRecord, givesUp: boolean, parts: SelftestParts): Promise<Standing> {
+  const { id, note, state } = request;
+  const about = `${planned(request.plan)} (request ${id})`;
+  if (givesUp && (state === 'waiting' || state === 'approved')) {
+    await parts.requests.cancel(id, 'selftest');
+    return { waiting: `Cancelling: ${about}` };
+  }
+  switch (state) {
+    case 'waiting':
+      return { waiting: `Waiting in chat for ${await missing(request, parts)}: ${about}` };
+    case 'approved':
+    case 'superseded':
+    case 'running':
+      return { waiting: `Waiting for the run${note ? ` (${note})` : ''}: ${about}` };
+    case 'undoing':
+      return { waiting: `Waiting for the run to be undone: ${about}` };
+    // It holds its guest until a person has looked, so nothing could be removed before.
+    case 'in-doubt':
+      return {
+        waiting: `Result UNKNOWN: ${about}. Waiting for somebody to check it and type {root}run cancel id:${id}`,
+      };
+    case 'done':
+      return { done: request };
+    case 'failed':
+      return { obstacle: await failureOf(request, parts) };
+    case 'denied':
+    case 'expired':
+      return { obstacle: { cause: state, detail: state === 'denied' ? note : undefined } };
+    case 'withdrawn':
+      return { obstacle: givesUp ? { cause: 'interrupted' } : { cause: 'cancelled', detail: note } };
+  }
+}
+
+async function missing(request: RequestRecord, parts: SelftestParts): Promise<string> {
+  const verdict = await parts.planning.standing(request);
+  if (verdict.why) return `a hold to end (${verdict.why})`;
+  const approvers = (role: string) => approversOf(request, role, parts);
+  const wanted = waitsFor(request, { verdict, approvers, nameOf: (id) => parts.people.nameOf(id) });
+  return wanted.join(', and for ') || 'the votes to be counted';
+}
+
+async function failureOf({ id, left, note, plan }: RequestRecord, { store }: SelftestParts): Promise<Obstacle> {
+  const step = (await store.steps(id)).find(({ state }) => state === 'failed' || state === 'in-doubt');
+  return { cause: 'run-failed', code: step && plan.steps[step.n]?.probe.kind, detail: [note, ...left].join('\n') };
+}

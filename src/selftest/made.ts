@@ -1,0 +1,92 @@
+import { changesOf } from '../core/changes/of-step.ts';
+import type { Backup, ClusterReader, GuestDetail } from '../core/cluster.ts';
+import { fail } from '../core/failure.ts';
+import type { JumpKey, NodeReader } from '../core/nodes.ts';
+import { fillHoles, MARKER } from '../core/plan.ts';
+import { hasMarker } from '../core/pve/guest-config.ts';
+import { GRANTS, type Grant, grantSchema, readRecords } from '../core/records-kept.ts';
+import type { RequestRecord } from '../core/request.ts';
+import { readerOf, type SelftestParts } from './parts.ts';
+import type { Progress, StepName } from './progress.ts';
+
+/** One look at what a selftest has made. A thing is its own by the marker of the run that made it, never by its number. */
+export class Made {
+  readonly reader: ClusterReader;
+  readonly nodes: NodeReader;
+  readonly #progress: Pick<Progress, 'runs' | 'site'>;
+  readonly #parts: SelftestParts;
+
+  constructor(progress: Pick<Progress, 'runs' | 'site'>, parts: SelftestParts) {
+    this.#progress = progress;
+    this.#parts = parts;
+    this.reader = readerOf(parts, progress.site.cluster);
+    this.nodes = parts.planning.nodes(progress.site.cluster);
+  }
+
+  /** The request of a step, once its run has begun. */
+  async run(step: StepName): Promise<RequestRecord | undefined> {
+    const id = this.#progress.runs[step];
+    const request = id === undefined ? undefined : await this.#parts.store.request(id);
+    return request?.startedAt === undefined ? undefined : request;
+  }
+
+  isMarked(step: StepName, text: string | undefined): boolean {
+    const run = this.#progress.runs[step];
+    return run !== undefined && hasMarker(text, fillHoles(MARKER, { run }));
+  }
+
+  async vmid(step: 'create' | 'restore'): Promise<number | undefined> {
+    const run = await this.run(step);
+    return run && changesOf(run.plan).find((change) => change.kind === 'create')?.vmid;
+  }
+
+  /** Undefined: it is gone, or another guest has its number. Throws Failed while that cannot be told. */
+  async guest(step: 'create' | 'restore'): Promise<GuestDetail | undefined> {
+    const vmid = await this.vmid(step);
+    if (vmid === undefined || (await this.reader.vmidFree(vmid))) return undefined;
+    const listed =
+      (await this.reader.guests()).find((guest) => guest.vmid === vmid) ??
+      fail('unavailable', {
+        what: `Guest ${vmid} was not found`,
+        why: `the number ${vmid} is taken, but no such guest is listed`,
+        next: '',
+      });
+    const detail = await this.reader.guestDetail(listed);
+    return this.isMarked(step, detail.description) ? detail : undefined;
+  }
+
+  async container(): Promise<GuestDetail> {
+    return (
+      (await this.guest('create')) ??
+      fail('changed', { what: 'The container was not found', why: 'the container of the selftest is gone', next: '' })
+    );
+  }
+
+  async backup(): Promise<(Backup & { readonly node: string }) | undefined> {
+    const probe = (await this.run('backup'))?.plan.steps[0]?.probe;
+    if (probe?.kind !== 'backup-made') return undefined;
+    const stored = await this.reader.storedBackups(probe.node, probe.storage);
+    const backup = stored.find(({ notes, vmid }) => vmid === probe.vmid && this.isMarked('backup', notes));
+    return backup && { ...backup, node: probe.node };
+  }
+
+  async grant(): Promise<Grant | undefined> {
+    const entries = (shelf: string) => this.#parts.store.keptRecords(shelf);
+    return (await readRecords({ entries }, GRANTS, grantSchema)).find(({ id }) => id === this.#progress.runs.grant);
+  }
+
+  /** The keys that its grant has put into that container. */
+  async keysIn({ node, vmid }: GuestDetail): Promise<readonly JumpKey[]> {
+    const users = await this.nodes.users(node, vmid);
+    return users.flatMap(({ keys }) => keys).filter(({ marker }) => this.isMarked('grant', marker));
+  }
+
+  /** The same on the jump host. */
+  async jumpKeys(): Promise<readonly JumpKey[]> {
+    const { jump } = this.#parts.planning.defaults(this.reader.name).ssh;
+    const run = await this.run('grant');
+    if (!jump || !run || !changesOf(run.plan).some(({ kind }) => kind === 'jump-keys')) return [];
+    const keys = await this.nodes.jumpKeys(jump.node, jump.account);
+    return keys.filter(({ marker }) => this.isMarked('grant', marker));
+  }
+}

@@ -1,0 +1,94 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { demoWorld } from '../../adapters/simulator/index.ts';
+import { planLines } from '../../src/selftest/words.ts';
+import type { World } from '../fakes/bot-world.ts';
+import { agreeUntil, atTerminal, clusterOf, openStage, started } from './stage.ts';
+
+const planOf = async (world: World, wanted = {}) =>
+  planLines(await world.bot.selftests.survey({ id: 'abcd1234', cluster: 'off', at: 0, ...wanted })).join('\n');
+
+function forbidding(...actions: readonly string[]) {
+  const directory = mkdtempSync(join(tmpdir(), 'bascule-policies-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const rules = actions.map(
+    (action) =>
+      `@id("site.${action}")\n@says("Not at this site.")\nforbid (principal, action == Action::"${action}", resource);`,
+  );
+  writeFileSync(join(directory, 'site.cedar'), rules.join('\n'));
+  return { policy: { directory } };
+}
+
+test('on one node without ZFS, SSH or a storage for backups, it creates and removes, and says why not more', async () => {
+  const rich = demoWorld('8.4');
+  const local = { ...rich.storages[0]!, content: ['vztmpl', 'rootdir'] };
+  const nothing = { guests: [], replication: [], ha: [], haRules: [], backupJobs: [] };
+  const world = await openStage({
+    pve: '8.4',
+    ssh: false,
+    watch: true,
+    simulator: { world: { ...rich, ...nothing, nodes: rich.nodes.slice(0, 1), storages: [local] } },
+  });
+  const before = await clusterOf(world);
+  expect(await planOf(world)).toMatch(
+    /No container can be made: no node can take the container .*local-zfs.*--storage/,
+  );
+  const terminal = await started(world, { storage: 'local' });
+  await agreeUntil(world);
+
+  const { report, verdict } = await terminal.ended;
+  expect(verdict).toBe('passed');
+  expect(report).toContain('1 of 9 steps held');
+  for (const why of ['no SSH access', 'has no snapshots', 'is not ZFS', 'only one node', 'no storage for backups'])
+    expect(report).toContain(why);
+  expect(await clusterOf(world)).toEqual(before);
+});
+
+test('what a policy forbids is skipped, and so is what it would not let be removed', async () => {
+  const people = {
+    alice: { slack: 'U000ALICE', roles: ['admin'] },
+    oscar: { slack: 'U000OSCAR', roles: ['operator'] },
+  };
+  const world = await openStage({
+    config: { ...forbidding('replication.add', 'backup.delete', 'ct.stop', 'snapshot.create'), people },
+  });
+  const before = await clusterOf(world);
+  const terminal = await started(world);
+  await agreeUntil(world);
+
+  const { report, verdict } = await terminal.ended;
+  expect(verdict, terminal.screen()).toBe('passed');
+  expect(terminal.screen()).toMatch(/Skipped: back up: a policy forbids .*backup delete: Not at this site/);
+  expect(report).toMatch(/give SSH access +skipped .* no linked GitHub account/);
+  const asked = (await world.store.requests({})).map(({ command }) => command);
+  expect(asked.toReversed()).toEqual(['ct create', 'ct migrate', 'ct shutdown', 'ct destroy']);
+  expect(await clusterOf(world)).toEqual(before);
+});
+
+test.each([
+  ['nobody may destroy', () => ({ config: forbidding('ct.destroy') }), 'a policy forbids it'],
+  ['the token only reads', () => ({ token: 'bascule@pve!watch' }), 'the token may not create guests'],
+  ['the bot is read-only', () => ({ config: { readonly: true } }), 'read-only mode'],
+  [
+    'the template would have to be downloaded',
+    () => ({ cluster: { house: { ct: { template: 'alpine' } } } }),
+    'template is not on the node',
+  ],
+])('where %s, nothing is made and nobody is asked', async (_, options, why) => {
+  const world = await openStage({ ssh: false, watch: true, ...options() });
+  const { report, verdict } = await atTerminal(world).ended;
+  expect([verdict, world.writes(), world.alice.sees()]).toEqual(['skipped', [], []]);
+  expect(report).toContain(why);
+});
+
+test('it names a job that would take the container, and a right that the token lacks', async () => {
+  const rich = demoWorld('9.2');
+  const roles = rich.roles!.map((role) => ({ ...role, privs: role.privs.filter((one) => one !== 'VM.Migrate') }));
+  const backupJobs = [{ id: 'everybody', storage: 'backups', schedule: '02:30', vmid: 'all' }];
+  const world = await openStage({ ssh: false, simulator: { world: { ...rich, roles, backupJobs } } });
+  const plan = await planOf(world);
+  expect(plan).toMatch(/Backup job everybody takes all guests, so this container too .* The job is not changed/);
+  expect(plan).toMatch(/7. Skipped: move to another node: the token lacks a right \(VM.Migrate/);
+});
