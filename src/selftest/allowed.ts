@@ -3,7 +3,7 @@ import { type GuestResource, question } from '../access/questions.ts';
 import type { Place } from '../core/chat.ts';
 import type { ChangeCommand } from '../core/command.ts';
 import type { Person } from '../core/person.ts';
-import type { Verdict } from '../core/policy.ts';
+import { type Need, needLine, type Verdict } from '../core/policy.ts';
 import { hasRight, type Rights } from '../core/pve/rights.ts';
 import type { SelftestParts } from './parts.ts';
 import type { Container, Obstacle, Site, StepName } from './progress.ts';
@@ -43,10 +43,20 @@ export function policyAgainst(step: StepName, asker: Asker, site: Where, parts: 
   if (parts.planning.holds(site.cluster)) return { cause: 'read-only-mode' };
   for (const listed of COMMANDS[step]) {
     const name = listed === 'ct stop' ? stopCommand(asker, site, parts) : listed;
-    const { answer, why } = verdictOn(name, asker, site, parts);
+    const { answer, needs, why } = verdictOn(name, asker, site, parts);
     if (answer === 'denied') return { cause: 'policy', detail: `${name}: ${why}` };
+    const short = needs.find((need) => isOutOfReach(need, asker.person, parts));
+    if (short) return { cause: 'no-approvers', detail: `${name}: ${needLine(short).replace(/^0 of /, '')}` };
   }
   return undefined;
+}
+
+/** Where a group gives the role, nobody here knows how many have it. */
+function isOutOfReach(need: Need, asker: Person, { config, people }: SelftestParts): boolean {
+  if (need.kind !== 'approvals') return false;
+  const holders = people.mayBeHere.filter(({ roles }) => roles.includes(need.role));
+  if (holders.some(({ id }) => !Object.hasOwn(config.people, id))) return false;
+  return new Set(holders.map(({ id }) => id).filter((id) => id !== asker.id)).size < need.need;
 }
 
 /** Nothing in it is worth a shutdown, but some sites let nobody force a guest off. */

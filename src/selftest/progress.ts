@@ -53,6 +53,7 @@ export const CAUSES = {
   'read-only-token': ['skipped', 'the token may not create guests'],
   'no-right': ['skipped', 'the token lacks a right'],
   policy: ['skipped', 'a policy forbids it, or forbids removing what it makes'],
+  'no-approvers': ['skipped', 'too few people could approve it, or its removal'],
   'no-template': ['skipped', 'the template is not on the node'],
   'no-place': ['skipped', 'no node can take the container'],
   'used-number': ['skipped', 'every free vmid has backups, disks or jobs of an earlier guest'],

@@ -10,6 +10,12 @@ import { agreeUntil, atTerminal, clusterOf, openStage, started } from './stage.t
 const planOf = async (world: World, wanted = {}) =>
   planLines(await world.bot.selftests.survey({ id: 'abcd1234', cluster: 'off', at: 0, ...wanted })).join('\n');
 
+/** Neither is linked to GitHub. */
+const people = {
+  alice: { slack: 'U000ALICE', roles: ['admin'] },
+  oscar: { slack: 'U000OSCAR', roles: ['operator'] },
+};
+
 function forbidding(...actions: readonly string[]) {
   const directory = mkdtempSync(join(tmpdir(), 'bascule-policies-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
@@ -47,10 +53,6 @@ test('on one node without ZFS, SSH or a storage for backups, it creates and remo
 });
 
 test('what a policy forbids is skipped, and so is what it would not let be removed', async () => {
-  const people = {
-    alice: { slack: 'U000ALICE', roles: ['admin'] },
-    oscar: { slack: 'U000OSCAR', roles: ['operator'] },
-  };
   const world = await openStage({
     config: { ...forbidding('replication.add', 'backup.delete', 'ct.stop', 'snapshot.create'), people },
   });
@@ -69,6 +71,11 @@ test('what a policy forbids is skipped, and so is what it would not let be remov
 
 test.each([
   ['nobody may destroy', () => ({ config: forbidding('ct.destroy') }), 'a policy forbids it'],
+  [
+    'two others must approve a destroy and there is one',
+    () => ({ config: { policy: { preset: 'strict' }, people } }),
+    'too few people could approve',
+  ],
   ['the token only reads', () => ({ token: 'bascule@pve!watch' }), 'the token may not create guests'],
   ['the bot is read-only', () => ({ config: { readonly: true } }), 'read-only mode'],
   [
