@@ -81,7 +81,6 @@ function withProxy(published: boolean): Around {
 const more: Readonly<Record<string, Normal>> = {
   'backup cover': [{ vmid: '110' }, mayAll],
   'backup cover, of several guests': [{}, mayAll],
-  'backup delete': [{ vmid: '110', volume: 'backups:backup/vzdump-lxc-110-2026_11_15-02_30_00.zst' }, backedUp(110)],
   'backup retention': [{ job: 'nightly', keep: '3 daily' }, mayAll],
   'backup test': [{ vmid: '103' }, backedUp(103)],
   'ceph noout': [{ for: '2h' }, ceph(false)],

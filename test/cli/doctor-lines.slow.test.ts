@@ -156,7 +156,7 @@ test('second factors that a policy asks for and nobody has are told before the n
   const { clusters, people } = site();
   const strict = await examined({ clusters, people, policy: { preset: 'strict' } });
   expect(strict.complaints.join('\n')).toMatch(
-    /WARN {2}second factors: backup retention, ct destroy, .* need one; 0 people have one → bascule enrol PERSON/,
+    /WARN {2}second factors: backup delete, backup retention, .* need one; 0 people have one → bascule enrol PERSON/,
   );
   const told = async (more: object) =>
     (await examined({ clusters, people, ...more })).lines.filter((line) => line.includes('second factors: '));

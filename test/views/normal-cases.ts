@@ -50,6 +50,8 @@ const drains: KeptRecords = (() => {
 })();
 /** Each changing command in a normal case: its plan and both cards are golden files. */
 export type Normal = readonly [Readonly<Record<string, string>>, (world: FakeWorld) => void, Around?];
+const OLD_BACKUP = 'backups:backup/vzdump-lxc-103-2026_11_14-02_30_00.tar.zst';
+
 export const normal: Readonly<Record<string, Normal>> = {
   'ct create': [{ hostname: 'Newbie', node: 'OVH1', memory: '4G', disk: '20', tags: 'web' }, () => {}],
   'ct destroy': [{ vmid: 'metabase', confirm: '110' }, () => {}],
@@ -77,6 +79,10 @@ export const normal: Readonly<Record<string, Normal>> = {
   'snapshot delete': [{ vmid: '103', snapshot: 'autodaily261114020001' }, () => {}],
   'snapshot keep': [{ vmid: '103' }, (world) => world.snapshots[103]!.push(...scheduled)],
   'snapshot rollback': [{ vmid: '103', snapshot: 'before-upgrade' }, () => {}],
+  'backup delete': [
+    { vmid: '103', volume: OLD_BACKUP },
+    (world) => world.backups.push(backup(103, 30, { volid: OLD_BACKUP })),
+  ],
   'backup run': [{ vmid: '103' }, (world) => world.backups.push(backup(103, 30))],
   'person add': [{ person: '@bob', github: 'bob-hub', name: 'bob' }, () => {}, inside(access())],
   'person remove': [{ person: '@alice' }, () => {}, inside(leaver())],

@@ -3,7 +3,7 @@ import { digestOf } from '../cluster/world.ts';
 import { datasetOf } from '../cluster/zfs.ts';
 import { ApiError, broken, type Call, may, need, needAny, type Route } from './call.ts';
 import { splitList } from './formats.ts';
-import { flag, format, node, optional, type Rule, text, vmid } from './verify.ts';
+import { flag, format, integer, node, optional, type Rule, text, vmid } from './verify.ts';
 
 const seen = (call: Call, id: string) =>
   may(call, `/storage/${id}`, 'Datastore.Audit') || may(call, `/storage/${id}`, 'Datastore.AllocateSpace');
@@ -168,7 +168,7 @@ export const storageRoutes: Route[] = [
     method: 'DELETE',
     path: '/nodes/{node}/storage/{storage}/content/{volume}',
     run: remove,
-    rules: { node, storage: optional(format('pve-storage-id')), volume: text() },
+    rules: { node, storage: optional(format('pve-storage-id')), volume: text(), delay: optional(integer(1, 30)) },
   },
   {
     method: 'GET',
