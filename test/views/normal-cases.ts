@@ -48,10 +48,11 @@ const drains: KeptRecords = (() => {
     entry: async (shelf) => (shelf === 'drains' ? entry : undefined),
   };
 })();
-/** Each changing command in a normal case: its plan and both cards are golden files. */
-export type Normal = readonly [Readonly<Record<string, string>>, (world: FakeWorld) => void, Around?];
+
 const OLD_BACKUP = 'backups:backup/vzdump-lxc-103-2026_11_14-02_30_00.tar.zst';
 
+/** Each changing command in a normal case: its plan and both cards are golden files. */
+export type Normal = readonly [Readonly<Record<string, string>>, (world: FakeWorld) => void, Around?];
 export const normal: Readonly<Record<string, Normal>> = {
   'ct create': [{ hostname: 'Newbie', node: 'OVH1', memory: '4G', disk: '20', tags: 'web' }, () => {}],
   'ct destroy': [{ vmid: 'metabase', confirm: '110' }, () => {}],
