@@ -1,3 +1,4 @@
+import about from '../../../package.json' with { type: 'json' };
 import type { Config } from '../../config/schema.ts';
 import { duration } from '../../core/text/format.ts';
 import {
@@ -11,7 +12,6 @@ import {
   verdictOf,
 } from '../../selftest/progress.ts';
 import { tally, VERDICTS } from '../../selftest/words.ts';
-import { version } from '../help.ts';
 
 /**
  * The report is for strangers. Nothing is masked in it, since nothing of a site gets in: it is made of Bascule's own
@@ -38,7 +38,7 @@ export function reportOf(progress: Progress, { policy, store }: Pick<Config, 'po
   return [
     `Bascule selftest ${VERDICTS[verdictOf(progress)]}: ${tally(progress)}`,
     '',
-    `Version:        ${version()} on Node ${versionOf(process.versions.node)}`,
+    `Version:        ${about.name} ${about.version} on Node ${versionOf(process.versions.node)}`,
     `Proxmox VE:     ${versionOf(facts.pve)}, nodes: ${facts.nodes ?? 'unknown'}`,
     `Node program:   ${versionOf(facts.program)}`,
     `Storage:        ${storageOf(facts.storage)}`,
