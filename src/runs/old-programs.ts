@@ -7,6 +7,7 @@ import {
   corrected,
   type OldListing,
   oldListing,
+  oldListingByFiles,
   UPDATE_PROGRAM,
   unlistedIn,
 } from '../core/pve/old-listing.ts';
@@ -88,12 +89,23 @@ class Guard {
   async #ifOld(node: string, vmid: number): Promise<OldListing | undefined> {
     try {
       if (!this.#nodes.has(node) || (await this.#nodes.knowsStorages(node))) return undefined;
-      const zfs = await this.#nodes.zfsSnapshots(node, vmid);
-      return await oldListing(node, zfs, { reader: this.#cluster.reader(), nodes: this.#nodes });
+      return await this.#listing(node, vmid);
     } catch (error) {
       // Whatever became of these looks, nothing of the call itself was sent.
       if (error instanceof Failed) throw new Failed({ ...error.failure, sent: 'no' }, { cause: error });
       throw error;
+    }
+  }
+
+  async #listing(node: string, vmid: number): Promise<OldListing> {
+    const sources = { reader: this.#cluster.reader(), nodes: this.#nodes };
+    try {
+      return await oldListing(node, await this.#nodes.zfsSnapshots(node, vmid), sources);
+    } catch (error) {
+      const isForbidden = error instanceof Failed && error.failure.kind === 'forbidden';
+      const listing = isForbidden ? await oldListingByFiles(node, vmid, sources) : undefined;
+      if (!listing) throw error;
+      return listing;
     }
   }
 }

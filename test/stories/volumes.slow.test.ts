@@ -105,6 +105,16 @@ test('a copy that sorts before the disk is no disk of the guest', async () => {
   expect(await answer('snapshot list 104', 'nightly', 'HIDDEN; rootfs')).not.toContain('rootfs, ');
 });
 
+test('an old program that may not list snapshots still shows files, but none of a copy', async () => {
+  await open('1.4.0');
+  const agent = world.simulator.agent('ovh2');
+  agent.config = { ...agent.config!, verbs: agent.known.filter((verb) => verb !== 'zfs.snapshots') };
+  put(world.simulator.files(104), 'etc/motd', 'the disk');
+  await answer('file show 104 /etc/motd', 'the disk');
+  put(world.simulator.disks.copy(diskOn('ovh2', 'local-zfs'), 'ovh2', 'rpool/backup').change(), 'etc/motd', 'the copy');
+  await answer('file show 104 /etc/motd', `rpool/backup/${NAME} only has the name of local-zfs:${NAME}`);
+});
+
 test.for(['1.5.0', '1.4.0'])('what is on a suspended pool is unknown, and not absent, with %s', async (version) => {
   await open(version);
   world.simulator.world.node('ovh2').pools = new Map([['local-zfs', 'SUSPENDED']]);

@@ -18,8 +18,15 @@ interface Disk {
   readonly dataset: string | undefined;
 }
 
-export interface OldListing {
-  readonly zfs: ZfsSnapshots;
+type Named = Pick<ZfsVolume, 'dataset' | 'volume'>;
+
+/** The data sets that the program takes for volumes of a guest. */
+interface Listed extends Pick<ZfsSnapshots, 'vmid' | 'here'> {
+  readonly volumes: readonly Named[];
+}
+
+export interface OldListing<Zfs extends Listed = Listed> {
+  readonly zfs: Zfs;
   /** None where the guest's configuration cannot be read. */
   readonly disks: readonly Disk[];
   /** By ZFS storage, its data set. */
@@ -31,7 +38,11 @@ interface Sources {
   readonly nodes: NodeReader;
 }
 
-export async function oldListing(node: string, zfs: ZfsSnapshots, sources: Sources): Promise<OldListing> {
+export async function oldListing<Zfs extends Listed>(
+  node: string,
+  zfs: Zfs,
+  sources: Sources,
+): Promise<OldListing<Zfs>> {
   const { reader } = sources;
   const configured = async () => {
     const guest = (await reader.guests()).find(({ vmid }) => vmid === zfs.vmid);
@@ -49,6 +60,20 @@ export async function oldListing(node: string, zfs: ZfsSnapshots, sources: Sourc
   return { zfs, disks, pools };
 }
 
+/** For a node that does not allow `zfs.snapshots`: `file.versions` also says which data set it takes for a name. */
+export async function oldListingByFiles(node: string, vmid: number, sources: Sources): Promise<OldListing | undefined> {
+  const guest = (await sources.reader.guests()).find((each) => each.vmid === vmid);
+  const listing = await oldListing(node, { vmid, here: guest?.node === node, volumes: [] }, sources);
+  const names = new Set(listing.disks.filter(isAttached).map(({ volume }) => volume));
+  if (names.size === 0) return undefined;
+  const volumes: Named[] = [];
+  for (const volume of names) {
+    const { dataset } = await sources.nodes.versions(node, vmid, { path: '/' }, volume);
+    volumes.push({ dataset, volume });
+  }
+  return { ...listing, zfs: { ...listing.zfs, volumes } };
+}
+
 /** The listing alone still shows two data sets of one name. */
 const insteadOfFailure =
   <T>(value: T) =>
@@ -59,7 +84,7 @@ const insteadOfFailure =
 
 const isAttached = ({ key }: Disk): boolean => !key.startsWith('unused');
 
-const storagesOf = ({ dataset, volume }: ZfsVolume, { pools }: OldListing): readonly string[] =>
+const storagesOf = ({ dataset, volume }: Named, { pools }: OldListing): readonly string[] =>
   [...pools].filter(([, pool]) => `${pool}/${volume}` === dataset).map(([id]) => id);
 
 /** How the program could take one volume of a container for another; undefined where it cannot. */
@@ -81,7 +106,7 @@ export function ambiguityIn(listing: OldListing): string | undefined {
 }
 
 /** It lies in no storage. One that the token may not see could hold it all the same. */
-function isCopy(listed: ZfsVolume, listing: OldListing): boolean {
+function isCopy(listed: Named, listing: OldListing): boolean {
   const mayBeHidden = listing.disks.some(({ volume, dataset }) => volume === listed.volume && dataset === undefined);
   return listing.pools.size > 0 && !mayBeHidden && storagesOf(listed, listing).length === 0;
 }
@@ -93,7 +118,7 @@ export function unlistedIn({ zfs, disks }: OldListing): readonly string[] {
 }
 
 /** As a newer program would answer, as far as that can be known: without copies, with storages and true roles. */
-export function corrected(listing: OldListing): ZfsSnapshots {
+export function corrected(listing: OldListing<ZfsSnapshots>): ZfsSnapshots {
   const { zfs } = listing;
   const volumes = zfs.volumes.filter((each) => !isCopy(each, listing)).map((each) => identified(each, listing));
   const snapshots = zfs.snapshots.flatMap((snapshot) => {
