@@ -1,5 +1,6 @@
 import { isOnRequest, lacks } from '../../../adapters/proxmox/command-privileges.ts';
 import { grantLine } from '../../../adapters/proxmox/missing-privileges.ts';
+import { connectNodes } from '../../../adapters/ssh/cluster.ts';
 import { examineNode } from '../../../adapters/ssh/doctor.ts';
 import { automations, commands } from '../../../handlers/index.ts';
 import { lintPolicies } from '../../../policies/index.ts';
