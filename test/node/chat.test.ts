@@ -1,4 +1,4 @@
-import { afterEach, beforeAll, expect, test } from 'vitest';
+import { afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { World } from '../fakes/bot-world.ts';
 import { type Container, CT_ROOT, container } from './container.ts';
 import { machine } from './machine.ts';
@@ -80,4 +80,30 @@ test('a disk is made smaller, and its namesake is not', async () => {
   await oscar.clicks('Run it', 'resize CT 104');
   await world.becomes('done', 'ct resize');
   expect(await machine.sh(`zfs get -H -o value refquota ${ct.dataset} ${DATA}`)).toBe('1G\n512M\n');
+});
+
+test('a file in a bind mount comes back once root allows its data set, also for the container that shares it', async () => {
+  const [shared, path] = ['tank/photos', '/srv/site/list.txt'];
+  await machine.sh(`
+    zfs create ${shared}
+    mkdir /${shared}/site
+    echo then > /${shared}/site/list.txt
+    chown -R ${CT_ROOT}:${CT_ROOT} /${shared}
+    zfs snapshot ${shared}@${DAILY}
+    echo now > /${shared}/site/list.txt`);
+  onTestFinished(async () => void (await machine.sh(`zfs destroy -r ${shared}`)));
+  await container(103, { system: 'none', mounts: [`/${shared}/site,mp=/srv/site`] });
+  await machine.sh(`echo 'mp1: /${shared},mp=/mnt/all' >> /etc/pve/lxc/104.conf`);
+  const { oscar, nina } = await open();
+  await mirror(world, 103);
+
+  await oscar.says(`file versions 103 ${path}`);
+  await oscar.reads('does not allow its data set', `--binds ${shared}`);
+  await machine.allowing({ binds: [shared] }, async () => {
+    await oscar.says(`file restore vmid:103 path:${path} from:${DAILY} overwrite:yes`);
+    await oscar.reads('ALSO CHANGES CT 104', '/mnt/all/site/list.txt');
+    await nina.clicks('Approve', 'restore');
+    await world.becomes('done', 'file restore');
+  });
+  expect(await machine.sh(`cat /${shared}/site/list.txt`)).toBe('then\n');
 });

@@ -63,12 +63,12 @@ test('under the unit of the manual the bot answers in Slack, reaches its node, a
 
   const ownSshd = { ...machine.shell.nodes[NODE], port: 22 };
   const config = {
-    slack: { botToken: '${SLACK_BOT_TOKEN}', appToken: '${SLACK_APP_TOKEN}', apiUrl: slack.apiUrl },
+    slack: { botToken: '${env:SLACK_BOT_TOKEN}', appToken: '${env:SLACK_APP_TOKEN}', apiUrl: slack.apiUrl },
     clusters: {
       off: {
         urls: simulator.urls,
         fingerprints: [simulator.fingerprint],
-        token: '${PVE_TOKEN}',
+        token: '${env:PVE_TOKEN}',
         shell: { user: machine.shell.user, key: keySetting, nodes: { [NODE]: ownSshd } },
       },
     },
@@ -89,7 +89,8 @@ test('under the unit of the manual the bot answers in Slack, reaches its node, a
   const show = (property: string) => `systemctl show --value -p ${property} bascule`;
   const first = (await machine.sh(`systemctl daemon-reload; systemctl start bascule; ${show('InvocationID')}`)).trim();
   const log = `journalctl -o cat _SYSTEMD_INVOCATION_ID=${first}`;
-  await machine.until(`${log} | grep 'bascule is ready' || { ${log} >&2; false; }`, 480);
+  await machine.until(`${log} | grep 'bascule is ready' || [ "$(${show('InvocationID')})" != ${first} ]`, 480);
+  expect(await machine.sh(log)).toContain('bascule is ready');
   expect(Number(await machine.sh(`ps -o uid= -p $(${show('MainPID')})`))).toBeGreaterThan(0);
 
   slack.user(PEOPLE.alice.slack).says('/pve snapshot list 104', { channel: OPS });
