@@ -18,10 +18,11 @@ test('a node that tells of a hundred thousand versions holds nobody up', () => {
     identity: `i${n >> 1}`,
     sha256: `h${(n + 1) >> 1}`,
   }));
-  // Each is like the next by one of its two names, so all are one.
+  // Each is like the next by one of its two names, but two hashes are never one content.
   const marks = contentNames(versions);
-  expect(new Set(marks)).toEqual(new Set(['older 1']));
-  expect(shorten(marks, 24)).toMatchObject({ alike: 100_000 - 24 });
+  expect(new Set(marks).size).toBe(50_001);
+  const alike = contentNames(versions.map((version) => ({ ...version, sha256: 'h' })));
+  expect(shorten(alike, 24)).toMatchObject({ alike: 100_000 - 24 });
 });
 
 describe('while a restore is under way', () => {
