@@ -93,7 +93,8 @@ export class NodeAgent implements AgentState {
     this.outside = usualOutside(parts.world);
     this.#verbs = parts.verbs;
     this.setup = {
-      permitRootLogin: 'prohibit-password',
+      // sshd -T prints prohibit-password under its older name.
+      permitRootLogin: 'without-password',
       sudo: ['(root) NOPASSWD: /usr/local/sbin/bascule-node ""'],
       keyFingerprint: parts.keyFingerprint,
       files: {},

@@ -40,8 +40,11 @@ function refusal(inside: Inside, path: string, text: string): string | undefined
   const count = (character: string): number => text.split(character).length - 1;
   if (count('{') > count('}')) return `unexpected end of file, expecting "}" in ${path}:${text.split('\n').length}`;
   const missing = [...text.matchAll(/^\s*ssl_certificate\s+([^\s;]+);/gm)].find(([, file = '']) => !inside.stat(file));
-  return missing && `cannot load certificate "${missing[1]}": BIO_new_file() failed`;
+  return missing && cannotLoad(missing[1]!);
 }
+
+const cannotLoad = (file: string): string =>
+  `cannot load certificate "${file}": BIO_new_file() failed (SSL: error:80000002:system library::No such file or directory:calling fopen(${file}, r) error:10000080:BIO routines::no such file)`;
 
 export function mustRead(inside: Inside, what: string): ReadonlyMap<string, string> {
   const reads = nginxReads(inside, what);

@@ -47,7 +47,7 @@ function disksOf({ config }: Guest, { state }: World) {
     const storage = state.storages.get(source.split(':')[0]!);
     if (!storage || storage.shared) return [];
     const dataset = storage.type === 'zfspool' ? `${storage.id}/${source.replace(/.*[:/]/, '')}` : undefined;
-    return [{ key, source, dataset, excluded: options.includes('replicate=0') }];
+    return [{ key, source, dataset, ...(options.includes('replicate=0') && { excluded: true }) }];
   });
 }
 

@@ -22,7 +22,7 @@ const question = (facts: (up: boolean[]) => object | undefined): Question => ({
     const { isThere, cut } = stateOf(world);
     if (!isThere) return { state: 'absent', why: 'there is no SAN' };
     const found = facts(PORTALS.map((_, path) => !cut.has(`${node}/${path}`)));
-    return found ? { state: 'ok', facts: found } : { state: 'hangs', why: 'vgs hangs' };
+    return found ? { state: 'ok', facts: found } : { state: 'hangs', why: 'no answer within 20 s' };
   },
 });
 

@@ -64,7 +64,7 @@ function unitsOf({ vmid, units }: Asked, { world, node }: AgentState, config: Ag
   const facts = units.map((name) => {
     const state = inside.units.get(name) ?? 'running';
     const restarts = state === 'looping' ? Math.floor(world.clock.now() / 5000) : 0;
-    return { name, ...UNITS[state], type: 'simple', remains: 'no', restarts };
+    return { name, ...UNITS[state], ...(state !== 'missing' && { type: 'simple' }), remains: 'no', restarts };
   });
   return { state: 'ok', facts };
 }

@@ -74,19 +74,25 @@ const guestsAt = ({ state }: World, address: string): Guest[] =>
   [...state.guests.values()].filter(({ config }) => String(config['net0']).includes(`ip=${address}/`));
 
 function visit(agent: AgentState, { name, address, port, tls }: Site): object {
-  const { world, outside } = agent;
-  if (!webOf(world).nginxRuns) return { name, tls, failure: 'refused', upstream: { address, port } };
+  const { world } = agent;
   const usualEnd = (Math.floor(agent.now() / (30 * DAY)) + 3) * 30 * DAY;
   const { hangs, servedEnds = usualEnd, fileEnds = servedEnds } = siteState(world, name);
   const iso = (at: number) => new Date(at * 1000).toISOString();
   const certificate = { starts: iso(servedEnds - 90 * DAY), ends: iso(servedEnds) };
-  const site = { name, tls, ...(tls ? { certificate, fileEnds: iso(fileEnds) } : {}) };
-  const failing = (reach: string) => ({ ...site, upstream: { address, port, reach } });
-  const isNear = ({ node }: Guest) => world.node(node).powered && world.node(node).side === world.node(agent.node).side;
-  if (!guestsAt(world, address).some((guest) => guest.running && isNear(guest)))
-    return { ...failing('unreachable'), status: 502 };
-  if (!outside.open(address, port)) return { ...failing('refused'), status: 502 };
-  return hangs ? { ...failing('open'), failure: 'silent' } : { ...site, status: 200, upstream: { address, port } };
+  const upstream = { address, port, reach: reachOf(agent, address, port) };
+  const site = { name, tls, ...(tls && { fileEnds: iso(fileEnds) }), upstream };
+  if (!webOf(world).nginxRuns) return { ...site, failure: 'refused' };
+  const served = { ...site, ...(tls && { certificate }) };
+  if (upstream.reach !== 'open') return { ...served, status: 502 };
+  // The guest is only tried where the site fails.
+  return hangs ? { ...served, failure: 'silent' } : { ...served, status: 200, upstream: { address, port } };
+}
+
+function reachOf({ world, node, outside }: AgentState, address: string, port: number): string {
+  const isNear = (guest: Guest) =>
+    world.node(guest.node).powered && world.node(guest.node).side === world.node(node).side;
+  if (!guestsAt(world, address).some((guest) => guest.running && isNear(guest))) return 'unreachable';
+  return outside.open(address, port) ? 'open' : 'refused';
 }
 
 function answer(agent: AgentState, fields: Readonly<Record<string, unknown>>, config: AgentConfig): NodeAnswer {
