@@ -60,3 +60,13 @@ export const recording = (name: string): Recording =>
 export function gist({ result, error }: Answer): Loose {
   return result?.answers ? Object.values(result.answers)[0] : (result ?? error);
 }
+
+/** The data sets and snapshots of a recording, each by the names of its properties. */
+export function zfsRows({ zfs = [] }: Recording): Record<string, string>[] {
+  const [columns = [], ...rows] = zfs.map((line) => line.split('\t'));
+  return rows.map((cells) => Object.fromEntries(columns.map((column, at) => [column, cells[at]!])));
+}
+
+/** The verb of a request, and the questions that it asks. */
+export const subjectsOf = ({ verb, args }: Request): string[] =>
+  verb === 'system.facts' ? [verb, ...Object.keys(args.ask)] : [verb];

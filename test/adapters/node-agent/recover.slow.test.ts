@@ -179,7 +179,7 @@ describe('giving it back', () => {
 
   test('is refused when somebody starts it while its disks are checked', async () => {
     const starts = `open my $state, '>', dirname($0) . '/state' or die; print {$state} "RUNNING\n"; close $state;`;
-    const get = "if ($ARGV[0] eq 'get') {";
+    const get = "if ($verb eq 'get') {";
     node.write(
       'zfs',
       node.read('zfs').replace(get, () => `${get} ${starts}`),

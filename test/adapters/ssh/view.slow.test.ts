@@ -36,10 +36,19 @@ describe('the real helper is understood', () => {
     expect(await view().zfsSnapshots('ovh1', 103)).toEqual({
       vmid: 103,
       here: true,
-      volumes: [{ dataset: 'rpool/data/subvol-103-disk-0', volume: 'subvol-103-disk-0', role: 'rootfs', used: 11 }],
+      volumes: [
+        {
+          dataset: 'rpool/data/subvol-103-disk-0',
+          storage: 'local-zfs',
+          volume: 'subvol-103-disk-0',
+          role: 'rootfs',
+          used: 11,
+        },
+      ],
       snapshots: [
         {
           dataset: 'rpool/data/subvol-103-disk-0',
+          storage: 'local-zfs',
           volume: 'subvol-103-disk-0',
           role: 'rootfs',
           name: 'autohourly220602000007',
