@@ -16,6 +16,7 @@ const OTHERWISE =
   /^(\/?\*|\/\/|import |summary: |name: |const text =)|\btext: |\bfill: |cluster status'|final replication run|backup list irc|backup jobs and backups|the backup jobs|not a file restore/;
 const NO_CHAT = new Set([
   'src/cli/doctor/index.ts',
+  'src/cli/doctor/sites.ts',
   'src/cli/policy/cases.ts',
   'src/cli/verbs.ts',
   'src/config/schema.ts',
