@@ -179,6 +179,14 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
   backupStep: [steps.backupStep(ct, 'backups', 'zstd'), steps.backupStep(vm, 'pbs.old_1', '0')],
   createSnapshotStep: [steps.createSnapshotStep(ct, 'before-upgrade', 'v2'), steps.createSnapshotStep(vm, 'b2', '')],
   deleteSnapshotStep: [steps.deleteSnapshotStep(ct, 'before-upgrade', 1), steps.deleteSnapshotStep(vm, 'b2', 1)],
+  deleteBackupStep: [
+    steps.deleteBackupStep('ovh1', {
+      storage: 'nas',
+      vmid: 103,
+      volid: 'nas:backup/vzdump-lxc-103-2026_11_21-02_30_00.tar.zst',
+    }),
+    steps.deleteBackupStep('ovh1', { storage: 'pbs', vmid: 103, volid: 'pbs:backup/ct/103/2026-11-21T01:30:00Z' }),
+  ],
   sizesStep: [
     steps.sizesStep(ct, { cores: 2, memory: 512, swap: 0 }, { cores: null, memory: 256, swap: 512 }),
     steps.sizesStep(vm, { cores: 2, memory: 4096 }, { cores: null, memory: 2048 }),
