@@ -15,6 +15,8 @@ async function main(argv: readonly string[]): Promise<void> {
 
 /** The package calls this itself: its build loads this file without starting anything. */
 export function run(): void {
+  // On a CPU without SSE4.1, such as Proxmox's type kvm64, undici's faster parser loads and then fails at each answer.
+  process.env['UNDICI_NO_WASM_SIMD'] ??= '1';
   // Whoever reads may have had enough (`bascule replay … | head`).
   process.stdout.on('error', (error: NodeJS.ErrnoException) => process.exit(error.code === 'EPIPE' ? 0 : 1));
   main(process.argv.slice(2)).catch((error: unknown) => {

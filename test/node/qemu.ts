@@ -83,7 +83,8 @@ function computer({ system }: Hardware, key: string, log: string): string[] {
   return [
     ...accelerators(),
     ...['-nodefaults', '-no-reboot', '-display', 'none', '-serial', `file:${log}`],
-    ...['-smp', '2', '-m', '3072', '-device', 'virtio-rng-pci'],
+    // QEMU's plainest CPU, as many virtual machines have it: the bot must run without SSE4.1.
+    ...['-cpu', 'qemu64', '-smp', '2', '-m', '3072', '-device', 'virtio-rng-pci'],
     ...['-kernel', join(system, 'vmlinuz'), '-initrd', join(system, 'initrd'), '-append', commandLine.join(' ')],
   ];
 }
