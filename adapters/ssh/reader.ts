@@ -5,6 +5,7 @@ import { Failed, fail } from '../../src/core/failure.ts';
 import type { FilePath, NodeReader, Ssh } from '../../src/core/nodes.ts';
 import { fillHoles, type Json } from '../../src/core/plan.ts';
 import type { NodeAnswer, NodeQuestions } from '../../src/core/systems.ts';
+import { ProgramVersions } from './program-versions.ts';
 import {
   fileFacts,
   fileShown,
@@ -55,14 +56,10 @@ const PACKING = 2400;
 /** Looks at the nodes of one cluster. Without a shell, or for a node that it does not reach, every look throws. */
 export function nodeReader(shell: Ssh | undefined, cluster: string, clock: Clock): NodeReader {
   const reach = (node: string, gain: string): Ssh => (shell?.has(node) ? shell : noAccess(cluster, node, gain));
-  async function isVersion13OrLater(node: string): Promise<boolean> {
-    const { version } = await reach(node, 'which program is there').hello(node);
-    return !/^1\.[0-2]\./.test(version);
-  }
-  async function isVersion15OrLater(node: string): Promise<boolean> {
-    const { version } = await reach(node, 'which program is there').hello(node);
-    return !/^1\.[0-4]\./.test(version);
-  }
+  const hello = async (node: string) => reach(node, 'which program is there').hello(node);
+  const versions = new ProgramVersions(async (node) => (await hello(node)).version, clock);
+  const isVersion13OrLater = (node: string) => versions.isAtLeast(node, '1.3');
+  const isVersion15OrLater = (node: string) => versions.isAtLeast(node, '1.5');
   async function look<S extends z.ZodType>(node: string, verb: string, args: Json, schema: S): Promise<z.output<S>> {
     const there = reach(node, gains[verb] ?? verb);
     const request = { verb, mode: 'run', id: madeUp('look'), args } as const;
@@ -90,7 +87,7 @@ export function nodeReader(shell: Ssh | undefined, cluster: string, clock: Clock
   }
   return {
     has: (node) => shell?.has(node) ?? false,
-    hello: async (node) => reach(node, 'which program is there').hello(node),
+    hello,
     zfsSnapshots: (node, vmid) => look(node, 'zfs.snapshots', { vmid }, zfsSnapshots),
     users: async (node, vmid) => (await look(node, 'ct.users', { vmid }, users)).users,
     jumpKeys: async (node, account) => (await look(node, 'jump.keys', { user: account }, jumpKeys)).keys,

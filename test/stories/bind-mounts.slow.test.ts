@@ -77,6 +77,7 @@ test('where the bot cannot look, it says why and what root would do, and never t
   node().config!.binds = ['tank', 'tank/photos/site'];
   await refuses('file versions 103 /srv/site/e', '/srv/site/e', 'does not allow its data set', '--binds tank/photos');
   node().version = '1.4.0';
+  world.clock.passes(60_000);
   await refuses(`file restore 103 /srv/site/f ${HOURLY}`, 'too old to look into bind mounts', '--binds');
 });
 

@@ -101,6 +101,7 @@ test('a copy that sorts before the disk is no disk of the guest', async () => {
   put(world.simulator.files(104), 'etc/motd', 'the disk');
   await answer('file show 104 /etc/motd', 'the disk');
   world.simulator.agent('ovh2').version = '1.4.0';
+  world.clock.passes(60_000);
   await answer('file show 104 /etc/motd', `rpool/backup/${NAME} and rpool/data/${NAME} have the same name`);
   expect(await answer('snapshot list 104', 'nightly', 'HIDDEN; rootfs')).not.toContain('rootfs, ');
 });
@@ -138,6 +139,7 @@ test('space that snapshots share is theirs, and is not called the disk’s where
   expect(card).toMatch(/1\.[56] GiB\W+3 snapshots of 104/);
   expect(await answer('snapshot list 104', 'made with zfs at least')).toMatch(/All together\W+1\.[56] GiB/);
   world.simulator.agent('ovh2').version = '1.4.0';
+  world.clock.passes(60_000);
   const unsure = await answer('storage space ovh2 local-zfs', 'Disks of 104 mongodb, and what its snapshots share');
   expect(unsure).toMatch(/at least \d+ MiB\W+2 snapshots of 104/);
 });
