@@ -133,6 +133,7 @@ test('the card says who can read a copy that stays open, and where a program may
   );
 
   world.simulator.agent('ovh2').version = '1.2.0';
+  world.clock.passes(60_000);
   const { card } = await restore(SECRET);
   expect(card).toContain(
     'can be READ by every account (mode 0644), since the program on ovh2 is of an earlier release',
