@@ -133,6 +133,38 @@ test('a snapshot from before the source was made does not have the file', async 
   expect(found.absent).toBeGreaterThan(0);
 });
 
+test('a data set that is not mounted is unknown, and one that is never mounted is passed over', async () => {
+  await machine.sh(`
+    zfs create tank/shared/locked; echo kept > /tank/shared/locked/f; zfs snapshot tank/shared/locked@s
+    zfs unmount tank/shared/locked; mkdir -p /tank/shared/locked /tank/shared/plain; echo plain > /tank/shared/plain/f
+    zfs create -o canmount=off tank/shared/plain`);
+  const mounts = ['/tank/shared/locked,mp=/locked', '/tank/shared/plain,mp=/plain'];
+  const guest = await container(605, { mounts, system: 'none' });
+  await allowed(async () => {
+    expect(await refusal(machine.ask('file.versions', { vmid: 605, path: '/locked/f' }))).toMatchObject({
+      why: expect.stringContaining('tank/shared/locked is not mounted'),
+      next: 'zfs mount tank/shared/locked',
+    });
+    expect(await show('/plain/f', 'live', 605)).toMatchObject({ text: 'plain\n' });
+  });
+  await guest.remove();
+});
+
+test('the dry run already refuses a folder of the node’s root, a deleted folder and the whole mount', async () => {
+  await machine.sh(`
+    cd ${SITE}; mkdir -m 755 roots gone; echo old | tee roots/f gone/f; chown ${CT_ROOT}:${CT_ROOT} roots/f gone gone/f
+    zfs snapshot tank/shared@roots; rm -r gone`);
+  const tried = (path: string) => {
+    const args = { vmid: 601, run: `dry-${process.pid}`, path, from: 'roots', overwrite: true, stamp };
+    return refusal(machine.ask('file.restore', args, { mode: 'dry-run' }));
+  };
+  await allowed(async () => {
+    expect((await tried('/srv/site/roots/f')).why).toContain('/srv/site/roots belongs to 0:0 of the node');
+    expect((await tried('/srv/site/gone/f')).next).toBe('restore the folder that was deleted');
+    expect((await tried('/srv/site')).next).not.toContain('rolled back');
+  });
+});
+
 test('nothing beside the source is read or written while a container keeps putting a link in its place', async () => {
   const swap = 'mv -T site aside; mv -T link site; sleep 0.05; mv -T site link; mv -T aside site; sleep 0.4';
   const swapping = teams.sh(`cd /teams; ln -s ../../beside link; until [ -e stop ]; do ${swap}; done`, {

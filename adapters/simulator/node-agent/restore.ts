@@ -41,6 +41,13 @@ export interface Names {
 export function namesOf(place: Place, { run, stamp }: { run: string; stamp: string }): Names {
   const cut = place.relative.lastIndexOf('/');
   const [parent, name] = [place.relative.slice(0, Math.max(cut, 0)), place.relative.slice(cut + 1)];
+  if (name === '' && place.bind !== undefined)
+    fault(
+      'refused',
+      'nothing was restored',
+      'a whole bind mount is not restored by its files',
+      'name a file or a folder in it',
+    );
   if (name === '')
     fault(
       'refused',
@@ -50,7 +57,13 @@ export function namesOf(place: Place, { run, stamp }: { run: string; stamp: stri
     );
   const folder = parent === '' ? '' : `${parent}/`;
   const token = createHash('sha256').update(`${run} ${stamp}`).digest('hex').slice(0, 8);
-  if (`${name}.before-restore-${stamp}`.length > 255) badInput('the name is too long to keep another beside it');
+  if (`${name}.before-restore-${stamp}`.length > 255)
+    fault(
+      'refused',
+      'nothing was restored',
+      'the name is too long to keep another beside it',
+      'restore the folder that holds it',
+    );
   return {
     parent,
     name,
@@ -148,8 +161,10 @@ export function roomFor(
   what: string,
 ): Room & { readonly done?: object } {
   const old = stands(place, names.target);
-  const parent = mustFind(place, place.disk.live(), 'live', names.parent, what);
-  if (!parent.stat.isDirectory())
+  const parent =
+    stands(place, names.parent) ??
+    fault('not-found', what, `there is no ${shownPath(place, names.parent)}`, 'restore the folder that was deleted');
+  if (!parent.isDirectory())
     fault('refused', what, `${shownPath(place, names.parent)} is not a folder now`, 'check it inside the container');
   const room = { keep: args.overwrite && old !== undefined, fresh: args.overwrite ? names.target : names.beside };
   const before = restoreState(args, place, names, call);

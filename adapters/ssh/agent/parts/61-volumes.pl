@@ -21,7 +21,7 @@ sub zfs_datasets {
         unknown_line($what, $line) if !defined $dataset;
         push @found, {
             dataset => $dataset, type => $type, used => bytes_number($used), refer => bytes_number($refer), free => bytes_number($free),
-            snapshots => bytes_number($snapshots), mounted => $mounted eq 'yes',
+            snapshots => bytes_number($snapshots), mounted => $mounted eq 'yes', belongs_at => $mountpoint,
             mountpoint => $mounted eq 'yes' && $mountpoint =~ m{\A(/[^\0\n]*)\z}x ? $1 : undef,
         };
     }

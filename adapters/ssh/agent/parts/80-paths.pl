@@ -152,7 +152,7 @@ sub look {
     my $handle = open_beneath($root, $relative, $O_PATH | O_NOFOLLOW);
     if (!$handle) {
         return { missing => 1 } if $!{ENOENT} || $!{ENOTDIR};
-        return { trouble => 'it goes through a symbolic link', real => real_path($place, $root, $relative) } if $!{ELOOP} || $!{EXDEV};
+        return { trouble => 'it goes through a symbolic link', real => scalar real_path($place, $root, $relative) } if $!{ELOOP} || $!{EXDEV};
         return { trouble => "it cannot be opened: $!" };
     }
     my @stat = Time::HiRes::stat('/proc/self/fd/' . fileno $handle);

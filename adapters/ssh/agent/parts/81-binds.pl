@@ -73,13 +73,14 @@ sub bind_place {
     my @table = mount_table('self');
     ($mount, my $source) = with_child_dataset($vmid, $mount, plain_path($mount->{settings}{volume}), @table);
     my $where  = visible($path, 100) . " is in the bind mount $mount->{key} of CT $vmid";
-    my $holder = mount_holding($source, @table) // { type => 'unknown' };
+    my $holder = mount_holding($source, @table) // { type => 'unknown', point => '' };
+    my @listed = zfs_datasets($what);
+    must_lack_no_dataset("$source/$mount->{relative}", $holder, $where, @listed);
     if ($holder->{type} ne 'zfs' || $holder->{source} =~ /@/x) {
         my $why = "$where, and " . visible($source, 100) . ' is not on a ZFS data set (' . one_line($holder->{type} eq 'zfs' ? 'a snapshot' : $holder->{type}) . ')';
         fault('unavailable', $what, $why, 'only files on ZFS have versions here: use the backups of that folder');
     }
-    my $name   = $holder->{source};
-    my @listed = zfs_datasets($what);
+    my $name = $holder->{source};
     must_be_listed($what, $name, \@listed);
     my ($dataset) = grep { $_->{dataset} eq $name } @listed;
     my $whole = whole_mount($name, @table);
@@ -93,6 +94,19 @@ sub bind_place {
         dataset => $dataset, top => $top, root => '/proc/self/fd/' . fileno $top, below => $below, source => $whole->{point} . $holder->{inner},
         bind => $mount->{key}, settings => $mount->{settings}, read_only => $holder->{read_only} || $whole->{read_only},
     };
+}
+
+# Where a data set is not mounted, as an encrypted one after a reboot, the folder beneath it says nothing of its files.
+sub must_lack_no_dataset {
+    my ($path, $holder, $where, @listed) = @_;
+    for my $row (grep { !$_->{mounted} && $_->{belongs_at} =~ m{\A/.}x } @listed) {
+        next if !is_within($path, $row->{belongs_at}) || length $row->{belongs_at} <= length $holder->{point};
+        # A data set with canmount=off only hands its properties down, and never holds the files.
+        my $can = command('zfs', ['get', '-H', '-o', 'value', 'canmount', $row->{dataset}], { wait => 30 });
+        next if ok($can) && $can->{out} eq "off\n";
+        fault('unavailable', 'nothing was done', "$where, whose data set $row->{dataset} is not mounted on this node", "zfs mount $row->{dataset}");
+    }
+    return;
 }
 
 # Proxmox binds a folder without what is mounted below it. Only a data set that is mounted while the container runs
@@ -154,6 +168,16 @@ sub is_mapped {
         return 0 if !grep { $id{$which} >= $_->[1] && $id{$which} < $_->[1] + $_->[2] } id_map($place->{config}, $which);
     }
     return 1;
+}
+
+# The copy is made as the container's root, which has no power over a folder of the node's own accounts. Where the group
+# may write, an ACL may let it in.
+sub must_be_open_to_root {
+    my ($place, $parent, $shown, $what) = @_;
+    my ($mode, $uid, $gid) = @{ $parent->{stat} }[2, 4, 5];
+    return if !$place->{bind} || is_mapped($place, $uid, $gid) || $mode & oct 22 || id_inside($uid, id_map($place->{config}, 'u')) == 0;
+    my $why = "$shown belongs to $uid:$gid of the node, so root of CT $place->{vmid} may not write in it";
+    return fault('refused', $what, $why, "as root on the node, copy it from .zfs/snapshot of $place->{dataset}{dataset}");
 }
 
 # A folder of the node may hold files of ids that the container does not have. Its root cannot copy such an owner, and

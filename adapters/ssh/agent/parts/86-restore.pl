@@ -44,6 +44,7 @@ sub write_record {
 sub names_of {
     my ($place, $args) = @_;
     my ($above, $name) = $place->{relative} =~ m{\A(?:(.*)/)?([^/]+)\z}xs;
+    fault('refused', 'nothing was restored', 'a whole bind mount is not restored by its files', 'name a file or a folder in it') if !defined $name && $place->{bind};
     fault('refused', 'nothing was restored', 'a whole volume is not restored by its files', 'name a file or a folder; a snapshot can be rolled back') if !defined $name;
     my $folder = defined $above ? "$above/" : '';
     my $token = substr Digest::SHA::sha256_hex("$args->{run} $args->{stamp}"), 0, 8;
@@ -51,13 +52,22 @@ sub names_of {
         parent => $above // '', name => $name, target => $place->{relative}, temporary => "$folder.restore-$args->{stamp}-$token",
         kept => "$folder$name.before-restore-$args->{stamp}", beside => "$folder$name.restored-$args->{stamp}", undone => "$folder$name.undone-$args->{stamp}",
     );
-    bad_input('the name is too long to keep another beside it') if length "$name.before-restore-$args->{stamp}" > 255;
+    fault('refused', 'nothing was restored', 'the name is too long to keep another beside it', 'restore the folder that holds it') if length "$name.before-restore-$args->{stamp}" > 255;
     return \%names;
 }
 
 sub shown_path {
     my ($place, $relative) = @_;
     return visible("$place->{point}/$relative", 4200);
+}
+
+# The folder that a restore writes in, as it is now.
+sub parent_folder {
+    my ($place, $names, $what) = @_;
+    my $shown  = shown_path($place, $names->{parent});
+    my $parent = stands($place, $names->{parent}) // fault('not-found', $what, "there is no $shown", 'restore the folder that was deleted');
+    fault('refused', $what, "$shown is not a folder now", 'check it inside the container') if !S_ISDIR($parent->{stat}[2]);
+    return $parent;
 }
 
 sub restore_state {
@@ -93,8 +103,7 @@ sub file_restore {
     my $snapshot = needed_snapshot($place, $args->{from}, $args->{guid});
     my $source = must_look($place, $args->{from}, $place->{relative}, $what);
     my $old = stands($place, $names->{target});
-    my $parent = must_look($place, 'live', $names->{parent}, $what);
-    fault('refused', $what, shown_path($place, $names->{parent}) . ' is not a folder now', 'check it inside the container') if !S_ISDIR($parent->{stat}[2]);
+    my $parent = parent_folder($place, $names, $what);
     my $access = with_access($place, $args->{from});
     my $new = $args->{overwrite} ? $names->{target} : $names->{beside};
     my $before = restore_state($args, $place, $names);
@@ -102,6 +111,7 @@ sub file_restore {
     fault('in-doubt', $what, "this restore was already started: $before->{evidence}", 'check it, then start a new restore') if $before->{state} ne 'absent';
     fault('conflict', $what, shown_path($place, $_) . ' is there already', 'try again with another time') for grep { stands($place, $_) } $names->{temporary}, $names->{beside}, $names->{kept};
     must_hold_no_mount($access, $names->{target}, $what, $BESIDE) if $old && $args->{overwrite};
+    must_be_open_to_root($place, $parent, shown_path($place, $names->{parent}), $what);
     must_keep_owners($place, $source, $args->{overwrite} ? $old : undef, $what);
     must_fit($place, $snapshot, $source, $what);
     my %record = (vmid => $args->{vmid}, run => $args->{run}, from => $args->{from}, overwrite => $args->{overwrite}, stamp => $args->{stamp}, state => 'begun', at => time,

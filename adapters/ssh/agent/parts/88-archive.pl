@@ -146,8 +146,7 @@ sub file_unpack {
     must_be_volume($place, $what);
     must_be_writable($place, $what);
     my $old = stands($place, $names->{target});
-    my $parent = must_look($place, 'live', $names->{parent}, $what);
-    fault('refused', $what, shown_path($place, $names->{parent}) . ' is not a folder now', 'check it inside the container') if !S_ISDIR($parent->{stat}[2]);
+    parent_folder($place, $names, $what);
     # Also of a running container: no program of its own is trusted with a stranger's archive.
     my $access = { %{ with_access($place, 'live') }, inside => 0, live => '/dst' };
     my $new = $args->{overwrite} ? $names->{target} : $names->{beside};
