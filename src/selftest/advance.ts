@@ -148,7 +148,8 @@ async function remove(progress: Progress, sponsor: Sponsor, parts: SelftestParts
     const standing = await follow(progress, false, parts);
     if ('waiting' in standing) return { ...progress, waiting: standing.waiting };
     const result = resultOf(progress, 'obstacle' in standing ? standing.obstacle : undefined, standing.request, parts);
-    return { ...progress, current: undefined, removals: [...removals, { ...result, order: current.order }] };
+    const { order, removes } = current;
+    return { ...progress, current: undefined, removals: [...removals, { ...result, order, removes }] };
   }
   const now = parts.clock.now();
   const { lookingSince = now } = progress;
@@ -159,15 +160,17 @@ async function remove(progress: Progress, sponsor: Sponsor, parts: SelftestParts
   if (blind && now - lookingSince < SHOWS) return waits(`Waiting for an answer. ${blind.says}`);
   const asked = new Set(removals.map(({ order }) => canonical({ ...order })));
   const reason = `selftest ${id}, removing what it made`;
-  const order = left
-    .flatMap(({ order: one }) => (one ? { ...one, options: { ...one.options, reason } } : []))
-    .find((one) => !asked.has(canonical(one)));
-  if (order)
+  const next = left
+    .flatMap(({ kind, order }) =>
+      order ? { order: { ...order, options: { ...order.options, reason } }, removes: kind } : [],
+    )
+    .find(({ order }) => !asked.has(canonical(order)));
+  if (next)
     return {
       ...progress,
-      current: { order, since: now },
+      current: { ...next, since: now },
       lookingSince: undefined,
-      waiting: `Planning: ${order.command}`,
+      waiting: `Planning: ${next.order.command}`,
     };
   if (blind && now - lookingSince < ANSWERS) return waits(`Waiting for an answer. ${blind.says}`);
   const [first] = left;

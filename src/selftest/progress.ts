@@ -66,6 +66,8 @@ export const CAUSES = {
   'single-node': ['skipped', 'there is only one node'],
   'no-other-node': ['skipped', 'no other node is online with the same storage and bridge'],
   'no-backup-storage': ['skipped', 'the node has no storage for backups'],
+  'takes-no-backups': ['skipped', 'the storage that was named takes no backups'],
+  'backup-storage-away': ['skipped', 'the storage that was named is missing or inactive on a node'],
   'needs-earlier': ['skipped', 'it needs an earlier step'],
   'not-planned': ['failed', 'its plan was refused'],
   'run-failed': ['failed', 'its run failed'],
@@ -165,6 +167,12 @@ export interface Leftover {
   readonly order?: Order;
 }
 
+interface Asked {
+  readonly order: Order;
+  /** What it is to remove, if it is no step. */
+  readonly removes?: Leftover['kind'];
+}
+
 export interface Progress {
   readonly id: string;
   readonly phase: 'offered' | 'testing' | 'removing' | 'ended';
@@ -178,9 +186,9 @@ export interface Progress {
   readonly runs: Readonly<Partial<Record<StepName, string>>>;
   readonly results: Readonly<Partial<Record<StepName, Result>>>;
   /** Written down before it is asked for, so that a restart finds its request instead of asking twice. */
-  readonly current?: { readonly order: Order; readonly since: number };
+  readonly current?: Asked & { readonly since: number };
   /** The requests that were to remove something, each asked once. */
-  readonly removals: readonly (Result & { readonly order: Order })[];
+  readonly removals: readonly (Result & Asked)[];
   readonly left: readonly Leftover[];
   /** No further step begins. */
   readonly interrupted?: true;

@@ -163,13 +163,16 @@ export class Selftests {
   }
 
   async #drive(first: Progress): Promise<void> {
-    const { clock, store } = this.#parts;
+    const { clock, store, wished } = this.#parts;
     const { signal } = this.#stop;
     if (first.phase === 'ended') return;
     await this.#show(first);
     while (!signal.aborted) {
       const { before, after } = await this.#turns.run(PROGRESS, async () => {
         const stored = (await readProgress(store)) ?? first;
+        // Ticks are seconds apart, and a whole step fits between two of them.
+        const wish = readWish(await wished());
+        if (wish?.id === stored.id && wish.stop) this.#isAbandoned = true;
         const moved = await this.#move(this.#isAbandoned ? { ...stored, interrupted: true } : stored);
         if (JSON.stringify(moved) !== JSON.stringify(stored)) await this.#save(moved);
         return { before: stored, after: moved };

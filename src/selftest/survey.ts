@@ -58,7 +58,7 @@ async function look(bare: Site, wish: Wish, parts: SelftestParts): Promise<Site>
     file: noZfs ?? programAgainst(VERBS.file, program),
     replicate: target === undefined ? alone : noZfs,
     migrate: target === undefined ? alone : undefined,
-    backup: backups ? undefined : { cause: 'no-backup-storage', detail: wish.backupStorage },
+    backup: backups ? undefined : whyNoBackups(storages, container.node, target, wish),
   };
   const storageOf = (step: StepName) => (step === 'backup' && backups ? backups.id : container.storage);
   for (const step of STEP_NAMES)
@@ -127,7 +127,7 @@ async function placeContainer(
     const isAboutSite = ['bad-input', 'not-found', 'conflict'].includes(error.failure.kind);
     if (!isAboutSite) return obstacle;
     const cause = (await hasTemplate(template, wish.node, reader)) ? 'no-place' : 'no-template';
-    return { cause, detail: `${error.failure.why}. Choose with --node, --storage or --template` };
+    return { cause, detail: `${error.failure.why}\nNext: choose with --node, --storage or --template` };
   }
 }
 
@@ -161,6 +161,14 @@ function backupStorageOf(here: readonly Storage[], there: readonly Storage[], { 
     .filter((one) => takesBackups(one) && there.some((other) => other.id === one.id && takesBackups(other)))
     .filter(({ id }) => backupStorage === undefined || id === backupStorage)
     .toSorted((a, b) => isServer(a) - isServer(b) || (b.free ?? 0) - (a.free ?? 0))[0];
+}
+
+function whyNoBackups(here: readonly Storage[], node: string, target: string | undefined, wish: Wish): Obstacle {
+  const { backupStorage } = wish;
+  if (backupStorage === undefined) return { cause: 'no-backup-storage' };
+  const named = here.find(({ id }) => id === backupStorage);
+  if (named && !named.content.includes('backup')) return { cause: 'takes-no-backups', detail: backupStorage };
+  return { cause: 'backup-storage-away', detail: `${backupStorage} on ${named?.active ? (target ?? node) : node}` };
 }
 
 const pbsNote = ({ id }: Storage): string =>

@@ -25,7 +25,7 @@ export const whyOf = ({ cause, detail }: Obstacle): string =>
 /** All that it will do, before anybody starts it. */
 export function planLines(site: Site): readonly string[] {
   const { backupStorage = '', container, hostname, notes, skips, target = '' } = site;
-  if (!container || skips.create) return [`No container can be made: ${whyOf(skips.create ?? { cause: 'no-place' })}.`];
+  if (!container || skips.create) return noContainerLines(skips.create ?? { cause: 'no-place' });
   const does: Readonly<Record<StepName, string>> = {
     create: `Create container ${hostname} on ${container.node}, storage ${container.storage}: not protected, not managed by HA, added to no backup job`,
     grant: 'Give whoever starts it SSH access, with their GitHub keys',
@@ -44,8 +44,22 @@ export function planLines(site: Site): readonly string[] {
   return [
     ...lines,
     'Then it removes all that it made, also when it is interrupted. It touches nothing else.',
+    requestsLine(site),
     ...notes,
   ];
+}
+
+/** Where no place was found, the refusal of `ct create` says so itself, with a line for each node. */
+function noContainerLines({ cause, detail }: Obstacle): readonly string[] {
+  const why = cause === 'no-place' && detail ? '' : `: ${CAUSES[cause][1]}`;
+  return [`No container can be made${why}.`, ...(detail?.split('\n') ?? [])];
+}
+
+function requestsLine({ skips }: Site): string {
+  const steps = STEP_NAMES.filter((step) => !skips[step]).length;
+  // The container is stopped and destroyed; the backup and the stopped copy take one request each.
+  const removals = 2 + Number(!skips.backup) + Number(!skips.restore);
+  return `Expect up to ${steps + removals} requests to confirm or approve in chat: ${count(steps, 'step')}, and ${removals} that remove.`;
 }
 
 export function offerLines({ left, onlyRemoves, site }: Progress): readonly string[] {

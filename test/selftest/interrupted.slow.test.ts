@@ -1,5 +1,7 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { lineOver } from '../../adapters/store/terminal.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
+import { readWish } from '../../src/selftest/progress.ts';
 import type { World } from '../fakes/bot-world.ts';
 import { agrees, agreeUntil, atTerminal, clusterOf, nextRequest, openStage, progressOf, started } from './stage.ts';
 
@@ -47,6 +49,37 @@ test.each([
 
   expect(await clusterOf(world)).toEqual(before);
   await world.vera.reads('Selftest NOT finished', 'Nothing');
+});
+
+test('after Ctrl-C no step begins, also before the next tick of the bot', async () => {
+  const world = await openStage({ ssh: false, watch: true });
+  const terminal = await started(world);
+  world.tasks.hold();
+  await agrees(world, (await nextRequest(world))!);
+  await world.becomes('running', 'ct create');
+  vi.spyOn(world.bot.selftests, 'tick').mockResolvedValue();
+  terminal.interrupts();
+  const { wished } = lineOver(world.config.store, world.store);
+  await world.slack.waitFor(async () => readWish(await wished())?.stop, 'the wish to stop');
+  world.tasks.release();
+  await agreeUntil(world);
+  await terminal.ended;
+
+  const asked = (await world.store.requests({})).map(({ command }) => command);
+  expect(asked.toReversed()).toEqual(['ct create', 'ct stop', 'ct destroy']);
+});
+
+test('the terminal of a demo names what is left, and nothing to type into a chat that has ended', async () => {
+  const world = await openStage({ ssh: false, watch: true });
+  const terminal = atTerminal(world, {}, true);
+  await world.alice.clicks('Start', terminal.id);
+  await agreeUntil(world, 'snapshot create');
+  terminal.interrupts();
+  await world.oscar.denies(undefined, 'stop CT 100');
+  await terminal.ended;
+
+  expect(terminal.screen()).toMatch(/STILL THERE: .*\nThe demo ends now/);
+  expect(terminal.screen()).not.toContain('Next:');
 });
 
 test('what may not be removed is named with its line, and the next selftest removes it; none runs beside another', async () => {

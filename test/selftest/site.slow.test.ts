@@ -39,14 +39,21 @@ test('on one node without ZFS, SSH or a storage for backups, it creates and remo
   });
   const before = await clusterOf(world);
   expect(await planOf(world)).toMatch(
-    /No container can be made: no node can take the container .*local-zfs.*--storage/,
+    /^No container can be made\.\n[^(]*local-zfs.*\nNext: choose with --node, --storage or --template$/s,
   );
+  const onLocal = (backupStorage?: string) => planOf(world, { storage: 'local', backupStorage });
+  expect(await onLocal()).toContain(
+    'Expect up to 3 requests to confirm or approve in chat: 1 step, and 2 that remove.',
+  );
+  expect(await onLocal('local')).toContain('Skipped: back up: the storage that was named takes no backups (local)');
+  expect(await onLocal('typo')).toContain('is missing or inactive on a node (typo on ovh1)');
   const terminal = await started(world, { storage: 'local' });
   await agreeUntil(world);
 
   const { report, verdict } = await terminal.ended;
   expect(verdict).toBe('passed');
   expect(report).toContain('1 of 9 steps held');
+  expect(report).toMatch(/remove container: ct stop +held.*\nremove container: ct destroy +held/);
   for (const why of ['no SSH access', 'has no snapshots', 'is not ZFS', 'only one node', 'no storage for backups'])
     expect(report).toContain(why);
   expect(await clusterOf(world)).toEqual(before);

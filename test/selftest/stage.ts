@@ -23,7 +23,7 @@ export async function openStage(options: WorldOptions = {}): Promise<World> {
   return world;
 }
 
-export function atTerminal(world: World, wanted: Partial<Wish> = {}) {
+export function atTerminal(world: World, wanted: Partial<Wish> = {}, isDemo = false) {
   const line = openLine(world.config.store);
   const ctrlC = new AbortController();
   const said: string[] = [];
@@ -35,6 +35,7 @@ export function atTerminal(world: World, wanted: Partial<Wish> = {}) {
     clock: world.clock,
     say: (text: string) => void said.push(text),
     interrupted: ctrlC.signal,
+    isDemo,
   };
   let isOver = false;
   const ended = watch({ id, cluster: 'off', ...wanted }, terminal)

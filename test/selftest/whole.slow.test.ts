@@ -40,6 +40,8 @@ test.each(['8.4', '9.2'] as const)('on %s all nine steps hold, and the cluster i
   expect(requests.map(({ requester, state, votes }) => [requester, state, votes.length > 0])).toEqual(
     Array.from({ length: 13 }, () => ['alice', 'done', true]),
   );
+  expect(terminal.screen()).toContain('Expect up to 13 requests');
+  expect(report).toMatch(/remove copy: ct destroy .*remove container: ct destroy /s);
   expect(report).toContain(`Proxmox VE:     ${pve}.`);
   expect(report).toMatch(/Storage: +zfspool\nBackup storage: nfs/);
 });

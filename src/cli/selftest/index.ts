@@ -56,7 +56,9 @@ async function inDemo(options: OptionValues): Promise<number> {
   try {
     const wish = wishOf(options, config);
     if (options['dry-run']) return await dryRun(wish, config);
-    print(`The chat of the demo: ${url}\nPress Start there as Alice, and approve as Oscar.`);
+    print(`The chat of the demo: ${url}
+As Alice, press Start. Then confirm each request that asks her; some want the container’s number typed.
+As Oscar, approve each request that waits for an approval.`);
     return await run(wish, lineOver(config.store, store), config, options);
   } finally {
     await stop();
@@ -98,7 +100,8 @@ async function dryRun(wish: Wish, given: Config): Promise<number> {
   } finally {
     await bot.stop();
   }
-  const lines = [`A selftest on cluster ${site.cluster} would do this:`, ...planLines(site), 'Nothing was changed.'];
+  const would = site.skips.create ? 'would try nothing.' : 'would do this:';
+  const lines = [`A selftest on cluster ${site.cluster} ${would}`, ...planLines(site), 'Nothing was changed.'];
   sayer(config, site.cluster)(lines.join('\n'));
   return site.skips.create ? EXIT_CODES.skipped : 0;
 }
@@ -109,12 +112,13 @@ function sayer(config: Config, cluster: string): (text: string) => void {
   return (text) => print(visibleBlock(withRoot(text, root)));
 }
 
-async function run(wish: Wish, line: TerminalLine, config: Config, { report: named }: OptionValues): Promise<number> {
-  const progress = await watch(wish, { line, clock, say: sayer(config, wish.cluster), interrupted: onInterrupt() });
+async function run(wish: Wish, line: TerminalLine, config: Config, options: OptionValues): Promise<number> {
+  const say = sayer(config, wish.cluster);
+  const progress = await watch(wish, { line, clock, say, interrupted: onInterrupt(), isDemo: options.demo });
   const report = reportOf(progress, config);
   print(`\n${report}\n`);
   if (progress.onlyRemoves && progress.left.length === 0) print('For a new selftest, run this again.');
-  const file = resolve(named ?? `bascule-selftest-${wish.id}.txt`);
+  const file = resolve(options.report ?? `bascule-selftest-${wish.id}.txt`);
   try {
     writeFileSync(file, `${report}\n`);
     print(`This report has no names, addresses or secrets. It is saved as ${file}`);

@@ -33,7 +33,7 @@ export function reportOf(progress: Progress, { policy, store }: Pick<Config, 'po
   const { facts } = site;
   const rows = [
     ...STEP_NAMES.flatMap((step) => (results[step] ? [row(STEPS[step], results[step])] : [])),
-    ...removals.map((one) => row(`remove: ${one.order.command}`, one)),
+    ...removals.map((one) => row(`remove${one.removes ? ` ${one.removes}` : ''}: ${one.order.command}`, one)),
   ];
   return [
     `Bascule selftest ${VERDICTS[verdictOf(progress)]}: ${tally(progress)}`,
@@ -47,7 +47,7 @@ export function reportOf(progress: Progress, { policy, store }: Pick<Config, 'po
     `Store:          ${'url' in store ? 'PostgreSQL' : 'SQLite'}`,
     `Policies:       ${policy.preset}${policy.directory ? ', and the site’s own' : ''}`,
     '',
-    columns(['Step', 'Outcome', 'Took', 'For people', 'Cause']),
+    columns(['Step', 'Outcome', 'Approval took', 'Run took', 'Cause']),
     ...rows,
     '',
     `Still there: ${left.map(({ kind }) => LEFTOVERS[kind]).join('; ') || 'nothing'}`,
@@ -58,10 +58,10 @@ function row(step: string, result: Result): string {
   const { ms, obstacle, waitedMs } = result;
   const time = (part: number) => (ms === 0 ? '-' : duration(Math.round(Math.max(0, part) / 1000)));
   const cause = obstacle ? `${CAUSES[obstacle.cause][1]}${obstacle.code ? ` (${obstacle.code})` : ''}` : '';
-  return columns([step, outcomeOf(result), time(ms - waitedMs), time(waitedMs), cause]);
+  return columns([step, outcomeOf(result), time(waitedMs), time(ms - waitedMs), cause]);
 }
 
-const WIDTHS = [22, 10, 11, 11];
+const WIDTHS = [29, 10, 14, 11];
 
 const columns = (cells: readonly string[]): string =>
   cells

@@ -13,6 +13,8 @@ export interface Terminal {
   readonly say: (text: string) => void;
   /** Ctrl-C. */
   readonly interrupted: AbortSignal;
+  /** Bot and cluster end with this terminal. */
+  readonly isDemo?: boolean;
 }
 
 export const NOT_BEGUN = 'The selftest did not begin';
@@ -32,14 +34,15 @@ export function noBot(why: string): never {
 
 /** Resolves the selftest once it has ended. Throws Failed when it does not begin. */
 export async function watch(wish: Omit<Wish, 'at'>, terminal: Terminal): Promise<Progress> {
-  const { clock, interrupted, line, say } = terminal;
+  const { clock, interrupted, line } = terminal;
   if ((await line.setting('leading')) !== 'yes') noBot('the bot does not run');
   await beAlone(terminal);
   const first = await readProgress(line);
-  const screen = new Screen(say);
+  const screen = new Screen(terminal);
   let heard = { text: await line.setting(HEARD), at: clock.now() };
   for (;;) {
-    await line.wish(JSON.stringify({ ...wish, at: clock.now(), stop: interrupted.aborted } satisfies Wish));
+    const stop = interrupted.aborted;
+    await line.wish(JSON.stringify({ ...wish, at: clock.now(), stop } satisfies Wish));
     const [progress, text] = [await readProgress(line), await line.setting(HEARD)];
     if (text !== heard.text) heard = { text, at: clock.now() };
     const isSilent = clock.now() - heard.at > BOT_SILENT;
@@ -53,7 +56,8 @@ export async function watch(wish: Omit<Wish, 'at'>, terminal: Terminal): Promise
         await line.wish('').then(() => noBot('the bot does not answer: it does not run, or is an older version'));
       screen.wait(beforeOwn(progress));
     }
-    await clock.wait(PACE);
+    // Ctrl-C cuts the wait short, so that the bot hears of it at once.
+    await clock.wait(PACE, stop ? undefined : interrupted);
   }
 }
 
@@ -84,12 +88,14 @@ function runsAlready(): never {
 /** Prints each thing once, line by line, so that it also reads well in a log. */
 class Screen {
   readonly #say: Terminal['say'];
+  readonly #isDemo: boolean;
   #hasPlan = false;
   #results = 0;
   #waiting = '';
 
-  constructor(say: Terminal['say']) {
+  constructor({ isDemo = false, say }: Terminal) {
     this.#say = say;
+    this.#isDemo = isDemo;
   }
 
   show(progress: Progress, isBotSilent: boolean): void {
@@ -99,13 +105,22 @@ class Screen {
     const results = progress.sponsor ? resultLines(progress) : [];
     for (const result of results.slice(this.#results)) this.#say(result);
     this.#results = results.length;
-    if (progress.phase === 'ended') this.#say(['', ...leftLines(progress)].join('\n'));
+    if (progress.phase === 'ended') this.#say(['', ...this.#lastLines(progress)].join('\n'));
     else
       this.wait(
         isBotSilent
           ? 'Waiting for the bot, which does not answer. Start it: it then goes on from here'
           : progress.waiting,
       );
+  }
+
+  #lastLines(progress: Progress): readonly string[] {
+    if (!this.#isDemo || progress.left.length === 0) return leftLines(progress);
+    const left = progress.left.map((one) => ({ ...one, lines: [] }));
+    return [
+      ...leftLines({ ...progress, left }),
+      'The demo ends now, and its cluster with it: you need to remove nothing.',
+    ];
   }
 
   wait(text: string): void {
