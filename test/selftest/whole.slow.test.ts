@@ -19,6 +19,7 @@ test.each(['8.4', '9.2'] as const)('on %s all nine steps hold, and the cluster i
 
   const terminal = atTerminal(world);
   await world.alice.reads('Start a selftest on cluster off?', 'in your name', '9. Restore that backup');
+  await expect.poll(terminal.screen, { timeout: 30_000 }).toContain('Waiting in chat for an admin to press Start');
   await world.oscar.clicks('Start');
   await world.oscar.reads('The selftest was not started', 'ask an admin to press Start');
   expect(world.writes()).toEqual([]);
@@ -35,7 +36,6 @@ test.each(['8.4', '9.2'] as const)('on %s all nine steps hold, and the cluster i
   expect(await clusterOf(world)).toEqual(before);
   expect(await openAlerts(world)).toEqual(alerts);
   await world.vera.reads('Selftest PASSED on cluster off: 9 of 9 steps held', 'Nothing of it is left');
-  expect(terminal.screen()).toContain('Waiting in chat for an admin to press Start');
   const requests = await world.store.requests({});
   expect(requests.map(({ requester, state, votes }) => [requester, state, votes.length > 0])).toEqual(
     Array.from({ length: 13 }, () => ['alice', 'done', true]),
