@@ -27,9 +27,18 @@ export function watching(folder: string, quick: boolean): Promise<Row[]> {
   return Promise.all([cpuOf(folder, 10, SMALL, minutes), cpuOf(folder, 1, LARGE, minutes)]);
 }
 
+/**
+ * Every ten minutes, as by default. Its first round reads every guest and belongs to the first look: without this, the
+ * minute at which the bench starts would decide whether it is measured.
+ */
+function fromNextMinute(): string {
+  const next = new Date(Date.now() + 75_000).getUTCMinutes();
+  return `${next % 10}-59/10 * * * *`;
+}
+
 async function cpuOf(folder: string, clusters: number, size: Size, minutes: number): Promise<Row> {
   const [cluster, slack] = [await openLargeCluster(size), await openSlack()];
-  const config = settings(cluster, clusters);
+  const config = { ...settings(cluster, clusters), automations: { 'rules-new': { schedule: fromNextMinute() } } };
   const { watch } = configSchema.parse({ clusters: { c1: { urls: cluster.urls, token: cluster.token } }, people: {} })
     .clusters['c1']!;
   const ours = startOurs(join(folder, `watch-${size.nodes}`), cluster, { slack }, { config });
@@ -37,7 +46,7 @@ async function cpuOf(folder: string, clusters: number, size: Size, minutes: numb
   const passes = (ms: number) => ours.during(bare.during(setTimeout(ms)));
   try {
     await ours.prints(READY);
-    await passes(85_000);
+    await passes(100_000);
     const before = { ours: ours.cpu(), bare: bare.cpu() };
     await passes(minutes * 60_000);
     return {
