@@ -63,7 +63,7 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
   const footer = nodes.has(found.node) ? {} : { footer: LACKING };
   if (list.all.length + hidden.length === 0) {
     return {
-      title: `No snapshots: ${label}`,
+      title: node.kind === 'failed' ? `No snapshots in Proxmox, others unknown: ${label}` : `No snapshots: ${label}`,
       tone: 'plain',
       lines: [...outside, nextWithoutAny(found, 'value' in detail ? detail.value : undefined, root)],
       facts: [...schedule(look), ...unread(node)],

@@ -69,6 +69,8 @@ test('under the unit of the manual the bot answers in Slack, reaches its node, a
         urls: simulator.urls,
         fingerprints: [simulator.fingerprint],
         token: '${env:PVE_TOKEN}',
+        // Monitoring begins with a dozen questions at once, which an emulated node does not answer in time.
+        watch: { enabled: false },
         shell: { user: machine.shell.user, key: keySetting, nodes: { [NODE]: ownSshd } },
       },
     },

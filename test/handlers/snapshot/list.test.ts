@@ -112,6 +112,14 @@ describe('snapshot list', () => {
     expect(card.facts).toContainEqual({ label: 'On the node', value: 'cannot be read: its host key changed' });
   });
 
+  test('with a node that does not answer, nobody is told that there are none', async () => {
+    const nodes = fakeNodes(['ovh1', 'ovh2', 'ovh3', 'ovh4'], {
+      zfsSnapshots: async () => fail('unavailable', { what: 'nothing', why: 'it did not answer', next: 'look' }),
+    });
+    const card = await list(fourNodes(), '110', { nodes });
+    expect(card.title).toBe('No snapshots in Proxmox, others unknown: CT 110 metabase');
+  });
+
   test('none says how to make one', async () => {
     expect(await list(fourNodes(), '110')).toMatchObject({
       title: 'No snapshots: CT 110 metabase',
