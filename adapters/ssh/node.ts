@@ -31,6 +31,8 @@ const helper = execWithSpare(COMMAND);
 const MiB = 1024 * 1024;
 const usual = { seconds: 60, bytes: MiB };
 const mostBytes = 16 * MiB;
+/** Milliseconds. A busy node starts the program for several looks at once, and this one must not fail them all. */
+const GREETING_TIME = 30_000;
 /** Of a request; the helper's own limit. */
 const mostSent = 256 * 1024;
 
@@ -162,7 +164,7 @@ export class Node {
     const channel = await this.#line.channel(helper);
     const generation = this.#line.generation;
     const text = encode(errand, greeting);
-    const told = await exchange(channel, text, { time: 10_000, bytes: 64 * 1024 }, this.#alarms);
+    const told = await exchange(channel, text, { time: GREETING_TIME, bytes: 64 * 1024 }, this.#alarms);
     const answer = hello.safeParse(read(told, errand));
     if (!answer.success) throw new Failed(lost(errand, `${HELPER} on ${this.#name} does not say what it is`));
     if (this.#accepts(answer.data.sha256)) this.#checkedOn = generation;
