@@ -1,7 +1,7 @@
 import type { Escalation, Incident } from '../core/incident.ts';
 import type { News, NewsKind, Severity } from '../core/news.ts';
 import { SEVERITIES, weight } from '../core/severity.ts';
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '../core/time-units.ts';
+import { DAY, HOUR, MINUTE, toMs } from '../core/time-units.ts';
 import { followsFromFailures, haveOneCause } from './causes.ts';
 import { headline } from './ending.ts';
 import { FLAPPING, GROUPED, isFlapping, openMembers } from './group.ts';
@@ -15,8 +15,8 @@ import { isOfSystem } from './system-groups.ts';
  */
 
 /** The pause between two escalations of one alert doubles up to these, so that a storm does not become a flood. */
-const LONGEST_PAUSE = HOUR_MS;
-const LONGEST_CRITICAL_PAUSE = MINUTE_MS;
+const LONGEST_PAUSE = toMs(HOUR);
+const LONGEST_CRITICAL_PAUSE = toMs(MINUTE);
 /** So many of a day are told without a pause. */
 const AT_ONCE = 2;
 const SAME_MOMENT = 15_000;
@@ -228,11 +228,11 @@ const together = (waiting: Change, change: Change): Change => ({
 });
 
 function endOfPause(done: readonly Escalation[], severity: Severity, at: number): number {
-  const today = done.filter((one) => at - one.at < DAY_MS);
+  const today = done.filter((one) => at - one.at < toMs(DAY));
   const last = today.at(-1);
   if (!last || today.length < AT_ONCE) return at;
   const longest = severity === 'critical' ? LONGEST_CRITICAL_PAUSE : LONGEST_PAUSE;
-  return last.at + Math.min(MINUTE_MS * 2 ** (today.length - AT_ONCE), longest);
+  return last.at + Math.min(toMs(MINUTE) * 2 ** (today.length - AT_ONCE), longest);
 }
 
 /** The newest escalation whose time has come, and that is at least so grave. */

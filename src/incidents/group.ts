@@ -4,7 +4,7 @@ import type { News } from '../core/news.ts';
 import { canonical } from '../core/plan.ts';
 import { weight } from '../core/severity.ts';
 import { eachInSlices } from '../core/slices.ts';
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '../core/time-units.ts';
+import { DAY, HOUR, MINUTE, toMs } from '../core/time-units.ts';
 import { followsFromFailures, haveOneCause, stateOneCause } from './causes.ts';
 import { groupOf, isDigest, isFailedBackup, isMoment, isNote } from './kinds.ts';
 import { haveOneWire, isDamage, isOfSystem, isOnWire, outgrows, saysWire, wouldHide } from './system-groups.ts';
@@ -12,16 +12,16 @@ import { haveOneWire, isDamage, isOfSystem, isOnWire, outgrows, saysWire, wouldH
 /** News become incidents: pure, and the same news twice change nothing. Times: epoch milliseconds. */
 
 /** Opened again within this time it is the same trouble; from the third time on it is held down until it is calm. */
-export const FLAPPING = 30 * MINUTE_MS;
+export const FLAPPING = toMs(30 * MINUTE);
 const HELD_DOWN = 2;
-const CALM = 30 * MINUTE_MS;
+const CALM = toMs(30 * MINUTE);
 /** A group takes in what opens within this time of the last one, and for so long at most. */
-export const GROUPED = 15 * MINUTE_MS;
-const GROUP_LASTS = 6 * HOUR_MS;
+export const GROUPED = toMs(15 * MINUTE);
+const GROUP_LASTS = toMs(6 * HOUR);
 /** With so many cards of one group within an hour it is a storm, whatever its cause: what follows joins the newest. */
 const STORM = 3;
 /** What only happened, and never ends by itself. */
-const MOMENT_LASTS = DAY_MS;
+const MOMENT_LASTS = toMs(DAY);
 
 const FIRST = 20;
 const LAST = 80;
@@ -160,7 +160,7 @@ function groupFor(known: readonly Incident[], news: News, at: number): Incident 
   );
   const unposted = alike.find(({ openedAt }) => openedAt === at);
   const ofTheHour = known.filter(
-    (one) => one.state === 'open' && groupOf(one.kind) === group && at - one.openedAt < HOUR_MS,
+    (one) => one.state === 'open' && groupOf(one.kind) === group && at - one.openedAt < toMs(HOUR),
   );
   const newest = ofTheHour.length >= STORM ? alike.toSorted((a, b) => b.openedAt - a.openedAt)[0] : undefined;
   return withItsCause ?? unposted ?? newest;
