@@ -1,8 +1,11 @@
+import type { Writable } from 'node:stream';
 import { inspect } from 'node:util';
 import type { ClientChannel } from 'ssh2';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed } from '../../src/core/failure.ts';
+import { COMMAND } from './agent-command.ts';
 import { read } from './answer.ts';
+import type { Opener } from './connection.ts';
 import { type Errand, lost, refused, words } from './errors.ts';
 import type { Alarms } from './timeouts.ts';
 
@@ -13,36 +16,32 @@ import type { Alarms } from './timeouts.ts';
  * request is, since it must not read a byte more of it. Resolves with what broke the archive off, if something did:
  * the node then sees that it is too short. Never throws.
  */
-export async function feed(
-  channel: ClientChannel,
-  request: string,
-  archive: AsyncIterable<Uint8Array>,
-): Promise<unknown> {
+export async function feed(stdin: Writable, request: string, archive: AsyncIterable<Uint8Array>): Promise<unknown> {
   const put = async (piece: string | Uint8Array): Promise<void> => {
-    if (!channel.write(piece)) await drained(channel);
+    if (!stdin.write(piece)) await drained(stdin);
   };
   try {
     await put(`+${Buffer.byteLength(request)}\n${request}`);
     for await (const piece of archive) {
-      if (!channel.writable) break; // it has its answer already
+      if (!stdin.writable) break; // it has its answer already
       await put(piece);
     }
     return undefined;
   } catch (error) {
     return error;
   } finally {
-    channel.end();
+    stdin.end();
   }
 }
 
-function drained(channel: ClientChannel): Promise<void> {
+function drained(stdin: Writable): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
-      channel.off('drain', done).off('close', done);
+      stdin.off('drain', done).off('close', done);
       resolve();
     };
-    channel.on('drain', done).on('close', done);
-    if (channel.destroyed) done();
+    stdin.on('drain', done).on('close', done);
+    if (stdin.destroyed) done();
   });
 }
 
@@ -59,6 +58,21 @@ export function brokenOff(errand: Errand, error: unknown, trouble: unknown): unk
         ];
   return new Failed(refused(errand, `what was to be sent broke off: ${why}`, next, kind), { cause: trouble });
 }
+
+/**
+ * Starts the node program for a download. This alone uses node-ssh's `connection`: `execCommand` keeps all output in
+ * memory, and an archive can be larger than the bot's memory.
+ */
+export const downloadOpener: Opener<ClientChannel> = {
+  patient: true,
+  open: ({ client }) =>
+    new Promise((resolve, reject) => {
+      client.exec(COMMAND, (error, channel) => {
+        if (error) reject(error);
+        else resolve(channel);
+      });
+    }),
+};
 
 /** Of an answer's first line. */
 const HEAD = 64 * 1024;

@@ -1,5 +1,4 @@
 import type { Duplex } from 'node:stream';
-import type { Client } from 'ssh2';
 import type { Clock } from '../../src/core/clock.ts';
 import type { ChangedKey } from '../../src/core/nodes.ts';
 import { NoConnection, words } from './errors.ts';
@@ -76,13 +75,13 @@ export class Line {
    * Opens a channel. A refused one is asked for again where that helps (sshd frees a session late), and one
    * connection that turns out to be dead is replaced: nothing was sent on it yet. Throws NoConnection.
    */
-  async channel<C extends Duplex>(opener: Opener<C>): Promise<C> {
+  async channel<C extends Destroyable>(opener: Opener<C>): Promise<C> {
     const { clock, timings, name } = this.#options;
     const until = clock.now() + timings.refused;
     let replaced = false;
     for (let pause = 50; ; ) {
       const link = this.#live ?? (await this.#link());
-      const refusal = await this.#open(link.client, opener);
+      const refusal = await this.#open(link, opener);
       if (!(refusal instanceof Refusal)) return refusal;
       const { reason, message } = refusal;
       const busy = reason === CONNECT_FAILED || reason === RESOURCE_SHORTAGE;
@@ -154,9 +153,9 @@ export class Line {
     return link;
   }
 
-  /** `close` comes before the answers of its channels; a connection that can no longer be written to only throws. */
+  /** ssh2 throws "Not connected" when its socket can no longer be written to, before any event says so. */
   #isDead(link: Link, message: string): boolean {
-    return this.#live !== link || message === 'Not connected';
+    return this.#live !== link || !link.isAlive() || message === 'Not connected';
   }
 
   #forget(link: Link): void {
@@ -166,25 +165,18 @@ export class Line {
   }
 
   /** One try. Throws NoConnection when it takes too long. */
-  async #open<C extends Duplex>(connection: Client, opener: Opener<C>): Promise<C | Refusal> {
+  async #open<C extends Destroyable>(link: Link, opener: Opener<C>): Promise<C | Refusal> {
     const { alarms, timings, name } = this.#options;
-    const { promise: opened, resolve } = Promise.withResolvers<C | Refusal | 'late'>();
-    let abandoned = false;
-    const done = (error: (Error & { reason?: unknown }) | undefined, channel: C) => {
-      if (error) resolve(new Refusal(error));
-      else if (abandoned) channel.destroy();
-      else resolve(channel);
-    };
-    try {
-      opener.open(connection, done);
-    } catch (error) {
-      return new Refusal(error as Error); // ssh2 throws when the connection is no longer writable
-    }
-    const cancel = alarms.set(timings.open, () => resolve('late'));
-    const first = await opened;
-    cancel();
-    if (first !== 'late') return first;
-    abandoned = true;
+    const opening = opener.open(link).catch((error: Error) => new Refusal(error));
+    const timeout = Promise.withResolvers<'late'>();
+    const cancelTimeout = alarms.set(timings.open, () => timeout.resolve('late'));
+    const result = await Promise.race([opening, timeout.promise]);
+    cancelTimeout();
+    if (result !== 'late') return result;
+
+    void opening.then((lateChannel) => {
+      if (!(lateChannel instanceof Refusal)) lateChannel.destroy();
+    });
     throw new NoConnection('unavailable', `${name} starts no session in time`, 'check the load of that machine');
   }
 }
@@ -201,16 +193,19 @@ class Refusal {
 
 const closed = () => new NoConnection('internal', 'the connection to the nodes was closed', 'ask again later');
 
-export interface Opener<C extends Duplex> {
+export interface Destroyable {
+  destroy(): void;
+}
+
+export interface Opener<C extends Destroyable> {
   /** Refused for want of sessions, it is worth asking again. */
   readonly patient: boolean;
-  open(connection: Client, done: (error: Error | undefined, channel: C) => void): void;
+  /** It rejects, and never throws, when there is no channel. */
+  open(link: Link): Promise<C>;
 }
 
 /** A stream to another machine, through this one. */
 export const forward = ({ host, port = 22 }: Host): Opener<Duplex> => ({
   patient: false,
-  open: (connection, done) => {
-    connection.forwardOut('127.0.0.1', 0, host, port, done);
-  },
+  open: async ({ ssh }) => ssh.forwardOut('127.0.0.1', 0, host, port),
 });

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { createRequire } from 'node:module';
 import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
-import type { Config } from 'node-ssh';
+import type { Config, NodeSSH } from 'node-ssh';
 import type { Client } from 'ssh2';
 import type { Clock } from '../../src/core/clock.ts';
 import { NoConnection, whyNoLogin } from './errors.ts';
@@ -38,7 +38,11 @@ export interface Dialling {
 
 /** A connection that is logged in. */
 export interface Link {
+  readonly ssh: NodeSSH;
+  /** node-ssh's `connection`, which it forgets when the connection ends. Only this reports `close`. */
   readonly client: Client;
+  /** False from the first error or the end of the stream, both of which come before `close`. */
+  isAlive(): boolean;
   /** Ends it at once. ssh2's own `destroy` does nothing after `end`, so that a dead peer would hold it for ever. */
   drop(): void;
 }
@@ -69,7 +73,12 @@ export async function dial(host: Host, login: Login, how: Dialling): Promise<Lin
   const connecting = ssh.connect(config(stream, login, how, hostVerifier));
   // node-ssh makes the client before it first waits.
   const client = ssh.connection;
-  client?.on('error', () => {});
+  let hasFailed = false;
+  client?.on('error', () => {
+    hasFailed = true;
+  });
+  // node-ssh adds a listener for each command that waits to start, and a slow node can keep many waiting.
+  client?.setMaxListeners(0);
   client?.setNoDelay(true);
 
   const tooLate = new AbortController();
@@ -81,7 +90,7 @@ export async function dial(host: Host, login: Login, how: Dialling): Promise<Lin
       throw new NoConnection('unavailable', `${where}: no login in time`, 'check that sshd answers there');
     }
     if (!client) throw new NoConnection('unavailable', `${where}: the connection was lost`, 'try again');
-    return { client, drop: () => stream.destroy() };
+    return { ssh, client, isAlive: () => !hasFailed && ssh.isConnected(), drop: () => stream.destroy() };
   } catch (error) {
     stream.on('error', () => {}); // what was wrong with it is told below
     stream.destroy();

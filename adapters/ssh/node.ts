@@ -1,17 +1,15 @@
-import type { ClientChannel } from 'ssh2';
 import { z } from 'zod';
 import { Failed } from '../../src/core/failure.ts';
 import type { Hello, NodeRequest, RequestLimits } from '../../src/core/nodes.ts';
 import type { Json } from '../../src/core/plan.ts';
 import { releasedAgent } from './agent/released.ts';
-import { COMMAND, HELPER, NODE_SECONDS } from './agent-command.ts';
+import { HELPER, NODE_SECONDS } from './agent-command.ts';
 import { read } from './answer.ts';
-import { behindAnswer, brokenOff } from './archive-stream.ts';
+import { behindAnswer, brokenOff, downloadOpener } from './archive-stream.ts';
 import { Slots } from './channels.ts';
-import { Line, type LineOptions } from './connection.ts';
+import { type Destroyable, Line, type LineOptions, type Opener } from './connection.ts';
 import { type Errand, lost, NoConnection, notSent, unconnected, unfit, words } from './errors.ts';
-import { type Bounds, exchange } from './request.ts';
-import { execWithSpare } from './spare-session.ts';
+import { startNodeProgram, type WaitingProgram } from './request.ts';
 import type { Alarms } from './timeouts.ts';
 
 const names = z.array(z.string().max(100)).max(10_000);
@@ -25,8 +23,6 @@ const hello = z.object({
   jump: names.default([]),
   binds: z.array(z.string().max(255)).max(10_000).optional(),
 });
-
-const helper = execWithSpare(COMMAND);
 
 const MiB = 1024 * 1024;
 const usual = { seconds: 60, bytes: MiB };
@@ -62,8 +58,8 @@ export class Node {
     const text = encode(errand, request);
     const bounds = boundsOf(errand, limits);
     return this.#inSlot(errand, async () => {
-      const channel = await this.#checkedChannel(errand);
-      const told = await exchange(channel, text, bounds, this.#alarms, archive);
+      const program = await this.#checkedChannel(errand, this.#programOpener(bounds.bytes));
+      const told = await program.send(text, bounds.time, archive);
       try {
         return read(told, errand);
       } catch (error) {
@@ -80,7 +76,7 @@ export class Node {
     const place = this.#slots.take(true);
     try {
       if (place.ready) await this.#turn(place.ready);
-      const channel = await this.#checkedChannel(errand);
+      const channel = await this.#checkedChannel(errand, downloadOpener);
       channel.end(text);
       yield* behindAnswer(channel, errand, time, this.#alarms);
     } catch (error) {
@@ -119,12 +115,16 @@ export class Node {
     await Promise.race([ready, late.promise]).finally(cancel);
   }
 
+  #programOpener(maxBytes: number): Opener<WaitingProgram> {
+    return { patient: true, open: ({ ssh }) => startNodeProgram(ssh, maxBytes, this.#alarms) };
+  }
+
   /** A channel with the command waiting behind it, on a connection whose helper is the expected one. */
-  async #checkedChannel(errand: Errand): Promise<ClientChannel> {
-    if (this.#sha256 === undefined) return this.#line.channel(helper);
+  async #checkedChannel<C extends Destroyable>(errand: Errand, opener: Opener<C>): Promise<C> {
+    if (this.#sha256 === undefined) return this.#line.channel(opener);
     for (let tries = 0; tries < 3; tries += 1) {
       if (this.#checkedOn !== this.#line.generation) await this.#expect(errand, this.#sha256);
-      const channel = await this.#line.channel(helper);
+      const channel = await this.#line.channel(opener);
       if (this.#checkedOn === this.#line.generation) return channel;
       channel.destroy(); // lost and made anew in between; the command got no request and does nothing
     }
@@ -161,10 +161,10 @@ export class Node {
 
   async #greet(): Promise<Hello> {
     const errand = errandOf(this.#name, greeting, looking);
-    const channel = await this.#line.channel(helper);
+    const program = await this.#line.channel(this.#programOpener(64 * 1024));
     const generation = this.#line.generation;
     const text = encode(errand, greeting);
-    const told = await exchange(channel, text, { time: GREETING_TIME, bytes: 64 * 1024 }, this.#alarms);
+    const told = await program.send(text, GREETING_TIME);
     const answer = hello.safeParse(read(told, errand));
     if (!answer.success) throw new Failed(lost(errand, `${HELPER} on ${this.#name} does not say what it is`));
     if (this.#accepts(answer.data.sha256)) this.#checkedOn = generation;
@@ -191,7 +191,7 @@ function encode(errand: Errand, { verb, mode, id, args }: NodeRequest): string {
   return text;
 }
 
-function boundsOf(errand: Errand, limits: RequestLimits): Bounds {
+function boundsOf(errand: Errand, limits: RequestLimits): { time: number; bytes: number } {
   const { seconds, bytes } = { ...usual, ...limits };
   if (!(seconds > 0 && seconds <= NODE_SECONDS))
     throw unfit(errand, `${seconds} s is no time limit`, `at most ${NODE_SECONDS} s`);

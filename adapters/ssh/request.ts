@@ -1,68 +1,104 @@
+/** Runs the node program through node-ssh: one request goes to its standard input, and its output is collected. */
+
+import { PassThrough } from 'node:stream';
+import type { NodeSSH } from 'node-ssh';
 import type { ClientChannel } from 'ssh2';
+import { COMMAND } from './agent-command.ts';
 import type { ChannelOutput } from './answer.ts';
 import { feed } from './archive-stream.ts';
 import type { Alarms } from './timeouts.ts';
 
-export interface Bounds {
-  /** Milliseconds from the moment the request is written. */
-  readonly time: number;
-  /** Of standard output and standard error each. */
-  readonly bytes: number;
-}
+/** How much of standard error is kept. People see less still. */
+const STDERR_KEPT_BYTES = 4096;
 
-/** Of standard error, before it is cut for people. */
-const STDERR_KEPT = 4096;
+/** The node program after it has started. It does nothing until it gets a request. */
+export interface WaitingProgram {
+  /**
+   * Sends the request, and the archive behind it, and waits for the program to end. It never throws. When the program
+   * takes too long or prints too much, we close the channel, and the node's own time limit ends the program.
+   */
+  send(request: string, timeoutMs: number, archive?: AsyncIterable<Uint8Array>): Promise<ChannelOutput>;
+  /** Ends the program without a request. */
+  destroy(): void;
+}
 
 /**
- * Writes one request and gathers the answer until the channel closes. Bytes are kept as bytes until the end, since
- * decoding chunk by chunk damages characters that a chunk cuts in two. Never throws. A channel that took too long or sent too much
- * is closed from our side; the command itself then ends by the node's own time limit.
+ * Starts the node program. When this rejects, no request has been sent. `maxBytes` limits standard output and standard
+ * error, each by itself.
+ *
+ * The result of `execCommand` is not used (node-ssh 13.2). It decodes each chunk by itself, which damages a character
+ * that two chunks share, and it misses the exit code of a command that ends in the packet that starts it.
  */
-export async function exchange(
-  channel: ClientChannel,
-  request: string,
-  bounds: Bounds,
-  alarms: Alarms,
-  archive?: AsyncIterable<Uint8Array>,
-): Promise<ChannelOutput> {
-  const { promise: ended, resolve: end } = Promise.withResolvers<ChannelOutput['end']>();
-  const stdout = gather(bounds.bytes, bounds.bytes, () => end('flood'));
-  const stderr = gather(STDERR_KEPT, bounds.bytes, () => end('flood'));
+export async function startNodeProgram(ssh: NodeSSH, maxBytes: number, alarms: Alarms): Promise<WaitingProgram> {
+  const started = Promise.withResolvers<ClientChannel>();
+  const ended = Promise.withResolvers<ChannelOutput['end']>();
+  const stdin = new PassThrough();
+  const stdout = collectBytes(maxBytes, maxBytes, () => ended.resolve('flood'));
+  const stderr = collectBytes(STDERR_KEPT_BYTES, maxBytes, () => ended.resolve('flood'));
   const exit: { code?: number; signal?: string; trouble?: unknown } = {};
-  channel.on('data', stdout.add);
-  channel.stderr.on('data', stderr.add);
-  channel.on('error', () => end('closed'));
-  // Not `exit`: a command that ends at once has sent it in the same packet as the channel, before anybody listened.
-  // `close` waits until everything was read, and tells the same.
-  channel.on('close', (code?: number | null, signal?: string) => {
-    if (typeof code === 'number') exit.code = code;
-    else if (signal) exit.signal = signal;
-    end('closed');
-  });
-  if (archive === undefined) channel.end(request);
-  else
-    void feed(channel, request, archive).then((trouble) => {
-      if (trouble !== undefined) exit.trouble = trouble;
-    });
 
-  const cancel = alarms.set(bounds.time, () => end('late'));
-  const how = await ended;
-  cancel();
-  if (how !== 'closed') channel.close();
-  return { stdout: stdout.bytes(), stderr: stderr.bytes().toString('utf8'), end: how, ...exit };
+  function onChannel(channel: ClientChannel): void {
+    channel.on('error', () => ended.resolve('closed'));
+    // Unlike `exit`, the event `close` cannot be missed, and it waits until all output has been read.
+    channel.on('close', (code?: number | null, signal?: string) => {
+      if (typeof code === 'number') exit.code = code;
+      else if (signal) exit.signal = signal;
+      ended.resolve('closed');
+    });
+    started.resolve(channel);
+  }
+
+  ssh.execCommand(COMMAND, { stdin, onChannel, onStdout: stdout.add, onStderr: stderr.add }).catch(started.reject);
+  const channel = await started.promise;
+
+  async function sendArchive(request: string, archive: AsyncIterable<Uint8Array>): Promise<void> {
+    const trouble = await feed(stdin, request, archive);
+    if (trouble !== undefined) exit.trouble = trouble;
+  }
+
+  return {
+    async send(request, timeoutMs, archive) {
+      if (archive === undefined) stdin.end(request);
+      else void sendArchive(request, archive);
+
+      const cancelTimeout = alarms.set(timeoutMs, () => ended.resolve('late'));
+      const end = await ended.promise;
+      cancelTimeout();
+      stdin.destroy();
+      if (end !== 'closed') {
+        discardOutput(channel);
+        channel.close();
+      }
+      return { stdout: stdout.bytes(), stderr: stderr.bytes().toString('utf8'), end, ...exit };
+    },
+    destroy() {
+      stdin.destroy();
+      discardOutput(channel);
+      channel.destroy();
+    },
+  };
 }
 
-/** Keeps up to `keep` bytes, drops the rest, and calls `flood` past `limit`. Goes on draining: a full window would stall the connection. */
-function gather(keep: number, limit: number, flood: () => void) {
+/**
+ * node-ssh keeps all output, with no limit, until the other side closes the channel, and a node may never do that. The
+ * streams must still flow, because a full window would stall the connection.
+ */
+function discardOutput(channel: ClientChannel): void {
+  channel.removeAllListeners('data').resume();
+  channel.stderr.removeAllListeners('data').resume();
+}
+
+/** Keeps the first `keepBytes`, and calls `onTooMuch` when more than `maxBytes` have arrived. */
+function collectBytes(keepBytes: number, maxBytes: number, onTooMuch: () => void) {
   const chunks: Buffer[] = [];
   let kept = 0;
-  let seen = 0;
+  let received = 0;
   return {
     add: (chunk: Buffer) => {
-      seen += chunk.length;
-      if (seen > limit) flood();
-      if (kept >= keep) return;
-      const part = chunk.subarray(0, keep - kept);
+      received += chunk.length;
+      if (received > maxBytes) onTooMuch();
+      if (kept >= keepBytes) return;
+      const part = chunk.subarray(0, keepBytes - kept);
       kept += part.length;
       chunks.push(part);
     },

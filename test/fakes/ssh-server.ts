@@ -21,12 +21,7 @@ export interface ShellServer {
   readonly peak: number;
   /** Sessions refused so far. */
   readonly refusals: number;
-  /** Open sessions in which no command was started. */
-  readonly unused: number;
   readonly calls: readonly Call[];
-  /** As sshd does after its ChannelTimeout. */
-  closeUnused(): void;
-  refuseNext(): void;
   /** Cuts every connection without a word. */
   cut(): void;
   /** Stops reading and writing, as a machine that lost power: no packet comes back. */
@@ -96,8 +91,6 @@ export async function startSshServer(options: ShellServerOptions): Promise<Shell
   const authorized = parse(options.authorized);
   const calls: Call[] = [];
   const connections = new Set<Connection>();
-  /** What closes each. */
-  const unused = new Set<() => void>();
   const count = { logins: 0, knocks: 0, open: 0, peak: 0, refusals: 0 };
   let refuse = options.refuseFirst ?? 0;
   let cut = options.cutFirst ?? 0;
@@ -137,17 +130,11 @@ export async function startSshServer(options: ShellServerOptions): Promise<Shell
       count.peak = Math.max(count.peak, count.open);
       const session = accept();
       const forget = () => {
-        if (unused.delete(close)) count.open -= 1;
+        count.open -= 1;
       };
-      const close = () => {
-        forget();
-        protocolOf(client).channelClose(numberOf(session));
-      };
-      unused.add(close);
       client.once('close', forget);
       session.on('exec', (accepted, _rejected, info) => {
         client.off('close', forget);
-        if (!unused.delete(close)) return;
         const channel = accepted();
         channel.on('close', () => {
           count.open -= 1;
@@ -215,16 +202,7 @@ export async function startSshServer(options: ShellServerOptions): Promise<Shell
     get refusals() {
       return count.refusals;
     },
-    get unused() {
-      return unused.size;
-    },
     calls,
-    closeUnused: () => {
-      for (const close of unused) close();
-    },
-    refuseNext: () => {
-      refuse = 1;
-    },
     cut: cutAll,
     freeze: () => {
       for (const client of connections) socketOf(client).pause();
@@ -244,8 +222,7 @@ function destroy(client: Connection): void {
 /** RFC 4253 11.1. */
 const SERVICE_NOT_AVAILABLE = 7;
 const protocolOf = (client: Connection) =>
-  (client as unknown as { _protocol: { disconnect(reason: number): void; channelClose(id: number): void } })._protocol;
-const numberOf = (session: unknown) => (session as { _chanInfo: { outgoing: { id: number } } })._chanInfo.outgoing.id;
+  (client as unknown as { _protocol: { disconnect(reason: number): void } })._protocol;
 const socketOf = (client: Connection): Socket => (client as unknown as { _sock: Socket })._sock;
 
 function parse(key: string) {

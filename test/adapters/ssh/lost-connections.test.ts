@@ -46,6 +46,16 @@ describe('a connection that dies', () => {
     expect(server.calls).toHaveLength(1);
   });
 
+  test('just as the next request is made is replaced, and the request runs once', async () => {
+    const server = await node();
+    const { shell } = to(server);
+    await shell.ask('ovh1', run());
+    server.cut();
+    expect(await shell.ask('ovh1', run({ n: 2 }, 'r2'))).toEqual({ n: 2 });
+    expect(server.calls).toHaveLength(2);
+    expect(server.logins).toBe(2);
+  });
+
   test('twice before the request was sent: nothing was sent', async () => {
     const server = await node({ cutFirst: 2 });
     const { shell } = to(server);
