@@ -2,6 +2,7 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import type { RoleSource } from '../../src/core/person.ts';
 import type { PlannedStep } from '../../src/core/plan.ts';
+import { PLATFORMS } from '../../src/core/platforms.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { KEPT, type KeptRecord, LINKS } from '../../src/core/records-kept.ts';
@@ -204,7 +205,7 @@ function roleLeft(id: string, { from, roles }: RoleSource): string {
   const role = `their ${roles.length === 1 ? 'role' : 'roles'} ${roles.join(', ')}`;
   if (from === 'config')
     return `${NOT_REMOVED}${role} in the config, under people: ${id}. Next: an admin removes ${roles.length === 1 ? 'it' : 'them'}`;
-  return `${NOT_REMOVED}${role}, from a group on ${from === 'slack' ? 'Slack' : 'Discord'}. Next: remove them from that group`;
+  return `${NOT_REMOVED}${role}, from a group on ${PLATFORMS[from].name}. Next: remove them from that group`;
 }
 
 const strayLine = ({ guest, user }: StrayKeys): string =>

@@ -2,6 +2,7 @@ import type { Config } from '../config/schema.ts';
 import type { Sizes } from '../core/changes/change.ts';
 import type { Command } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
+import { configuredServices, type Platform } from '../core/platforms.ts';
 import { type Judge, needLine, type Resource, type Verdict } from '../core/policy.ts';
 import { count } from '../core/text/format.ts';
 import { type GuestResource, question, requestResource, type Scene } from './questions.ts';
@@ -59,7 +60,7 @@ export function explain({ config, judge, roles, commands, command, now, imagined
     protected: imagined.protected === true,
   };
   const sizes = sizesOf(imagined);
-  const platform = config.slack ? 'slack' : config.discord ? 'discord' : 'web';
+  const platform: Platform = configuredServices(config)[0] ?? 'web';
   const place = { platform, channel: imagined.channel ?? '' } as const;
   const scene = { place, now, zone: entry.zone, readonly: config.readonly || entry.readonly };
   const rows = whoAsks(config, roles, imagined.person).map((who) => {

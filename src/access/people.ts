@@ -2,6 +2,7 @@ import type { Config } from '../config/schema.ts';
 import type { Actor, Chat, Platform } from '../core/chat.ts';
 import { Failed } from '../core/failure.ts';
 import type { Person, RoleSource } from '../core/person.ts';
+import { CHAT_SERVICES, isChatService, PLATFORM_IDS, PLATFORMS } from '../core/platforms.ts';
 import type { Verdict } from '../core/policy.ts';
 import { SeenNames } from './seen-names.ts';
 
@@ -29,10 +30,8 @@ export const either = (names: readonly string[]): string =>
 /** More names than these say less than the role. */
 const MOST_NAMED = 3;
 
-const PLATFORMS = ['slack', 'discord', 'web'] as const;
-
 /** `slack:U0123456789`. */
-const ACCOUNT = /^(slack|discord|web):([A-Za-z0-9._-]{1,64})$/;
+const ACCOUNT = new RegExp(`^(${PLATFORM_IDS.join('|')}):([A-Za-z0-9._-]{1,64})$`);
 
 export interface Found {
   readonly id: string;
@@ -93,10 +92,11 @@ export class People {
     const groups = await this.#fromGroups({ platform, id: actor.id });
     for (const role of groups.roles) held.add(role);
     const roles = this.#expand(held);
-    const { slack, discord, web, github } = listed?.[1] ?? {};
-    const accounts = Object.fromEntries(
-      Object.entries({ slack, discord, web, github, [platform]: actor.id }).filter(([, v]) => v !== undefined),
-    ) as Record<string, string>;
+    const accounts: Record<string, string> = {};
+    for (const site of [...PLATFORM_IDS, 'github'] as const) {
+      const account = site === platform ? actor.id : listed?.[1][site];
+      if (account !== undefined) accounts[site] = account;
+    }
     const id = listed?.[0] ?? `${platform}:${actor.id}`;
     // Who is looked up by id, or met in an event of Slack, comes without a name.
     if (!listed && actor.name !== actor.id && actor.name !== id) this.#names.learn(id, actor.name);
@@ -124,7 +124,7 @@ export class People {
     if (on !== undefined && account !== undefined)
       return this.identify({ platform: on as Platform, id: account, name: id });
     const entry = this.#config.people[id];
-    const there = [platform, ...PLATFORMS].find((one) => entry?.[one] !== undefined);
+    const there = [platform, ...PLATFORM_IDS].find((one) => entry?.[one] !== undefined);
     if (there !== undefined) return this.identify({ platform: there, id: entry?.[there] ?? '', name: id });
     return { person: { id, name: entry?.name ?? id, roles: this.#expand(entry?.roles ?? []), accounts: {} } };
   }
@@ -133,7 +133,7 @@ export class People {
   async sourcesOf(id: string): Promise<readonly RoleSource[]> {
     const [, on, account] = ACCOUNT.exec(id) ?? [];
     const entry = this.#config.people[id];
-    const groups = (['slack', 'discord'] as const).map(async (from) => {
+    const groups = CHAT_SERVICES.map(async (from) => {
       const own = from === on ? account : entry?.[from];
       if (own === undefined) return { from, roles: [] };
       const found = await this.#fromGroups({ platform: from, id: own });
@@ -183,14 +183,14 @@ export class People {
     const [, on] = ACCOUNT.exec(id) ?? [];
     if (on !== undefined) return { listed: false, platforms: [on] };
     const entry = this.#config.people[id];
-    return { listed: true, platforms: PLATFORMS.filter((platform) => entry?.[platform] !== undefined) };
+    return { listed: true, platforms: PLATFORM_IDS.filter((platform) => entry?.[platform] !== undefined) };
   }
 
   /** Whom to call for a role on that platform: groups that give it there, then people the config gives it, but for some. */
   holders(role: string, platform: Platform, except: readonly string[]): readonly string[] {
     const groups = this.#groupRoles(platform)
       .filter(([name]) => this.#expand([name]).includes(role))
-      .flatMap(([, ids]) => (platform === 'discord' ? ids.map((id) => `role:${id}`) : ids));
+      .flatMap(([, ids]) => (isChatService(platform) ? ids.map(PLATFORMS[platform].mentionOfGroup) : []));
     const accounts = Object.entries(this.#config.people).flatMap(([id, entry]) => {
       const account = entry[platform];
       const may = account !== undefined && !except.includes(id) && this.#expand(entry.roles).includes(role);
@@ -210,7 +210,7 @@ export class People {
 
   /** Everybody who has a role, by name; nobody where that is not known, or where they are many. */
   namesWith(role: string, except: readonly string[] = []): readonly string[] {
-    const byGroup = PLATFORMS.flatMap((platform) => this.#groupRoles(platform)).some(
+    const byGroup = PLATFORM_IDS.flatMap((platform) => this.#groupRoles(platform)).some(
       ([name, groups]) => groups.length > 0 && this.#expand([name]).includes(role),
     );
     const names = Object.entries(this.#config.people).flatMap(([id, entry]) =>
@@ -232,7 +232,7 @@ export class People {
    * among them: somebody stands for each group role, and one for all of them.
    */
   get mayBeHere(): readonly Person[] {
-    const groups = PLATFORMS.flatMap((platform) => this.#groupRoles(platform)).filter(([, ids]) => ids.length > 0);
+    const groups = PLATFORM_IDS.flatMap((platform) => this.#groupRoles(platform)).filter(([, ids]) => ids.length > 0);
     const byGroup = [...new Set(groups.map(([role]) => role))];
     const all = this.#config.everyone === 'viewer' ? ['viewer'] : [];
     const somebody = (id: string, roles: readonly string[]): Person => ({
@@ -270,8 +270,9 @@ export class People {
 
   /** Each role with the groups of that platform that give it. */
   #groupRoles(platform: Actor['platform']): readonly (readonly [role: string, groups: readonly string[]])[] {
-    const key = platform === 'slack' ? 'slackGroups' : platform === 'discord' ? 'discordRoles' : undefined;
-    return key ? Object.entries(this.#config.roles).map(([name, role]) => [name, role[key]]) : [];
+    if (!isChatService(platform)) return [];
+    const { groupsSetting } = PLATFORMS[platform];
+    return Object.entries(this.#config.roles).map(([name, role]) => [name, role[groupsSetting]]);
   }
 
   /** Group by group: one that was deleted must not take the roles of the others along. */

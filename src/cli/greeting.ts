@@ -1,5 +1,6 @@
 import type { Config } from '../config/schema.ts';
 import type { Chat, Place } from '../core/chat.ts';
+import { type ChatService, configuredServices, isChatService, PLATFORMS } from '../core/platforms.ts';
 import { placeKey, places } from '../messages/places.ts';
 import { rootOf } from '../requests/planning.ts';
 import { howToKeepRunning } from './how-to-call.ts';
@@ -13,7 +14,7 @@ export async function greeting(config: Config): Promise<string> {
   const posts = new Map(clusters.flatMap((name) => places(config, name).map((place) => [placeKey(place), place])));
   const names = await Promise.all([...posts.values()].map((place) => nameOf(place, config)));
   const [first] = posts.values();
-  const platform = config.slack ? 'slack' : 'discord';
+  const [platform = 'discord'] = configuredServices(config);
   return [
     '',
     `Bascule runs and monitors cluster ${clusters.join(', ')}.`,
@@ -52,17 +53,25 @@ async function nameOf(place: Place, config: Config): Promise<string> {
   const late = new Promise<undefined>((resolve) => setTimeout(() => resolve(undefined), PATIENCE).unref());
   // Whatever else is wrong with the platform has a line of its own.
   const name = await Promise.race([channelName(place, config).catch(() => undefined), late]);
-  return `${name === undefined ? place.channel : `#${name}`} on ${place.platform === 'slack' ? 'Slack' : 'Discord'}`;
+  return `${name === undefined ? place.channel : `#${name}`} on ${PLATFORMS[place.platform].name}`;
 }
 
-async function channelName({ platform, channel }: Place, { slack, discord }: Config): Promise<string | undefined> {
-  if (platform === 'slack' && slack) {
+async function channelName({ platform, channel }: Place, config: Config): Promise<string | undefined> {
+  if (!isChatService(platform)) return undefined;
+  return CHANNEL_NAME_READERS[platform](channel, config);
+}
+
+const CHANNEL_NAME_READERS: Record<ChatService, (channel: string, config: Config) => Promise<string | undefined>> = {
+  async slack(channel, { slack }) {
+    if (!slack) return undefined;
     const { slackChannelName } = await import('../../adapters/slack/directory.ts');
     return slackChannelName(slack.botToken, slack.apiUrl, channel);
-  }
-  if (platform !== 'discord' || !discord) return undefined;
-  const { newBot } = await import('../../adapters/discord/new-bot.ts');
-  const bot = newBot(discord.botToken, discord.apiUrl);
-  const channels = await bot.channels(discord.guild).finally(() => bot.close());
-  return channels.find(({ id }) => id === channel)?.name;
-}
+  },
+  async discord(channel, { discord }) {
+    if (!discord) return undefined;
+    const { newBot } = await import('../../adapters/discord/new-bot.ts');
+    const bot = newBot(discord.botToken, discord.apiUrl);
+    const channels = await bot.channels(discord.guild).finally(() => bot.close());
+    return channels.find(({ id }) => id === channel)?.name;
+  },
+};

@@ -8,8 +8,9 @@ import type { Chat } from '../core/chat.ts';
 import { systemClock } from '../core/clock.ts';
 import { fail } from '../core/failure.ts';
 import { type Log, makeLog } from '../core/log.ts';
+import { CHAT_SERVICES, type ChatService, configuredServices } from '../core/platforms.ts';
 import { serveHealth } from '../health/health.ts';
-import { discordChannels } from './doctor/chats.ts';
+import { channelsOn } from './doctor/chats.ts';
 import { greeting, saysFirstPost } from './greeting.ts';
 import { logSentence } from './log-sentences.ts';
 import { type OptionValues, portOf } from './option-values.ts';
@@ -18,42 +19,49 @@ import { withoutAlerts } from './without-alerts.ts';
 
 /** `bascule start`: the real thing, until a signal ends it. */
 
-/** Chat platforms are loaded only when configured: their libraries are most of the memory. */
+type OpenChat = (config: Config, log: Log, draw: ReturnType<typeof openPictures>) => Promise<Chat | undefined>;
+
+/** An adapter is loaded only when its service is configured: their libraries are most of the memory. */
+const CHAT_OPENERS: Record<ChatService, OpenChat> = {
+  async slack(config, log, draw) {
+    if (!config.slack) return undefined;
+    const { createSlack } = await import('../../adapters/slack/index.ts');
+    const { command, listen, publicUrl: _public, ...slack } = config.slack;
+    return createSlack({
+      ...slack,
+      root: command,
+      http: listen,
+      draw,
+      log: (event) => log[event.level]({ slack: event }, event.says),
+    });
+  },
+  async discord(config, log, draw) {
+    if (!config.discord) return undefined;
+    const { createDiscord } = await import('../../adapters/discord/index.ts');
+    const { guild, ...discord } = config.discord;
+    return createDiscord({
+      ...discord,
+      guildId: guild,
+      channels: channelsOn('discord', config),
+      draw,
+      log: (event) => log[event.level]({ discord: event }, event.says),
+    });
+  },
+};
+
 async function openChats(config: Config, log: Log): Promise<Chat[]> {
   const chats: Chat[] = [];
   const draw = openPictures();
-  if (config.slack) {
-    const { createSlack } = await import('../../adapters/slack/index.ts');
-    const { command, listen, publicUrl: _public, ...slack } = config.slack;
-    chats.push(
-      createSlack({
-        ...slack,
-        root: command,
-        ...(listen ? { http: listen } : {}),
-        draw,
-        log: (event) => log[event.level]({ slack: event }, event.says),
-      }),
-    );
-  }
-  if (config.discord) {
-    const { createDiscord } = await import('../../adapters/discord/index.ts');
-    const { guild, ...discord } = config.discord;
-    chats.push(
-      createDiscord({
-        ...discord,
-        guildId: guild,
-        channels: discordChannels(config),
-        draw,
-        log: (event) => log[event.level]({ discord: event }, event.says),
-      }),
-    );
+  for (const service of CHAT_SERVICES) {
+    const chat = await CHAT_OPENERS[service](config, log, draw);
+    if (chat) chats.push(chat);
   }
   return chats;
 }
 
 /** What a config may leave out, and the bot does not start without. */
-export const missing = ({ slack, discord, clusters }: Config) => [
-  ...(slack || discord
+export const missing = (config: Config) => [
+  ...(configuredServices(config).length > 0
     ? []
     : [
         {
@@ -61,7 +69,9 @@ export const missing = ({ slack, discord, clusters }: Config) => [
           next: 'add slack: or discord: to the config, or try the demo: bascule demo',
         },
       ]),
-  ...(Object.keys(clusters).length > 0 ? [] : [{ why: 'the config has no cluster', next: 'add one under clusters:' }]),
+  ...(Object.keys(config.clusters).length > 0
+    ? []
+    : [{ why: 'the config has no cluster', next: 'add one under clusters:' }]),
 ];
 
 export async function start({ config: file, health: port }: OptionValues): Promise<void> {

@@ -1,10 +1,12 @@
 import type { Config } from '../config/schema.ts';
 import type { Finding } from '../core/finding.ts';
+import { configuredServices, PLATFORMS } from '../core/platforms.ts';
 import { places } from '../messages/places.ts';
 
 /** Clusters about which the bot would never post anything by itself, with the line to add. */
 export function withoutAlerts(config: Config): readonly Finding[] {
-  const example = config.slack || !config.discord ? 'slack: C0123456789' : "discord: '123456789012345678'";
+  const [service = 'slack'] = configuredServices(config);
+  const example = `${service}: ${PLATFORMS[service].exampleChannel}`;
   return Object.keys(config.clusters)
     .filter((name) => places(config, name).length === 0)
     .map((name) => ({

@@ -1,3 +1,4 @@
+import { CHAT_SERVICES, PLATFORM_IDS } from '../core/platforms.ts';
 import { readSchedule } from '../core/pve/calendar-event.ts';
 import { badPattern } from './cron.ts';
 import { readScript } from './defaults.ts';
@@ -14,7 +15,7 @@ export function crossCheck(config: Config): string[] {
     for (const name of includes) if (!roles.has(name)) wrong.push(`roles.${id}.includes: there is no role ${name}`);
   const accounts = new Map<string, string>();
   for (const [id, entry] of Object.entries(config.people)) {
-    for (const platform of ['slack', 'discord', 'web', 'github'] as const) {
+    for (const platform of [...PLATFORM_IDS, 'github'] as const) {
       const account = entry[platform];
       if (account === undefined) continue;
       const other = accounts.get(`${platform}:${account}`);
@@ -35,7 +36,7 @@ export function crossCheck(config: Config): string[] {
   for (const [name, { cluster }] of Object.entries(config.pbs))
     if (!Object.hasOwn(config.clusters, cluster)) wrong.push(`pbs.${name}.cluster: there is no cluster ${cluster}`);
   const { chat } = config.audit.anchor;
-  for (const platform of ['slack', 'discord'] as const)
+  for (const platform of CHAT_SERVICES)
     if (chat && platform in chat && !config[platform])
       wrong.push(`audit.anchor.chat: it needs ${platform}: in the config`);
   if (config.spread && 'file' in config.store) wrong.push('spread: it needs PostgreSQL, as store.url in the config');
@@ -46,7 +47,7 @@ export function crossCheck(config: Config): string[] {
 function crossCheckCluster(config: Config, { alerts, channels, house, shell }: ClusterConfig): string[] {
   const wrong: string[] = [];
   for (const place of alerts)
-    for (const platform of ['slack', 'discord'] as const)
+    for (const platform of CHAT_SERVICES)
       if (platform in place && !config[platform]) wrong.push(`alerts: it needs ${platform}: in the config`);
   for (const place of alerts) if ('web' in place) wrong.push('alerts: web works only in the demo');
   const { jump } = house.ssh;

@@ -1,5 +1,6 @@
 import { IANAZone } from 'luxon';
 import { z } from 'zod';
+import type { Platform } from '../core/platforms.ts';
 import { alertKind, fingerprint, hostKey, tags, timeOfDay } from './copied.ts';
 import { counted } from './counted.ts';
 import { duration, longDuration, period } from './durations.ts';
@@ -140,15 +141,18 @@ const proxy = z
 /** Platform ids of people to mention, as {@link Card.mentions} has them. */
 const mentioned = z.array(z.string().regex(/^([UWS][A-Z0-9]{4,}|here|(role:)?\d{17,20})$/, 'must be a platform id'));
 
+/** A channel is written as `PLATFORM: ID`. A new platform also joins the unions of these, and the pattern of `mentioned`. */
+export const channelOn = {
+  slack: { slack: z.string().describe('Slack channel id (C…).') },
+  discord: { discord: z.string().describe('Discord channel id.') },
+  web: { web: z.string().describe('Channel of the demo’s web chat.') },
+} satisfies { [P in Platform]: Record<P, z.ZodString> };
+
 const approvals = z
   .strictObject({
     shownIn: z
       .array(
-        z.union([
-          z.strictObject({ slack: z.string().describe('Slack channel id (C…).') }),
-          z.strictObject({ discord: z.string().describe('Discord channel id.') }),
-          z.strictObject({ web: z.string().describe('Channel of the demo’s web chat.') }),
-        ]),
+        z.union([z.strictObject(channelOn.slack), z.strictObject(channelOn.discord), z.strictObject(channelOn.web)]),
       )
       .optional()
       .describe(
@@ -296,9 +300,9 @@ export const cluster = z
     alerts: z
       .array(
         z.union([
-          z.strictObject({ slack: z.string().describe('Slack channel id (C…).'), ...alertRule }),
-          z.strictObject({ discord: z.string().describe('Discord channel id.'), ...alertRule }),
-          z.strictObject({ web: z.string().describe('Channel of the demo’s web chat.'), ...alertRule }),
+          z.strictObject({ ...channelOn.slack, ...alertRule }),
+          z.strictObject({ ...channelOn.discord, ...alertRule }),
+          z.strictObject({ ...channelOn.web, ...alertRule }),
         ]),
       )
       .default([])

@@ -1,8 +1,9 @@
 import { z } from 'zod';
+import type { ChatService, GroupsSetting, Platform } from '../core/platforms.ts';
 import { discordUser, fingerprint, githubLogin, slackMember } from './copied.ts';
 import { counted } from './counted.ts';
 import { duration, period } from './durations.ts';
-import { cluster, names } from './schema-cluster.ts';
+import { channelOn, cluster, names } from './schema-cluster.ts';
 import { secret } from './schema-secret.ts';
 
 /**
@@ -125,10 +126,7 @@ const anchor = z
       .optional()
       .describe('A log collector, or another service that keeps what it gets.'),
     chat: z
-      .union([
-        z.strictObject({ slack: z.string().describe('Slack channel id (C…).') }),
-        z.strictObject({ discord: z.string().describe('Discord channel id.') }),
-      ])
+      .union([z.strictObject(channelOn.slack), z.strictObject(channelOn.discord)])
       .optional()
       .describe('A channel in which anchors are posted.'),
     every: period(
@@ -144,7 +142,7 @@ const role = z.strictObject({
   includes: names.default([]).describe('Roles whose rights this role also has.'),
   slackGroups: names.default([]).describe('Ids of Slack user groups (S…). Their members have this role.'),
   discordRoles: names.default([]).describe('Ids of Discord roles. Their members have this role.'),
-});
+} satisfies Record<'includes' | GroupsSetting, z.ZodType>);
 
 const person = z.strictObject({
   name: z.string().optional().describe('Name on cards. Default: the ID.'),
@@ -153,11 +151,15 @@ const person = z.strictObject({
   web: z.string().optional().describe('Id in the web chat of the demo.'),
   github: githubLogin.optional().describe('GitHub login.'),
   roles: names.default([]).describe('Roles of this person.'),
-});
+} satisfies Record<'name' | Platform | 'github' | 'roles', z.ZodType>);
 
-export const configSchema = z.strictObject({
+const chatServices = {
   slack: slack.optional().describe('Slack.'),
   discord: discord.optional().describe('Discord.'),
+} satisfies Record<ChatService, z.ZodType>;
+
+export const configSchema = z.strictObject({
+  ...chatServices,
   clusters: z
     .record(z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/, 'must be lower-case letters, digits and dashes'), cluster)
     .describe('The clusters, by the names that people type.'),

@@ -1,7 +1,8 @@
 import type { Card, Prompt } from './card.ts';
 import type { Failure } from './failure.ts';
+import type { Platform } from './platforms.ts';
 
-export type Platform = 'slack' | 'discord' | 'web';
+export type { Platform };
 
 /** Who did something, by the platform's stable id. `name` is for display only and decides nothing. */
 export interface Actor {

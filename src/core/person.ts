@@ -1,6 +1,8 @@
+import type { ChatService } from './platforms.ts';
+
 /** What gives somebody roles. */
 export interface RoleSource {
-  readonly from: 'config' | 'slack' | 'discord';
+  readonly from: 'config' | ChatService;
   readonly roles: readonly string[];
   /** Why nobody knows them now. */
   readonly doubt?: string;

@@ -13,6 +13,7 @@ import type { Store } from '../core/store.ts';
 import { fileProblem } from '../core/text/file-problem.ts';
 import type { Notices } from '../messages/notices.ts';
 import type { Outbox } from '../messages/outbox.ts';
+import { alertPlace } from '../messages/places.ts';
 
 /** Anchors say outside the store where the audit ends, so that nobody can remove its last records unnoticed. */
 
@@ -55,7 +56,7 @@ export class AuditAnchors {
     this.#targets = [
       ...(this.#file ? [this.#file] : []),
       ...(anchor.webhook ? [webhookTarget(anchor.webhook)] : []),
-      ...(anchor.chat ? [chatTarget(chatPlace(anchor.chat), parts.outbox)] : []),
+      ...(anchor.chat ? [chatTarget(alertPlace(anchor.chat), parts.outbox)] : []),
     ];
   }
 
@@ -221,10 +222,6 @@ function chatTarget(place: Place, outbox: Pick<Outbox, 'show'>): Target {
       });
     },
   };
-}
-
-function chatPlace(chat: NonNullable<Config['audit']['anchor']['chat']>): Place {
-  return 'slack' in chat ? { platform: 'slack', channel: chat.slack } : { platform: 'discord', channel: chat.discord };
 }
 
 const HEAD = /^([1-9]\d{0,14}):([0-9a-f]{64})$/;

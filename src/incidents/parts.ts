@@ -1,5 +1,6 @@
 import type { Config } from '../config/schema.ts';
 import type { Log } from '../core/log.ts';
+import type { ChatService } from '../core/platforms.ts';
 import type { Store } from '../core/store.ts';
 import type { SystemReport } from '../core/systems.ts';
 import type { Outbox } from '../messages/outbox.ts';
@@ -9,7 +10,7 @@ import type { GuestMarks } from './routes.ts';
 /** What the parts of incidents need of the bot. */
 
 export interface IncidentMessagesParts {
-  readonly config: Pick<Config, 'clusters' | 'slack' | 'discord'>;
+  readonly config: Pick<Config, 'clusters' | ChatService>;
   readonly store: Pick<Store, 'message' | 'saveOffers' | 'requests' | 'incidents'>;
   readonly outbox: Pick<Outbox, 'show' | 'fate'>;
   readonly clock: { now(): number };

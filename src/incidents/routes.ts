@@ -2,6 +2,7 @@ import type { Config } from '../config/schema.ts';
 import type { Place } from '../core/chat.ts';
 import type { Incident } from '../core/incident.ts';
 import type { Severity } from '../core/news.ts';
+import type { ChatService } from '../core/platforms.ts';
 import { alertPlace, placeKey, places } from '../messages/places.ts';
 import { atLeast, badGuests, namesOf } from './kinds.ts';
 import { type QuietHours, quietUntil } from './quiet-hours.ts';
@@ -28,7 +29,7 @@ export interface GuestMarks {
   readonly node?: string;
 }
 
-export function routesOf(config: Pick<Config, 'clusters' | 'slack' | 'discord'>, cluster: string): readonly Route[] {
+export function routesOf(config: Pick<Config, 'clusters' | ChatService>, cluster: string): readonly Route[] {
   const { alerts = [] } = config.clusters[cluster] ?? {};
   const plain = { severity: 'warning', kinds: [], tags: [], pools: [], mentions: [], digest: true } as const;
   if (alerts.length === 0) return places(config, cluster).map((place) => ({ place, ...plain }));

@@ -1,5 +1,6 @@
 import type { Card, Text } from '../core/card.ts';
 import type { Chat, Place, Reply } from '../core/chat.ts';
+import { PLATFORM_IDS, PLATFORMS } from '../core/platforms.ts';
 import { withWords } from '../core/text/said.ts';
 import { type FindLink, withLinks } from './links.ts';
 
@@ -13,7 +14,8 @@ export const withRoot = (text: string, root: string): string => text.replaceAll(
 type NameOf = (id: string) => string;
 
 /** Ids of people who are not listed in the config; in a command (`person:slack:U0…`) they have to stay. */
-const PERSON_ID = /(?<![\w:(])(?:slack:[UW][A-Z0-9]+|discord:\d+|web:[A-Za-z0-9_-]+(?:\.[A-Za-z0-9_-]+)*)/g;
+const ACCOUNTS = PLATFORM_IDS.map((platform) => `${platform}:${PLATFORMS[platform].accountId.source}`);
+const PERSON_ID = new RegExp(`(?<![\\w:(])(?:${ACCOUNTS.join('|')})`, 'g');
 const mayName = (text: string): boolean => text.includes(':');
 
 /** Not in code: it holds what stands in files. */

@@ -1,6 +1,7 @@
 import type { Config } from '../config/schema.ts';
 import type { Card, Link, Text } from '../core/card.ts';
 import type { Chat, Place, Posted } from '../core/chat.ts';
+import { PLATFORMS } from '../core/platforms.ts';
 import type { Store } from '../core/store.ts';
 import { calledKey, messageKey, mirrorKey, requestKey } from './keys.ts';
 import { alertPlace, approvalPlaces, calledPlaces, isDirect, placeKey, places } from './places.ts';
@@ -46,8 +47,7 @@ export function linkFinder({ chats, config, store }: LinkParts): FindLink {
       placeKey(posted) === placeKey(reader) ? 0 : posted.platform === reader.platform ? 1 : 2;
     const [nearest] = found
       .filter((posted) => !isDirect(posted) || far(posted) === 0)
-      // The demo's page has addresses only within itself.
-      .filter(({ platform }) => platform !== 'web' || reader.platform === 'web')
+      .filter(({ platform }) => PLATFORMS[platform].hasPublicLinks || reader.platform === platform)
       .toSorted((one, other) => far(one) - far(other));
     return nearest && byPlatform.get(nearest.platform)?.linkTo?.(nearest);
   };

@@ -1,11 +1,12 @@
 import type { Config } from '../config/schema.ts';
 import type { Place, Platform } from '../core/chat.ts';
+import { type ChatService, PLATFORM_IDS, PLATFORMS, platformOfChannel } from '../core/platforms.ts';
 import type { RequestRecord } from '../core/request.ts';
 
-type Spoken = Pick<Config, 'clusters' | 'slack' | 'discord'>;
+type Spoken = Pick<Config, 'clusters' | ChatService>;
 type Asked = Pick<RequestRecord, 'cluster' | 'place' | 'plan'>;
 /** As the config names one. */
-type Channel = { readonly slack: string } | { readonly discord: string } | { readonly web: string };
+type Channel = Readonly<Partial<Record<Platform, string>>>;
 
 type Alert = Config['clusters'][string]['alerts'][number];
 
@@ -37,7 +38,7 @@ function placesAbout(config: Spoken, { cluster, plan: { target } }: Asked): read
 }
 
 /** A conversation with the bot, which only one person sees. Elsewhere than in Slack commands come from channels alone. */
-export const isDirect = ({ platform, channel }: Place): boolean => platform === 'slack' && /^[DUW]/.test(channel);
+export const isDirect = ({ platform, channel }: Place): boolean => PLATFORMS[platform].isDirectChannel(channel);
 
 /** Where a request is shown beside where it was made, so that whoever may approve it sees it on their platform. */
 export function approvalPlaces(config: Spoken, request: Asked): readonly Place[] {
@@ -76,18 +77,19 @@ export const calledPlaces = (config: Spoken, request: Asked): readonly Place[] =
 
 /** Those of the ids to be called that belong to a platform. */
 export const onPlatform = (ids: readonly string[], platform: Platform): readonly string[] =>
-  ids.filter((id) => /^(role:)?\d+$/.test(id) === (platform === 'discord'));
+  ids.filter((id) => PLATFORMS[platform].mentionId.test(id));
 
 export function alertPlace(alert: Channel): Place {
-  if ('slack' in alert) return { platform: 'slack', channel: alert.slack };
-  if ('discord' in alert) return { platform: 'discord', channel: alert.discord };
-  return { platform: 'web', channel: alert.web };
+  for (const platform of PLATFORM_IDS) {
+    const channel = alert[platform];
+    if (channel !== undefined) return { platform, channel };
+  }
+  throw new Error('a channel of the config names no platform');
 }
 
 export const placeKey = ({ platform, channel }: Place): string => `${platform}:${channel}`;
 
-/** `channels:` says ids alone: those of Discord are long numbers, and where there is one platform there is no doubt. */
-function channelPlace(channel: string, { slack, discord }: Spoken): Place {
-  if (discord && (!slack || /^\d{17,20}$/.test(channel))) return { platform: 'discord', channel };
-  return { platform: slack || /^[CGD][A-Z0-9]{6,}$/.test(channel) ? 'slack' : 'web', channel };
-}
+const channelPlace = (channel: string, config: Spoken): Place => ({
+  platform: platformOfChannel(channel, config),
+  channel,
+});

@@ -35,6 +35,7 @@ import type { NodeOrders } from '../core/keep-off.ts';
 import type { NodeReader, SshConnection } from '../core/nodes.ts';
 import type { Person } from '../core/person.ts';
 import type { OffNode, Plan } from '../core/plan.ts';
+import { PLATFORMS } from '../core/platforms.ts';
 import type { Circumstances, HeldBack, Judge, Need, Resource, Verdict } from '../core/policy.ts';
 import { guestLabel } from '../core/pve/operations.ts';
 import { type RequestRecord, reasonOf, type Vote } from '../core/request.ts';
@@ -348,5 +349,5 @@ function withoutProof(need: Need): Need {
 
 /** What stands before a command in texts: `/pve ` with its blank, `/` on Discord. */
 export function rootOf(place: Pick<Place, 'platform'>, config: Pick<Config, 'slack'>): string {
-  return place.platform === 'discord' ? '/' : `${config.slack?.command ?? '/pve'} `;
+  return PLATFORMS[place.platform].commandPrefix(config);
 }

@@ -4,6 +4,7 @@ import { People } from '../../access/people.ts';
 import { makeRegistry } from '../../commands/registry.ts';
 import type { Config } from '../../config/schema.ts';
 import type { Finding } from '../../core/finding.ts';
+import { CHAT_SERVICES, type ChatService, configuredServices, groupsOfRole, PLATFORMS } from '../../core/platforms.ts';
 import { alertPlace, onPlatform, sharedPlaces } from '../../messages/places.ts';
 import { withoutAlerts } from '../without-alerts.ts';
 import { type Check, fine, wrong } from './check.ts';
@@ -19,24 +20,48 @@ function channelsOf(config: Config): readonly string[] {
   ];
 }
 
-export const discordChannels = (config: Config): readonly string[] => ids(channelsOf(config), /^\d{17,20}$/);
+/** The channels of the config whose ids have the shape of that service. */
+export function channelsOn(service: ChatService, config: Config): readonly string[] {
+  return unique(channelsOf(config).filter((channel) => PLATFORMS[service].channelId.test(channel)));
+}
 
-/** What `bascule doctor` asks Slack and Discord: everything the config names there. */
+/** The groups of that service which give a role or are mentioned. */
+function groupsOn(service: ChatService, config: Config): readonly string[] {
+  const ofRoles = Object.values(config.roles).flatMap((role) =>
+    CHAT_SERVICES.flatMap((owner) => role[PLATFORMS[owner].groupsSetting].map(PLATFORMS[owner].mentionOfGroup)),
+  );
+  const mentioned = Object.values(config.clusters).flatMap(({ alerts, approvals }) => [
+    ...alerts.flatMap(({ mentions }) => mentions),
+    ...approvals.escalateTo,
+  ]);
+  return unique([...ofRoles, ...mentioned]).flatMap((mention) => PLATFORMS[service].groupOfMention(mention) ?? []);
+}
+
+const SERVICE_EXAMINERS: Record<ChatService, (config: Config) => Promise<readonly Finding[]>> = {
+  async slack(config) {
+    if (!config.slack) return [];
+    const { examineSlack } = await import('../../../adapters/slack/doctor.ts');
+    const channels = channelsOn('slack', config).filter((channel) => !PLATFORMS.slack.isDirectChannel(channel));
+    return examineSlack({ ...config.slack, channels, groups: groupsOn('slack', config) });
+  },
+  async discord(config) {
+    if (!config.discord) return [];
+    const { examineDiscord } = await import('../../../adapters/discord/doctor.ts');
+    const { menu } = makeRegistry(commands, Object.keys(config.clusters), sharedOptions);
+    const named = { channels: channelsOn('discord', config), roles: groupsOn('discord', config) };
+    return examineDiscord({ ...config.discord, guildId: config.discord.guild, ...named }, menu);
+  },
+};
+
+const isChannelId = (text: string): boolean => CHAT_SERVICES.some((service) => PLATFORMS[service].channelId.test(text));
+
+/** What `bascule doctor` asks the chat services: everything that the config names there. */
 export function chatChecks(config: Config): Check[] {
-  const { slack, discord } = config;
+  const services = configuredServices(config);
+  const hasService = services.length > 0;
   const clusters = Object.values(config.clusters);
-  const channels = channelsOf(config);
-  const groups = [
-    ...Object.values(config.roles).flatMap((role) => [
-      ...role.slackGroups,
-      ...role.discordRoles.map((id) => `role:${id}`),
-    ]),
-    ...clusters.flatMap(({ alerts, approvals }) => [
-      ...alerts.flatMap(({ mentions }) => mentions),
-      ...approvals.escalateTo,
-    ]),
-  ];
-  const checks: Check[] = ids(channels, /^(?![CDG][A-Z0-9]+$|\d{17,20}$)/).map((channel) => ({
+  const malformed = unique(channelsOf(config).filter((channel) => !isChannelId(channel)));
+  const checks: Check[] = malformed.map((channel) => ({
     about: `channel ${channel}`,
     look: async () => [
       wrong(
@@ -46,38 +71,21 @@ export function chatChecks(config: Config): Check[] {
       ),
     ],
   }));
-  if (slack || discord) checks.push({ about: 'alerts', look: async () => withoutAlerts(config) });
+  if (hasService) checks.push({ about: 'alerts', look: async () => withoutAlerts(config) });
   for (const [name, { readonly }] of Object.entries(config.clusters))
-    if ((slack || discord) && !readonly && !config.readonly && sharedPlaces(config, name).length > 0)
+    if (hasService && !readonly && !config.readonly && sharedPlaces(config, name).length > 0)
       checks.push({ about: `${name}: calls`, look: async () => [calls(config, name)] });
-  if ((slack || discord) && !config.readonly && clusters.some(({ readonly }) => !readonly))
+  if (hasService && !config.readonly && clusters.some(({ readonly }) => !readonly))
     checks.push({ about: 'approvals', look: async () => alone(config) });
-  if (slack)
-    checks.push({
-      about: 'Slack: bot token',
-      async look() {
-        const { examineSlack } = await import('../../../adapters/slack/doctor.ts');
-        return examineSlack({ ...slack, channels: ids(channels, /^[CG][A-Z0-9]+$/), groups: ids(groups, /^S/) });
-      },
-    });
-  if (discord)
-    checks.push({
-      about: 'Discord: bot token',
-      async look() {
-        const { examineDiscord } = await import('../../../adapters/discord/doctor.ts');
-        const { menu } = makeRegistry(commands, Object.keys(config.clusters), sharedOptions);
-        const roles = ids(groups, /^role:/).map((id) => id.slice('role:'.length));
-        const named = { channels: discordChannels(config), roles };
-        return examineDiscord({ ...discord, guildId: discord.guild, ...named }, menu);
-      },
-    });
+  for (const service of services)
+    checks.push({ about: `${PLATFORMS[service].name}: bot token`, look: () => SERVICE_EXAMINERS[service](config) });
   return checks;
 }
 
 /** Nobody approves their own request, so one person by themselves waits for ever. Policies of one's own may say otherwise. */
 function alone({ people, policy, roles }: Config): Finding[] {
   const [only, ...others] = Object.entries(people);
-  const fromChat = Object.values(roles).some((role) => role.slackGroups.length + role.discordRoles.length > 0);
+  const fromChat = Object.values(roles).some((role) => groupsOfRole(role).length > 0);
   if (!only || others.length > 0 || fromChat || policy.preset === 'solo' || policy.directory) return [];
   const [id, { name = id }] = only;
   return [
@@ -105,6 +113,4 @@ function calls(config: Config, cluster: string): Finding {
   return { about, state: 'warning', says: `nobody on ${platforms.join(' and ')} is mentioned ${answers}`, remedy };
 }
 
-const ids = (named: readonly string[], kind: RegExp): readonly string[] => [
-  ...new Set(named.filter((id) => kind.test(id))),
-];
+const unique = (ids: readonly string[]): readonly string[] => [...new Set(ids)];

@@ -12,6 +12,7 @@ import type { Config } from '../../config/schema.ts';
 import { systemClock } from '../../core/clock.ts';
 import { Failed } from '../../core/failure.ts';
 import type { Finding } from '../../core/finding.ts';
+import { groupsOfRole } from '../../core/platforms.ts';
 import type { Need, Resource } from '../../core/policy.ts';
 import { type Check, fine, wrong } from './check.ts';
 
@@ -131,9 +132,7 @@ function whatAsksForOne(config: Config): { wanting: readonly string[]; breaking?
     ({ request }) => breaks(admin, request, true) && !breaks(admin, request, false),
   );
   // Only the platforms know who is in their groups.
-  const perhaps = Object.entries(config.roles).flatMap(([name, { discordRoles, slackGroups }]) =>
-    discordRoles.length + slackGroups.length > 0 ? [name] : [],
-  );
+  const perhaps = Object.entries(config.roles).flatMap(([name, role]) => (groupsOfRole(role).length > 0 ? [name] : []));
   const breaking = (person: string) =>
     locked.some(({ request }) => breaks([...(config.people[person]?.roles ?? []), ...perhaps], request, true));
   return { wanting: needing('second-factor').map(({ name }) => name), ...(locked.length > 0 ? { breaking } : {}) };

@@ -1,9 +1,9 @@
-import { discord, discordAccess } from './discord.ts';
+import { CHAT_SERVICES, type ChatService, PLATFORMS } from '../../core/platforms.ts';
 import { isMissing } from './missing-secrets.ts';
-import type { Draft, Platform, Step } from './parts.ts';
+import type { Draft, Step } from './parts.ts';
 import { addPerson, hasPeople } from './people.ts';
 import { clustersOf } from './proxmox.ts';
-import { slack, slackAccess } from './slack.ts';
+import { SERVICE_SETUPS, serviceOf } from './services.ts';
 import { wake } from './wake.ts';
 
 /** Where people talk to the bot, where it posts alerts, and who is its first admin. */
@@ -13,20 +13,17 @@ export const chat: Step = {
   done: (draft) => isComplete(draft) && lostOn(draft).length === 0,
   async run(talk, draft) {
     if (isComplete(draft)) {
-      for (const platform of lostOn(draft)) await { slack: slackAccess, discord: discordAccess }[platform](talk, draft);
+      for (const platform of lostOn(draft)) await SERVICE_SETUPS[platform].askForTokens(talk, draft);
       return;
     }
     const platform =
-      platformOf(draft) ??
-      (await talk.choose<Platform>({
+      serviceOf(draft) ??
+      (await talk.choose<ChatService>({
         name: 'chat',
         asks: 'Where do you want to talk to the bot?',
-        from: [
-          { value: 'slack', label: 'Slack' },
-          { value: 'discord', label: 'Discord' },
-        ],
+        from: CHAT_SERVICES.map((service) => ({ value: service, label: PLATFORMS[service].name })),
       }));
-    const { alert, channel, person } = await { slack, discord }[platform](talk, draft, !hasPeople(draft));
+    const { alert, channel, person } = await SERVICE_SETUPS[platform].setUp(talk, draft, !hasPeople(draft));
     if (person) addPerson(draft, person, 'admin');
     await wake(talk, draft);
     for (const name of silent(draft)) draft.set(['clusters', name, 'alerts'], [alert]);
@@ -36,19 +33,11 @@ export const chat: Step = {
 };
 
 const isComplete = (draft: Draft): boolean =>
-  platformOf(draft) !== undefined && silent(draft).length === 0 && hasPeople(draft);
+  serviceOf(draft) !== undefined && silent(draft).length === 0 && hasPeople(draft);
 
 /** Platforms that the config names, and whose tokens nobody has. */
-const lostOn = (draft: Draft): readonly Platform[] =>
-  (['slack', 'discord'] as const).filter((platform) =>
-    ['botToken', 'appToken'].some((key) => isMissing(draft, [platform, key])),
-  );
-
-/** The one that the config has, ready to be used. */
-function platformOf(draft: Draft): Platform | undefined {
-  if (draft.get(['slack', 'botToken']) !== undefined) return 'slack';
-  return draft.get(['discord', 'guild']) === undefined ? undefined : 'discord';
-}
+const lostOn = (draft: Draft): readonly ChatService[] =>
+  CHAT_SERVICES.filter((platform) => ['botToken', 'appToken'].some((key) => isMissing(draft, [platform, key])));
 
 /** Clusters without a channel for alerts. */
 const silent = (draft: Draft): readonly string[] =>

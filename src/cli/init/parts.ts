@@ -1,3 +1,5 @@
+import type { ChatService } from '../../core/platforms.ts';
+
 /** What the steps of `bascule init` share: a conversation, the config that grows, and the steps themselves. */
 
 export interface Question {
@@ -57,12 +59,10 @@ export interface Step {
   run(talk: Talk, draft: Draft): Promise<void>;
 }
 
-export type Platform = 'slack' | 'discord';
-
 /** What the conversation about a platform ends with. */
 export interface Spoken {
   /** An entry of `alerts:`. */
-  readonly alert: { readonly slack: string } | { readonly discord: string };
+  readonly alert: Readonly<Partial<Record<ChatService, string>>>;
   /** As people call it: `#ops`. */
   readonly channel: string;
   /** Whoever sets the bot up, unless the config has people already. */
@@ -70,6 +70,6 @@ export interface Spoken {
     readonly id: string;
     readonly name: string;
     readonly handle?: string;
-    readonly account: Platform;
+    readonly account: ChatService;
   };
 }

@@ -1,10 +1,8 @@
-import { newBot } from '../../../adapters/discord/new-bot.ts';
-import { DISCORD_API } from '../../../adapters/discord/rest.ts';
-import { slackPeople } from '../../../adapters/slack/directory.ts';
-import { byName, type Named } from './by-name.ts';
-import type { Draft, Platform, Spoken, Step, Talk } from './parts.ts';
+import { CHAT_SERVICES, PLATFORMS } from '../../core/platforms.ts';
+import { byName } from './by-name.ts';
+import type { Draft, Spoken, Step, Talk } from './parts.ts';
 import { clustersOf } from './proxmox.ts';
-import { SLACK_API } from './slack.ts';
+import { SERVICE_SETUPS, serviceOf } from './services.ts';
 
 /** Who may ask the bot, and who approves. */
 
@@ -54,29 +52,22 @@ const mayChange = (draft: Draft): boolean =>
 function isAlone(draft: Draft): boolean {
   const { preset, directory } = (draft.get(['policy']) ?? {}) as { preset?: string; directory?: string };
   const roles = Object.values((draft.get(['roles']) ?? {}) as Record<string, Record<string, unknown> | null>);
-  const fromChat = roles.some((role) => role?.['slackGroups'] ?? role?.['discordRoles']);
+  const fromChat = roles.some((role) => CHAT_SERVICES.some((service) => role?.[PLATFORMS[service].groupsSetting]));
   return Object.keys(peopleOf(draft)).length === 1 && !fromChat && preset !== 'solo' && directory === undefined;
 }
 
 async function colleague(talk: Talk, draft: Draft): Promise<Person> {
-  const known = Object.values(peopleOf(draft)).flatMap((one) => [one?.['slack'], one?.['discord']]);
-  const account: Platform = draft.get(['slack', 'botToken']) === undefined ? 'discord' : 'slack';
-  const token = draft.reveal(draft.get([account, 'botToken'])) ?? '';
-  const apiUrl = draft.reveal(draft.get([account, 'apiUrl']));
-  const find = (typed: string): Promise<readonly Named[]> => {
-    if (account === 'slack') return slackPeople(token, apiUrl ?? SLACK_API);
-    const bot = newBot(token, apiUrl ?? DISCORD_API);
-    const server = draft.reveal(draft.get(['discord', 'guild'])) ?? '';
-    return bot.members(server, typed.trim().replace(/^@/, '')).finally(() => bot.close());
-  };
+  const known = Object.values(peopleOf(draft)).flatMap((entry) => CHAT_SERVICES.map((service) => entry?.[service]));
+  const account = serviceOf(draft) ?? 'discord';
+  const { findPeople, showsNamesIn } = SERVICE_SETUPS[account];
   const person = await byName(talk, {
     name: 'approver',
     asks: 'Who else may approve changes?',
     help: '\nOne colleague is enough to begin with. More can follow under people: in the config.',
     example: 'oscar',
     sign: '@',
-    find,
-    absent: `Type the name as ${account === 'slack' ? 'the profile in Slack' : 'the Discord server'} shows it.`,
+    find: (typed) => findPeople(draft, typed),
+    absent: `Type the name as ${showsNamesIn} shows it.`,
     fits: async ({ id, name }) => (known.includes(id) ? `${name} is listed already. Name somebody else.` : undefined),
   });
   return { ...person, account };

@@ -1,6 +1,8 @@
 import { asText } from '../../core/json.ts';
+import { CHAT_SERVICES, PLATFORMS } from '../../core/platforms.ts';
 import { callPager, type Pager } from '../../incidents/pager-call.ts';
 import type { Draft, Talk } from './parts.ts';
+import { isSetUp } from './services.ts';
 
 /** Whether critical alerts should also reach a pager or phone, tried with a test alert. */
 export async function wake(talk: Talk, draft: Draft): Promise<void> {
@@ -43,8 +45,9 @@ Paste one of these. A test alert goes there at once.
     }),
   });
   const rang = await talk.confirm({ name: 'pager-rang', asks: 'The test alert was sent. Did it ring?', initial: true });
-  const slack = asText(draft.get(['slack', 'command']) ?? '/pve');
-  const root = draft.get(['discord', 'guild']) === undefined ? `${slack} ` : '/';
+  const command = asText(draft.get(['slack', 'command']) ?? '/pve');
+  const service = CHAT_SERVICES.findLast((name) => isSetUp(draft, name)) ?? 'slack';
+  const root = PLATFORMS[service].commandPrefix({ slack: { command } });
   if (!rang)
     talk.say(
       `The service has taken it, so check the settings of its app: sound, do not disturb, and who is on call. To try again later: ${root}alert test severity:critical`,

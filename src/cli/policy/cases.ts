@@ -7,6 +7,7 @@ import { circumstances, question } from '../../access/questions.ts';
 import type { Config } from '../../config/schema.ts';
 import type { Command } from '../../core/command.ts';
 import { fail } from '../../core/failure.ts';
+import { configuredServices, type Platform } from '../../core/platforms.ts';
 import { type Judge, needLine, type Resource, type Verdict } from '../../core/policy.ts';
 
 const oneGuest = z.strictObject({
@@ -111,7 +112,7 @@ function answer(one: Case, file: string, parts: TestingParts): Verdict {
   const voters = one.approvedBy.map(somebody);
   const approvals: Record<string, number> = {};
   for (const role of voters.flatMap((voter) => voter.roles)) approvals[role] = (approvals[role] ?? 0) + 1;
-  const platform = config.slack ? 'slack' : config.discord ? 'discord' : 'web';
+  const platform: Platform = configuredServices(config)[0] ?? 'web';
   const scene = {
     person: { ...who, name: who.id, accounts: {} },
     place: { platform, channel: one.channel } as const,
