@@ -27,7 +27,7 @@ my $set = JSON::PP->new->utf8->decode($settings);
     # Only root can give a file away.
     if ($> != 0) {
         no warnings 'redefine';
-        *main::root_outside = sub { return $> };
+        *main::root_uid_on_node = sub { return $> };
     }
     stand_in_for_mounts();
     # Programs that a test does not name are looked for there, never on this machine.
@@ -49,11 +49,11 @@ my $set = JSON::PP->new->utf8->decode($settings);
 # Mounts need a root that may do everything. The system tests try the real ones.
 sub stand_in_for_mounts {
     no warnings qw(once redefine);
-    my ($without_atime, $look) = (\&main::without_atime, \&main::look);
+    my ($without_atime, $open_entry) = (\&main::without_atime, \&main::open_entry);
     *main::without_atime = sub { return $without_atime->(@_) // $_[0] };
     *main::is_zfs_mount = sub { return 0 };
     # The sandbox is a plain command here, with the real folders for /src and /dst.
-    *main::sandboxed = sub {
+    *main::run_in_sandbox = sub {
         my ($place, $source, $target, $argv, $opt) = @_;
         my $folder = sub { join '/', $place->{root} =~ s{/\z}{}r, $_[0] eq 'live' ? () : main::snapshot_folder($_[0]), $place->{below} || () };
         my %real = (src => $folder->($source), dst => $folder->($target));
@@ -63,8 +63,8 @@ sub stand_in_for_mounts {
     };
     # On ZFS a file has the same inode in all its snapshots. Here they are copies, and a test asks for that by a file.
     return if !-e ($set->{stableInodes} // '');
-    *main::look = sub {
-        my $seen = $look->(@_);
+    *main::open_entry = sub {
+        my $seen = $open_entry->(@_);
         $seen->{stat}[1] = unpack 'N', Digest::SHA::sha256($_[2]) if $seen->{stat} && $main::CALL{verb} eq 'file.versions';
         return $seen;
     };

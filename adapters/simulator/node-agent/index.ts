@@ -39,7 +39,7 @@ export class NodeAgent implements AgentState {
   /** Lower-case hex, as `hello` tells it. */
   sha256: string;
   /** As `hello` answers it; of an earlier release where a test says so. */
-  version = '1.5.0';
+  version = '1.5.1';
   /** Undefined: the file is missing. */
   config: AgentConfig | undefined;
   /** What becomes of the command behind the key: `missing`, `no-sudo`. */

@@ -74,6 +74,20 @@ const released: readonly ReleasedAgent[] = [
       'quorum.facts', 'setup.facts', 'system.facts', 'zfs.snapshots',
     ],
   },
+  {
+    version: '1.5.0',
+    sha256: '8911b35eded4960a001d268d16bf23e04122958a568021750813144d0ae2f3f1',
+    // biome-ignore format: this is a table
+    verbs: [
+      'backup.cover', 'backup.retention', 'ceph.noout', 'ct.detach', 'ct.features', 'ct.keys.set', 'ct.ports',
+      'ct.quota', 'ct.script', 'ct.unlock', 'ct.user.ensure', 'ct.user.remove', 'ct.users',
+      'file.pack', 'file.restore', 'file.show', 'file.stat', 'file.undo', 'file.unpack', 'file.versions',
+      'guest.adopt', 'guest.lost', 'guest.return', 'ha.add', 'ha.group', 'ha.remove', 'ha.rule', 'ha.set',
+      'hello', 'jump.keys', 'jump.keys.set', 'node.logins', 'node.maintenance',
+      'proxy.certificate', 'proxy.reach', 'proxy.remove', 'proxy.site', 'proxy.sites',
+      'quorum.facts', 'setup.facts', 'system.facts', 'zfs.snapshots',
+    ],
+  },
 ];
 
 export const releasedAgent = (sha256: string): ReleasedAgent | undefined =>

@@ -13,7 +13,7 @@ $| = 1;
 while (my $line = <STDIN>) {
     my @words = map { MIME::Base64::decode_base64($_) =~ /\A(.*)\z/s ? $1 : '' } split / /, $line =~ s/\n\z//r, -1;
     my $place = { inside => $way eq 'inside', vmid => $vmid, from => 'live', root => $root, config => main::guest_config($vmid) };
-    my $result = main::act($place, ['printf', '%s\0', @words], {});
-    die main::reason($result) . "\n" if !main::ok($result);
+    my $result = main::run_on_files($place, ['printf', '%s\0', @words], {});
+    die main::failure_reason($result) . "\n" if !main::ok($result);
     print MIME::Base64::encode_base64($result->{out}, ''), "\n";
 }

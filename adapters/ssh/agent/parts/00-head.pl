@@ -26,17 +26,17 @@ use Socket         ();
 use Sys::Syslog    ();
 use Time::HiRes    ();
 
-our $VERSION = '1.5.0';
+our $VERSION = '1.5.1';
 
-# Limits. Bytes and seconds.
+# These limits are in bytes and seconds.
 our $REQUEST_LIMIT  = 262_144;
 our $REQUEST_DEPTH  = 8;
 our $REQUEST_WAIT   = 15;
 our $COMMAND_WAIT   = 30;
 our $COMMAND_OUTPUT = 4_194_304;
 
-# Where things are. Fixed: neither a request nor the environment can change them. The tests load this file as a
-# library and set these variables in their own process, which nobody who only reaches sudo can do.
+# These paths are fixed: neither a request nor the environment can change them. The tests load this file as a library and
+# set these variables in their own process, which nobody who only reaches sudo can do.
 our $SELF       = '/usr/local/sbin/bascule-node';
 our $CONFIG     = '/etc/bascule-node.json';
 our $OWNER      = 0;
@@ -56,7 +56,7 @@ our $PASSWD     = '/etc/passwd';
 our $SHADOW     = '/etc/shadow';
 our $HA_QUEUE   = '/etc/pve/ha/crm_commands';
 our $HA_STATUS  = '/etc/pve/ha/manager_status';
-# As Proxmox calls it: without a domain.
+# Proxmox names a node without its domain.
 our ($NODE)     = (POSIX::uname())[1] =~ /\A([A-Za-z0-9][A-Za-z0-9-]{0,62})/x;
 our %PROGRAM    = (
     'pct'              => '/usr/sbin/pct',
@@ -73,8 +73,8 @@ our %PROGRAM    = (
     'sudo'             => '/usr/bin/sudo',
 );
 
-# What a call is about, for the syslog line; set as soon as each part of it is known to be harmless.
+# The syslog line says what a call is about. Each field is set as soon as it has passed its check.
 our %CALL;
 
-# Filled by the parts that follow: name => {args, run, changes?, probe?}.
+# The parts that follow register their verbs here: name => {args, run, changes?, probe?}.
 our %VERB;

@@ -1,7 +1,7 @@
 
 # ---- answers ------------------------------------------------------------------------------------------------
 
-# Exit code of each kind of failure; 0 is an answer with "ok": true. The kinds are those of Bascule itself.
+# Each kind of failure has its exit code; 0 is an answer with "ok": true. The kinds are those of Bascule itself.
 our %EXIT = (
     'bad-input'    => 2,
     'not-found'    => 3,
@@ -30,8 +30,8 @@ sub is_fault {
     return ref $error eq 'HASH' && defined $error->{kind} && exists $EXIT{ $error->{kind} };
 }
 
-# Bytes from a container or a command as text: UTF-8 where they are that, otherwise visible as \xNN.
-# Control characters never reach the answer as themselves.
+# Turns bytes from a container or a command into text: UTF-8 if they are valid, otherwise with escapes (\xNN). Control
+# characters are always escaped.
 sub visible {
     my ($bytes, $limit) = @_;
     return '' if !defined $bytes;
@@ -45,7 +45,7 @@ sub visible {
     return $cut ? "$text…" : $text;
 }
 
-# One line of it, for "why".
+# Does the same as visible, but gives one short line, as the "why" of a failure needs.
 sub one_line {
     my ($bytes) = @_;
     my $text = visible($bytes, 400);

@@ -1,9 +1,9 @@
 
 # ---- the fields of a request --------------------------------------------------------------------------------
-# Each check takes a tainted value and returns a clean one, or ends the call. A regular expression's capture is
-# the only thing that cleans, so a field nobody checked makes perl itself refuse to run a command with it.
+# Each check takes a tainted value and returns an untainted one, or ends the call. Only the capture of a regular expression
+# untaints, so perl itself refuses to run a command with a field that nobody checked.
 
-# Was it a JSON number (true), or a string? Looked at before anything turns one into the other.
+# Tells a JSON number from a string. It must be called before any use of the value turns one into the other.
 sub is_number {
     my ($value) = @_;
     my $flags = B::svref_2object(\$value)->FLAGS;
@@ -24,7 +24,7 @@ sub a_vmid {
     return bad_input("$name is not a guest's number (100 to 999999999)");
 }
 
-# The network card net0, by which a guest is known again.
+# The MAC address of net0 identifies a guest.
 sub a_mac {
     my ($name, $value) = @_;
     return a_text($name, $value, qr/\A([0-9A-F]{2}(?::[0-9A-F]{2}){5})\z/x, 'a MAC address (BC:24:11:00:01:03)');
@@ -46,7 +46,7 @@ sub a_marker {
     return a_text($name, $value, qr/\A(bascule:[A-Za-z0-9][A-Za-z0-9._:-]{0,63})\z/x, 'a marker of Bascule (bascule:ID)');
 }
 
-# useradd's own rule without dots and capitals: a dot would make sudo skip the file in sudoers.d.
+# This is useradd's own rule without dots and capitals: a dot would make sudo skip the file in sudoers.d.
 sub a_user {
     my ($name, $value) = @_;
     return a_text($name, $value, qr/\A([a-z_][a-z0-9_-]{0,31})\z/x, 'a user name (a-z, 0-9, _ and -, at most 32, not a digit first)');
@@ -68,14 +68,14 @@ sub an_upid {
     );
 }
 
-sub lines {
+sub some_lines {
     my ($name, $value) = @_;
     bad_input("$name is not a list") if ref $value ne 'ARRAY';
     bad_input("$name has more than 200 lines") if @{$value} > 200;
     return [map { a_text("$name\[$_]", $value->[$_], qr/\A([\x20-\x7e]{1,16384})\z/x, 'one line of printable ASCII') } 0 .. $#{$value}];
 }
 
-# Checks args against a verb's table {name => [check, needed?]}: every field known, every needed one there.
+# Checks args against a verb's table {name => [check, required?]}. Unknown fields and missing required ones end the call.
 sub checked_args {
     my ($verb, $table, $args) = @_;
     for my $name (keys %{$args}) {
@@ -100,7 +100,7 @@ sub bytes_of {
     return $text;
 }
 
-# Ties every text of a decoded request to the taint of what was read, whatever the JSON reader does inside.
+# Gives every string of a decoded request the taint of the input, since the JSON parser may have dropped it.
 sub tainted {
     my ($value, $taint) = @_;
     return { map { $_ => tainted($value->{$_}, $taint) } keys %{$value} } if ref $value eq 'HASH';

@@ -1,7 +1,7 @@
 
 # ---- what this node allows ----------------------------------------------------------------------------------
 
-# The text of a file that only root can have written; undef when there is none.
+# Reads a file that only root can have written. Returns undef when it does not exist.
 sub trusted_text {
     my ($path, $limit) = @_;
     my $file;

@@ -2,9 +2,10 @@
 # ---- running commands ---------------------------------------------------------------------------------------
 
 # Runs a program by its argument list, in its own process group, with nothing but a fixed environment.
-# opt: stdin (bytes), wait (seconds), limit (bytes of output kept; more ends the command). more: asked for further bytes
-# of standard input; '' means none yet, undef none any more. take: gets standard output instead; false ends the command.
-# Returns {code (exit code, undef when killed), out, err, late (ran out of time), cut (said too much)}.
+# opt: stdin (bytes), wait (seconds), limit (bytes of output kept; more ends the command), and two callbacks. `more` returns
+# further bytes of standard input: '' if there are none yet, undef at the end. `take` receives standard output instead of
+# `out`, and ends the command by returning false.
+# Returns {code (exit code, undef when killed), out, err, late (it timed out), cut (it printed too much)}.
 sub command {
     my ($name, $arguments, $opt) = @_;
     my $path = $PROGRAM{$name};
@@ -12,7 +13,7 @@ sub command {
       if !-x $path;
     my @argv = ($path, map { defined $_ ? $_ : fault('internal', 'nothing was done', "an argument of $name is undefined", 'report this') } @{$arguments});
     my ($child, $in, $out, $err) = spawn(@argv);
-    my $result = talk($child, $in, $out, $err, $opt || {});
+    my $result = exchange_with_child($child, $in, $out, $err, $opt || {});
     return $result;
 }
 
@@ -28,9 +29,9 @@ sub spawn {
         POSIX::dup2(fileno $pipes[1][1], 1);
         POSIX::dup2(fileno $pipes[2][1], 2);
         POSIX::chdir('/');
-        # Guests come first. Linux derives the place at the disk from it: best-effort 6 of 0 to 7.
+        # Guests get the CPU first. Linux derives the I/O priority from this nice value: best-effort 6 of 0 to 7.
         setpriority 0, 0, 10;
-        # A refusal of perl's own (a tainted argument) must not let this copy go on as if it were the program.
+        # If perl refuses the exec (a tainted argument), this child must not go on as a second copy of the program.
         my $why = eval { no warnings 'exec'; exec { $argv[0] } @argv; 1 } ? "$!" : "$@";    ## no critic (ProhibitNoWarnings)
         POSIX::write(2, $why, length $why);
         POSIX::_exit(126);
@@ -40,8 +41,8 @@ sub spawn {
     return ($child, $pipes[0][1], $pipes[1][0], $pipes[2][0]);
 }
 
-# Feeds and reads a command until its output ends; a left-over process that keeps a pipe open is not waited for.
-sub talk {
+# Writes a command's input and reads its output to the end. It does not wait for a leftover process that keeps a pipe open.
+sub exchange_with_child {
     my ($child, $in, $out, $err, $opt) = @_;
     my $limit   = $opt->{limit} || $COMMAND_OUTPUT;
     my $end     = Time::HiRes::time() + ($opt->{wait} || $COMMAND_WAIT);
@@ -52,7 +53,7 @@ sub talk {
     my $reading = IO::Select->new($out, $err);
     my $writing = IO::Select->new;
     my $status;
-    # Ended from outside (the time limit in front of sudo): what was started goes first.
+    # When this program is ended from outside (by the time limit in front of sudo), it first ends what it started.
     local $SIG{TERM} = sub { kill 'TERM', -$child; POSIX::_exit(143) };
     $in->blocking(0);
     if (length $feed || $more) { $writing->add($in) }
@@ -88,7 +89,7 @@ sub talk {
             $opt = { %{$opt}, ended => 1 };
         }
     }
-    $status = finish($child, $result{late} || $result{cut}) if !defined $status;
+    $status = reap_child($child, $result{late} || $result{cut}) if !defined $status;
     kill 'KILL', -$child if $result{late} || $result{cut};
     $result{late} = 0 if $opt->{ended};
     $result{out} = substr $result{out}, 0, $limit;
@@ -97,8 +98,8 @@ sub talk {
     return \%result;
 }
 
-# The whole process group goes: killing only pct leaves the command inside the container running.
-sub finish {
+# Signals go to the whole process group: killing only pct leaves the command inside the container running.
+sub reap_child {
     my ($child, $hurry) = @_;
     kill 'TERM', -$child if $hurry;
     my $patience = Time::HiRes::time() + ($hurry ? 2 : 3600);
@@ -111,18 +112,18 @@ sub finish {
     return $?;
 }
 
-# Commands that change something. In a dry run they are only written down.
+# A dry run only records the commands that would change something.
 our $DRY_RUN = 0;
 our @WOULD;
 
-sub noted {
+sub record_dry_run {
     my ($name, $arguments, $opt) = @_;
     push @WOULD, { command => [map { visible($_, 500) } $name, @{$arguments}], stdin => length($opt->{stdin} // '') };
     return { code => 0, out => '', err => '', late => 0, cut => 0 };
 }
 
-# The one reason a command's result is not what was hoped for.
-sub reason {
+# Says why a command failed.
+sub failure_reason {
     my ($result) = @_;
     return 'it took too long and was ended' if $result->{late};
     return 'it printed too much and was ended' if $result->{cut};

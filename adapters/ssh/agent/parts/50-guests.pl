@@ -1,7 +1,8 @@
 
 # ---- guests -------------------------------------------------------------------------------------------------
 
-# A container's config on this node: {now => {key => value}, idmap => […], text, sections => {snapshot => 1}}.
+# Reads a container's config on this node: {now => {key => value}, idmap, entries, description, sections => {snapshot =>
+# 1}}.
 sub guest_config {
     my ($vmid) = @_;
     my $config = local_config($vmid);
@@ -32,7 +33,7 @@ sub local_config {
     return \%config;
 }
 
-# The config of a container of another node, or of a VM.
+# Finds the config of a container on another node, or of a VM.
 sub config_elsewhere {
     my ($vmid) = @_;
     for my $folder (glob "$NODES/*/lxc $NODES/*/qemu-server") {
@@ -49,43 +50,43 @@ sub uri_decoded {
     return $text;
 }
 
-# RUNNING, STOPPED, FROZEN… A container that LXC does not know of yet (never started) is stopped.
+# Returns RUNNING, STOPPED, FROZEN… A container that was never started is unknown to LXC, and counts as stopped.
 sub guest_state {
     my ($vmid) = @_;
     my $info = command('lxc-info', ['-n', $vmid, '-s', '-H'], { wait => 10, limit => 65_536 });
     return $1 if defined $info->{code} && $info->{code} == 0 && $info->{out} =~ /\A\s*([A-Z]{3,12})\s*\z/x;
     return 'STOPPED' if $info->{err} =~ /doesn't\sexist/x;
-    return fault('unavailable', "CT $vmid was not changed", 'its state cannot be read: ' . reason($info), 'check it: pct status ' . $vmid);
+    return fault('unavailable', "CT $vmid was not changed", 'its state cannot be read: ' . failure_reason($info), 'check it: pct status ' . $vmid);
 }
 
 sub must_run {
     my ($vmid, $mac) = @_;
     my $config = guest_config($vmid);
-    must_be($vmid, $config, $mac) if defined $mac;
+    must_have_mac($vmid, $config, $mac) if defined $mac;
     my $state = guest_state($vmid);
     fault('conflict', "CT $vmid was not changed", 'it is ' . lc $state, $state eq 'FROZEN' ? 'wait until it is running again' : 'start it first')
       if $state ne 'RUNNING';
     return $config;
 }
 
-# A number is given again to another guest; the MAC of net0 stays the guest's own.
-sub must_be {
+# A guest's number can be reused for another guest, so the MAC address of net0 is compared too.
+sub must_have_mac {
     my ($vmid, $config, $mac) = @_;
     my ($its) = ($config->{now}{net0} // '') =~ /(?:\A|,)hwaddr=([0-9A-Fa-f:]{17})(?:,|\z)/x;
     return if defined $its && uc $its eq $mac;
     return fault('changed', "CT $vmid was not changed", 'its network card net0 is ' . (defined $its ? uc $its : 'gone') . ", not $mac: it is another container", 'check the guest number and ask again');
 }
 
-# Runs argv inside a container; its output and exit code are the container's word, not ours.
-# `timeout` is inside as well: it ends the command even when this program is gone. This is what `pct exec` runs after
-# it has loaded all of Proxmox, which takes half a second each time.
+# Runs argv inside a container. The container controls the output and the exit code, so neither can be trusted. `timeout`
+# runs inside as well, so the command ends even when this program is gone. `pct exec` runs the same lxc-attach, but first
+# loads all of Proxmox, which takes half a second each time.
 sub inside {
     my ($vmid, $argv, $opt) = @_;
     $opt ||= {};
     my $wait = $opt->{wait} || $COMMAND_WAIT;
     my $result = command('lxc-attach', ['-n', $vmid, '--clear-env', '--', 'timeout', '-k', '5', $wait, @{$argv}], { %{$opt}, wait => $wait + 10 });
     $result->{late} = 1 if defined $result->{code} && $result->{code} == 124;
-    # The container may say these words too, but not that it is stopped.
+    # The container could print this error itself, but it cannot fake its state.
     if (!ok($result) && $result->{err} =~ /Failed\sto\sget\s(?:init\spid|attach\scontext)/x && guest_state($vmid) ne 'RUNNING') {
         fault('conflict', "CT $vmid was not changed", 'it stopped meanwhile', 'start it and try again');
     }
@@ -97,13 +98,13 @@ sub ok {
     return defined $result->{code} && $result->{code} == 0 && !$result->{late} && !$result->{cut};
 }
 
-# Something inside that must work, or the call ends. what: what did not happen.
+# Runs a command inside a container, and ends the call if it fails. $what says what did not happen then.
 sub must_inside {
     my ($vmid, $argv, $opt, $what) = @_;
-    my $result = $opt->{changes} && $DRY_RUN ? noted("CT $vmid:", $argv, $opt) : inside($vmid, $argv, $opt);
+    my $result = $opt->{changes} && $DRY_RUN ? record_dry_run("CT $vmid:", $argv, $opt) : inside($vmid, $argv, $opt);
     return $result if ok($result);
     missing_inside($vmid, $argv, $what) if defined $result->{code} && $result->{code} == 127;
-    return fault($result->{late} && $opt->{changes} ? 'in-doubt' : 'refused', $what, "$argv->[0] in CT $vmid said: " . reason($result), 'check it inside the container');
+    return fault($result->{late} && $opt->{changes} ? 'in-doubt' : 'refused', $what, "$argv->[0] in CT $vmid said: " . failure_reason($result), 'check it inside the container');
 }
 
 sub missing_inside {
@@ -111,7 +112,7 @@ sub missing_inside {
     return fault('unavailable', $what, "CT $vmid has no $argv->[0], or it could not start a program it needs", "install $argv->[0] in the container");
 }
 
-# One change at a time per guest on this node, also between two callers.
+# The lock allows one change at a time per guest on this node, also between two callers.
 sub with_lock {
     my ($name, $work) = @_;
     my $made = mkdir $LOCKS, oct 700;

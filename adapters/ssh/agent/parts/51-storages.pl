@@ -3,8 +3,8 @@
 
 our $STORAGES = '/etc/pve/storage.cfg';
 
-# [type, id, {setting => value}] of each section. Only an empty line ends a section, a comment may stand anywhere, and
-# of a setting that is given twice the first counts (PVE::SectionConfig).
+# Returns [type, id, {setting => value}] for each section. Only an empty line ends a section, a comment may stand anywhere,
+# and if a setting is given twice the first counts (PVE::SectionConfig).
 sub config_sections {
     my ($text) = @_;
     my (@sections, $said);
@@ -16,7 +16,7 @@ sub config_sections {
     return @sections;
 }
 
-# By id: the settings of each storage, with its `type`, and `here` when it is meant for this node.
+# Returns the settings of each storage by id, with its `type`, and `here` when it is meant for this node.
 sub storages {
     my $text = file_text($STORAGES) // return;
     my %storages;
@@ -32,7 +32,7 @@ sub known_storages {
     return storages() // fault('unavailable', 'nothing was read', "$STORAGES is missing, so it is unknown where volumes lie", 'is pve-cluster running on this node?');
 }
 
-# The storages of these types that this node uses, in the order of their ids.
+# Returns the storages of these types that this node uses, sorted by id.
 sub enabled_storages {
     my (@types) = @_;
     my %wanted   = map { $_ => 1 } @types;
@@ -40,7 +40,7 @@ sub enabled_storages {
     return grep { $wanted{ $_->{type} } && $_->{here} && ($_->{disable} // '0') eq '0' } @{$storages}{ sort keys %{$storages} };
 }
 
-# One line of a guest's config by its settings. The volume needs no name, and may stand anywhere.
+# Splits a disk line of a guest's config into its settings. The volume needs no key, and may stand anywhere in the line.
 sub disk_settings {
     my ($value) = @_;
     my %said = map { /\A([^=]+)=(.*)\z/xs ? ($1, $2) : (volume => $_) } grep { length } split /,/x, $value // '';
@@ -48,10 +48,11 @@ sub disk_settings {
     return \%said;
 }
 
-# Proxmox's names of volumes on ZFS. It captures the guest that owns one.
+# This matches Proxmox's names of ZFS volumes, and captures the number of the guest that owns one.
 our $VOLUME_NAME = qr/(?:subvol|basevol|vm|base)-([1-9][0-9]{2,8})-[A-Za-z0-9_.:-]{1,200}/x;
 
-# {storage, volume, owner} of STORAGE:NAME; a linked clone names its base in between. Nothing for a file of a storage.
+# Parses STORAGE:NAME into {storage, volume, owner}. A linked clone names its base in between. A file on a storage gives
+# nothing.
 sub parsed_volume {
     my ($volid) = @_;
     my ($storage, $volume, $owner) = $volid =~ m{\A([A-Za-z][A-Za-z0-9_.-]*):(?:base(?:vol)?-[^/]+/)?($VOLUME_NAME)\z}x or return;
@@ -63,7 +64,7 @@ sub unescaped_mount_field {
     return $field =~ s/\\([0-3][0-7]{2})/chr oct $1/gerx;
 }
 
-# The mounts that a process sees, oldest first: {device, root, point, read_only, type, source}; / is written as ''.
+# Lists the mounts that a process sees, oldest first: {device, root, point, read_only, type, source}; / is written as ''.
 # The folders themselves are not touched, since a share may hang.
 sub mount_table {
     my ($pid) = @_;
@@ -77,7 +78,7 @@ sub mount_table {
     return @table;
 }
 
-# By path: [type, source] of what is mounted on top.
+# Returns [type, source] of the topmost mount at each path.
 sub node_mounts {
     return { map { ($_->{point} || q{/}) => [@{$_}{qw(type source)}] } mount_table('self') };
 }

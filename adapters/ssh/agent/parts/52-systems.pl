@@ -1,35 +1,36 @@
 
 # ---- system.facts: a fixed list of questions about what the guests stand on -------------------------------------------
 
-# Filled by the parts that follow: name => {run, [args]}. Each picks its columns: what a program prints may hold keys.
+# The parts that follow register their questions here: name => {run, [args]}. Each passes on only selected fields, since a
+# program's output may contain keys.
 our %QUESTION;
 
-# Seconds for all questions of one call, which are asked side by side.
+# All questions of one call run in parallel, and share this many seconds.
 our $QUESTION_WAIT = 20;
 
-# Before the paths below /proc, /sys, /etc and /run that questions read.
+# This prefix goes before the paths below /proc, /sys, /etc and /run that questions read.
 our $ROOT = '';
 
-# The pipe and the lock of a process that works apart.
+# A worker process keeps its pipe and its lock here.
 my @APART;
 
 sub absent     { my ($why) = @_; return fault('not-found',   'nothing was read', $why, 'nothing to do') }
 sub unreadable { my ($why) = @_; return fault('unavailable', 'nothing was read', $why, 'try again') }
 
-# What a program prints. opt: as for a command, and codes (exit codes that are answers; by itself 0).
-sub printed {
+# Returns a program's standard output. opt is as for command, plus codes: the exit codes that mean success, by default 0.
+sub output_of {
     my ($name, $arguments, $opt) = @_;
     absent("$name is not installed") if !-x $PROGRAM{$name};
     my $said = command($name, $arguments, { wait => $QUESTION_WAIT / 2, %{ $opt || {} } });
     fault('in-doubt', 'nothing was read', "$name hangs", 'try again') if $said->{late};
     return $said->{out} if defined $said->{code} && grep { $_ == $said->{code} } @{ $opt->{codes} || [0] };
-    return unreadable("$name failed: " . reason({ %{$said}, out => '' }));
+    return unreadable("$name failed: " . failure_reason({ %{$said}, out => '' }));
 }
 
-# Its texts stay bytes, for visible and one_line.
-sub printed_json {
+# The strings in the result stay bytes, as visible and one_line expect.
+sub json_output_of {
     my ($name, @how) = @_;
-    my $text = printed($name, @how);
+    my $text = output_of($name, @how);
     my $data = eval { JSON::PP->new->decode($text) };
     return ref $data ? $data : unreadable("$name printed no whole JSON");
 }
@@ -40,7 +41,7 @@ sub only_if_missing {
     return unreadable(one_line("$path: $!"));
 }
 
-# Undef when there is no such file.
+# Returns undef when there is no such file.
 sub file_text {
     my ($path) = @_;
     sysopen my $file, "$ROOT$path", O_RDONLY | O_NONBLOCK or return scalar only_if_missing($path);
@@ -48,7 +49,7 @@ sub file_text {
     return length $text > $COMMAND_OUTPUT ? unreadable(one_line("$path is too large")) : $text;
 }
 
-# Sorted; none when there is no such folder.
+# Returns the names sorted, or none when there is no such folder.
 sub folder_names {
     my ($path) = @_;
     opendir my $folder, "$ROOT$path" or return only_if_missing($path);
@@ -56,10 +57,10 @@ sub folder_names {
     return @names;
 }
 
-# Does each of {name => sub} in a process of its own; returns {name => {state, facts or why}} within the seconds given.
-# What touches dead storage may hang where no signal reaches it. Such a process is left behind, and keeps a lock on its
-# name: however often it is asked, there is never a second one.
-sub apart {
+# Runs each of {name => sub} in its own process, and returns {name => {state, facts or why}} within the seconds given. A
+# process that touches dead storage may hang where no signal reaches it. It is then abandoned and keeps the lock on its
+# name, so repeating the question never adds a second one.
+sub run_in_workers {
     my ($work, $seconds) = @_;
     my $end = Time::HiRes::time() + $seconds;
     my (%pipe, %text);
@@ -68,7 +69,7 @@ sub apart {
         my $child = fork // unreadable("no new process: $!");
         if (!$child) {
             close $_ or next for @APART, $reader, values %pipe;
-            POSIX::_exit(eval { work_apart($name, $work->{$name}, $writer, $end) } ? 0 : 1);
+            POSIX::_exit(eval { run_worker($name, $work->{$name}, $writer, $end) } ? 0 : 1);
         }
         ($pipe{$name}, $text{$reader}) = ($reader, '');
     }
@@ -86,20 +87,20 @@ sub apart {
     return \%answers;
 }
 
-sub work_apart {
+sub run_worker {
     my ($name, $work, $writer, $end) = @_;
-    # SSH waits for everybody who holds its pipes.
+    # SSH stays connected as long as any process holds its pipes.
     POSIX::setsid();
     sysopen my $nothing, '/dev/null', O_RDWR or return 0;
     POSIX::dup2(fileno $nothing, $_) for 0 .. 2;
-    my $facts = eval { @APART = ($writer, only_one($name, $end)); $work->() };
+    my $facts = eval { @APART = ($writer, lock_worker_name($name, $end)); $work->() };
     my $error = is_fault($@) ? $@ : { kind => 'internal', why => 'it has a form that Bascule does not know' };
     my $state = { 'not-found' => 'absent', 'in-doubt' => 'hangs' }->{ $error->{kind} } // 'failed';
     print {$writer} encode(defined $facts ? { state => 'ok', facts => $facts } : { state => $state, why => $error->{why} }) or return 0;
     return close $writer;
 }
 
-sub only_one {
+sub lock_worker_name {
     my ($name, $end) = @_;
     my ($digest) = Digest::SHA::sha256_hex(bytes_of($name)) =~ /\A([0-9a-f]{16})/x;
     mkdir $LOCKS, oct 700 or $!{EEXIST} or unreadable("$LOCKS: $!");
@@ -129,7 +130,7 @@ sub system_facts {
     for my $question (keys %{ $args->{ask} }) {
         $work{$question} = sub { $QUESTION{$question}{run}->($args->{ask}{$question}) };
     }
-    return { answers => apart(\%work, $QUESTION_WAIT) };
+    return { answers => run_in_workers(\%work, $QUESTION_WAIT) };
 }
 
 $VERB{'system.facts'} = { args => { ask => [\&some_questions, 1] }, run => \&system_facts };

@@ -4,7 +4,7 @@
 sub ceph_has_noout {
     my ($what) = @_;
     my $got = command('pvesh', ['get', '/cluster/ceph/flags/noout', '--output-format', 'json'], { wait => 20 });
-    fault('unavailable', $what, 'pvesh said: ' . reason($got), 'check it: ceph -s') if !ok($got);
+    fault('unavailable', $what, 'pvesh said: ' . failure_reason($got), 'check it: ceph -s') if !ok($got);
     my ($said) = $got->{out} =~ /\A\s*(0|1|false|true)\s*\z/x;
     fault('unavailable', $what, 'pvesh printed neither yes nor no', 'check it: ceph -s') if !defined $said;
     return $said eq '1' || $said eq 'true';
@@ -21,8 +21,8 @@ sub ceph_noout {
     my $what = 'noout was not changed';
     return { on => flag($args->{on}), changed => false() } if !(ceph_has_noout($what) xor $args->{on});
     my $order = ['set', '/cluster/ceph/flags/noout', '--value', $args->{on} ? '1' : '0'];
-    my $result = $DRY_RUN ? noted('pvesh', $order) : command('pvesh', $order, { wait => 30 });
-    fault($result->{late} ? 'in-doubt' : 'refused', $what, 'pvesh said: ' . reason($result), 'check it: ceph -s') if !ok($result);
+    my $result = $DRY_RUN ? record_dry_run('pvesh', $order) : command('pvesh', $order, { wait => 30 });
+    fault($result->{late} ? 'in-doubt' : 'refused', $what, 'pvesh said: ' . failure_reason($result), 'check it: ceph -s') if !ok($result);
     return { on => flag($args->{on}), changed => true() };
 }
 

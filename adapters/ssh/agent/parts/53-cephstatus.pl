@@ -6,7 +6,7 @@ $PROGRAM{ceph} = '/usr/bin/ceph';
 my $CEPHS_AT_ONCE = 16;
 my $CEPH_DETAILS  = 100;
 
-# The enabled storages of this node that name monitors of their own.
+# Lists the enabled storages of this node that name their own monitors.
 sub ceph_storages {
     my @storages;
     for my $said (grep { $_->{monhost} } enabled_storages(qw(rbd cephfs))) {
@@ -17,7 +17,7 @@ sub ceph_storages {
     return @storages;
 }
 
-# As Proxmox connects. Without a config of the storage none is read: that of the node belongs to another Ceph.
+# Connects the way Proxmox does. If the storage has no Ceph config none is read, since the node's belongs to another Ceph.
 sub ceph_connection {
     my ($storage)  = @_;
     my ($monitors) = $storage->{monitors} =~ /\A([\w\[][\w.:,\[\]-]*)\z/ax or unreadable('its monhost has a form that Bascule does not know');
@@ -32,18 +32,18 @@ sub ceph_connection {
     );
 }
 
-# Its own words never leave the node: it quotes a key that it cannot read.
+# The error text of ceph never leaves the node, because it quotes a key that it cannot parse.
 sub ceph_failure {
     my ($said) = @_;
     return { state => 'denied' } if $said->{err} =~ /^Error[ ](?:EACCES|EPERM)\b/mx;
-    # With a wrong key it may go on trying until its time is up, though the monitor has answered.
+    # With a wrong key, ceph may retry until it times out, although the monitor has answered.
     return { state => 'rejected' } if $said->{err} =~ /\[errno[ ](?:1|13)\]|handle_auth_bad_method/x;
     return { state => 'silent' } if $said->{late} || $said->{err} =~ /timed[ ]out|\[errno[ ]110\]/x;
     my ($errno) = $said->{err} =~ /\[errno[ ]([0-9]{1,3})\]/x;
     return { state => 'failed', why => 'ceph failed' . (defined $errno ? " with errno $errno" : '') . ': check monhost and the key file of the storage' };
 }
 
-# Those of these fields that are plain values.
+# Picks the named fields, but only those that hold plain values.
 sub ceph_values {
     my ($from, @names) = @_;
     my %values = map { $_ => $from->{$_} } grep { defined $from->{$_} } @names;
@@ -62,7 +62,7 @@ sub ceph_check {
     return { %{ ceph_values($check, qw(severity muted)) }, summary => ceph_values($check->{summary}, 'message'), detail => \@details };
 }
 
-sub ceph_picked {
+sub ceph_selected_fields {
     my ($status, $health) = @_;
     my ($pgmap, $fsmap, $osdmap) = @{$status}{qw(pgmap fsmap osdmap)};
     return {
@@ -88,14 +88,14 @@ sub ceph_status_by {
     return ceph_failure($said) if !ok($said);
     my $status = eval { JSON::PP->new->decode($said->{out}) } // unreadable('ceph printed no whole JSON');
     my $health = $status->{health};
-    # Only the details name the disks.
+    # Only `health detail` names the disks.
     if (%{ $health->{checks} }) {
         $health = eval { JSON::PP->new->decode(command('ceph', [@connection, 'health', 'detail'], $wait)->{out}) } // $health;
     }
-    return { state => 'ok', status => ceph_picked($status, $health) };
+    return { state => 'ok', status => ceph_selected_fields($status, $health) };
 }
 
-# The key of one storage may have more rights than that of another.
+# Each storage is tried in turn, since the key of one may have more rights than that of another.
 sub ceph_status_of {
     my (@storages) = @_;
     my $answer;
@@ -113,7 +113,7 @@ sub ceph_external {
     unreadable('ceph is not installed') if !-x $PROGRAM{ceph};
     unreadable("there are more than $CEPHS_AT_ONCE external Ceph clusters") if keys %storages > $CEPHS_AT_ONCE;
     for my $name (keys %storages) { $work{$name} = sub { ceph_status_of(@{ $storages{$name} }) } }
-    my $answers = apart(\%work, $QUESTION_WAIT * 0.9);
+    my $answers = run_in_workers(\%work, $QUESTION_WAIT * 0.9);
     for my $name (sort { $storages{$a}[0]{id} cmp $storages{$b}[0]{id} } keys %storages) {
         my $answer = $answers->{$name}{facts} // { state => 'failed', why => $answers->{$name}{why} };
         push @facts, { %{$answer}, storages => [map { $_->{id} } @{ $storages{$name} }] };

@@ -6,7 +6,7 @@ $PROGRAM{'ovs-vsctl'}        = '/usr/bin/ovs-vsctl';
 $PROGRAM{'ovs-appctl'}       = '/usr/bin/ovs-appctl';
 $PROGRAM{'corosync-cmapctl'} = '/usr/sbin/corosync-cmapctl';
 
-# By bond. A card that died or got another name is in no list of the kernel.
+# Reads the configured legs of each bond. The kernel does not list a card that failed or was renamed.
 sub net_wanted_legs {
     my (%legs, $bond);
     for my $line (split /\n/x, file_text('/etc/network/interfaces') // '') {
@@ -19,9 +19,9 @@ sub net_wanted_legs {
     return \%legs;
 }
 
-# By each name that a card has; none where ip does not tell. Proxmox VE 9 may call a card by an alternative name.
+# Returns the cards by each of their names, or none if ip fails. Proxmox VE 9 may call a card by an alternative name.
 sub net_cards {
-    my $all = eval { printed_json('ip', [qw(-j link show)]) };
+    my $all = eval { json_output_of('ip', [qw(-j link show)]) };
     my %cards;
     for my $card (grep { ref eq 'HASH' && defined $_->{ifname} } ref $all eq 'ARRAY' ? @{$all} : ()) {
         $cards{$_} = $card for $card->{ifname}, @{ $card->{altnames} || [] };
@@ -29,20 +29,20 @@ sub net_cards {
     return \%cards;
 }
 
-# refused: it has a link, but is not in the active LACP group.
+# A leg is 'refused' when it has a link, but is not in the active LACP group.
 sub net_leg_state {
     my ($text, $lacp, $aggregator) = @_;
     my ($link) = $text =~ /^MII[ ]Status:[ ](.+)\n/mx or unreadable('a leg of a bond has no state');
     return 'down' if $link ne 'up';
     return 'up'   if !$lacp;
     my ($own) = $text =~ /^Aggregator[ ]ID:[ ](\S+)\n/mx or unreadable('a leg of a bond has no LACP state');
-    # The first is the node's. 0x38: in step, collecting, distributing; 0xc0: no partner.
+    # The first port state is the node's. 0x38 means synchronised, collecting and distributing; 0xc0 means no partner.
     my ($bits) = $text =~ /^\s+port[ ]state:[ ]([0-9]+)\n/mx;
     return $own eq $aggregator && (($bits // 0x38) & 0xf8) == 0x38 ? 'up' : 'refused';
 }
 
-# Whether a refused leg has a partner of its own in another group, as on a second switch. That group takes over.
-sub net_leg_waits {
+# A refused leg is on standby if it has its own partner in another group, as on a second switch. That group can take over.
+sub net_leg_is_standby {
     my ($text, $aggregator) = @_;
     my ($own)  = $text =~ /^Aggregator[ ]ID:[ ](\S+)\n/mx;
     my ($bits) = $text =~ /^\s+port[ ]state:[ ]([0-9]+)\n/mx;
@@ -50,7 +50,7 @@ sub net_leg_waits {
 }
 
 # Without miimon or ARP checks the bond calls every leg up, so the cards themselves are asked.
-sub net_unwatched {
+sub net_unmonitored_bond {
     my ($head, $legs, $cards) = @_;
     my %link = map { $_ => $cards->{$_} && $cards->{$_}{operstate} // 'UNKNOWN' } grep { $legs->{$_}{state} eq 'up' } keys %{$legs};
     $legs->{$_}{state} = 'down' for grep { $link{$_} =~ /DOWN|NOTPRESENT/x } keys %link;
@@ -72,7 +72,7 @@ sub net_bond {
     my %legs;
     for my $text (@texts) {
         my $state = net_leg_state($text, $lacp, $aggregator // '');
-        $legs{ (split /\n/x, $text)[0] } = { state => $state, $state eq 'refused' ? (standby => flag(net_leg_waits($text, $aggregator // ''))) : () };
+        $legs{ (split /\n/x, $text)[0] } = { state => $state, $state eq 'refused' ? (standby => flag(net_leg_is_standby($text, $aggregator // ''))) : () };
     }
     my @missing   = grep { !$legs{$_} } @{ $wanted || [] };
     my $unwatched = $head =~ /^MII[ ]Polling[ ]Interval[ ][(]ms[)]:[ ]0\n/mx && $head !~ /^ARP[ ]Polling[ ]Interval[ ][(]ms[)]:[ ][1-9]/mx;
@@ -80,7 +80,7 @@ sub net_bond {
     $legs{ $cards->{$_} ? $cards->{$_}{ifname} : $_ } ||= { state => 'down' } for @missing;
     # The driver makes an empty bond0 when it is loaded.
     return if !%legs;
-    my %sensed = $unwatched ? net_unwatched($head, \%legs, $cards) : ();
+    my %sensed = $unwatched ? net_unmonitored_bond($head, \%legs, $cards) : ();
     return {
         name    => one_line($name),
         mode    => $lacp ? '802.3ad' : one_line($mode =~ /[(]([^)]+)[)]/x ? "$1" : $mode),
@@ -106,16 +106,16 @@ sub net_ovs_words {
 
 sub net_ovs_rows {
     my ($table, $columns) = @_;
-    my $rows = printed_json('ovs-vsctl', ['--format=json', "--columns=$columns", 'list', $table])->{data};
+    my $rows = json_output_of('ovs-vsctl', ['--format=json', "--columns=$columns", 'list', $table])->{data};
     return ref $rows eq 'ARRAY' ? map { [map { net_ovs_words($_) } @{$_}] } @{$rows} : unreadable('ovs-vsctl printed no table');
 }
 
-# The database has the legs that should be there; only the daemon knows which of them carry.
+# The database lists the configured legs, but only the daemon knows which of them carry traffic.
 sub net_ovs_bonds {
     my @ports = grep { $_->[1] =~ /[ ]/x } net_ovs_rows('Port', 'name,interfaces,bond_mode,lacp');
     absent('Open vSwitch has no bond') if !@ports;
     my %interface = map { $_->[0] => $_ } net_ovs_rows('Interface', '_uuid,name,link_state,lacp_current');
-    my %member    = printed('ovs-appctl', ['bond/show']) =~ /^(?:member|slave)[ ](.+):[ ](enabled|disabled)$/mgx;
+    my %member    = output_of('ovs-appctl', ['bond/show']) =~ /^(?:member|slave)[ ](.+):[ ](enabled|disabled)$/mgx;
     my @bonds;
     for my $port (sort { $a->[0] cmp $b->[0] } @ports) {
         my ($name, $ids, $mode, $lacp) = @{$port};
@@ -136,7 +136,7 @@ sub net_ovs_bonds {
 
 sub net_family { my ($address) = @_; return $address =~ /:/x ? Socket::AF_INET6() : Socket::AF_INET() }
 
-# Clean, or '' when it is no IP address.
+# Returns the address untainted, or '' when it is no IP address.
 sub net_ip {
     my ($text) = @_;
     my ($address) = ($text // '') =~ /\A([0-9A-Fa-f:.]{2,45})\z/x or return '';
@@ -149,16 +149,16 @@ sub net_network {
     return Socket::inet_ntop(net_family($address), pack 'B' . length $bits, substr $bits, 0, $prefix) . "/$prefix";
 }
 
-# Each with the fields of its device.
-sub net_own {
+# Lists the node's global addresses, each with the fields of its device.
+sub net_own_addresses {
     my @own;
-    for my $device (@{ printed_json('ip', [qw(-j address show)]) }) {
+    for my $device (@{ json_output_of('ip', [qw(-j address show)]) }) {
         push @own, map { +{ %{$device}, %{$_} } } grep { ($_->{scope} // '') eq 'global' && !$_->{temporary} } @{ $device->{addr_info} };
     }
     return @own;
 }
 
-# Of iSCSI, NFS and CIFS, without touching them.
+# Lists the addresses of iSCSI, NFS and CIFS servers without contacting them.
 sub net_storage_servers {
     my @all = (file_text('/proc/self/mountinfo') // '') =~ /[ ]-[ ](?:nfs4?|cifs)[ ].*,addr=([^,\s]+)/gx;
     for my $name (folder_names('/sys/class/iscsi_connection')) {
@@ -169,11 +169,11 @@ sub net_storage_servers {
     return keys %once;
 }
 
-# Not those of tunnels, whose MTU is smaller by design.
+# Tunnels are left out, since their MTU is smaller by design.
 sub net_addresses {
     my @servers = sort { $a cmp $b } net_storage_servers();
     my @found;
-    for my $own (grep { ($_->{link_type} // '') =~ /\A(?:ether|infiniband)\z/x } net_own()) {
+    for my $own (grep { ($_->{link_type} // '') =~ /\A(?:ether|infiniband)\z/x } net_own_addresses()) {
         my $network = net_network($own->{local}, $own->{prefixlen});
         my @near    = grep { net_network($_, $own->{prefixlen}) eq $network } @servers;
         push @found, { device => one_line($own->{ifname}), address => $own->{local}, network => $network, mtu => $own->{mtu}, servers => \@near };
@@ -181,7 +181,8 @@ sub net_addresses {
     return \@found;
 }
 
-# ok, silent, or own: too large for this node's own device or route. Three tries, of which one must come back.
+# Returns 'ok' if one of three pings is answered, 'own' if the packet is too large for this node's own device or route, and
+# otherwise 'silent'.
 sub net_ping {
     my ($address, $from, $bytes) = @_;
     my $said = command('ping', [qw(-n -c 3 -i 0.2 -W 1 -M do -s), $bytes, $from ? ('-I', $from) : (), $address], { wait => $QUESTION_WAIT / 3 });
@@ -189,10 +190,10 @@ sub net_ping {
     return 'ok'     if $received;
     return 'own'    if $said->{err} =~ /message[ ]too[ ]long/ix;
     return 'silent' if defined $received || $said->{err} =~ /unreachable|No[ ]route|Cannot[ ]assign/x;
-    return unreadable('ping failed: ' . reason($said));
+    return unreadable('ping failed: ' . failure_reason($said));
 }
 
-# Also small: only small frames pass.
+# Returns what net_ping does, or 'small' when only small frames pass.
 sub net_reach {
     my ($target) = @_;
     my ($address, $from, $mtu) = @{$target}{qw(address from mtu)};
@@ -202,14 +203,14 @@ sub net_reach {
     return net_ping($address, $from, 56) eq 'ok' ? 'small' : 'silent';
 }
 
-# Side by side; the results in the order of the targets.
+# Pings all targets in parallel, and returns the results in their order.
 sub net_reach_all {
     my ($purpose, @targets) = @_;
     my %work;
     for my $place (0 .. $#targets) {
         $work{"$purpose $place"} = sub { net_reach($targets[$place]) };
     }
-    my $answers = apart(\%work, $QUESTION_WAIT * 0.75);
+    my $answers = run_in_workers(\%work, $QUESTION_WAIT * 0.75);
     return map { $_->{facts} // unreadable($_->{why}) } map { $answers->{"$purpose $_"} } 0 .. $#targets;
 }
 
@@ -237,10 +238,11 @@ sub net_pings {
     return [map { +{ %{$_}, result => shift @results } } @{ $args->{to} }];
 }
 
-# By link: the slowest peer, and how many are cut off. A peer that no link reaches is dead; the one never pinged is this node.
+# Reports for each link the latency of the slowest peer, and how many peers are cut off. It skips a peer that no link
+# reaches, which is down, and the one that is never pinged, which is this node.
 sub net_corosync {
     absent('this node is in no cluster') if !defined file_text('/etc/corosync/corosync.conf');
-    my $text = printed('corosync-cmapctl', [qw(-m stats)]);
+    my $text = output_of('corosync-cmapctl', [qw(-m stats)]);
     unreadable('corosync-cmapctl printed no statistics') if $text !~ /^stats[.]/mx;
     my (%peers, %links);
     while ($text =~ /^stats[.]knet[.]node([0-9]+)[.]link([0-9])[.](connected|latency_ave|tx_ping_packets)[ ]\S+[ ]=[ ]([0-9]+)\n/mgx) {

@@ -23,7 +23,7 @@ sub pools_disks {
         my $udev  = pools_udev("/sys/block/$dev");
         my $parts = join "\n", map { pools_udev("/sys/block/$dev/$_") } grep { /\A$dev/x } folder_names("/sys/block/$dev");
         my %said  = $udev =~ /^E:(\w+)=(.+)$/gmx;
-        # Of a SAS disk, ID_SERIAL_SHORT is its world wide name and not the serial number on its label.
+        # For a SAS disk, ID_SERIAL_SHORT is its world wide name and not the serial number on its label.
         my %label = (serial => $said{ID_SCSI_SERIAL} // $said{SCSI_IDENT_SERIAL} // $said{ID_SERIAL_SHORT}, bay => scalar pools_bay($dev));
         push @disks, {
             ids    => [map { one_line($_) } $udev =~ m{^S:disk/by-id/(.+)$}gmx, $parts =~ m{^S:disk/by-partuuid/(.+)$}gmx],

@@ -18,7 +18,7 @@ sub san_list {
     return ref $value eq 'ARRAY' ? @{$value} : unreadable('a list is missing');
 }
 
-# From sysfs: iscsiadm waits for its daemon, and can print passwords.
+# This reads sysfs, because iscsiadm waits for its daemon and can print passwords.
 sub san_sessions {
     absent('iSCSI is not loaded') if !-d "$ROOT/sys/class/iscsi_session";
     my @sessions;
@@ -35,7 +35,7 @@ sub san_sessions {
 
 sub san_maps {
     my @maps;
-    for my $map (san_list(printed_json('multipathd', [qw(show maps json)])->{maps})) {
+    for my $map (san_list(json_output_of('multipathd', [qw(show maps json)])->{maps})) {
         my @paths = map { +{ dev => san_text($_->{dev}), kernel => san_text($_->{dm_st}), check => san_text($_->{chk_st}) } }
           map { san_list($_->{paths}) } san_list($map->{path_groups});
         push @maps, { paths => \@paths, map { $_ => san_text($map->{$_}) } qw(name uuid queueing) };
@@ -45,7 +45,7 @@ sub san_maps {
 
 sub san_report {
     my ($kind, $columns) = @_;
-    my $said = printed_json("${kind}s", [qw(--reportformat json --units b --nosuffix -o), $columns]);
+    my $said = json_output_of("${kind}s", [qw(--reportformat json --units b --nosuffix -o), $columns]);
     return map { san_list($_->{$kind}) } san_list($said->{report});
 }
 

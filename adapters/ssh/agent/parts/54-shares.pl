@@ -5,7 +5,7 @@ $PROGRAM{stat} = '/usr/bin/stat';
 
 my $SHARES_AT_ONCE = 64;
 
-# By path. Of two mounts on one path the later one counts.
+# Returns the mounted shares by path. If two mounts have the same path, the later one counts.
 sub shares_mounted {
     my %mounts;
     for my $line (split /\n/x, file_text('/proc/self/mountinfo') // absent('there is no list of mounts')) {
@@ -18,7 +18,7 @@ sub shares_mounted {
     return \%mounts;
 }
 
-# The storages with a folder that are meant for this node.
+# Lists this node's storages that have a folder.
 sub shares_storages {
     my @storages;
     for my $storage (enabled_storages(qw(nfs cifs dir))) {
@@ -35,7 +35,7 @@ sub shares_storages {
     return @storages;
 }
 
-# [vmid, storage or folder] of each disk that a guest of this node uses now.
+# Returns [vmid, storage or folder] for each disk that a guest of this node uses now.
 sub shares_disks {
     my @disks;
     for my $folder (qw(/etc/pve/lxc /etc/pve/qemu-server)) {
@@ -48,7 +48,7 @@ sub shares_disks {
     return @disks;
 }
 
-# The innermost of the mounts that this path lies on.
+# Finds the innermost mount that contains this path.
 sub shares_holding {
     my ($mounts, $path) = @_;
     while (!$mounts->{$path}) { $path =~ s{/[^/]*\z}{}x or return }
@@ -61,7 +61,7 @@ sub shares_probe {
     return { state => 'hangs' } if $said->{late};
     return { state => 'ok' } if ($said->{code} // 1) == 0;
     return { state => 'stale' } if $said->{err} =~ /Stale[ ](?:NFS[ ])?file[ ]handle$/x;
-    return { state => 'failed', why => reason($said) =~ s/\A.*:[ ]|[ ][(]exit[ ]code[ ]1[)]\z//grx };
+    return { state => 'failed', why => failure_reason($said) =~ s/\A.*:[ ]|[ ][(]exit[ ]code[ ]1[)]\z//grx };
 }
 
 sub shares_facts {
@@ -83,7 +83,7 @@ sub shares_facts {
         $mount->{guests}{ $disk->[0] } = 1;
     }
     for my $path (@mounted) { $probes{$path} = sub { shares_probe($path) } }
-    my $answers = apart(\%probes, $QUESTION_WAIT / 4);
+    my $answers = run_in_workers(\%probes, $QUESTION_WAIT / 4);
     for my $path (sort keys %{$mounts}) {
         my ($mount, $answer) = ($mounts->{$path}, $answers->{$path} // { state => 'unmounted' });
         # A probe that could not be started says nothing of the share.

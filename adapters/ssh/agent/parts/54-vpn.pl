@@ -19,7 +19,7 @@ sub vpn_inode {
     return join ' ', (stat "$ROOT$path")[0, 1];
 }
 
-# The options on the command line of each OpenVPN that runs, by its unit and by the inode of its config.
+# Returns the command-line options of each running OpenVPN, by its unit and by the inode of its config.
 sub vpn_processes {
     my %found;
     for my $pid (grep { /\A[0-9]+\z/x } folder_names('/proc')) {
@@ -29,14 +29,14 @@ sub vpn_processes {
         my ($first, @rest) = map { [split /\0/x] } split /\0--/x, $read->('cmdline');
         my %options = map { $_->[0] => [@{$_}[1 .. $#{$_}]] } @rest;
         my $config  = $options{config}[0] // $first->[1] // next;
-        # Those of containers are in this list too, with other files and cgroups.
+        # Processes in containers are in this list too, but have other files and cgroups.
         my $inode = vpn_inode($config =~ m{\A/}x ? "/proc/$pid/root$config" : "/proc/$pid/cwd/$config");
         $found{$_} = \%options for $inode || (), $read->('cgroup') =~ m{^0::/system[.]slice/[^/]+/(openvpn[^/]+)[.]service$}mx;
     }
     return \%found;
 }
 
-# Of each option its last words; of remote all hosts.
+# The last value of an option counts, except for `remote`, where all hosts are kept.
 sub vpn_options {
     my ($text) = @_;
     $text =~ s{^\s*<(?!connection>)([\w-]+)>.*?(?:</\1>|\z)}{}msgx;
@@ -54,7 +54,8 @@ sub vpn_path {
     return $path =~ m{\A/}x ? $path : "$options->{cd}[0]/$path";
 }
 
-# Only on this node and without a password, and never where a visit does something: management-signal restarts the tunnel.
+# Connects only to a local socket without a password, and never where connecting has a side effect: with management-signal
+# it restarts the tunnel.
 sub vpn_socket {
     my ($options) = @_;
     my ($host, $port, $password) = @{ $options->{management} || [] };
@@ -68,7 +69,7 @@ sub vpn_socket {
     return (connect($socket, $place) || $!{EINPROGRESS}) ? $socket : ();
 }
 
-# Undef without a whole answer: the socket serves one visitor at a time.
+# Returns undef unless the answer is complete: the socket serves one client at a time.
 sub vpn_management {
     my ($options, $question) = @_;
     my $socket = vpn_socket($options) or return;
@@ -82,7 +83,8 @@ sub vpn_management {
     return $text =~ s/\r//grx;
 }
 
-# A process that stands still leaves its last file behind, full of clients. The time inside may have no zone.
+# A hung process leaves its last file behind, full of clients. The file's mtime shows that; the time inside may have no
+# zone.
 sub vpn_status_file {
     my ($options) = @_;
     my ($name, $every) = @{ $options->{status} || [] } or unreadable('no management socket answers, and its config names no status file');
@@ -92,7 +94,8 @@ sub vpn_status_file {
     return $text =~ /^END$/mx ? $text : unreadable('its status file is not whole');
 }
 
-# Of any of the three formats, by the names of the columns. fixed: a network is behind it, so it is nobody's laptop.
+# Parses any of the three status formats by their column names. A client is `fixed` if a network is behind it, so it is not
+# a laptop.
 sub vpn_clients {
     my ($text) = @_;
     my $between = $text =~ /^HEADER\t/mx ? qr/\t/x : qr/,/x;
@@ -114,7 +117,8 @@ sub vpn_clients {
     return @columns ? @clients{ sort keys %clients } : unreadable('its status has a form that Bascule does not know');
 }
 
-# Of a client or a point-to-point tunnel, whose status file has counters and no state. They begin anew with each attempt.
+# Finds the peer's state for a client or a point-to-point tunnel. Their status file has no state, only counters that restart
+# with each attempt.
 sub vpn_far_end {
     my ($options) = @_;
     my $inside = net_ip($options->{ifconfig}[1]) =~ s/\A255[.].*//rx;
@@ -154,15 +158,15 @@ sub vpn_openvpn {
     }
     absent('there is no config of OpenVPN') if !%work;
     $processes = vpn_processes();
-    my $answers = apart(\%work, $QUESTION_WAIT * 0.75);
-    return { own => [map { $_->{local} } net_own()], tunnels => [map { $_->{facts} // unreadable($_->{why}) } @{$answers}{ sort keys %work }] };
+    my $answers = run_in_workers(\%work, $QUESTION_WAIT * 0.75);
+    return { own => [map { $_->{local} } net_own_addresses()], tunnels => [map { $_->{facts} // unreadable($_->{why}) } @{$answers}{ sort keys %work }] };
 }
 
-# {device}{public key} => value. Never `dump`, which prints private keys.
+# Returns one column as {device}{public key} => value. `wg show dump` must never be used, since it prints private keys.
 sub vpn_wg {
     my ($column) = @_;
     my %values;
-    for my $line (split /^/mx, printed('wg', ['show', 'all', $column])) {
+    for my $line (split /^/mx, output_of('wg', ['show', 'all', $column])) {
         my ($device, $key, $value) = $line =~ m{\A([^\t]+)\t([A-Za-z0-9+/]{43}=|[(]none[)])(?:\t(.*))?\n\z}x
           or unreadable('wg printed a form that Bascule does not know');
         $values{$device}{$key} = $value;
@@ -170,7 +174,7 @@ sub vpn_wg {
     return \%values;
 }
 
-# fixed: this node calls it, or a network is behind it.
+# A peer is `fixed` if this node connects to it, or a network is behind it.
 sub vpn_wg_peers {
     my ($device, $allowed) = @_;
     my @calls  = grep { /^\s*Endpoint\s*=/imx } split /^\s*\[/mx, file_text("/etc/wireguard/$device.conf") // '';

@@ -3,13 +3,13 @@
 
 $PROGRAM{zpool} = '/usr/sbin/zpool';
 
-# A series is the snapshots of a data set whose names differ only in their digits. The newest four of the two liveliest
-# tell their rhythm. Of a few others only the newest is dated.
+# A series is the snapshots of a data set whose names differ only in their digits. For the two most frequent series, the
+# times of the newest four show the interval. For a few other series only the time of the newest is read.
 my $COPIES_RHYTHM = 4;
 my $COPIES_LIVELY = 2;
 my $COPIES_SERIES = 6;
 
-# A copy that lags is found by older snapshots of the guest's disk: so many of each series, and so many of the whole node.
+# A copy that lags is matched by older snapshots of the guest's disk. These are the limits per series and per node.
 my $COPIES_OLDER     = 50;
 my $COPIES_ALL_OLDER = 30_000;
 
@@ -17,7 +17,7 @@ my $COPIES_AT_ONCE = 2000;
 my $COPIES_NAME    = qr{[A-Za-z0-9_.:/ -]{1,255}}x;
 
 # Calls $each with the columns of every line while zfs prints them, since all of them may be too many to keep.
-sub copies_listed {
+sub copies_each_line {
     my ($arguments, $end, $each, $codes) = @_;
     my $rest = '';
     my $take = sub {
@@ -28,11 +28,11 @@ sub copies_listed {
     };
     my $wait = $end - Time::HiRes::time();
     fault('in-doubt', 'nothing was read', 'zfs takes too long to list the snapshots', 'try again') if $wait <= 0;
-    printed('zfs', ['list', '-Hp', @{$arguments}], { wait => $wait, take => $take, codes => $codes });
+    output_of('zfs', ['list', '-Hp', @{$arguments}], { wait => $wait, take => $take, codes => $codes });
     return;
 }
 
-# By id: {pool} of ZFS on this node, {shared} where every node sees it.
+# Returns the storages by id: `pool` is set for ZFS on this node, `shared` where every node sees the storage.
 sub copies_storages {
     my %storages;
     # A machine that only receives copies has neither guests nor storages.
@@ -44,8 +44,8 @@ sub copies_storages {
     return \%storages;
 }
 
-# What a folder or device of the node lies on; nothing where every node sees it.
-sub copies_bound {
+# Finds the data set that holds a folder or device of the node. Returns nothing if it is on shared storage.
+sub copies_bind_source {
     my ($path, $mounts) = @_;
     return { dataset => $1 } if $path =~ m{\A/dev/zvol/(.+)\z}x;
     return {} if $path =~ m{\A/dev/}x;
@@ -55,7 +55,7 @@ sub copies_bound {
     return $type eq 'zfs' ? { dataset => $source, mountpoint => one_line($path || '/') } : {};
 }
 
-# One line of a guest's config as a disk that only this node has, or nothing.
+# Parses a disk line of a guest's config. Returns nothing unless only this node has that disk.
 sub copies_disk {
     my ($key, $value, $storages, $mounts) = @_;
     my %said = %{ disk_settings($value) };
@@ -63,7 +63,7 @@ sub copies_disk {
     return if ($said{media} // '') eq 'cdrom' || ($said{shared} // '0') ne '0' || $source =~ /cloudinit/x;
     my %disk = (key => $key, source => one_line($source));
     if ($source =~ m{\A/}x) {
-        my $bound = copies_bound($source, $mounts) or return;
+        my $bound = copies_bind_source($source, $mounts) or return;
         return { %disk, %{$bound}, excluded => true() };
     }
     # A linked clone names its base first.
@@ -89,12 +89,13 @@ sub copies_guests {
     return @guests;
 }
 
-# By data set: {series => {name => [[place, guid, snapshot], …]}, newest, replicated}, each series with its oldest first.
+# Returns for each data set {series => {name => [[position, guid, snapshot], …]}, newest, replicated}, oldest snapshot
+# first.
 sub copies_snapshots {
     my ($end) = @_;
     my (%found, $place);
     # With these columns alone ZFS need not open each snapshot, which is many times as fast.
-    copies_listed([qw(-t snapshot -s createtxg -o), 'name,guid'], $end, sub {
+    copies_each_line([qw(-t snapshot -s createtxg -o), 'name,guid'], $end, sub {
         my ($dataset, $name, $guid) = "@_" =~ /\A(?=[A-Za-z])($COPIES_NAME)@($COPIES_NAME)[ ]([0-9]{1,20})\z/x or return;
         my $own = $found{$dataset} //= { series => {} };
         $own->{ends_replicated} = $name =~ /\A__replicate_/x;
@@ -107,7 +108,7 @@ sub copies_snapshots {
     return \%found;
 }
 
-# Of a data set's series: {name => the snapshots to date, the newest first}.
+# Picks the snapshots whose times are to be read: {series name => snapshots, newest first}.
 sub copies_sample {
     my ($series) = @_;
     my @recent = sort { $series->{$b}[-1][0] <=> $series->{$a}[-1][0] } keys %{$series};
@@ -118,17 +119,17 @@ sub copies_sample {
     return \%sample;
 }
 
-# When these snapshots were made. One that was pruned meanwhile is left out, and makes zfs end with 1.
+# Reads when these snapshots were made. One that was pruned meanwhile is left out, and makes zfs exit with 1.
 sub copies_times {
     my ($end, @names) = @_;
     my %made;
     while (my @some = splice @names, 0, $COPIES_AT_ONCE) {
-        copies_listed([qw(-t snapshot -o), 'name,creation', @some], $end, sub { $made{ $_[0] } = bytes_number($_[1]) }, [0, 1]);
+        copies_each_line([qw(-t snapshot -o), 'name,creation', @some], $end, sub { $made{ $_[0] } = bytes_number($_[1]) }, [0, 1]);
     }
     return \%made;
 }
 
-# At most so many guids. The newest of every series come first, so that hourly snapshots do not crowd out the daily ones.
+# Returns at most $most guids. The newest of every series come first, so that hourly snapshots do not crowd out daily ones.
 sub copies_older {
     my ($series, $most) = @_;
     my @guids;
@@ -139,7 +140,7 @@ sub copies_older {
     return join ' ', splice @guids, 0, $most;
 }
 
-# Data sets that are not told: those of guests that this node does not allow, and the replicas of Proxmox itself.
+# These data sets are not reported: those of guests that this node does not allow, and Proxmox's own replicas.
 sub copies_left_out {
     my ($config, $storages, $found) = @_;
     my %pools = map { $_->{pool} => 1 } grep { defined $_->{pool} } values %{$storages};
@@ -155,7 +156,7 @@ sub copies_left_out {
 sub copies_datasets {
     my ($found, $told, $used, $end) = @_;
     my @datasets;
-    copies_listed(['-t', 'filesystem,volume', '-o', 'name,guid,written'], $end, sub {
+    copies_each_line(['-t', 'filesystem,volume', '-o', 'name,guid,written'], $end, sub {
         my ($name, $id, $written) = @_;
         return if !$told->{$name};
         my $own = $found->{$name} // { series => {} };
@@ -177,7 +178,7 @@ sub copies_datasets {
 
 sub copies_facts {
     my $end = Time::HiRes::time() + $QUESTION_WAIT - 2;
-    my %health = printed('zpool', ['list', '-H', '-o', 'name,health']) =~ /^([^\t\n]+)\t(\S+)$/gmx or absent('there is no ZFS pool');
+    my %health = output_of('zpool', ['list', '-H', '-o', 'name,health']) =~ /^([^\t\n]+)\t(\S+)$/gmx or absent('there is no ZFS pool');
     my ($config, $storages) = (node_config(), copies_storages());
     my @all    = copies_guests($storages);
     my @guests = grep { may_touch($config, $_->{vmid}) } @all;
@@ -188,7 +189,7 @@ sub copies_facts {
     delete @told{ copies_left_out($config, $storages, $found), map { $_->{dataset} // () } map { @{ $_->{disks} } } @all };
     return {
         vmids => $config->{vmids},
-        # zfs list leaves out such a pool, and one that is not imported, without a word.
+        # zfs list silently leaves out a pool that is suspended or not imported.
         suspended => [map { one_line($_) } grep { $health{$_} !~ /\A(?:ONLINE|DEGRADED)\z/x } sort keys %health],
         guests    => \@guests,
         datasets  => copies_datasets($found, { %told, %used }, \%used, $end),

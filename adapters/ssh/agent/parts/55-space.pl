@@ -11,7 +11,7 @@ my $SPACE_MOUNTS  = 4;
 # Only these folders are measured, so no name that somebody chose ever leaves a container. None lies inside another.
 my @SPACE_FOLDERS = qw(/var/log /tmp /var/tmp /var/cache /var/backups /var/spool /var/lib/mysql /var/lib/postgresql
   /var/lib/mongodb /root /var/lib/docker /var/www /srv /opt /home);
-# What a mount point such as /data often holds.
+# A mount point such as /data often holds these folders.
 my @SPACE_SUBFOLDERS = qw(log logs tmp cache backup backups dump docker mysql postgresql pg_wal uploads);
 my @SPACE_NODE_FOLDERS = qw(/var/log /var/lib/vz/dump /var/lib/vz/template /var/lib/vz/images /tmp /var/tmp /var/cache
   /usr/lib/modules /root /home);
@@ -22,7 +22,7 @@ sub space_vmids {
     return [map { a_vmid($name, $_) } @{$value}];
 }
 
-# The disks that Proxmox manages for a container and that it may write to. A bind mount is a folder of the node.
+# Lists the writable disks that Proxmox manages for a container. A bind mount is a folder of the node, and does not count.
 sub space_disks {
     my ($config) = @_;
     my @disks;
@@ -35,13 +35,13 @@ sub space_disks {
     return @disks;
 }
 
-# Nothing runs in the container: the node looks through the root of its first process, at what is mounted there now.
+# Nothing runs in the container: the node reads its current mounts through the root of its init process.
 sub space_of_container {
     my ($vmid) = @_;
     my $pid = init_pid($vmid, 3) // absent('it does not run');
     my %mounted = map { $_ => 1 } mounted_inside($pid);
     my @disks = grep { $mounted{ $_->{path} } } space_disks(guest_config($vmid)) or unreadable('none of its disks is mounted');
-    my @lines = split /\n/x, printed('stat', ['-f', '-c', '%S %b %f %a', '--', map { "$ROOT/proc/$pid/root$_->{path}" } @disks], { wait => 3 });
+    my @lines = split /\n/x, output_of('stat', ['-f', '-c', '%S %b %f %a', '--', map { "$ROOT/proc/$pid/root$_->{path}" } @disks], { wait => 3 });
     for my $disk (@disks) {
         my ($unit, $blocks, $free, $available) = (shift @lines // '') =~ /\A([0-9]+)[ ]([0-9]+)[ ]([0-9]+)[ ]([0-9]+)\z/x or unreadable('stat printed something else');
         @{$disk}{qw(used free reserved)} = map { $_ > 0 ? $unit * $_ : 0 } $blocks - $free, $available, $free - $available;
@@ -66,7 +66,7 @@ sub space_volumes {
     while (my @some = splice @waiting, 0, $SPACE_AT_ONCE) {
         my %work;
         for my $vmid (@some) { $work{"volumes of $vmid"} = sub { space_of_container($vmid) } }
-        my $answers = Time::HiRes::time() < $end ? apart(\%work, $QUESTION_WAIT / 4) : {};
+        my $answers = Time::HiRes::time() < $end ? run_in_workers(\%work, $QUESTION_WAIT / 4) : {};
         for my $vmid (@some) {
             my $answer = $answers->{"volumes of $vmid"} // { state => 'hangs' };
             push @containers, { vmid => 0 + $vmid, $answer->{facts} ? (disks => $answer->{facts}) : (), has_bind_mount($vmid) ? (binds => true()) : () }
@@ -76,7 +76,7 @@ sub space_volumes {
     return { containers => \@containers };
 }
 
-# Of what the agent says, only these columns are handed on, each cut to one short line.
+# Only these fields of the guest agent's answer are passed on, each cut to one short line.
 sub space_file_system {
     my ($said) = @_;
     my @serials = map { ref eq 'HASH' && !ref $_->{serial} ? $_->{serial} // '' : '' } ref $said->{disk} eq 'ARRAY' ? @{ $said->{disk} } : ();
@@ -93,7 +93,7 @@ sub space_of_vm {
     my $config = (file_text("/etc/pve/qemu-server/$vmid.conf") // absent('it is not on this node')) =~ s/^\[.*//msrx;
     return { state => 'none' } if $config !~ /^agent:/mx;
     return { state => 'silent' } if $config =~ /^lock:/mx;
-    my $said = printed('qm', ['guest', 'cmd', $vmid, 'get-fsinfo'], { wait => $QUESTION_WAIT * 0.7, limit => 524_288 });
+    my $said = output_of('qm', ['guest', 'cmd', $vmid, 'get-fsinfo'], { wait => $QUESTION_WAIT * 0.7, limit => 524_288 });
     my $list = eval { JSON::PP->new->utf8->max_depth(8)->decode($said) };
     return { state => 'silent' } if ref $list ne 'ARRAY';
     my @disks = grep { ref eq 'HASH' && ($_->{type} // '') ne 'squashfs' } @{$list};
@@ -105,7 +105,7 @@ sub space_filesystems {
     my $config = node_config();
     my %work;
     for my $vmid (grep { may_touch($config, $_) } @{ $args->{vmids} }) { $work{"agent of $vmid"} = sub { space_of_vm($vmid) } }
-    my $answers = apart(\%work, $QUESTION_WAIT * 0.8);
+    my $answers = run_in_workers(\%work, $QUESTION_WAIT * 0.8);
     my @vms;
     for my $vmid (@{ $args->{vmids} }) {
         my $answer = $answers->{"agent of $vmid"};
@@ -114,7 +114,7 @@ sub space_filesystems {
     return { vms => \@vms };
 }
 
-# The ten largest of {name => bytes}, as pairs.
+# Returns the ten largest of {name => bytes}, as pairs.
 sub space_largest {
     my ($bytes) = @_;
     my @names = sort { $bytes->{$b} <=> $bytes->{$a} || $a cmp $b } keys %{$bytes};
@@ -127,7 +127,7 @@ sub space_pools {
     my ($config) = @_;
     my (%guests, %sets, %snapshots);
     my %is_storage = map { $_->{pool} => 1 } grep { is_zfs_here($_) } values %{ known_storages() };
-    for my $line (split /\n/x, printed('zfs', ['list', '-Hp', '-t', 'filesystem,volume', '-o', 'name,used,usedbychildren,usedbysnapshots'])) {
+    for my $line (split /\n/x, output_of('zfs', ['list', '-Hp', '-t', 'filesystem,volume', '-o', 'name,used,usedbychildren,usedbysnapshots'])) {
         my ($name, $used, $children, $held) = $line =~ /\A([^\t]+)\t([0-9]+)\t([0-9]+)\t([0-9]+)\z/x or unknown_line('nothing was read', $line);
         my ($pool) = split m{/}x, $name;
         my ($parent, $vmid) = $name =~ m{\A(.+?)/(?:subvol|basevol|vm|base)-([1-9][0-9]{2,8})-}x;
@@ -144,25 +144,25 @@ sub space_pools {
     } } sort keys %snapshots];
 }
 
-# du prints each folder when it is done with it, so what it said before its time ran out still counts.
+# du prints each folder as soon as it is measured, so its output is usable even after a timeout.
 sub space_folders {
     my ($said, @folders) = @_;
     my %kib = reverse $said->{out} =~ /^([0-9]{1,15})\t(.+)$/gmx;
     return [map { { name => substr(one_line($_), 0, 200), bytes => 1024 * $kib{$_} } } grep { $kib{$_} } @folders];
 }
 
-# du gets the folders as handles, from $open: through them it writes no access times, and no link leads it elsewhere.
-sub space_measured {
+# du gets the folders as handles from $open, so it writes no access times and no link can redirect it.
+sub space_measure_folders {
     my ($open, @folders) = @_;
     my %handle = map { $_ => scalar $open->($_) } @folders;
     my @there = grep { $handle{$_} } @folders or return [];
-    my %path = map { $_ => '/proc/self/fd/' . handed_on($handle{$_}) . '/.' } @there;
+    my %path = map { $_ => '/proc/self/fd/' . inheritable_fd($handle{$_}) . '/.' } @there;
     my %folder = reverse %path;
     my $said = command('du', ['-skx', '--', @path{@there}], { wait => $QUESTION_WAIT * 0.4, limit => 65_536 });
     return space_folders({ out => $said->{out} =~ s{\t(.+)}{"\t" . ($folder{$1} // '')}gerx }, @there);
 }
 
-# Those of the folders that are neither at nor below one of these mount points.
+# Keeps the folders that are neither at nor below one of these mount points.
 sub space_outside {
     my ($folders, @mounts) = @_;
     my @outside;
@@ -170,7 +170,7 @@ sub space_outside {
     return @outside;
 }
 
-# The known folders on the disk at this path. What is mounted below it, such as a bind mount, is not its own.
+# Lists the known folders on the disk at this path. Anything mounted below it, such as a bind mount, is left out.
 sub space_folders_on {
     my ($now, $path) = @_;
     my @mounts = map { $now->{$_} =~ m{(?:\A|,)mp=(/[^,]*?)/*(?:,|\z)}x } grep { /\Amp[0-9]/x } keys %{$now};
@@ -186,10 +186,10 @@ sub space_container_folders {
     my $place = eval { place_of({ vmid => $vmid, path => $path }) };
     return space_folders(inside($vmid, ['du', '-skx', @folders], { wait => $QUESTION_WAIT * 0.4, limit => 65_536 }), @folders) if !$place || length $place->{relative};
     my $root = open_root($place, 'live') or unreadable("its disk cannot be opened: $!");
-    return space_measured(sub { open_beneath($root, $_[0] =~ s{\A\Q$path\E/?}{}rx, O_RDONLY | O_DIRECTORY) }, @folders);
+    return space_measure_folders(sub { open_beneath($root, $_[0] =~ s{\A\Q$path\E/?}{}rx, O_RDONLY | O_DIRECTORY) }, @folders);
 }
 
-# Each is measured by a process of its own, so only the first few are.
+# Each mount point takes its own process to measure, so only the first few are measured.
 sub space_mounts {
     my ($vmid) = @_;
     my $config = eval { guest_config($vmid) } or return [];
@@ -201,7 +201,7 @@ sub space_mounts {
 sub space_node_folders {
     my @mounts = map { m{\A(?:[^ ]+[ ]){4}([^ ]+)[ ].*[ ]-[ ](?!zfs[ ]rpool/)}x } split /\n/x, file_text('/proc/self/mountinfo') // '';
     my @folders = space_outside(\@SPACE_NODE_FOLDERS, @mounts);
-    return space_measured(sub { sysopen my $folder, "$ROOT$_[0]", O_RDONLY | O_DIRECTORY | O_NOFOLLOW or return; without_atime($folder) }, @folders);
+    return space_measure_folders(sub { sysopen my $folder, "$ROOT$_[0]", O_RDONLY | O_DIRECTORY | O_NOFOLLOW or return; without_atime($folder) }, @folders);
 }
 
 sub space_holders {
@@ -214,7 +214,7 @@ sub space_holders {
         $work{"holders of $vmid"} = sub { space_container_folders($vmid, '/') };
         for my $disk (@{ $mounts{$vmid} }) { $work{"holders of $vmid $disk->{volume}"} = sub { space_container_folders($vmid, $disk->{path}) } }
     }
-    my $answers = apart(\%work, $QUESTION_WAIT * 0.75);
+    my $answers = run_in_workers(\%work, $QUESTION_WAIT * 0.75);
     my $found = sub { $answers->{"holders of $_[0]"}{facts} // [] };
     my @containers;
     for my $vmid (@vmids) {

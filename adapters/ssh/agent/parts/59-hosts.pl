@@ -4,22 +4,22 @@
 $PROGRAM{systemctl} = '/usr/bin/systemctl';
 $PROGRAM{chronyc}   = '/usr/bin/chronyc';
 
-# Names only: the description of a transient unit is its command line.
+# Only names are reported, since the description of a transient unit is its command line.
 sub hosts_units {
-    my $units = printed_json('systemctl', [qw(list-units --failed -o json --no-pager)]);
+    my $units = json_output_of('systemctl', [qw(list-units --failed -o json --no-pager)]);
     unreadable('systemctl printed no list of units') if ref $units ne 'ARRAY' || grep { ref ne 'HASH' || !length $_->{unit} } @{$units};
     return { failed => [map { one_line($_->{unit}) } @{$units}] };
 }
 
-# Of 14 fields the fifth is the offset in seconds, the last the leap status (chrony 4).
+# chrony 4 prints 14 fields: the fifth is the offset in seconds, the last is the leap status.
 sub hosts_clock {
     absent('chronyc is not installed') if !-x $PROGRAM{chronyc};
     my $said = command('chronyc', [qw(-n -c tracking)], { wait => $QUESTION_WAIT / 2 });
     fault('in-doubt', 'nothing was read', 'chronyc hangs', 'try again') if $said->{late};
     my $text = $said->{out};
-    # The one where it has tried the port too, the other where it knows only a socket.
-    return { state => 'stopped' } if $text =~ /\A506[ ]/x || reason($said) =~ /Could[ ]not[ ]open[ ]connection/x;
-    unreadable('chronyc failed: ' . reason($said)) if $said->{code} // 1;
+    # chronyc prints 506 if it has also tried the port, and the other message if it knows only a socket.
+    return { state => 'stopped' } if $text =~ /\A506[ ]/x || failure_reason($said) =~ /Could[ ]not[ ]open[ ]connection/x;
+    unreadable('chronyc failed: ' . failure_reason($said)) if $said->{code} // 1;
     my ($offset, $leap) = $text =~ /\A(?:[^,]*,){4}(-?\d+[.]\d+),(?:[^,]*,){8}([A-Za-z ]+)\n\z/x;
     $leap //= '';
     return { state => 'unsynchronised' } if $leap eq 'Not synchronised';

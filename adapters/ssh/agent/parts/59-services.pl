@@ -5,10 +5,10 @@ my $MOST_CONTAINERS = 100;
 my $MOST_UNITS      = 20;
 my $SIDE_BY_SIDE    = 16;
 
-# The properties that are read, and their names in the answer. No other leaves the container: most can hold secrets.
+# These properties are read, and get these names in the answer. No other leaves the container: most can hold secrets.
 my %UNIT_FACT = (LoadState => 'load', ActiveState => 'active', SubState => 'sub', Result => 'result', Type => 'type', RemainAfterExit => 'remains');
 
-# No pattern, path, option, number of a job or template: systemctl would read each of them as something else.
+# Patterns, paths, options, job numbers and templates are refused: systemctl would not read them as one unit.
 sub a_unit {
     my ($name, $value) = @_;
     return a_text($name, $value, qr/\A(?=.{1,100}\z)([A-Za-z][A-Za-z0-9_.:-]*(?:[@][A-Za-z0-9_][A-Za-z0-9_.:-]*)?)\z/x, 'the name of a unit');
@@ -40,7 +40,7 @@ sub services_unit {
 sub services_inside {
     my ($vmid, $units) = @_;
     absent('it is not on this node') if !local_config($vmid);
-    # Whoever enters a container that is frozen for a backup is frozen too.
+    # A process that enters a container which is frozen for a backup is frozen too.
     absent('it does not run') if guest_state($vmid) ne 'RUNNING';
     my $properties = join ',', sort(keys %UNIT_FACT), 'NRestarts';
     my $said = inside($vmid, ['systemctl', 'show', '--no-pager', "--property=$properties", '--', @{$units}], { wait => $QUESTION_WAIT / 4, limit => 65_536 });
@@ -63,7 +63,7 @@ sub services_units {
         for my $one (splice @allowed, 0, $SIDE_BY_SIDE) {
             $work{"units of $one->{vmid}"} = sub { services_inside($one->{vmid}, $one->{units}) };
         }
-        %answer = (%answer, %{ apart(\%work, $each) });
+        %answer = (%answer, %{ run_in_workers(\%work, $each) });
     }
     my $refused = { state => 'refused', why => "it is not among the vmids of $CONFIG" };
     return { containers => [map { +{ vmid => $_->{vmid}, %{ $answer{"units of $_->{vmid}"} // $refused } } } @{ $args->{containers} }] };
@@ -71,7 +71,8 @@ sub services_units {
 
 my $CGROUPS = '/sys/fs/cgroup';
 
-# Of a cgroup and all below it: the processes that were killed, and how often a limit was reached. Undef when it is gone.
+# Counts the killed processes and how often a limit was reached, in a cgroup and all below it. Returns undef when it is
+# gone.
 sub services_events {
     my ($path) = @_;
     my %count = (eval { file_text($path) } // '') =~ /^(oom|oom_kill)[ ]([0-9]+)$/gmx;

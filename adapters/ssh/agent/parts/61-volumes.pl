@@ -9,11 +9,11 @@ sub bytes_number {
     return defined $text && $text =~ /\A([0-9]{1,19})\z/x ? $1 + 0 : undef;
 }
 
-# Every data set that zfs lists: {dataset, type, used, refer, free, snapshots (bytes), mounted, mountpoint}.
+# Lists every data set: {dataset, type, used, refer, free, snapshots (bytes), mounted, mountpoint}.
 sub zfs_datasets {
     my ($what) = @_;
     my $list = command('zfs', ['list', '-Hp', '-t', 'filesystem,volume', '-o', 'name,type,used,refer,mounted,mountpoint,available,usedbysnapshots'], { wait => 30 });
-    fault('unavailable', $what, 'zfs said: ' . reason($list), 'check zpool status') if !ok($list);
+    fault('unavailable', $what, 'zfs said: ' . failure_reason($list), 'check zpool status') if !ok($list);
     my @found;
     for my $line (split /\n/x, $list->{out}) {
         my ($name, $type, $used, $refer, $mounted, $mountpoint, $free, $snapshots) = split /\t/x, $line;
@@ -28,7 +28,7 @@ sub zfs_datasets {
     return @found;
 }
 
-# A line that is skipped would read as something that does not exist.
+# An unknown line ends the call: if it were skipped, its data set or snapshot would seem not to exist.
 sub unknown_line {
     my ($what, $line) = @_;
     return fault('unavailable', $what, 'zfs printed a line that Bascule does not understand: ' . one_line($line), 'report this');
@@ -39,7 +39,8 @@ sub pool_of {
     return $dataset =~ s{/.*}{}srx;
 }
 
-# zfs list leaves out a pool that is suspended or not imported, and ends well. The kernel says which without asking a disk.
+# zfs list leaves out a pool that is suspended or not imported, and still exits with 0. The kernel tells the two apart
+# without touching a disk.
 sub must_be_listed {
     my ($what, $dataset, $listed) = @_;
     my $pool = pool_of($dataset);
@@ -51,7 +52,7 @@ sub must_be_listed {
     return fault('unavailable', $what, "the ZFS pool $name is " . lc($state) . ', so what is on it is unknown', $next);
 }
 
-# The disks of a config that are named as volumes on ZFS are: {key, storage, volume, owner, replicated}.
+# Lists the disks of a config that have the name of a ZFS volume: {key, storage, volume, owner, replicated}.
 sub named_disks {
     my ($config) = @_;
     my @disks;
@@ -68,20 +69,20 @@ sub is_zfs_here {
     return $storage && $storage->{type} eq 'zfspool' && $storage->{here} && length $storage->{pool};
 }
 
-sub needed_storage {
+sub require_storage {
     my ($what, $storages, $id) = @_;
     return $storages->{$id} // fault('unavailable', $what, "$STORAGES has no storage $id, so it is unknown where its volumes lie", 'check pvesm status');
 }
 
-# What is known for finding the volumes of a guest, of this node or another: {vmid, here, disks, storages, listed}.
-sub survey {
+# Collects what is needed to find the volumes of a guest of any node: {vmid, here, disks, storages, listed}.
+sub volume_survey {
     my ($vmid, $what) = @_;
     my $local = local_config($vmid);
     return { vmid => $vmid, here => !!$local, disks => [named_disks($local || scalar config_elsewhere($vmid))], storages => known_storages(), listed => [zfs_datasets($what)] };
 }
 
-# The listed data sets that are volumes of the guest, each with its storage, volume and role (rootfs, mp0; none elsewhere).
-# One of such a name in another place, like rpool/backup/subvol-103-disk-0, is somebody's copy.
+# Picks the data sets that are volumes of the guest, each with its storage, volume and role (rootfs, mp0; none if the guest
+# is on another node). A data set of such a name in another place, like rpool/backup/subvol-103-disk-0, is somebody's copy.
 sub volumes_in {
     my ($survey) = @_;
     my $storages = $survey->{storages};
@@ -103,20 +104,20 @@ sub volumes_in {
     return @volumes;
 }
 
-# All volumes of a guest on this node, replicas included; or the call ends, where some of them cannot be known.
+# Lists all volumes of a guest on this node, replicas included. The call ends if some of them cannot be known.
 sub datasets {
     my ($vmid) = @_;
     my $what = "the volumes of guest $vmid are unknown";
-    my $survey = survey($vmid, $what);
+    my $survey = volume_survey($vmid, $what);
     my @volumes = volumes_in($survey);
-    my @expected = map { needed_storage($what, $survey->{storages}, $_->{storage}) } grep { $survey->{here} || $_->{replicated} } @{ $survey->{disks} };
+    my @expected = map { require_storage($what, $survey->{storages}, $_->{storage}) } grep { $survey->{here} || $_->{replicated} } @{ $survey->{disks} };
     # Without a config, any storage may hold what was not found.
     @expected = enabled_storages('zfspool') if !@{ $survey->{disks} } && !$survey->{here} && !@volumes;
     must_be_listed($what, $_->{pool}, $survey->{listed}) for grep { is_zfs_here($_) } @expected;
     return @volumes;
 }
 
-# The storage that a name without one means.
+# Finds the storage of a volume that was named without one.
 sub only_storage {
     my ($what, $survey, $volume) = @_;
     my $storages = $survey->{storages};
@@ -129,13 +130,13 @@ sub only_storage {
     return fault('not-found', $what, "$volume is not a ZFS volume of this node", 'ask the node it is on');
 }
 
-# One volume of a container by {storage, volume}, as volumes_in has it, with `path`: where Proxmox takes its files from.
-# Nothing when its storage is not ZFS.
-sub needed_volume {
+# Finds one volume of a container by {storage, volume}. The result is a row of volumes_in, plus `path`, where Proxmox takes
+# its files from. Returns nothing when its storage is not ZFS.
+sub require_volume {
     my ($what, $vmid, $wanted) = @_;
-    my $survey  = survey($vmid, $what);
+    my $survey  = volume_survey($vmid, $what);
     my $volume  = $wanted->{volume};
-    my $storage = needed_storage($what, $survey->{storages}, $wanted->{storage} // only_storage($what, $survey, $volume));
+    my $storage = require_storage($what, $survey->{storages}, $wanted->{storage} // only_storage($what, $survey, $volume));
     return if $storage->{type} ne 'zfspool';
     my $volid = one_line("$storage->{id}:$volume");
     fault('not-found', $what, "$volid is not a ZFS volume of this node", 'ask the node it is on') if !is_zfs_here($storage);
@@ -145,7 +146,7 @@ sub needed_volume {
     return { %{$found}, storage => $storage->{id}, path => ($storage->{mountpoint} // "/$storage->{pool}") =~ s{/*\z}{/$volume}rx };
 }
 
-# The folder with the files of a data set. Another one can be mounted over it: a copy that was sent with its mount point.
+# Finds the folder where a data set is mounted. A copy that was sent with its mount point can be mounted over it.
 sub mounted_root {
     my ($what, $dataset) = @_;
     my ($name, $root) = @{$dataset}{qw(dataset mountpoint)};

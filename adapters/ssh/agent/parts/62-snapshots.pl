@@ -1,12 +1,12 @@
 
 # ---- zfs.snapshots: also those that the GUI hides -------------------------------------------------------------
 
-# What ZFS allows in the name of a snapshot. It may begin with any of these.
+# ZFS allows these characters in the name of a snapshot, also as its first.
 our $SNAPSHOT_NAME = qr/[A-Za-z0-9_.: -]{1,255}/x;
 
 my %AUTOSNAP = map { $_ => 1 } qw(hourly daily weekly monthly);
 
-# Names of proxmox-autosnap, of replication, of vzdump; the rest is somebody's own.
+# Recognises the names that proxmox-autosnap, replication and vzdump give. Any other snapshot counts as manual.
 sub snapshot_class {
     my ($name) = @_;
     return 'replication' if $name =~ /\A__replicate_[0-9]+-[0-9]+_[0-9]+__\z/x;
@@ -16,12 +16,12 @@ sub snapshot_class {
     return 'manual';
 }
 
-# Snapshots of datasets, oldest first: the list of zfs is in the order of their making.
+# Lists the snapshots of data sets, oldest first: zfs sorts them by creation.
 sub snapshots_of {
     my ($config, @datasets) = @_;
     return if !@datasets;
     my $list = command('zfs', ['list', '-Hp', '-t', 'snapshot', '-s', 'createtxg', '-o', 'name,creation,used,refer,guid,userrefs', map { $_->{dataset} } @datasets], { wait => 60 });
-    fault('unavailable', 'the snapshots are unknown', 'zfs said: ' . reason($list), 'check zpool status') if !ok($list);
+    fault('unavailable', 'the snapshots are unknown', 'zfs said: ' . failure_reason($list), 'check zpool status') if !ok($list);
     my %asked = map { $_->{dataset} => $_ } @datasets;
     my @found;
     for my $line (split /\n/x, $list->{out}) {

@@ -4,7 +4,7 @@
 my %CURVE = ('ecdsa-sha2-nistp256' => ['nistp256', 65], 'ecdsa-sha2-nistp384' => ['nistp384', 97], 'ecdsa-sha2-nistp521' => ['nistp521', 133]);
 my $KEY_TYPE = qr/(?:ssh-(?:rsa|dss|ed25519|ed448)|ecdsa-sha2-nistp(?:256|384|521)|sk-(?:ssh-ed25519|ecdsa-sha2-nistp256)\@openssh[.]com|[a-z0-9-]+-cert-v01\@openssh[.]com)/x;
 
-# Splits a line as sshd does: options end at the first blank outside quotes. undef for what is no key line.
+# Splits a line as sshd does: options end at the first blank outside quotes. Returns undef if it is no key line.
 sub key_line {
     my ($line) = @_;
     $line =~ s/\A[ \t]+|[ \t\r]+\z//gx;
@@ -18,7 +18,7 @@ sub key_line {
     return;
 }
 
-# As ssh-keygen -l prints it. undef when the base64 is none.
+# Returns the fingerprint as ssh-keygen -l prints it, or undef when the base64 is invalid.
 sub fingerprint {
     my ($base64) = @_;
     return if $base64 !~ m{\A[A-Za-z0-9+/]+={0,2}\z}x || length($base64) % 4;
@@ -26,7 +26,7 @@ sub fingerprint {
     return "SHA256:$sum";
 }
 
-# The parts of a key blob: SSH strings, nothing before, between or after them. undef when it is not made so.
+# Splits a key blob into its SSH strings. Returns nothing if there are bytes before, between or after them.
 sub blob_parts {
     my ($blob) = @_;
     my @parts;
@@ -47,7 +47,7 @@ sub bits {
     return 8 * (length($integer) - 1) + length sprintf '%b', ord $integer;
 }
 
-# Why a key is not one we would write, or undef when it is sound.
+# Says why a key may not be written, or returns undef when it is valid.
 sub key_flaw {
     my ($type, $base64) = @_;
     return 'is not base64' if !defined fingerprint($base64);
@@ -78,16 +78,17 @@ my $ADDRESS = qr/(?:[0-9]{1,3}(?:[.][0-9]{1,3}){3}|\[[0-9A-Fa-f:.]{2,45}\])/x;
 my $PORT    = qr/[1-9][0-9]{0,4}/x;
 my $SOURCES = qr{!?[0-9A-Fa-f:.]{2,45}(?:/[0-9]{1,3})?}x;
 
-# Options that only take away, or give back what `restrict` took. No command=, no environment=, no tunnel.
+# The allowed options only restrict a key, or give back what `restrict` took. So command=, environment= and tunnel= are
+# refused.
 my $OPTION = qr{\A(?:restrict|pty|agent-forwarding|port-forwarding|X11-forwarding
     |no-(?:pty|agent-forwarding|port-forwarding|X11-forwarding|user-rc)
     |expiry-time="[0-9]{8}(?:[0-9]{4}(?:[0-9]{2})?)?Z"
     |from="$SOURCES(?:,$SOURCES)*"
     |permitopen="$ADDRESS:$PORT")\z}x;
 
-# A line of a request, checked part by part and put together again from the clean parts.
-# jump: a line for a jump account, which must be restricted to forwarding to named addresses.
-sub our_line {
+# Checks a line of a request part by part, and rebuilds it from the untainted parts. With $jump the line is for a jump
+# account, and must be restricted to forwarding to named addresses.
+sub checked_key_line {
     my ($name, $line, $marker, $jump) = @_;
     my $key = key_line($line) or bad_input("$name is not a key line");
     my @options;
@@ -119,15 +120,15 @@ sub jump_rules {
     return;
 }
 
-# Is this line of a file ours? Its comment begins with the marker (or with any marker of ours).
+# Returns the Bascule marker that a key's comment begins with. A line without one is not ours.
 sub marker_of {
     my ($key) = @_;
     return $1 if $key && $key->{comment} =~ /\A(bascule:[A-Za-z0-9][A-Za-z0-9._:-]{0,63})(?:\s|\z)/x;
     return;
 }
 
-# The file with the marker's lines replaced: foreign lines stay byte for byte, ours go to the end.
-sub merged {
+# Replaces the lines that have this marker. All other lines stay byte for byte, and the new ones go to the end.
+sub replace_marked_lines {
     my ($old, $marker, @lines) = @_;
     my @kept = grep { my $its = marker_of(key_line($_)); !defined $its || $its ne $marker } $old =~ /([^\n]*\n|[^\n]+\z)/gx;
     my $text = join '', @kept;
@@ -135,9 +136,9 @@ sub merged {
     return $text . join '', map { "$_\n" } @lines;
 }
 
-# The file with the marker put into foreign lines of these keys, or taken out of them again: right behind the key, so
-# that everything else of the line stays, and nobody gets in who could not before. Lines with options stay as they are.
-sub remarked {
+# Adds the marker to foreign lines with these keys, or removes it again. It goes right behind the key, so the rest of the
+# line stays and nobody gains access. Lines with options stay as they are.
+sub change_markers {
     my ($old, $marker, $how, @lines) = @_;
     my %wanted = map { (key_line($_)->{base64} => 1) } @lines;
     my $text = '';
@@ -153,13 +154,13 @@ sub remarked {
     return $text;
 }
 
-# Lines of ours with this marker as they stand in a file.
+# Returns the lines of a file that have this marker.
 sub marked_lines {
     my ($text, $marker) = @_;
     return grep { my $its = marker_of(key_line($_)); defined $its && $its eq $marker } split /\n/x, $text;
 }
 
-# A file's key lines as facts. Anything that is neither a key nor a comment stands there as it is.
+# Describes each key line of a file. A line that is neither a key nor a comment is reported as unreadable, with its text.
 sub key_facts {
     my ($text, $most) = @_;
     my @facts;
@@ -177,7 +178,7 @@ sub key_facts {
     return @facts;
 }
 
-# What a probe says of wanted lines against those that stand there.
+# Answers a probe by comparing the wanted lines with those in the file.
 sub lines_state {
     my ($text, $marker, @wanted) = @_;
     my @there = marked_lines($text, $marker);
@@ -189,8 +190,8 @@ sub lines_state {
     return { state => @wanted ? 'partial' : 'absent', evidence => $evidence };
 }
 
-# What a probe says of foreign lines that were to be taken over, or given back.
-sub remarked_state {
+# Answers a probe about foreign lines that were to be adopted or released.
+sub markers_state {
     my ($text, $marker, $how, @wanted) = @_;
     my %marked = map { (key_line($_)->{base64} => 1) } marked_lines($text, $marker);
     my $there = grep { $marked{ key_line($_)->{base64} } } @wanted;

@@ -1,7 +1,7 @@
 
 # ---- ct.users, ct.user.ensure, ct.user.remove -----------------------------------------------------------------
 
-# Users of a container from its own passwd, shadow and group in one round trip; told apart by their colons.
+# Reads a container's passwd, shadow and group in one round trip. The number of colons shows which file a line is from.
 sub users_of {
     my ($vmid) = @_;
     my $read = must_inside($vmid, ['cat', '--', '/etc/passwd', '-', '/etc/shadow', '/etc/group'], { stdin => "\n" }, "the users of CT $vmid are unknown");
@@ -37,13 +37,13 @@ sub sudo_file {
     return "/etc/sudoers.d/bascule-$user";
 }
 
-# Existing ones of some paths inside, looked at without following a last symbolic link: {path => what it is}.
-sub existing {
+# Returns {path => {kind, mode, uid}} for those paths that exist in the container. A final symbolic link is not followed.
+sub stat_inside {
     my ($vmid, @paths) = @_;
     return {} if !@paths;
     my $seen = inside($vmid, ['stat', '-c', '%F|%a|%u|%n', '--', @paths], {});
     missing_inside($vmid, ['stat'], 'nothing was done') if defined $seen->{code} && $seen->{code} == 127;
-    fault('refused', 'nothing was done', "stat in CT $vmid said: " . reason($seen), 'check it inside the container')
+    fault('refused', 'nothing was done', "stat in CT $vmid said: " . failure_reason($seen), 'check it inside the container')
       if !defined $seen->{code} || $seen->{late} || $seen->{cut} || $seen->{code} > 1;
     my %found;
     for my $line (split /\n/x, $seen->{out}) {
@@ -60,7 +60,7 @@ sub ct_users {
     fault('refused', "the users of CT $vmid are unknown", 'its passwd names more than 2000', 'check it inside the container') if @users > 2000;
     my %file;
     for my $user (@users) { $file{ $user->{home} . $_ } = 1 for '', map { "/.ssh$_" } '', '/authorized_keys', '/authorized_keys2' }
-    my $there = existing($vmid, (sort keys %file), map { sudo_file($_->{name}) } grep { $_->{uid} >= 1000 } @users);
+    my $there = stat_inside($vmid, (sort keys %file), map { sudo_file($_->{name}) } grep { $_->{uid} >= 1000 } @users);
     my @found;
     my $reads = 0;
     for my $user (@users) {
@@ -83,7 +83,7 @@ sub user_facts {
     my @troubles = strict_troubles($user, $there, @files);
     for my $file (@files) {
         my $read = key_file($vmid, $user, $file);
-        if (defined $read->{text}) { push @keys, map { +{ %{$_}, file => visible($file, 300) } } ends_in_utc($vmid, key_facts($read->{text})) }
+        if (defined $read->{text}) { push @keys, map { +{ %{$_}, file => visible($file, 300) } } expiry_in_utc($vmid, key_facts($read->{text})) }
         else                       { push @troubles, visible("$file: $read->{why}", 500) }
     }
     my $sudo = $user->{uid} == 0 || $there->{ sudo_file($user->{name}) } || grep { $ADMIN{$_} } @{ $user->{groups} };
@@ -94,8 +94,8 @@ sub user_facts {
     };
 }
 
-# Why sshd would take no key of theirs: its StrictModes wants the home, .ssh and the file to be theirs or root's, and
-# nobody else able to write there. Links are told only: sshd judges what they lead to.
+# Lists why sshd would refuse this user's keys. StrictModes wants the home, .ssh and the file to belong to the user or root,
+# and to be writable by nobody else. A link is only reported, since sshd checks its target.
 sub strict_troubles {
     my ($user, $there, @files) = @_;
     my @troubles;
@@ -111,12 +111,12 @@ sub strict_troubles {
     return @troubles;
 }
 
-# A user's key file, read as that user, as sshd does: a symbolic link there reaches only what they may read anyway.
+# Reads a user's key file as that user, as sshd does, so a symbolic link there reaches only what they may read anyway.
 sub key_file {
     my ($vmid, $user, $file) = @_;
     my $read = inside($vmid, ['runuser', '-u', $user->{name}, '--', 'head', '-c', '262145', '--', $file], { wait => 10 });
     missing_inside($vmid, ['runuser'], "the keys in CT $vmid were not read") if defined $read->{code} && $read->{code} == 127;
-    return { why => reason($read) } if !ok($read);
+    return { why => failure_reason($read) } if !ok($read);
     return { why => 'it is larger than 262144 bytes' } if length $read->{out} > 262_144;
     return { text => $read->{out} };
 }
@@ -146,7 +146,7 @@ sub ensure_state {
 sub ct_user_ensure_probe {
     my ($args) = @_;
     must_run($args->{vmid}, $args->{mac});
-    return ensure_state($args, named_user($args->{vmid}, $args->{user}), existing($args->{vmid}, sudo_file($args->{user})));
+    return ensure_state($args, named_user($args->{vmid}, $args->{user}), stat_inside($args->{vmid}, sudo_file($args->{user})));
 }
 
 sub ct_user_ensure {
@@ -156,7 +156,7 @@ sub ct_user_ensure {
     fault('forbidden', $what, 'this node does not allow sudo for people', "set sudo to true in $CONFIG") if $args->{sudo} && !$config->{sudo};
     must_run($vmid, $args->{mac});
     my $user = named_user($vmid, $name);
-    my $there = existing($vmid, sudo_file($name), '/etc/sudoers.d', '/bin/bash');
+    my $there = stat_inside($vmid, sudo_file($name), '/etc/sudoers.d', '/bin/bash');
     if ($user) {
         person_or_fault($vmid, $user);
         fault('conflict', $what, 'an account of this name is there already and was not made by Bascule', 'import it first (ssh import), or choose another name')
@@ -165,8 +165,8 @@ sub ct_user_ensure {
     fault('conflict', $what, "CT $vmid has no sudo", 'install sudo in it, or grant without sudo') if $args->{sudo} && !$there->{'/etc/sudoers.d'};
     my $made = 0;
     if (!$user) {
-        must_end_keys($vmid, $what);
-        # '*' and not '!': sshd without PAM refuses an account whose password begins with '!'.
+        must_support_expiry($vmid, $what);
+        # The password is '*' because sshd without PAM refuses an account whose password begins with '!'.
         must_inside($vmid, ['useradd', '--create-home', '--password', q{*}, '--comment', gecos_of($args->{marker}), '--shell', ($there->{'/bin/bash'} ? '/bin/bash' : '/bin/sh'), '--', $name],
             { changes => 1 }, $what);
         $made = 1;
@@ -175,7 +175,7 @@ sub ct_user_ensure {
     return { vmid => $vmid, user => $name, made => flag($made), sudo => flag($args->{sudo}), changed => flag($made || $sudo) };
 }
 
-# Writes or removes our own file in sudoers.d. sudo skips names with a dot, so a half-written one counts for nothing.
+# Writes or removes our own file in sudoers.d. sudo skips names with a dot, so the half-written file has no effect.
 sub set_sudo {
     my ($vmid, $name, $wanted, $there, $what) = @_;
     my $file = sudo_file($name);
@@ -197,7 +197,7 @@ sub ct_user_remove_probe {
     my ($args) = @_;
     must_run($args->{vmid}, $args->{mac});
     my $user = named_user($args->{vmid}, $args->{user});
-    my $there = existing($args->{vmid}, sudo_file($args->{user}));
+    my $there = stat_inside($args->{vmid}, sudo_file($args->{user}));
     return { state => 'absent', evidence => "account $args->{user}, uid $user->{uid}, is there" } if $user;
     return { state => 'partial', evidence => "no account $args->{user}, but its sudo line is left" } if %{$there};
     return { state => 'already', evidence => "no account $args->{user}; who removed it is not recorded" };
@@ -209,7 +209,7 @@ sub ct_user_remove {
     my $what = "$name was not removed from CT $vmid";
     must_run($vmid, $args->{mac});
     my $user = named_user($vmid, $name);
-    my $there = existing($vmid, sudo_file($name));
+    my $there = stat_inside($vmid, sudo_file($name));
     if ($user) {
         person_or_fault($vmid, $user);
         fault('conflict', $what, 'the account was not made by Bascule', 'import it first (ssh import), or remove it by hand') if $user->{gecos} !~ /\Abascule=/x && !$args->{adopt};
@@ -219,7 +219,7 @@ sub ct_user_remove {
     return { vmid => $vmid, user => $name, removed => flag($user), home => $args->{home}, changed => flag($user || %{$there}) };
 }
 
-# No new login first, then the processes, then the account; userdel refuses (8) while a process is left.
+# Blocks new logins, ends the processes, then deletes the account. userdel exits with 8 while a process is left.
 sub remove_account {
     my ($vmid, $name, $home, $what) = @_;
     must_inside($vmid, ['usermod', '--expiredate', '1', '--', $name], { changes => 1 }, $what);
@@ -232,7 +232,7 @@ sub remove_account {
         my $result = inside($vmid, $delete, { wait => 120 });
         return if ok($result) || (defined $result->{code} && ($result->{code} == 6 || $result->{code} == 12));
         next if defined $result->{code} && $result->{code} == 8;
-        fault('refused', $what, "userdel in CT $vmid said: " . reason($result), 'check it inside the container');
+        fault('refused', $what, "userdel in CT $vmid said: " . failure_reason($result), 'check it inside the container');
     }
     return fault('conflict', $what, 'its processes do not end', 'restart the container, then try again');
 }

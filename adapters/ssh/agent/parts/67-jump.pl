@@ -1,10 +1,12 @@
 
 # ---- lines of a jump account ----------------------------------------------------------------------------------
-# sshd takes the first line of a key that has not ended and looks at no other, so of two grants of one person only one
-# would open. Hence each line also carries what the same key's later ending lines open, and the earliest ending one comes
-# first: when it ends, the next one opens what is left. A second port-forwarding marks where the borrowed ones begin.
+# sshd uses the first unexpired line of a key and ignores the rest, so only one of a person's two grants would work.
+# Therefore each line also carries the permitopen options of the same key's lines that expire later, and the line that
+# expires first comes first. When it expires, the next one allows what is left. A second port-forwarding marks where the
+# borrowed options begin.
 
-# [own part, key, end, what it opens itself] of a line of ours; nothing for any other.
+# Parses one of our lines into its key, `own` (its own options), `end` and `opens` (its own permitopen options). Any other
+# line gives nothing.
 sub jump_parts {
     my ($line) = @_;
     my $key = key_line($line);
@@ -26,14 +28,14 @@ sub jump_line {
     return "$options $parts->{type} $parts->{base64} $parts->{comment}\n";
 }
 
-# A file's text with only what each line opens itself: what requests are compared with.
-sub unnested {
+# Removes the borrowed options from a file's text, so that it can be compared with a request.
+sub without_borrowed_options {
     my ($text) = @_;
     return join '', map { my $parts = jump_parts($_ =~ s/\n\z//rx); $parts ? jump_line($parts) : $_ } $text =~ /([^\n]*\n|[^\n]+\z)/gx;
 }
 
-# The text as sshd needs it: foreign lines as they are, then ours, the earliest ending first.
-sub nested {
+# Writes the text as sshd needs it: foreign lines unchanged, then ours, sorted by expiry.
+sub with_borrowed_options {
     my ($text) = @_;
     my (@foreign, @ours);
     for my $line ($text =~ /([^\n]*\n|[^\n]+\z)/gx) {

@@ -5,12 +5,12 @@ sub checked_lines {
     my ($args, $jump) = @_;
     my $number = 0;
     my %seen;
-    my @lines = map { our_line('lines[' . $number++ . ']', $_, $args->{marker}, $jump) } @{ $args->{lines} };
+    my @lines = map { checked_key_line('lines[' . $number++ . ']', $_, $args->{marker}, $jump) } @{ $args->{lines} };
     bad_input('the same line is given twice') if grep { $seen{$_}++ } @lines;
     return @lines;
 }
 
-# The user, their key file and its text inside the container ('' when there is none yet).
+# Reads the user, and the path and text of their key file in the container ('' when there is none yet).
 sub keys_now {
     my ($args) = @_;
     my ($vmid, $name) = @{$args}{qw(vmid user)};
@@ -20,7 +20,7 @@ sub keys_now {
       if $user->{home} !~ m{\A/[^\n]+\z}x || "$user->{home}/" =~ m{/[.][.]?/}x;
     my $folder = "$user->{home}/.ssh";
     my $file = "$folder/authorized_keys";
-    my $there = existing($vmid, $user->{home}, $folder, $file);
+    my $there = stat_inside($vmid, $user->{home}, $folder, $file);
     for my $path ($folder, $file) {
         my $kind = $there->{$path} ? $there->{$path}{kind} : next;
         fault('refused', "the keys of $name in CT $vmid were not changed", visible($path, 300) . " is a $kind", 'check it inside the container')
@@ -38,10 +38,10 @@ sub wanted_lines {
     return @lines;
 }
 
-# Taking over lets nobody in: a key that is not there any more is not written.
-sub adopted_all {
+# Adopting never grants access: a key that has been removed meanwhile is not written again.
+sub must_have_adopted_all {
     my ($args, $text, @lines) = @_;
-    my $state = remarked_state($text, $args->{marker}, 'adopt', @lines);
+    my $state = markers_state($text, $args->{marker}, 'adopt', @lines);
     return if $state->{state} eq 'done';
     return fault('changed', "the keys of $args->{user} in CT $args->{vmid} were not changed", "$state->{evidence}: the others are gone, or have options", 'check who has which keys, then ask again');
 }
@@ -49,21 +49,21 @@ sub adopted_all {
 sub ct_keys_probe {
     my ($args) = @_;
     my @lines = wanted_lines($args);
-    return remarked_state(keys_now($args)->{text}, $args->{marker}, $args->{foreign}, @lines) if $args->{foreign};
+    return markers_state(keys_now($args)->{text}, $args->{marker}, $args->{foreign}, @lines) if $args->{foreign};
     my $text = keys_now($args)->{text};
-    return lines_state($text, $args->{marker}, lines_there($args->{vmid}, 'the keys were not compared', @lines));
+    return lines_state($text, $args->{marker}, localize_expiry($args->{vmid}, 'the keys were not compared', @lines));
 }
 
-# Everything is done as the user: whatever links they planted lead only where they could write themselves.
+# Everything is done as the user, so any link that they planted leads only where they could write themselves.
 sub ct_keys_set {
     my ($args) = @_;
     my ($vmid, $name) = @{$args}{qw(vmid user)};
     my @lines = wanted_lines($args);
     my $now = keys_now($args);
     my $what = "the keys of $name in CT $vmid were not changed";
-    @lines = lines_there($vmid, $what, @lines);
-    my $text = $args->{foreign} ? remarked($now->{text}, $args->{marker}, $args->{foreign}, @lines) : merged($now->{text}, $args->{marker}, @lines);
-    adopted_all($args, $text, @lines) if ($args->{foreign} // '') eq 'adopt';
+    @lines = localize_expiry($vmid, $what, @lines);
+    my $text = $args->{foreign} ? change_markers($now->{text}, $args->{marker}, $args->{foreign}, @lines) : replace_marked_lines($now->{text}, $args->{marker}, @lines);
+    must_have_adopted_all($args, $text, @lines) if ($args->{foreign} // '') eq 'adopt';
     my $removed = scalar marked_lines($now->{text}, $args->{marker});
     my @troubles = strict_troubles($now->{user}, $now->{there}, grep { $text eq $now->{text} && $now->{there}{$_} } $now->{file});
     return { vmid => $vmid, user => $name, changed => false(), lines => scalar @lines, troubles => \@troubles } if $text eq $now->{text};
@@ -89,7 +89,7 @@ sub write_keys {
     if (!$written) {
         my $error = $@;
         inside($vmid, [@as, 'rm', '-f', '--', $new], {});
-        die $error;    # a full disk, an immutable file: the old file stands as it was
+        die $error;    # The old file is unchanged, as after a full disk or when it is immutable.
     }
     return if $DRY_RUN;
     my $read = key_file($vmid, $now->{user}, $now->{file});
@@ -100,7 +100,7 @@ sub write_keys {
 # Each line of a key also holds what its later ones open, so the file grows with the square of somebody's grants.
 our $JUMP_LIMIT = 4_194_304;
 
-# A jump account's keys are in a folder of root's on the node (sshd: AuthorizedKeysFile), so nobody else is in the way.
+# A jump account's keys are in a folder that only root can write (sshd: AuthorizedKeysFile), so nobody else can interfere.
 sub jump_text {
     my ($args, $config) = @_;
     fault('forbidden', 'nothing was done', "this node has no jump account named $args->{user}", "add it to jump in $CONFIG") if !$config->{jump}{ $args->{user} };
@@ -123,33 +123,33 @@ sub jump_shell {
     return;
 }
 
-# Every line of the account, with what it opens by itself.
+# Lists every line of the account, without its borrowed options.
 sub jump_keys {
     my ($args, $config) = @_;
-    return { user => $args->{user}, keys => [key_facts(unnested(jump_text($args, $config)), 10_000)] };
+    return { user => $args->{user}, keys => [key_facts(without_borrowed_options(jump_text($args, $config)), 10_000)] };
 }
 
 sub jump_keys_probe {
     my ($args, $config) = @_;
     my @lines = checked_lines($args, 1);
-    return lines_state(unnested(jump_text($args, $config)), $args->{marker}, @lines);
+    return lines_state(without_borrowed_options(jump_text($args, $config)), $args->{marker}, @lines);
 }
 
 sub jump_keys_set {
     my ($args, $config) = @_;
     my @lines = checked_lines($args, 1);
     my $old = jump_text($args, $config);
-    my $text = nested(merged($old, $args->{marker}, @lines));
+    my $text = with_borrowed_options(replace_marked_lines($old, $args->{marker}, @lines));
     return { user => $args->{user}, changed => false(), lines => scalar @lines } if $text eq $old;
-    # A file that could not be read again would keep everybody from ending anything.
+    # If the file grew too large to be read again, nobody could revoke a grant.
     fault('conflict', "the keys of $args->{user} were not changed", "their file would grow beyond $JUMP_LIMIT bytes", 'end SSH access that nobody needs any more') if length $text > $JUMP_LIMIT && length $text > length $old;
     my $file = "$JUMP_KEYS/$args->{user}";
-    if ($DRY_RUN) { noted('write', [$file], { stdin => $text }) }
+    if ($DRY_RUN) { record_dry_run('write', [$file], { stdin => $text }) }
     else          { replace_file($file, $text, oct 644) }
     return { user => $args->{user}, changed => true(), lines => scalar @lines, replaced => scalar marked_lines($old, $args->{marker}) };
 }
 
-# A whole new file in the place of the old, in a folder that only root writes.
+# Replaces a file atomically. Its folder must be one that only root can write.
 sub replace_file {
     my ($path, $text, $mode) = @_;
     my $new = "$path.new-$$";
@@ -168,7 +168,7 @@ sub replace_file {
     return;
 }
 
-my %KEYS = (user => [\&a_user, 1], marker => [\&a_marker, 1], lines => [\&lines, 1]);
+my %KEYS = (user => [\&a_user, 1], marker => [\&a_marker, 1], lines => [\&some_lines, 1]);
 $VERB{'ct.keys.set'} = { args => { %KEYS, vmid => [\&a_vmid, 1], mac => [\&a_mac, 0], foreign => [sub { return a_text(@_, qr/\A(adopt|release)\z/x, 'adopt or release') }, 0] }, changes => 'vmid', run => \&ct_keys_set, probe => \&ct_keys_probe };
 $VERB{'jump.keys'} = { args => { user => [\&a_user, 1] }, run => \&jump_keys };
 $VERB{'jump.keys.set'} = { args => {%KEYS}, changes => 'jump', run => \&jump_keys_set, probe => \&jump_keys_probe };

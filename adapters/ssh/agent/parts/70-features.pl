@@ -17,7 +17,7 @@ sub features_wanted {
     return \%wanted;
 }
 
-sub differing {
+sub differing_features {
     my ($now, $wanted) = @_;
     return grep { ($now->{$_} // 0) ne $wanted->{$_} } sort keys %{$wanted};
 }
@@ -26,7 +26,7 @@ sub ct_features_probe {
     my ($args) = @_;
     my $wanted = features_wanted($args);
     my $config = guest_config($args->{vmid});
-    my @differ = differing(features_of($config), $wanted);
+    my @differ = differing_features(features_of($config), $wanted);
     my $evidence = 'features: ' . one_line($config->{now}{features} // '(none)');
     return { state => 'already', evidence => "$evidence; who set them is not recorded" } if !@differ;
     return { state => @differ < keys %{$wanted} ? 'partial' : 'absent', evidence => $evidence };
@@ -45,12 +45,12 @@ sub ct_features {
     my $now = features_of($config);
     my $state = guest_state($vmid);
     my %answer = (vmid => $vmid, restart => flag($state ne 'STOPPED'));
-    return { %answer, restart => false(), changed => false(), features => one_line($config->{now}{features} // '') } if !differing($now, $wanted);
+    return { %answer, restart => false(), changed => false(), features => one_line($config->{now}{features} // '') } if !differing_features($now, $wanted);
     my %all = (%{$now}, %{$wanted});
     my $features = join ',', map { "$_=$all{$_}" } sort keys %all;
     my $set = ['set', $vmid, '--features', $features];
-    my $result = $DRY_RUN ? noted('pct', $set) : command('pct', $set, { wait => 60 });
-    fault($result->{late} ? 'in-doubt' : 'refused', $what, 'pct said: ' . reason($result), 'check pct config ' . $vmid) if !ok($result);
+    my $result = $DRY_RUN ? record_dry_run('pct', $set) : command('pct', $set, { wait => 60 });
+    fault($result->{late} ? 'in-doubt' : 'refused', $what, 'pct said: ' . failure_reason($result), 'check pct config ' . $vmid) if !ok($result);
     return { %answer, changed => true(), features => $features };
 }
 

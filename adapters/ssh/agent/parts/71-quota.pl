@@ -15,16 +15,16 @@ sub a_mib {
     return bad_input("$name is not a size in MiB");
 }
 
-# The one ZFS volume that is this disk, with its quota in bytes; 0: none.
+# Returns the config, the ZFS volume of this disk, and its quota in bytes (0 means none).
 sub quota_of {
     my ($args, $what) = @_;
     my $config = guest_config($args->{vmid});
-    must_be($args->{vmid}, $config, $args->{mac}) if defined $args->{mac};
+    must_have_mac($args->{vmid}, $config, $args->{mac}) if defined $args->{mac};
     my $wanted = parsed_volume(disk_settings($config->{now}{ $args->{disk} })->{volume});
-    my $found  = $wanted && $wanted->{owner} == $args->{vmid} && needed_volume($what, $args->{vmid}, $wanted);
+    my $found  = $wanted && $wanted->{owner} == $args->{vmid} && require_volume($what, $args->{vmid}, $wanted);
     fault('not-found', $what, "its $args->{disk} is no ZFS volume of its own", "check pct config $args->{vmid}") if !$found;
     my $get = command('zfs', ['get', '-Hp', '-o', 'value', 'refquota', $found->{dataset}]);
-    my $quota = ok($get) && $get->{out} =~ /\A([0-9]{1,19})\s*\z/x ? $1 + 0 : fault('unavailable', $what, 'zfs said: ' . reason($get), 'check zpool status');
+    my $quota = ok($get) && $get->{out} =~ /\A([0-9]{1,19})\s*\z/x ? $1 + 0 : fault('unavailable', $what, 'zfs said: ' . failure_reason($get), 'check zpool status');
     return ($config, $found, $quota);
 }
 
@@ -35,7 +35,7 @@ sub ct_quota_probe {
     return { state => $quota == $args->{mib} * $MIB ? 'already' : 'absent', evidence => $evidence };
 }
 
-# Down only, and never so far that the container could soon write no more: a tenth above what it uses, at least 256 MiB.
+# The quota only goes down, and leaves room to write: a tenth of what is used, and at least 256 MiB.
 sub ct_quota {
     my ($args) = @_;
     my ($vmid, $disk, $mib) = @{$args}{qw(vmid disk mib)};
@@ -50,11 +50,11 @@ sub ct_quota {
     my $least = $used + ($tenth > 256 ? $tenth : 256);
     fault('refused', $what, "it uses $used MiB, so it needs at least $least MiB", "ask for $least MiB or more, or delete files in it first") if $mib < $least;
     my @set = ('set', 'refquota=' . $mib * $MIB, $volume->{dataset});
-    my $result = $DRY_RUN ? noted('zfs', \@set) : command('zfs', \@set);
-    fault($result->{late} ? 'in-doubt' : 'refused', $what, 'zfs said: ' . reason($result), "on the node: zfs get refquota $volume->{dataset}") if !ok($result);
+    my $result = $DRY_RUN ? record_dry_run('zfs', \@set) : command('zfs', \@set);
+    fault($result->{late} ? 'in-doubt' : 'refused', $what, 'zfs said: ' . failure_reason($result), "on the node: zfs get refquota $volume->{dataset}") if !ok($result);
     my @rescan = ('rescan', '--vmid', $vmid);
-    my $noted = $DRY_RUN ? noted('pct', \@rescan) : command('pct', \@rescan, { wait => 60 });
-    fault('in-doubt', "$disk of CT $vmid is smaller, but its configuration has the old size", 'pct said: ' . reason($noted), "on the node: pct rescan --vmid $vmid") if !ok($noted);
+    my $noted = $DRY_RUN ? record_dry_run('pct', \@rescan) : command('pct', \@rescan, { wait => 60 });
+    fault('in-doubt', "$disk of CT $vmid is smaller, but its configuration has the old size", 'pct said: ' . failure_reason($noted), "on the node: pct rescan --vmid $vmid") if !ok($noted);
     return { %answer, changed => true() };
 }
 

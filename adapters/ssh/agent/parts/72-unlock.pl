@@ -1,7 +1,7 @@
 
 # ---- ct.unlock: take the lock of a create that was killed -------------------------------------------------------
 
-# A task id's parts. Its process is named by pid and start time, so a reused pid is told apart.
+# Splits a task id. It names its process by pid and start time, so a reused pid is not mistaken for it.
 sub upid_parts {
     my ($upid) = @_;
     my (undef, $node, $pid, $pstart, $start, $type, $id, $user) = split /:/x, $upid;
@@ -13,15 +13,15 @@ sub task_lives {
     open my $file, '<', "/proc/$task->{pid}/stat" or return 0;
     my $stat = read_all($file, 4096, 'a process');
     close $file or return 0;
-    # Field 22, the start time, counted after the name in brackets, which may hold anything.
+    # The start time is field 22. Counting begins after the name in brackets, which may hold anything.
     my @field = split /[ ]/x, $stat =~ /\)[ ](.*)\z/xs ? $1 : '';
     return defined $field[19] && $field[19] == $task->{pstart};
 }
 
-# Tasks of this node that still run and make this guest.
+# Lists the running tasks of this node that create this guest.
 sub running_creates {
     my ($vmid) = @_;
-    my $text = trusted_or_pve("$TASKS/active");
+    my $text = read_pve_file("$TASKS/active");
     my @live;
     for my $line (split /\n/x, $text) {
         my ($upid) = $line =~ /\A(UPID:[A-Za-z0-9-]+:[0-9A-F]{8}:[0-9A-F]{8,9}:[0-9A-F]{8}:(?:vzcreate|vzrestore|vzclone|vzmigrate|qmrestore):\Q$vmid\E:[^:\s]+:)/x or next;
@@ -30,8 +30,8 @@ sub running_creates {
     return @live;
 }
 
-# Files of Proxmox's own, written by root or www-data.
-sub trusted_or_pve {
+# Reads one of Proxmox's own files, which root or www-data writes.
+sub read_pve_file {
     my ($path) = @_;
     my $file;
     if (!sysopen $file, $path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK) {
@@ -43,7 +43,7 @@ sub trusted_or_pve {
     return $text;
 }
 
-# A task that is known on this node and has ended: its log is kept under the last digit of its start time.
+# Checks that a task is known on this node and has ended. Proxmox keeps its log under the last digit of its start time.
 sub ended_task {
     my ($upid) = @_;
     my $task = upid_parts($upid);
@@ -51,7 +51,7 @@ sub ended_task {
     return -f "$TASKS/$folder/$upid" && !task_lives($task);
 }
 
-# Why a lock may be taken, as evidence; or the call ends.
+# Returns the evidence that the lock may be removed, or ends the call.
 sub right_to_unlock {
     my ($args, $config) = @_;
     my $vmid = $args->{vmid};
@@ -83,8 +83,8 @@ sub ct_unlock {
     return { vmid => $vmid, changed => false(), evidence => 'it is not locked' } if !defined $lock || $lock eq '';
     fault('forbidden', "CT $vmid was not unlocked", 'its lock is ' . one_line($lock) . ', not that of a create', 'check it, then run pct unlock on the node yourself') if $lock ne 'create';
     my $evidence = right_to_unlock($args, $config);
-    my $result = $DRY_RUN ? noted('pct', ['unlock', $vmid]) : command('pct', ['unlock', $vmid], { wait => 60 });
-    fault($result->{late} ? 'in-doubt' : 'refused', "CT $vmid was not unlocked", 'pct said: ' . reason($result), 'check pct config ' . $vmid) if !ok($result);
+    my $result = $DRY_RUN ? record_dry_run('pct', ['unlock', $vmid]) : command('pct', ['unlock', $vmid], { wait => 60 });
+    fault($result->{late} ? 'in-doubt' : 'refused', "CT $vmid was not unlocked", 'pct said: ' . failure_reason($result), 'check pct config ' . $vmid) if !ok($result);
     return { vmid => $vmid, changed => true(), evidence => $evidence };
 }
 

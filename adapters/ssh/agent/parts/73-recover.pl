@@ -11,9 +11,9 @@ sub a_guest_type {
     return a_text($name, $value, qr/\A(lxc|qemu)\z/x, 'lxc or qemu');
 }
 
-# Whom the cluster has, as its file system says it: {here, quorate, node => {NAME => {id, online, ip}}}.
+# Reads the members from the cluster file system: {here, quorate, node => {NAME => {id, online, ip}}}.
 sub membership {
-    my $text = trusted_or_pve($MEMBERS);
+    my $text = read_pve_file($MEMBERS);
     my $told = eval { JSON::PP->new->utf8->max_depth(4)->decode($text) };
     my ($here) = ref $told eq 'HASH' && ($told->{nodename} // '') =~ /\A([A-Za-z0-9-]{1,63})\z/x;
     fault('unavailable', 'nothing was done', "$MEMBERS does not name the nodes of a cluster", 'is pve-cluster running on this node, and is it part of a cluster?')
@@ -27,8 +27,8 @@ sub is_member {
     my $entry = $members->{node}{$node} or fault('not-found', 'nothing was done', "there is no node $node in this cluster", 'check its name');
     return 1 if $entry->{online};
     my $result = command('corosync-quorumtool', ['-siH'], { wait => 15, limit => 262_144 });
-    my @present = members($result->{out});
-    fault('unavailable', 'nothing was done', 'corosync-quorumtool said: ' . reason($result), 'is corosync running?') if !@present;
+    my @present = quorum_members($result->{out});
+    fault('unavailable', 'nothing was done', 'corosync-quorumtool said: ' . failure_reason($result), 'is corosync running?') if !@present;
     return scalar grep { $_->{nodeid} == $entry->{id} } @present;
 }
 
@@ -37,22 +37,22 @@ sub config_of {
     return "$NODES/$node/" . ($type eq 'lxc' ? 'lxc' : 'qemu-server') . "/$vmid.conf";
 }
 
-# The current settings of a guest, without its snapshots.
+# Reads the current settings of a guest, without its snapshots.
 sub settings_in {
     my ($path, $vmid) = @_;
     fault('not-found', "guest $vmid was not found", "there is no $path", 'list the guests again: it may have moved') if !-f $path;
-    my ($now) = split /^\[/mx, trusted_or_pve($path), 2;
+    my ($now) = split /^\[/mx, read_pve_file($path), 2;
     return { map { /\A([a-z][a-z0-9_]*)\s*:\s*(.*?)\s*\z/x ? ($1 => $2) : () } split /\n/x, $now // '' };
 }
 
-# Nothing here that may be a secret, such as the password for cloud-init.
+# Only these settings are reported. None may hold a secret, as the password for cloud-init does.
 my $TOLD = qr/\A(?:lock|onboot|hookscript|cicustom|hostname|name|memory|cores|sockets|rootfs|(?:net|mp|dev|hostpci|usb|virtiofs|scsi|virtio|sata|ide|efidisk|tpmstate)[0-9]{1,3}|efidisk0)\z/x;
 
-# The raw lines that take something from the node, as lxc0, lxc1 and so on, without the password of a share.
-# Other raw lines may hold secrets.
-sub ties_in {
+# Returns the raw LXC lines that use something of the node, as lxc0, lxc1 and so on, without the password of a share. Other
+# raw lines may hold secrets.
+sub raw_node_dependencies {
     my ($path) = @_;
-    my ($now) = split /^\[/mx, trusted_or_pve($path), 2;
+    my ($now) = split /^\[/mx, read_pve_file($path), 2;
     my @ties = grep { /\Alxc[.](?:mount[.]entry|idmap|include)\b/x } split /\n/x, $now // '';
     return map { ("lxc$_" => one_line($ties[$_] =~ s/\bpass\w*=[^,\s]*//grx)) } grep { $_ < 64 } 0 .. $#ties;
 }
@@ -65,21 +65,21 @@ sub guest_lost {
     my $now = settings_in($path, $vmid);
     return {
         vmid => $vmid, from => $from, here => $members->{here}, quorate => flag($members->{quorate}), member => flag(is_member($members, $from)),
-        config => { ties_in($path), map { $_ => one_line($now->{$_}) } grep { $_ =~ $TOLD } keys %{$now} },
+        config => { raw_node_dependencies($path), map { $_ => one_line($now->{$_}) } grep { $_ =~ $TOLD } keys %{$now} },
     };
 }
 
-# Fixed addresses of a guest: of a container in netN, of a VM in ipconfigN.
+# Lists the static addresses of a guest. A container has them in netN, a VM in ipconfigN.
 sub addresses_in {
     my ($now) = @_;
     return map { ($now->{$_} =~ m{(?:\A|,)ip=([0-9]{1,3}(?:[.][0-9]{1,3}){3})(?:/|,|\z)}x, $now->{$_} =~ m{(?:\A|,)ip6=([0-9A-Fa-f]{0,4}:[0-9A-Fa-f:.]{1,40})(?:/|,|\z)}x) }
       grep { /\A(?:net|ipconfig)[0-9]{1,2}\z/x } sort keys %{$now};
 }
 
-# Every address under which the cluster knows a node.
+# Lists every address under which the cluster knows a node.
 sub addresses_of {
     my ($members, $node) = @_;
-    my ($entry) = grep { /^\s*name:\s*\Q$node\E\s*$/mx } trusted_or_pve($COROSYNC) =~ /\bnode\s*\{([^{}]*)\}/gx;
+    my ($entry) = grep { /^\s*name:\s*\Q$node\E\s*$/mx } read_pve_file($COROSYNC) =~ /\bnode\s*\{([^{}]*)\}/gx;
     my %address = map { $_ => 1 } map { /\A([0-9A-Za-z][0-9A-Za-z.:-]{1,252})\z/x ? $1 : () }
       $members->{node}{$node}{ip} // '', ($entry // '') =~ /^\s*ring[0-7]_addr:\s*(\S+)\s*$/gmx;
     fault('unavailable', 'nothing was done', "the addresses of $node are not known here, so whether it still answers cannot be checked", "check $COROSYNC") if !%address;
@@ -87,28 +87,28 @@ sub addresses_of {
     return @sorted;
 }
 
-sub answers {
+sub answers_ping {
     my ($address) = @_;
     my $result = command('ping', ['-n', '-q', '-c', '2', '-W', '1', $address], { wait => 10, limit => 65_536 });
     return defined $result->{code} && $result->{code} == 0;
 }
 
-# Silence proves nothing, but an answer does: then two copies of the guest would run.
+# No answer to a ping proves nothing. But an answer stops the recovery, since two copies of the guest would run.
 sub must_be_silent {
     my ($what, $members, $vmid, $from, $now) = @_;
     for my $address (addresses_of($members, $from)) {
-        fault('conflict', $what, "$from still answers at $address, so its guests may run", "switch $from off, or bring it back into the cluster") if answers($address);
+        fault('conflict', $what, "$from still answers at $address, so its guests may run", "switch $from off, or bring it back into the cluster") if answers_ping($address);
     }
     for my $own (addresses_in($now)) {
-        fault('conflict', $what, "$own still answers, the address of guest $vmid", "find out who answers there: it may be this guest, still running on $from") if answers($own);
+        fault('conflict', $what, "$own still answers, the address of guest $vmid", "find out who answers there: it may be this guest, still running on $from") if answers_ping($own);
     }
     return;
 }
 
-sub moved {
+sub move_config {
     my ($what, $old, $new) = @_;
-    return noted('mv', [$old, $new]) if $DRY_RUN;
-    # The cluster file system itself would refuse a second one of that number on another node.
+    return record_dry_run('mv', [$old, $new]) if $DRY_RUN;
+    # The cluster file system itself refuses a second config with that number on another node.
     fault('conflict', $what, "there is a $new already", 'check both files on this node') if -e $new;
     return rename($old, $new) || fault('refused', $what, "$old cannot be moved: $!", 'check that this node has quorum: pvecm status');
 }
@@ -137,9 +137,9 @@ sub guest_adopt {
     must_be_away($what, $members, $from);
     my $old = config_of($from, $type, $vmid);
     must_be_silent($what, $members, $vmid, $from, settings_in($old, $vmid));
-    # Asking took seconds: by now it may be back, and start the guest itself.
+    # The pings took seconds. By now the node may be back, and start the guest itself.
     must_be_away($what, membership(), $from);
-    moved($what, $old, $new);
+    move_config($what, $old, $new);
     return { vmid => $vmid, node => $members->{here}, changed => true() };
 }
 
@@ -162,7 +162,7 @@ sub must_be_stopped {
     return;
 }
 
-# Only while nothing was written here: what the other node has is newer then.
+# A guest may only go back while nothing was written here, because then the other node has the newer data.
 sub must_be_untouched {
     my ($what, $vmid, $type) = @_;
     my $keep = 'leave it here, and its replication disabled, until somebody has checked both copies';
@@ -174,7 +174,7 @@ sub must_be_untouched {
         fault('conflict', $what, "$dataset->{dataset} was never replicated to this node", $keep) if !$last;
         my $result = command('zfs', ['get', '-Hp', '-o', 'value', "written\@$last->{name}", $dataset->{dataset}], { wait => 30 });
         my ($bytes) = ok($result) ? $result->{out} =~ /\A([0-9]{1,19})\s*\z/x : ();
-        fault('unavailable', $what, 'zfs said: ' . reason($result), $keep) if !defined $bytes;
+        fault('unavailable', $what, 'zfs said: ' . failure_reason($result), $keep) if !defined $bytes;
         fault('conflict', $what, "$bytes bytes were written to $dataset->{dataset} since", $keep) if $bytes > 0;
     }
     # Somebody may have started it while ZFS was asked.
@@ -182,7 +182,7 @@ sub must_be_untouched {
     return;
 }
 
-# The way back of guest.adopt, whether that node is there again or not.
+# Undoes guest.adopt, whether the other node is back or not.
 sub guest_return {
     my ($args) = @_;
     my ($vmid, $type, $to) = @{$args}{qw(vmid type to)};
@@ -194,7 +194,7 @@ sub guest_return {
     return { vmid => $vmid, node => $to, changed => false() } if -f $new;
     fault('not-found', $what, "there is no $old", 'list the guests again: it may have moved') if !-f $old;
     must_be_untouched($what, $vmid, $type);
-    moved($what, $old, $new);
+    move_config($what, $old, $new);
     return { vmid => $vmid, node => $to, changed => true() };
 }
 

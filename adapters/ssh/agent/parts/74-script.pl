@@ -1,7 +1,7 @@
 
 # ---- ct.script: a post-install script, at most once per id ------------------------------------------------------
 
-# The folder inside the container says what became of it: made first (so a second start fails), exit code last.
+# A folder in the container records the run. It is made first, so a second start fails, and gets the exit code last.
 sub script_folder {
     my ($args) = @_;
     return "/var/lib/bascule/scripts/$args->{run}";
@@ -11,26 +11,26 @@ sub ct_script_probe {
     my ($args) = @_;
     must_run($args->{vmid});
     my $folder = script_folder($args);
-    my $there = existing($args->{vmid}, $folder, "$folder/exit");
+    my $there = stat_inside($args->{vmid}, $folder, "$folder/exit");
     return { state => 'absent', evidence => "no $folder in the container" } if !$there->{$folder};
     return { state => 'unknown', evidence => "$folder is there without an exit code: it was started, and whether it ended is unknown" } if !$there->{"$folder/exit"};
     my $read = inside($args->{vmid}, ['head', '-c', '16', '--', "$folder/exit"], {});
-    return { state => 'unknown', evidence => "$folder/exit cannot be read: " . reason($read) } if !ok($read);
+    return { state => 'unknown', evidence => "$folder/exit cannot be read: " . failure_reason($read) } if !ok($read);
     my $code = one_line($read->{out});
     return { state => $code eq '0' ? 'done' : 'partial', evidence => "$folder/exit says $code" };
 }
 
-# Seconds that a container which has just been started gets to be up: lxc-start does not wait for its network.
+# A container that was just started gets this many seconds to be ready: lxc-start does not wait for its network.
 our $READY_WAIT = 60;
-# Where the names of the hosts stand that packages come from.
+# These files name the hosts that packages come from.
 my @SOURCES = qw(/etc/apt/sources.list /etc/apt/sources.list.d /etc/apk/repositories /etc/yum.repos.d);
 
-# What a script would still miss, in words that fit after "begun although"; undef when nothing.
-sub unready {
+# Says what a script would still lack, in words that fit after "begun although". Returns undef when the container is ready.
+sub why_not_ready {
     my ($vmid, $config) = @_;
     my $says = sub { return inside($vmid, [@_], { wait => 10 }) };
     return 'it was still starting' if $says->('systemctl', 'is-system-running')->{out} =~ /\A(?:initializing|starting)$/mx;
-    # Without a gateway it is meant to be alone.
+    # A container without a gateway is meant to be isolated.
     return if !grep { /\Anet[0-9]+\z/x && $config->{now}{$_} =~ /,(?:gw6?=|ip6?=(?:dhcp|auto))/x } keys %{ $config->{now} };
     my $ways = join "\n", map { $says->('cat', $_)->{out} } '/proc/net/route', '/proc/net/ipv6_route';
     return 'it had no default route' if $ways !~ /^\S+\t0{8}\t/mx && $ways !~ /^0{32}[ ]00[ ].*[ ](?!lo$)\S+$/mx;
@@ -50,35 +50,35 @@ sub ct_script {
     fault('forbidden', $what, "this node does not allow the script with SHA-256 $sum", "add it to scripts in $CONFIG") if $config->{scripts} && !$config->{scripts}{$sum};
     my $guest = must_run($vmid);
     must_inside($vmid, ['mkdir', '-p', '-m', '700', '--', '/var/lib/bascule/scripts'], { changes => 1 }, $what);
-    my $begun = $DRY_RUN ? noted("CT $vmid:", ['mkdir', '-m', '700', '--', $folder]) : inside($vmid, ['mkdir', '-m', '700', '--', $folder], {});
-    fault('conflict', $what, "it was already started under this id, or its folder cannot be made: " . reason($begun), 'check it, then start a new run') if !ok($begun);
+    my $begun = $DRY_RUN ? record_dry_run("CT $vmid:", ['mkdir', '-m', '700', '--', $folder]) : inside($vmid, ['mkdir', '-m', '700', '--', $folder], {});
+    fault('conflict', $what, "it was already started under this id, or its folder cannot be made: " . failure_reason($begun), 'check it, then start a new run') if !ok($begun);
     must_inside($vmid, ['dd', "of=$folder/script", 'conv=excl,fsync', 'status=none'], { stdin => $args->{script}, changes => 1 }, $what);
     must_inside($vmid, ['chmod', '700', '--', "$folder/script"], { changes => 1 }, $what);
-    # Begun by now, so that whoever asks meanwhile hears that it is under way.
+    # The folder exists before this wait, so a probe meanwhile sees that the script is under way.
     my ($unready, $patience) = (undef, time + $READY_WAIT);
-    sleep 1 while !$DRY_RUN && defined($unready = unready($vmid, $guest)) && time < $patience;
+    sleep 1 while !$DRY_RUN && defined($unready = why_not_ready($vmid, $guest)) && time < $patience;
     my $wait = ($args->{minutes} // 10) * 60;
-    my $result = $DRY_RUN ? noted("CT $vmid:", ["$folder/script"]) : inside($vmid, ["$folder/script"], { wait => $wait, limit => 1_048_576 });
+    my $result = $DRY_RUN ? record_dry_run("CT $vmid:", ["$folder/script"]) : inside($vmid, ["$folder/script"], { wait => $wait, limit => 1_048_576 });
     my $code = $result->{code};
-    fault('in-doubt', "the result of the script in CT $vmid is UNKNOWN", reason($result), "check $folder inside the container") if $result->{late} || $result->{cut} || !defined $code;
+    fault('in-doubt', "the result of the script in CT $vmid is UNKNOWN", failure_reason($result), "check $folder inside the container") if $result->{late} || $result->{cut} || !defined $code;
     must_inside($vmid, ['dd', "of=$folder/exit", 'conv=excl,fsync', 'status=none'], { stdin => "$code\n", changes => 1 }, "the script ran in CT $vmid (exit $code), but its result was not recorded");
     return { vmid => $vmid, sha256 => $sum, exit => $code, unready => $unready, stdout => tail_of($result->{out}), stderr => tail_of($result->{err}) };
 }
 
-# The end of an output is what tells; 16 KiB of it.
+# Keeps the last 16 KiB, since the end of an output matters most.
 sub tail_of {
     my ($bytes) = @_;
     my $text = length $bytes > 16_384 ? substr $bytes, -16_384 : $bytes;
     return { text => visible($text, 20_000), bytes => length $bytes, cut => flag(length $bytes > 16_384) };
 }
 
-sub minutes {
+sub some_minutes {
     my ($name, $value) = @_;
     bad_input("$name is not a number") if !defined $value || ref $value || !is_number($value);
     return $value =~ /\A([1-9]|[1-5][0-9]|60)\z/x ? $1 + 0 : bad_input("$name is not between 1 and 60");
 }
 
 $VERB{'ct.script'} = {
-    args => { vmid => [\&a_vmid, 1], run => [\&an_id, 1], script => [\&a_script, 1], minutes => [\&minutes, 0] },
+    args => { vmid => [\&a_vmid, 1], run => [\&an_id, 1], script => [\&a_script, 1], minutes => [\&some_minutes, 0] },
     changes => 'vmid', run => \&ct_script, probe => \&ct_script_probe,
 };

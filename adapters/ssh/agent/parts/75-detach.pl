@@ -13,7 +13,7 @@ sub ct_detach_probe {
     return { state => 'absent', evidence => 'it has ' . join ', ', @tied };
 }
 
-# Only what a run of the bot has made, and before it ever ran: a hook script of anybody else's container stays.
+# Only a container that a run of the bot has made is changed, before its first start. Any other keeps its hook script.
 sub ct_detach {
     my ($args) = @_;
     my ($vmid, $marker) = @{$args}{qw(vmid marker)};
@@ -25,8 +25,8 @@ sub ct_detach {
     fault('conflict', $what, 'it is locked (' . one_line($config->{now}{lock}) . ')', 'wait until the lock is gone') if $config->{now}{lock};
     fault('conflict', $what, 'it is running', 'shut it down first') if guest_state($vmid) ne 'STOPPED';
     my @set = ('set', $vmid, '--delete', join ',', @tied);
-    my $result = $DRY_RUN ? noted('pct', \@set) : command('pct', \@set, { wait => 60 });
-    fault($result->{late} ? 'in-doubt' : 'refused', $what, 'pct said: ' . reason($result), "check pct config $vmid") if !ok($result);
+    my $result = $DRY_RUN ? record_dry_run('pct', \@set) : command('pct', \@set, { wait => 60 });
+    fault($result->{late} ? 'in-doubt' : 'refused', $what, 'pct said: ' . failure_reason($result), "check pct config $vmid") if !ok($result);
     return { vmid => $vmid, removed => \@tied, changed => true() };
 }
 

@@ -1,10 +1,10 @@
 
 # ---- node.logins: who can log in to this node as root or with a password, for the house rules ---------------------------
 
-# An address for documentation, which no machine has: it stands for everybody outside. Nothing is sent to it.
+# This address is reserved for documentation, and stands for any outside machine. Nothing is sent to it.
 my $OUTSIDE = '203.0.113.9';
 
-# What sshd would do with a login of that user from that address: a list of values for each setting.
+# Returns the settings that sshd would apply to a login of that user from that address, each as a list of values.
 sub login_rules {
     my ($user, $address) = @_;
     my $said = command('sshd', ['-T', '-C', "user=$user,host=$address,addr=$address"], { wait => 15, limit => 262_144 });
@@ -12,7 +12,7 @@ sub login_rules {
     for my $line (split /\n/x, $said->{out}) {
         push @{ $rule{$1} }, $2 if $line =~ /\A([a-z]+)[ ](.*?)\s*\z/x;
     }
-    fault('unavailable', 'the logins are unknown', 'sshd -T said: ' . reason($said), 'correct its configuration: sshd -t') if !$rule{permitrootlogin};
+    fault('unavailable', 'the logins are unknown', 'sshd -T said: ' . failure_reason($said), 'correct its configuration: sshd -t') if !$rule{permitrootlogin};
     return \%rule;
 }
 
@@ -21,7 +21,7 @@ sub is_on {
     return ($rule->{$name}[0] // 'no') eq 'yes';
 }
 
-# A way in that asks for no key.
+# Tells whether sshd allows a login without a key.
 sub takes_password {
     my ($rule) = @_;
     return 0 if !is_on($rule, 'passwordauthentication') && !is_on($rule, 'kbdinteractiveauthentication');
@@ -29,7 +29,7 @@ sub takes_password {
     return scalar grep { $_ eq 'any' || !/publickey|hostbased|gssapi/x } @ways;
 }
 
-# Left out by name. Groups and patterns are not followed: then the login counts as allowed.
+# Only exclusion by name is recognised. Groups and patterns are not resolved, so the login then counts as allowed.
 sub is_shut_out {
     my ($rule, $user) = @_;
     return 1 if grep { $_ eq $user } @{ $rule->{denyusers} || [] };
@@ -37,7 +37,7 @@ sub is_shut_out {
     return @allowed && !grep { my ($name) = split /\@/x; $name eq $user || $name =~ /[*?!]/x } @allowed;
 }
 
-# no, command (only what its key names), key or password.
+# Returns 'no', 'command' (only the forced command of its key), 'key' or 'password'.
 sub root_login {
     my ($address, $has_password) = @_;
     my $rule = login_rules('root', $address);
@@ -47,13 +47,13 @@ sub root_login {
     return $permits eq 'yes' && $has_password && takes_password($rule) ? 'password' : 'key';
 }
 
-# Accounts with a password: nothing else of the file is kept.
+# Returns the names of the accounts that have a password. Nothing else of the file is kept.
 sub with_password {
     my $text = trusted_text($SHADOW, 1_048_576) // '';
     return map { /\A([A-Za-z_][A-Za-z0-9_.-]{0,63}):[^:!*]/x ? ($1 => 1) : () } split /\n/x, $text;
 }
 
-# Whoever may run more than this program.
+# Tells whether sudo lets this user run more than this program.
 sub may_sudo {
     my ($user) = @_;
     return scalar grep { !/\Q$SELF\E/x } sudo_facts($user);
@@ -61,7 +61,7 @@ sub may_sudo {
 
 sub node_logins {
     my %password = with_password();
-    # A stand-alone host has none.
+    # A stand-alone host has no cluster members.
     my $members = eval { membership() };
     my @others = $members ? grep { $_ ne $members->{here} } sort keys %{ $members->{node} } : ();
     my @nodes;

@@ -1,7 +1,7 @@
 
 # ---- nginx in a container: what it reads, what it serves, and telling it of a change ------------------------------------
 
-# A name as DNS and nginx have it: no wildcard, and no digits alone at the end, as an address has.
+# A domain may have no wildcard, and its last label must begin with a letter, so that it cannot be an address.
 sub a_domain {
     my ($name, $value) = @_;
     my $label = qr/[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?/x;
@@ -22,20 +22,21 @@ sub a_port {
     return bad_input("$name is not a port (1 to 65535)");
 }
 
-# What nginx itself says was wrong, last first: `nginx: [emerg] …`, or with a time and its process number as Debian builds it.
+# Lists nginx's errors, last first. They read `nginx: [emerg] …`, or have a time and a process number in Debian's build.
 sub nginx_errors {
     my ($text) = @_;
     return map { one_line($_) } reverse $text =~ /\[(?:emerg|alert|crit)\]\s(?:[0-9]++\#[0-9]++:\s)?+([^\n]+)/gx;
 }
 
-sub nginx_words {
+sub nginx_failure_reason {
     my ($said) = @_;
     my ($last) = nginx_errors($said->{err});
-    return $last // reason($said);
+    return $last // failure_reason($said);
 }
 
-# Everything that nginx reads, as it prints it: {said, text, files => {path => text}}; no files when it refuses its configuration.
-sub nginx_reads {
+# Returns the output of nginx -T: {said, text, files => {path => text}}. `files` is missing when nginx refuses its
+# configuration.
+sub nginx_config {
     my ($vmid, $what, $wait) = @_;
     my $said = inside($vmid, ['nginx', '-T'], { wait => $wait // 20 });
     missing_inside($vmid, ['nginx'], $what) if defined $said->{code} && $said->{code} == 127;
@@ -44,15 +45,15 @@ sub nginx_reads {
     return { said => $said, text => $said->{out}, files => \%files };
 }
 
-sub must_read {
+sub must_read_nginx_config {
     my ($vmid, $what) = @_;
-    my $reads = nginx_reads($vmid, $what);
-    fault('conflict', $what, "nginx in CT $vmid refuses its configuration as it is: " . nginx_words($reads->{said}), "correct that in CT $vmid, until nginx -t says it is successful")
+    my $reads = nginx_config($vmid, $what);
+    fault('conflict', $what, "nginx in CT $vmid refuses its configuration as it is: " . nginx_failure_reason($reads->{said}), "correct that in CT $vmid, until nginx -t says it is successful")
       if !$reads->{files};
     return $reads;
 }
 
-# What a file says, as [how it ends (; { or }), its words…]. Words end at blanks, ; and {, unless they are quoted.
+# Parses a file into statements: [terminator (; { or }), words…]. Words end at blanks, ; and {, unless they are quoted.
 sub statements {
     my ($text) = @_;
     my (@statements, @words);
@@ -73,7 +74,7 @@ sub server_names {
     return map { lc } map { @{$_}[2 .. $#{$_}] } grep { ($_->[1] // '') eq 'server_name' } statements($text);
 }
 
-# Processes of its master, which get others when it takes over a configuration; undef when it does not run.
+# Returns the pids of the workers, which are replaced on each successful reload, or undef when nginx does not run.
 sub nginx_workers {
     my ($vmid, $reads) = @_;
     my ($file) = $reads->{text} =~ m{^\s*pid\s+(/[A-Za-z0-9/._-]{1,200})\s*;}mx;
@@ -85,17 +86,17 @@ sub nginx_workers {
 
 our $RELOAD_WAIT = 10;
 
-# Tells nginx to read its files again; undef, or why it did not take them. Its test does not see everything: a port that
-# another program holds passes, and then the old configuration goes on (nginx 1.22).
+# Reloads nginx. Returns undef, or why the reload failed. nginx -t does not see everything: a port that another program
+# holds passes, and then the old configuration stays in use (nginx 1.22).
 sub reload_nginx {
     my ($vmid, $reads) = @_;
     my $before = nginx_workers($vmid, $reads) or return 'nginx does not run';
     my $said = inside($vmid, ['nginx', '-s', 'reload'], {});
-    return 'nginx -s reload said: ' . nginx_words($said) if !ok($said);
+    return 'nginx -s reload said: ' . nginx_failure_reason($said) if !ok($said);
     my $end = Time::HiRes::time() + $RELOAD_WAIT;
     while (Time::HiRes::time() < $end) {
         my $now = nginx_workers($vmid, $reads) or return 'nginx ended meanwhile';
-        # Also when the new workers are there: the old ones take connections for a moment longer.
+        # This waits even if the new workers are there, since the old ones accept connections for a moment longer.
         Time::HiRes::sleep(0.2);
         return if grep { !$before->{$_} } keys %{$now};
     }

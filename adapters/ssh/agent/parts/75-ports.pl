@@ -1,11 +1,11 @@
 
 # ---- ct.ports: on which TCP ports a container listens, so that a restored copy can be held against its original ----------
 
-# Above it a program gets another port at each start.
+# Above this port, a program gets another one at each start.
 my $LAST_FIXED_PORT = 32_767;
 my $PORTS_WAIT      = 60;
 
-# All addresses or loopback, as the kernel writes them: a copy has no other address.
+# This matches the wildcard and loopback addresses as the kernel writes them. A restored copy has no other address.
 my $EVERYWHERE = qr/0{8}|0{32}|[0-9A-F]{6}7F|0{24}01000000/x;
 
 sub some_ports {
@@ -20,8 +20,8 @@ sub open_ports {
     my $what = "the ports of CT $vmid are unknown";
     my $said = inside($vmid, ['grep', '-hs', ' 0A ', '/proc/net/tcp', '/proc/net/tcp6'], { wait => 10 });
     missing_inside($vmid, ['grep'], $what) if defined $said->{code} && $said->{code} == 127;
-    # 1: none. 2: there is no IPv6.
-    fault('unavailable', $what, 'grep said: ' . reason($said), "check it: pct exec $vmid -- ss -ltn")
+    # grep exits with 1 if no port is open, and with 2 if there is no IPv6.
+    fault('unavailable', $what, 'grep said: ' . failure_reason($said), "check it: pct exec $vmid -- ss -ltn")
       if !defined $said->{code} || $said->{code} > 2 || $said->{late} || $said->{cut};
     my @open = map { hex } $said->{out} =~ /^\s*[0-9]+:\s(?:$EVERYWHERE):([0-9A-F]{4})\s[0-9A-F]+:0000\s0A\s/gmx;
     return { map { $_ => 1 } grep { $_ <= $LAST_FIXED_PORT } @open };

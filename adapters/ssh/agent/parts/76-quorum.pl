@@ -1,14 +1,14 @@
 
 # ---- quorum.facts: votes, the qdevice and links, which the API does not tell ------------------------------------------
 
-# A number in a line "Name: 12"; undef when the line is missing.
+# Reads the number in a line "Name: 12". Returns undef when the line is missing.
 sub number_after {
     my ($text, $name) = @_;
     return $text =~ /^\Q$name\E:[ \t]+([0-9]{1,9})(?:\s|\z)/mx ? $1 + 0 : undef;
 }
 
-# Rows of the membership table. The Qdevice column exists only with a qdevice, which itself has the node id 0.
-sub members {
+# Parses the membership table. The Qdevice column exists only with a qdevice, which itself has the node id 0.
+sub quorum_members {
     my ($text) = @_;
     my ($table) = $text =~ /^[ ]+Nodeid[ ]+Votes[^\n]*\n(.*)\z/msx or return;
     my @rows;
@@ -23,8 +23,9 @@ sub members {
     return @rows;
 }
 
-# Whom this node reaches over each corosync link. A dead node is disconnected on all of them. Undef: corosync does not say.
-sub links {
+# Lists which peers each corosync link reaches. A node that is down is disconnected on all of them. Returns undef when
+# corosync does not say.
+sub corosync_links {
     my $result = eval { command('corosync-cfgtool', ['-s'], { wait => 15, limit => 262_144 }) } or return;
     my @links;
     for my $line (split /\n/x, $result->{out}) {
@@ -40,7 +41,7 @@ sub links {
 sub quorum_facts {
     my $result = command('corosync-quorumtool', ['-siH'], { wait => 15, limit => 262_144 });
     my ($quorate) = $result->{out} =~ /^Quorate:[ \t]+(Yes|No)\s*$/mx;
-    fault('unavailable', 'the quorum is unknown', 'corosync-quorumtool said: ' . reason($result), 'is corosync running, and is this node part of a cluster?') if !defined $quorate;
+    fault('unavailable', 'the quorum is unknown', 'corosync-quorumtool said: ' . failure_reason($result), 'is corosync running, and is this node part of a cluster?') if !defined $quorate;
     my ($flags) = $result->{out} =~ /^Flags:[ \t]*([^\n]*?)[ ]*$/mx;
     return {
         quorate  => flag($quorate eq 'Yes'),
@@ -49,8 +50,8 @@ sub quorum_facts {
         needed   => number_after($result->{out}, 'Quorum'),
         blocked  => flag($result->{out} =~ /^Quorum:[^\n]*Activity[ ]blocked/mx),
         flags    => [map { visible($_, 60) } split /[ ]+/x, $flags // ''],
-        members  => [members($result->{out})],
-        links    => scalar links(),
+        members  => [quorum_members($result->{out})],
+        links    => scalar corosync_links(),
     };
 }
 

@@ -10,7 +10,7 @@ my $HOST_NAME = qr/\A(?=.{1,253}\z)(?!_\z)$LABEL(?:[.]$LABEL)*\z/xs;
 my $OCTET     = qr/25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9]/x;
 my $IP        = qr/(?:$OCTET)(?:[.](?:$OCTET)){3}|\[[0-9a-fA-F:]{2,39}\]/x;
 
-# The statements of a file, with those of the files that it includes in their place.
+# Returns the statements of a file, with each include replaced by the statements that it includes.
 sub with_includes {
     my ($walk, $path, $depth) = @_;
     my @all;
@@ -34,7 +34,7 @@ sub files_matching {
     return grep { /\A$pattern\z/x } sort keys %{$files};
 }
 
-# The whole configuration as blocks: {name, words, inside => [the same]}. nginx prints its main file first.
+# Parses the whole configuration into blocks: {name, words, inside => [blocks]}. nginx prints its main file first.
 sub nginx_tree {
     my ($reads) = @_;
     my ($main, $folder) = $reads->{text} =~ m{^\#[ ]configuration[ ]file[ ](([^\n]*)/[^\n/]+):\n}mx or unreadable('nginx printed no configuration');
@@ -60,7 +60,7 @@ sub first_words {
     return map { $_->{words}[0] // '' } directives($block, @names);
 }
 
-# Where a server can be asked without leaving the proxy, https first: {address, port, tls}.
+# Finds where a server can be reached from within the proxy, preferring https: {address, port, tls}.
 sub own_listener {
     my ($server, $own) = @_;
     my @listens = map { $_->{words} } directives($server, 'listen');
@@ -68,7 +68,7 @@ sub own_listener {
     for my $words (@listens ? @listens : ['80']) {
         my ($where, @flags) = @{$words};
         my %has = map { $_ => 1 } @flags;
-        # These do not understand a plain request.
+        # These listeners do not understand a plain HTTP request.
         next if $has{proxy_protocol} || $has{quic} || $has{http2} && !$has{ssl};
         my ($host, $port) = ($where // '') =~ /\A(?:($IP|[*]|localhost)(?::|\z))?([0-9]{1,5})?\z/x or next;
         $host = lc($host // '*') =~ tr/[]//dr;
@@ -80,14 +80,14 @@ sub own_listener {
     return $best;
 }
 
-# The block that answers a request for `/`.
+# Finds the location block that answers a request for `/`.
 sub front_page {
     my ($server) = @_;
     my %location = map { join(' ', @{ $_->{words} }) => $_ } directives($server, 'location');
     return $location{'= /'} // $location{'^~ /'} // $location{'/'} // { inside => [] };
 }
 
-# {address, port} of the one machine that gets the requests for `/`. None for a socket or for several machines.
+# Returns {address, port} of the one machine that gets the requests for `/`, or nothing for a socket or several machines.
 sub upstream_of {
     my ($server, $groups) = @_;
     my $page = front_page($server);
@@ -102,13 +102,13 @@ sub upstream_of {
     return { address => $address eq 'localhost' ? '127.0.0.1' : $address =~ tr/[]//dr, port => $port + 0 };
 }
 
-# An upstream may also be a name, which nobody looks up.
+# An upstream may also be a host name, which is never resolved.
 sub is_address {
     my ($upstream) = @_;
     return $upstream && $upstream->{address} =~ /\A[0-9]|:/x;
 }
 
-# One server block as a site, or with `why` it cannot be asked. Nothing for a default server without a name.
+# Describes a server block as a site; `why` is set if it cannot be checked. A default server without a name gives nothing.
 sub site_of {
     my ($server, $http, $groups, $own) = @_;
     my @names = map { lc } map { @{ $_->{words} } } directives($server, 'server_name');
@@ -133,7 +133,8 @@ sub site_of {
     };
 }
 
-# A name that has https is asked there alone, since its http mostly redirects. Of two equal names nginx serves the first.
+# A name that has https is checked only there, since its http mostly redirects. If a name occurs twice, nginx serves the
+# first.
 sub served_sites {
     my ($reads, $own) = @_;
     my @all;

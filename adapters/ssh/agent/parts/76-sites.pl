@@ -1,7 +1,7 @@
 
 # ---- proxy.sites, proxy.reach, proxy.site, proxy.certificate, proxy.remove: web sites behind that nginx --------------------
 
-# One file for each site, in a folder that nginx reads by itself as Debian and nginx.org ship it.
+# Each site is one file, in a folder that nginx includes as Debian and nginx.org ship it.
 my $SITES   = '/etc/nginx/conf.d';
 my $WEBROOT = '/var/lib/bascule-acme';
 my $LIVE    = '/etc/letsencrypt/live';
@@ -16,7 +16,7 @@ sub a_site_text {
     return $text;
 }
 
-# The template with this site in it. All that is filled in passed the check of its field, so nothing can end a directive.
+# Fills in the template. Every value has passed the check of its field, so none can end a directive.
 sub site_text {
     my ($args) = @_;
     my ($domain, $text) = @{$args}{qw(domain template)};
@@ -25,14 +25,14 @@ sub site_text {
         domain => $domain, address => $args->{address}, port => $args->{port}, certificate => "$live/fullchain.pem", key => "$live/privkey.pem",
         challenge => "location ^~ /.well-known/acme-challenge/ { root $WEBROOT; default_type text/plain; }",
     );
-    # What needs the certificate comes last, and is left out until there is one.
+    # The part that needs the certificate comes last, and is left out until there is one.
     $text =~ s/^\#[ \t]*https[ \t]*\n.*//imsx if !$args->{https};
     $text =~ s/(?<!\$)\{(domain|address|port|certificate|key|challenge)\}/$with{$1}/gx;
     $text .= "\n" if $text !~ /\n\z/x;
     return "# Made by Bascule for guest $args->{guest} ($args->{owner}) at $args->{address}:$args->{port}, $args->{marker}, " . substr(Digest::SHA::sha256_hex($text), 0, 16) . "\n$text";
 }
 
-# What the first line of such a file tells; undef: somebody else made it.
+# Parses the first line of a site's file. Returns undef if Bascule did not make the file.
 sub site_facts {
     my ($text) = @_;
     my ($guest, $owner, $address, $port, $marker, $sum, $rest) = $text =~ /\A\#[ ]Made[ ]by[ ]Bascule[ ]for[ ]guest[ ]([0-9]{3,9})[ ]\(([0-9A-F:]{17})\)[ ]at[ ]([0-9.]{7,15}):([0-9]{1,5}),[ ](bascule:[A-Za-z0-9._:-]{1,64}),[ ]([0-9a-f]{16})\n(.*)\z/xs or return;
@@ -40,11 +40,11 @@ sub site_facts {
         edited => flag(substr(Digest::SHA::sha256_hex($rest), 0, 16) ne $sum) };
 }
 
-# The site's own file as it is now; undef when there is none.
+# Reads the site's file. Returns undef when there is none.
 sub site_now {
     my ($vmid, $domain, $what) = @_;
     my $file = site_file($domain);
-    return if !existing($vmid, $file)->{$file};
+    return if !stat_inside($vmid, $file)->{$file};
     return must_inside($vmid, ['head', '-c', '65536', '--', $file], {}, $what)->{out};
 }
 
@@ -53,7 +53,7 @@ sub proxy_sites {
     my $vmid = $args->{vmid};
     my $what = "the web sites of CT $vmid are unknown";
     must_run($vmid);
-    my $files = must_read($vmid, $what)->{files};
+    my $files = must_read_nginx_config($vmid, $what)->{files};
     my (@sites, @names);
     for my $path (sort keys %{$files}) {
         # nginx ends each file with a line break of its own.
@@ -69,7 +69,7 @@ sub proxy_sites {
 
 $VERB{'proxy.sites'} = { args => { vmid => [\&a_vmid, 1] }, run => \&proxy_sites };
 
-# Where a name leads and whether a port is open, as this container sees it.
+# Resolves a name and tries a port, both from inside this container.
 sub proxy_reach {
     my ($args) = @_;
     my ($vmid, $domain) = @{$args}{qw(vmid domain)};
@@ -78,7 +78,7 @@ sub proxy_reach {
     # With a dot at its end no search domain is tried.
     my $found = inside($vmid, ['getent', 'ahosts', "$domain."], { wait => 15 });
     missing_inside($vmid, ['getent'], $what) if defined $found->{code} && $found->{code} == 127;
-    fault('unavailable', $what, "the address of $domain cannot be looked up: " . reason($found), 'check its DNS servers: /etc/resolv.conf') if !ok($found) && ($found->{code} // 0) != 2;
+    fault('unavailable', $what, "the address of $domain cannot be looked up: " . failure_reason($found), 'check its DNS servers: /etc/resolv.conf') if !ok($found) && ($found->{code} // 0) != 2;
     # Where the container has only IPv6, getent writes an IPv4 address as ::ffff:203.0.113.10.
     my %address = map { /\A(?:::ffff:(?=[0-9]+[.]))?([0-9A-Fa-f.:]{3,45})\s/x ? ($1 => 1) : () } split /\n/x, $found->{out};
     my $tried = inside($vmid, ['bash', '-c', 'exec 3<>"/dev/tcp/$0/$1"', $args->{address}, $args->{port}], { wait => 5 });    ## no critic (RequireInterpolationOfMetachars)
@@ -88,15 +88,15 @@ sub proxy_reach {
 
 $VERB{'proxy.reach'} = { args => { vmid => [\&a_vmid, 1], domain => [\&a_domain, 1], address => [\&an_ipv4, 1], port => [\&a_port, 1] }, run => \&proxy_reach };
 
-# Nobody else's site and nobody else's file: returns what nginx reads, and this run's own file if it is there already.
-sub free_domain {
+# Ends the call if another site has this name or file. Returns nginx's configuration, and this run's own file if it exists.
+sub must_be_free_domain {
     my ($args, $what) = @_;
     my ($vmid, $domain) = @{$args}{qw(vmid domain)};
     my $now = site_now($vmid, $domain, $what);
     my $facts = defined $now ? site_facts($now) : undef;
     fault('conflict', $what, site_file($domain) . ' is there and was not made by Bascule', 'choose another domain, or move that file away') if defined $now && !$facts;
     fault('conflict', $what, "it is published already, for guest $facts->{guest}", 'remove that first: proxy remove') if $facts && $facts->{marker} ne $args->{marker};
-    my $reads = must_read($vmid, $what);
+    my $reads = must_read_nginx_config($vmid, $what);
     for my $path (sort keys %{ $reads->{files} }) {
         next if $path eq site_file($domain) || !grep { $_ eq $domain || $_ eq ".$domain" } server_names($reads->{files}{$path});
         fault('conflict', $what, 'another site has this name: ' . visible($path, 300), 'choose another domain, or remove the name there');
@@ -114,11 +114,11 @@ sub write_site {
     return;
 }
 
-# Why nginx does not serve it as written, undef when it does; and whether it was told to.
-sub not_served {
+# Returns why nginx does not serve the site (undef when it does), and whether a reload was tried.
+sub activate_site {
     my ($vmid, $domain, $before, $what) = @_;
-    my $reads = nginx_reads($vmid, $what);
-    return 'nginx refuses the site: ' . nginx_words($reads->{said}) if !$reads->{files};
+    my $reads = nginx_config($vmid, $what);
+    return 'nginx refuses the site: ' . nginx_failure_reason($reads->{said}) if !$reads->{files};
     return "nginx does not read $SITES/*.conf" if !$reads->{files}{ site_file($domain) };
     return 'another site has this name too' if $reads->{said}{err} =~ /conflicting\sserver\sname\s"\Q$domain\E"/x;
     my $why = reload_nginx($vmid, $before);
@@ -132,10 +132,10 @@ sub proxy_site {
     my $sum = Digest::SHA::sha256_hex($args->{template});
     fault('forbidden', $what, "this node does not allow the template with SHA-256 $sum", "add it to scripts in $CONFIG") if $config->{scripts} && !$config->{scripts}{$sum};
     must_run($vmid, $args->{mac});
-    my ($before, $now) = free_domain($args, $what);
+    my ($before, $now) = must_be_free_domain($args, $what);
     fault('conflict', $what, "nginx does not run in CT $vmid", 'start it there: systemctl start nginx') if !nginx_workers($vmid, $before);
     write_site($vmid, $file, site_text($args), $what);
-    my ($why, $told) = $DRY_RUN ? () : not_served($vmid, $domain, $before, $what);
+    my ($why, $told) = $DRY_RUN ? () : activate_site($vmid, $domain, $before, $what);
     if (defined $why) {
         if   (defined $now) { write_site($vmid, $file, $now, $what) }
         else                { must_inside($vmid, ['rm', '-f', '--', $file], { changes => 1 }, $what) }
@@ -145,7 +145,7 @@ sub proxy_site {
     return { vmid => $vmid, domain => $domain, https => flag($args->{https}), changed => true() };
 }
 
-# Somebody else is at this container, perhaps an earlier try of the same: what is there now is not the end.
+# While another call changes this container, perhaps an earlier try of the same request, a probe cannot know the result.
 sub being_changed {
     my ($vmid) = @_;
     sysopen my $lock, "$LOCKS/ct-$vmid", O_RDWR | O_NOFOLLOW or return;
@@ -173,7 +173,7 @@ $VERB{'proxy.site'} = {
     changes => 'vmid', run => \&proxy_site, probe => \&proxy_site_probe,
 };
 
-# certbot's own words, shorter, and what helps.
+# Turns certbot's output into (kind, why, next).
 sub certbot_trouble {
     my ($result) = @_;
     my $said = "$result->{err}\n$result->{out}";
@@ -189,7 +189,7 @@ sub certbot_trouble {
         return ('refused', "Let's Encrypt could not check the domain: $detail", $next);
     }
     my @lines = grep { !/\A\s*(?:\z|Saving\sdebug\slog|Ask\sfor\shelp|See\sthe\slog|An\sunexpected\serror|Requesting\sa)/x } split /\n/x, $said;
-    return ('refused', 'certbot said: ' . one_line(@lines ? join ' ', @lines : reason($result)), 'check /var/log/letsencrypt/letsencrypt.log in the container');
+    return ('refused', 'certbot said: ' . one_line(@lines ? join ' ', @lines : failure_reason($result)), 'check /var/log/letsencrypt/letsencrypt.log in the container');
 }
 
 sub proxy_certificate {
@@ -197,13 +197,13 @@ sub proxy_certificate {
     my ($vmid, $domain) = @{$args}{qw(vmid domain)};
     my ($what, $live) = ("$domain got no certificate", "$LIVE/" . certificate($domain) . '/fullchain.pem');
     must_run($vmid, $args->{mac});
-    my $there = existing($vmid, $live, '/usr/bin/certbot', '/usr/local/bin/certbot');
+    my $there = stat_inside($vmid, $live, '/usr/bin/certbot', '/usr/local/bin/certbot');
     fault('unavailable', $what, "CT $vmid has no certbot", 'install certbot in it') if !$there->{'/usr/bin/certbot'} && !$there->{'/usr/local/bin/certbot'};
     my $account = inside($vmid, ['find', '/etc/letsencrypt/accounts', '-name', 'regr.json'], {});
     fault('conflict', $what, "certbot in CT $vmid has no account yet", 'there, once: certbot register') if $account->{out} !~ /regr/x;
     must_inside($vmid, ['mkdir', '-p', '-m', '755', '--', $WEBROOT], { changes => 1 }, $what);
     my @call = ('certbot', 'certonly', '--non-interactive', '--webroot', '--webroot-path', $WEBROOT, '-d', $domain, '--cert-name', certificate($domain), '--keep-until-expiring', '--deploy-hook', 'nginx -s reload');
-    my $result = $DRY_RUN ? noted("CT $vmid:", \@call) : inside($vmid, \@call, { wait => 240 });
+    my $result = $DRY_RUN ? record_dry_run("CT $vmid:", \@call) : inside($vmid, \@call, { wait => 240 });
     fault('in-doubt', $what, 'certbot took too long and was ended', "check it in CT $vmid: certbot certificates") if $result->{late};
     if (!ok($result)) {
         my ($kind, $why, $next) = certbot_trouble($result);
@@ -219,12 +219,12 @@ sub proxy_certificate_probe {
     my $busy = being_changed($vmid);
     return $busy if $busy;
     my $live = "$LIVE/" . certificate($domain) . '/fullchain.pem';
-    return existing($vmid, $live)->{$live} ? { state => 'already', evidence => 'its certificate is there' } : { state => 'absent', evidence => 'it has no certificate' };
+    return stat_inside($vmid, $live)->{$live} ? { state => 'already', evidence => 'its certificate is there' } : { state => 'absent', evidence => 'it has no certificate' };
 }
 
 $VERB{'proxy.certificate'} = { args => {%SITE}, changes => 'vmid', run => \&proxy_certificate, probe => \&proxy_certificate_probe };
 
-# With a marker only what that run published. The file goes aside first, so that it is back when nginx wants it.
+# With a marker, only a site of that run is removed. The file is renamed first, so it can be put back if nginx needs it.
 sub proxy_remove {
     my ($args) = @_;
     my ($vmid, $domain) = @{$args}{qw(vmid domain)};
@@ -234,24 +234,24 @@ sub proxy_remove {
     my $facts = defined $now ? site_facts($now) : undef;
     fault('forbidden', $what, "$file was not made by Bascule", 'whoever made it can remove it') if defined $now && !$facts;
     fault('changed', $what, 'it was published again since', 'check it: proxy list') if $facts && defined $args->{marker} && $facts->{marker} ne $args->{marker};
-    take_away($vmid, $file, $what) if $facts;
+    remove_site_file($vmid, $file, $what) if $facts;
     my $name = certificate($domain);
     my $live = "$LIVE/$name";
-    my $had = existing($vmid, $live)->{$live};
+    my $had = stat_inside($vmid, $live)->{$live};
     my @delete = ('certbot', 'delete', '--non-interactive', '--cert-name', $name);
     my $deleted = !$had || $DRY_RUN ? undef : inside($vmid, \@delete, { wait => 60 });
-    noted("CT $vmid:", \@delete) if $had && $DRY_RUN;
-    fault('refused', "$domain is off the proxy, but its certificate is still there", 'certbot said: ' . reason($deleted), "in CT $vmid: certbot delete --cert-name $name") if $deleted && !ok($deleted);
+    record_dry_run("CT $vmid:", \@delete) if $had && $DRY_RUN;
+    fault('refused', "$domain is off the proxy, but its certificate is still there", 'certbot said: ' . failure_reason($deleted), "in CT $vmid: certbot delete --cert-name $name") if $deleted && !ok($deleted);
     return { vmid => $vmid, domain => $domain, changed => flag($facts || $had) };
 }
 
-sub take_away {
+sub remove_site_file {
     my ($vmid, $file, $what) = @_;
-    my $before = must_read($vmid, $what);
+    my $before = must_read_nginx_config($vmid, $what);
     must_inside($vmid, ['mv', '-T', '-f', '--', $file, "$file.old"], { changes => 1 }, $what);
     if (!$DRY_RUN) {
-        my $reads = nginx_reads($vmid, $what);
-        my $why = !$reads->{files} ? 'nginx refuses its configuration without the site: ' . nginx_words($reads->{said}) : nginx_workers($vmid, $before) ? reload_nginx($vmid, $before) : undef;
+        my $reads = nginx_config($vmid, $what);
+        my $why = !$reads->{files} ? 'nginx refuses its configuration without the site: ' . nginx_failure_reason($reads->{said}) : nginx_workers($vmid, $before) ? reload_nginx($vmid, $before) : undef;
         if (defined $why) {
             must_inside($vmid, ['mv', '-T', '-f', '--', "$file.old", $file], { changes => 1 }, $what);
             fault('refused', $what, $why, "correct that in CT $vmid, then try again");
@@ -268,7 +268,7 @@ sub proxy_remove_probe {
     my $busy = being_changed($vmid);
     return $busy if $busy;
     my ($file, $live) = (site_file($domain), "$LIVE/" . certificate($domain));
-    my $there = existing($vmid, $file, $live);
+    my $there = stat_inside($vmid, $file, $live);
     return { state => 'already', evidence => 'it has neither a file nor a certificate; who removed them is not recorded' } if !%{$there};
     return { state => 'absent', evidence => $there->{$file} ? 'its file is there' : 'its certificate is there' };
 }

@@ -1,25 +1,27 @@
 
 # ---- question sites: does each site of the proxy answer, and which certificate does it serve ------------------------------
-# A site is asked from inside the proxy, at the proxy's own address. No name is looked up, and only status and dates leave it.
+# A site is requested from inside the proxy, at the proxy's own address. No name is resolved, and only status and dates
+# leave the proxy.
 
 our $VISIT = <<'END_OF_VISIT';
 #include visit.sh
 END_OF_VISIT
 
-# Seconds: for one site; since the question began, until the last site is begun and the last config is read.
+# SITE_WAIT is the seconds that one site gets. The next two are seconds from the start of the question, after which no site
+# is begun and no config is read.
 our $SITE_WAIT = 6;
 my $LAST_SITE   = 8;
 my $LAST_CONFIG = 18;
 my $MOST_SITES  = 1000;
 
-# The addresses and the MAC addresses in the config of a guest, without those of its snapshots.
+# Lists the IP and MAC addresses in the config of a guest, without those of its snapshots.
 sub guest_addresses {
     my ($text) = @_;
     my @cards = ($text =~ s/^\[.*//msrx) =~ /^(?:net|ipconfig)[0-9]+:(.*)$/gmx;
     return map { lc } map { (m{\bip6?=([0-9A-Fa-f.:]+)/}gx, /=((?:[0-9A-Fa-f]{2}:){5}[0-9A-Fa-f]{2})(?:,|\z)/gx) } @cards;
 }
 
-# The first two times in a certificate are those of its validity (RFC 5280, 4.1): {starts, ends}, or nothing.
+# The first two times in a certificate are those of its validity (RFC 5280, 4.1). Returns {starts, ends}, or nothing.
 sub validity {
     my ($base64) = @_;
     my $time = qr/\x17\x0d[0-9]{12}Z|\x18\x0f[0-9]{14}Z/x;
@@ -34,12 +36,12 @@ sub iso_time {
     return sprintf '%s-%s-%sT%s:%s:%sZ', unpack 'A4 (A2)5', $digits;
 }
 
-# By the number of a site or the path of a file: {result, reach, validity}. What found no time is missing.
-sub visits {
+# Returns {result, reach, validity} by the index of a site or the path of a file. Those for which time ran out are missing.
+sub check_sites {
     my ($vmid, $sites, $began) = @_;
     my %files = map { $_ => 1 } map { @{ $_->{files} } } @{$sites};
     my @jobs = map { "file $_ $_" } sort keys %files;
-    # The order of a hash is another in each call, so sites that hang do not always keep the same others waiting.
+    # The order of a hash differs in each call, so sites that hang do not always delay the same others.
     my %numbers = map { $_ => 1 } 0 .. $#{$sites};
     for my $number (keys %numbers) {
         my $site = $sites->[$number];
@@ -72,7 +74,8 @@ sub site_answer {
     };
 }
 
-# By address, the guests that have it in their config, or whose MAC address the proxy knows for it. Undef: out of time.
+# Maps each address to the guests that have it in their config, or whose MAC address the proxy knows for it. Returns undef
+# when time runs out.
 sub guests_behind {
     my ($vmid, $addresses, $config, $began) = @_;
     my %mac = lc(inside($vmid, ['cat', '/proc/net/arp'], { wait => 2 })->{out}) =~ /^(\S+)\s+\S+\s+0x[26]\s+(\S+)/gmx;
@@ -92,7 +95,7 @@ sub sites_question {
     unreadable("this node does not allow the proxy: add its number to vmids in $CONFIG") if !may_touch($config, $vmid);
     my $now = guest_config($vmid)->{now};
     unreadable('the proxy does not run') if guest_state($vmid) ne 'RUNNING';
-    my $reads = nginx_reads($vmid, 'nothing was read', $LAST_SITE);
+    my $reads = nginx_config($vmid, 'nothing was read', $LAST_SITE);
     unreadable('nginx -T in the proxy did not end, or printed too much') if !defined $reads->{said}{code} || $reads->{said}{late};
     my $runs = sub { flag(nginx_workers($vmid, { text => $reads->{text} // '' })) };
     return { vmid => $vmid, valid => false(), runs => $runs->(), sites => [], skipped => [] } if !$reads->{files};
@@ -100,7 +103,7 @@ sub sites_question {
     my @all = served_sites($reads, \%own);
     unreadable("the proxy has more than $MOST_SITES sites") if @all > $MOST_SITES;
     my @sites   = grep { !$_->{why} } @all;
-    my $visits  = visits($vmid, \@sites, $began);
+    my $visits  = check_sites($vmid, \@sites, $began);
     my @answers = map { site_answer($sites[$_], $visits->{$_}, $visits) } 0 .. $#sites;
     my $guests  = $args->{guests} ? guests_behind($vmid, [map { $_->{address} } grep { is_address($_) } map { $_->{upstream} } @sites], $config, $began) : undef;
     return {

@@ -1,6 +1,6 @@
 # ---- node.maintenance: HA's maintenance mode of this node, which no API call switches ---------------------------------
 
-# The newest order counts: one that HA's manager has not taken up yet stands in the queue, the others in its status.
+# The newest request counts. It is in the queue until HA's manager takes it up, and in the manager's status afterwards.
 sub maintenance_asked {
     my $queue = cluster_file($HA_QUEUE);
     my @orders = $queue =~ /^(enable|disable)-node-maintenance[ ]+\Q$NODE\E[ ]*$/mgx;
@@ -11,7 +11,7 @@ sub maintenance_asked {
     return ref $request eq 'HASH' && $request->{maintenance} ? 1 : 0;
 }
 
-# Empty where HA has never been used.
+# Returns '' for a missing file, as on a cluster that has never used HA.
 sub cluster_file {
     my ($path) = @_;
     sysopen my $file, $path, O_RDONLY | O_NOFOLLOW or do {
@@ -34,8 +34,8 @@ sub maintenance {
     my ($args) = @_;
     return { node => $NODE, on => flag($args->{on}), changed => false() } if !maintenance_asked() == !$args->{on};
     my @order = ('crm-command', 'node-maintenance', $args->{on} ? 'enable' : 'disable', $NODE);
-    my $result = $DRY_RUN ? noted('ha-manager', \@order) : command('ha-manager', \@order);
-    fault($result->{late} ? 'in-doubt' : 'refused', "the maintenance mode of $NODE was not changed", 'ha-manager said: ' . reason($result), 'on the node: ha-manager status') if !ok($result);
+    my $result = $DRY_RUN ? record_dry_run('ha-manager', \@order) : command('ha-manager', \@order);
+    fault($result->{late} ? 'in-doubt' : 'refused', "the maintenance mode of $NODE was not changed", 'ha-manager said: ' . failure_reason($result), 'on the node: ha-manager status') if !ok($result);
     return { node => $NODE, on => flag($args->{on}), changed => true() };
 }
 

@@ -3,7 +3,7 @@
 
 my @SETUP_FILES = (['helper', \$SELF], ['config', \$CONFIG], ['sudoers', \$SUDOERS], ['sshd', \$SSHD_CONFIG]);
 
-# What a file is. Never its text: the bot's own key line is told by its parts.
+# Describes a file without its text. The bot's own key line is reported separately, by its parts.
 sub file_fact {
     my ($name, $path) = @_;
     my %fact = (name => $name, path => $path, there => false());
@@ -18,7 +18,7 @@ sub file_fact {
     return \%fact;
 }
 
-# Each line of the account's key file: its options, and which key.
+# Returns the options and the fingerprint of each line in the account's key file.
 sub bot_keys {
     my ($path) = @_;
     my $text = eval { trusted_text($path, 65_536) };
@@ -26,15 +26,15 @@ sub bot_keys {
     return map { { options => visible($_->{options}, 500), fingerprint => fingerprint($_->{base64}) // '' } } grep { defined } map { key_line($_) } split /\n/x, $text;
 }
 
-# What sshd would do with a login of that account.
+# Returns the settings that sshd would apply to a login of that account.
 sub sshd_facts {
     my ($user) = @_;
     my $said = command('sshd', ['-T', '-C', "user=$user,host=localhost,addr=127.0.0.1"], { wait => 15, limit => 262_144 });
     my %fact = map { /\A(permitrootlogin|authorizedkeysfile|forcecommand|permittty|allowtcpforwarding|x11forwarding)[ ](.*)\z/xs ? ($1 => visible($2, 300)) : () } split /\n/x, $said->{out};
-    return %fact ? \%fact : { unreadable => reason($said) };
+    return %fact ? \%fact : { unreadable => failure_reason($said) };
 }
 
-# Lines of `sudo -l -U`: what the account may run.
+# Returns the lines of `sudo -l -U` that say what the account may run.
 sub sudo_facts {
     my ($user) = @_;
     my $said = command('sudo', ['-n', '-l', '-U', $user], { wait => 15, limit => 262_144 });

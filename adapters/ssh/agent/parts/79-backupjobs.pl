@@ -11,7 +11,7 @@ sub a_retention {
     return a_text($name, $value, qr/\A(keep-(?:all=1|(?:last|hourly|daily|weekly|monthly|yearly)=[0-9]{1,4}(?:,keep-(?:last|hourly|daily|weekly|monthly|yearly)=[0-9]{1,4}){0,5}))\z/x, 'a retention (keep-daily=7,keep-weekly=4)');
 }
 
-sub vmids {
+sub some_vmids {
     my ($name, $value) = @_;
     bad_input("$name is not a list") if ref $value ne 'ARRAY';
     bad_input("$name names no guest, or more than 500") if !@{$value} || @{$value} > 500;
@@ -21,7 +21,7 @@ sub vmids {
 sub backup_job {
     my ($id, $what) = @_;
     my $got = command('pvesh', ['get', "/cluster/backup/$id", '--output-format', 'json'], { wait => 60 });
-    fault('unavailable', $what, 'pvesh said: ' . reason($got), "check it: pvesh get /cluster/backup/$id") if !ok($got);
+    fault('unavailable', $what, 'pvesh said: ' . failure_reason($got), "check it: pvesh get /cluster/backup/$id") if !ok($got);
     my $job = eval { JSON::PP->new->utf8->decode($got->{out}) };
     fault('unavailable', $what, 'pvesh printed no job', "check it: pvesh get /cluster/backup/$id") if ref $job ne 'HASH';
     return $job;
@@ -30,14 +30,14 @@ sub backup_job {
 sub set_backup_job {
     my ($id, $what, @settings) = @_;
     my $set = ['set', "/cluster/backup/$id", @settings];
-    my $result = $DRY_RUN ? noted('pvesh', $set) : command('pvesh', $set, { wait => 60 });
-    fault($result->{late} ? 'in-doubt' : 'refused', $what, 'pvesh said: ' . reason($result), "check it: pvesh get /cluster/backup/$id") if !ok($result);
+    my $result = $DRY_RUN ? record_dry_run('pvesh', $set) : command('pvesh', $set, { wait => 60 });
+    fault($result->{late} ? 'in-doubt' : 'refused', $what, 'pvesh said: ' . failure_reason($result), "check it: pvesh get /cluster/backup/$id") if !ok($result);
     return;
 }
 
-# A job for all guests names whom it leaves out, any other whom it takes. Proxmox takes whole lists only, and a list of
-# guests would turn a job for all into one for that list.
-sub job_list {
+# A job for all guests lists those that it excludes; any other job lists those that it includes. Proxmox only takes whole
+# lists, and setting `vmid` would turn a job for all guests into one for that list.
+sub job_guest_list {
     my ($job, $args) = @_;
     my $field = $job->{all} ? 'exclude' : 'vmid';
     my @listed = map { /\A([1-9][0-9]{2,8})\z/x ? $1 + 0 : () } split /[,;\s]+/x, $job->{$field} // '';
@@ -61,7 +61,7 @@ sub may_cover {
 
 sub backup_cover_probe {
     my ($args, $config) = @_;
-    my $list = job_list(may_cover($args, $config, "backup job $args->{job} was not read"), $args);
+    my $list = job_guest_list(may_cover($args, $config, "backup job $args->{job} was not read"), $args);
     my $evidence = "its $list->{field}: " . ($list->{list} eq '' ? '(nobody)' : $list->{list});
     return { state => 'already', evidence => 'it is so; who changed it is not recorded' } if !$list->{differ};
     return { state => $list->{differ} < $list->{asked} ? 'partial' : 'absent', evidence => "$list->{differ} of $list->{asked} guests are not as asked" };
@@ -70,18 +70,18 @@ sub backup_cover_probe {
 sub backup_cover {
     my ($args, $config) = @_;
     my $what = "backup job $args->{job} was not changed";
-    my $list = job_list(may_cover($args, $config, $what), $args);
+    my $list = job_guest_list(may_cover($args, $config, $what), $args);
     return { job => $args->{job}, changed => false() } if !$list->{differ};
     set_backup_job($args->{job}, $what, $list->{list} eq '' ? ('--delete', $list->{field}) : ("--$list->{field}", $list->{list}));
     return { job => $args->{job}, changed => true() };
 }
 
 $VERB{'backup.cover'} = {
-    args => { job => [\&a_backup_job, 1], vmids => [\&vmids, 1], join => [\&a_flag, 1] },
+    args => { job => [\&a_backup_job, 1], vmids => [\&some_vmids, 1], join => [\&a_flag, 1] },
     changes => 'backup-jobs', run => \&backup_cover, probe => \&backup_cover_probe,
 };
 
-# In the order in which Bascule writes it; a job without its own follows its storage.
+# Writes the retention in the order that Bascule uses. It is '' for a job that follows its storage.
 sub job_retention {
     my ($job) = @_;
     my $keep = $job->{'prune-backups'};
@@ -96,7 +96,7 @@ sub backup_retention_probe {
     return { state => $now eq $args->{keep} ? 'already' : 'absent', evidence => 'it keeps ' . ($now || 'what its storage says') };
 }
 
-# `was`: what people saw when they approved. Another rule since then means other backups that go.
+# `was` is the retention that people saw when they approved. If it has changed since, other backups would be deleted.
 sub backup_retention {
     my ($args) = @_;
     my $what = "the retention of backup job $args->{job} was not changed";

@@ -23,7 +23,7 @@ sub no_or_name {
     return defined $value && !ref $value && $value eq '' ? '' : a_ha_name($name, $value);
 }
 
-# ovh1:2,ovh3:1, the higher the better.
+# The list reads ovh1:2,ovh3:1, and HA prefers the higher number.
 sub ha_nodes {
     my ($name, $value) = @_;
     my $node = qr/[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?(?:[:][0-9]{1,3})?/x;
@@ -37,11 +37,11 @@ sub ha_guests {
     return [map { a_text("$name\[$_]", $value->[$_], qr/\A((?:ct|vm):[1-9][0-9]{2,8})\z/x, 'a guest as HA calls it (ct:103)') } 0 .. $#{$value}];
 }
 
-# What one of HA's files says, by id: ct:103, or the name of a rule or group.
+# Reads one of HA's files. Its entries are keyed by id: ct:103, or the name of a rule or group.
 sub ha_entries {
     my ($file) = @_;
     my (%entry, $now);
-    for my $line (split /\n/x, trusted_or_pve("$HA_FOLDER/$file.cfg")) {
+    for my $line (split /\n/x, read_pve_file("$HA_FOLDER/$file.cfg")) {
         if ($line =~ /\A([a-z-]+):\s*(\S+)\s*\z/x) {
             my ($type, $name) = ($1, $2);
             $now = $entry{ $file eq 'resources' ? "$type:$name" : $name } = { type => $type };
@@ -51,8 +51,8 @@ sub ha_entries {
     return \%entry;
 }
 
-# Lists in one order, and what is the same in one spelling.
-sub ha_plain {
+# Sorts lists and fills in defaults, so that equal settings compare equal.
+sub ha_normalized {
     my ($key, $value) = @_;
     return 'started' if $key eq 'state' && (($value // '') eq '' || $value eq 'enabled');
     return $value // 1 if $key eq 'failback';
@@ -63,10 +63,11 @@ sub ha_plain {
 
 sub ha_differs {
     my ($now, $wanted) = @_;
-    return grep { ha_plain($_, $now->{$_}) ne ha_plain($_, $wanted->{$_}) } sort keys %{$wanted};
+    return grep { ha_normalized($_, $now->{$_}) ne ha_normalized($_, $wanted->{$_}) } sort keys %{$wanted};
 }
 
-# From the arguments of a verb: which entry of which file, and what it should say; undef: it should be gone.
+# This and the next two turn a verb's arguments into (file, id, wanted settings). Undefined settings mean that the entry
+# should be gone.
 sub ha_resource {
     my ($args) = @_;
     my %wanted = map { $_ => $args->{$_} } grep { defined $args->{$_} } qw(state failback group);
@@ -96,8 +97,8 @@ sub ha_probe {
     return { state => $ours ? 'done' : 'already', evidence => "$id is so" };
 }
 
-# A rule or group reaches every guest in it: all that would change must be allowed on this node.
-sub ha_may {
+# A rule or group affects every guest in it, so this node must allow each guest that would change.
+sub ha_must_allow_guests {
     my ($config, $id, @guests) = @_;
     for my $guest (@guests) {
         my ($vmid) = $guest =~ /([0-9]+)\z/x;
@@ -108,8 +109,8 @@ sub ha_may {
 
 sub ha_run {
     my ($id, @argv) = @_;
-    my $result = $DRY_RUN ? noted('ha-manager', \@argv) : command('ha-manager', \@argv, { wait => 60 });
-    fault($result->{late} ? 'in-doubt' : 'refused', "HA was not changed: $id", 'ha-manager said: ' . reason($result), 'on the node: ha-manager status') if !ok($result);
+    my $result = $DRY_RUN ? record_dry_run('ha-manager', \@argv) : command('ha-manager', \@argv, { wait => 60 });
+    fault($result->{late} ? 'in-doubt' : 'refused', "HA was not changed: $id", 'ha-manager said: ' . failure_reason($result), 'on the node: ha-manager status') if !ok($result);
     return { id => $id, changed => true() };
 }
 
@@ -154,7 +155,7 @@ sub ha_set_rule {
     my @differs = $now && $wanted ? ha_differs($now, $wanted) : ('nodes');
     my $whole = grep { $_ ne 'resources' } @differs;
     my %either = (%before, %after);
-    ha_may($config, $id, grep { $whole || !$before{$_} != !$after{$_} } sort keys %either);
+    ha_must_allow_guests($config, $id, grep { $whole || !$before{$_} != !$after{$_} } sort keys %either);
     return { id => $id, changed => false() } if $wanted ? $now && !@differs : !$now;
     return ha_run($id, 'rules', 'remove', $id) if !$wanted;
     return ha_run($id, 'rules', $now ? 'set' : 'add', 'node-affinity', $id, ha_options($wanted));
@@ -165,7 +166,7 @@ sub ha_set_group {
     my (undef, $id, $wanted) = ha_group($args);
     my $now = ha_entries('groups')->{$id};
     my $guests = ha_entries('resources');
-    ha_may($config, $id, grep { ($guests->{$_}{group} // '') eq $id } sort keys %{$guests});
+    ha_must_allow_guests($config, $id, grep { ($guests->{$_}{group} // '') eq $id } sort keys %{$guests});
     return { id => $id, changed => false() } if $wanted ? $now && !ha_differs($now, $wanted) : !$now;
     return ha_run($id, 'groupremove', $id) if !$wanted;
     return ha_run($id, $now ? 'groupset' : 'groupadd', $id, ha_options($wanted));

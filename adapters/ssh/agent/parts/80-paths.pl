@@ -1,21 +1,21 @@
 
 # ---- where a path of a container lies -------------------------------------------------------------------------
 
-# A path inside a container as bytes; pathBase64 is for names that are not UTF-8.
+# Returns a path inside a container as bytes. Names that are not UTF-8 come in pathBase64 instead.
 sub a_path {
     my ($name, $value) = @_;
     my $path = a_text($name, $value, qr/\A(.{1,4096})\z/xs, 'a path');
     utf8::encode($path);
-    return sound_path($name, $path);
+    return checked_path($name, $path);
 }
 
 sub a_path64 {
     my ($name, $value) = @_;
     my $text = a_text($name, $value, qr{\A((?:[A-Za-z0-9+/]{4})+(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?|[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)\z}x, 'base64');
-    return sound_path($name, MIME::Base64::decode_base64($text));
+    return checked_path($name, MIME::Base64::decode_base64($text));
 }
 
-sub sound_path {
+sub checked_path {
     my ($name, $path) = @_;
     bad_input("$name is not absolute") if $path !~ m{\A/}x;
     bad_input("$name has a NUL or a line break") if $path =~ /[\0\n\r]/x;
@@ -26,7 +26,7 @@ sub sound_path {
     return $path;
 }
 
-# A snapshot that is itself called live is @live.
+# `live` means the current files, so a snapshot that is itself called live is written @live.
 sub a_version {
     my ($name, $value) = @_;
     return a_text($name, $value, qr/\A(?![.][.]?\z)($SNAPSHOT_NAME|\@live)\z/x, 'live or the name of a snapshot');
@@ -42,13 +42,13 @@ sub snapshot_name {
     return $from eq '@live' ? 'live' : $from;
 }
 
-# Where a snapshot is, counted from the root of its data set.
+# Returns the folder of a snapshot, relative to the root of its data set.
 sub snapshot_folder {
     my ($from) = @_;
     return '.zfs/snapshot/' . snapshot_name($from);
 }
 
-# {storage, volume, owner}; the storage is undefined when only the name is given.
+# Returns {storage, volume, owner}; the storage is undefined when only the name is given.
 sub a_volume {
     my ($name, $value) = @_;
     my $text = a_text($name, $value, qr/\A((?:[A-Za-z][A-Za-z0-9_.-]{0,99}:)?(?=subvol|basevol)$VOLUME_NAME)\z/x, 'a volume (local-zfs:subvol-103-disk-0)');
@@ -61,7 +61,7 @@ sub path_of {
     return $args->{path} // $args->{pathBase64};
 }
 
-# Where the config mounts what: /srv/data => mp0.
+# Maps each mount point of a config to its key: /srv/data => mp0.
 sub mount_points {
     my ($config) = @_;
     my %at = ('/' => 'rootfs');
@@ -76,7 +76,7 @@ sub mount_points {
     return %at;
 }
 
-# What holds a path: the longest mount point of the config that begins it. {key, settings, point, relative}
+# Finds the longest mount point of the config that contains a path: {key, settings, point, relative}.
 sub mount_of {
     my ($config, $path) = @_;
     my %at = mount_points($config);
@@ -86,8 +86,9 @@ sub mount_of {
     return { key => $at{$longest}, settings => disk_settings($config->{now}{ $at{$longest} }), point => $point, relative => $relative };
 }
 
-# {vmid, config, path, point (mount point inside, '' for /), relative, settings, storage, volume, dataset, root (on the node)}
-# With `volume` the path is counted from that volume's own root: how replicas of guests elsewhere are read.
+# A place says where a path of a container lies: {vmid, config, path, point (the mount point inside, '' for /), relative,
+# settings, storage, volume, dataset, root (on the node)}. With `volume` the path is relative to that volume's root, which
+# is how replicas of guests on other nodes are read.
 sub place_of {
     my ($args) = @_;
     my ($vmid, $path, $named) = ($args->{vmid}, path_of($args), $args->{volume});
@@ -100,22 +101,22 @@ sub place_of {
     my $wanted = $named // parsed_volume($mount->{settings}{volume});
     my $where  = visible($path, 300) . " is on $mount->{key} of CT $vmid";
     fault('refused', $what, "$where, which belongs to guest $wanted->{owner}", 'only files on its own volumes have versions here') if $wanted && $wanted->{owner} != $vmid;
-    my $dataset = $wanted && $wanted->{volume} =~ /\A(?:subvol|basevol)-/x && needed_volume($what, $vmid, $wanted);
+    my $dataset = $wanted && $wanted->{volume} =~ /\A(?:subvol|basevol)-/x && require_volume($what, $vmid, $wanted);
     fault('unavailable', $what, "$where, which is not a ZFS volume", 'only files on ZFS volumes have versions here') if !$dataset;
     my $root = mounted_root($what, $dataset);
     must_be_where_proxmox_looks($what, $dataset, $root) if $config;
     return { vmid => $vmid, config => $config, path => $path, %{$mount}{qw(point relative settings)}, %{$dataset}{qw(storage volume)}, dataset => $dataset, root => $root };
 }
 
-# Is this the place of a restore's record? The `volume` of a bind mount is its source.
-# Before 1.5.0 a record had only the name, and meant the first that zfs listed.
+# Tells whether a restore's record is about this place. The `volume` of a bind mount is its source. Before 1.5.0 a record
+# had only the volume's name, and meant the first data set of that name that zfs listed.
 sub is_place_of_record {
     my ($place, $record) = @_;
     return $record->{dataset} eq $place->{dataset}{dataset} && $record->{volume} eq $place->{volume} if defined $record->{dataset};
     return $place->{dataset}{first_of_its_name} && $record->{volume} eq $place->{volume};
 }
 
-sub needed_snapshot {
+sub require_snapshot {
     my ($place, $from, $guid) = @_;
     my ($snapshot) = grep { version_name($_) eq $from } snapshots_of($place->{config}, $place->{dataset});
     fault('not-found', 'nothing was done', "$place->{dataset}{dataset} has no snapshot $from", 'file.versions lists them') if !$snapshot;
@@ -125,8 +126,8 @@ sub needed_snapshot {
 
 # ---- opening without ever following a link --------------------------------------------------------------------
 
-# openat2(2): the same number on every architecture Proxmox runs on. The kernel itself refuses symbolic links and
-# anything above the root, so a container cannot lead a look elsewhere, not even by a race.
+# openat2(2) has the same number on every architecture that Proxmox runs on. The kernel itself refuses symbolic links and
+# anything above the root, so a container cannot redirect a read, not even by a race.
 our $SYS_OPENAT2 = 437;
 our %RESOLVE     = (NO_MAGICLINKS => 2, NO_SYMLINKS => 4, BENEATH => 8, IN_ROOT => 16);
 our $O_PATH      = 0x20_0000;
@@ -140,8 +141,8 @@ sub open_beneath {
     return handle_of(syscall $SYS_OPENAT2, fileno $folder, $relative, $how, length $how);
 }
 
-# A version of the path, looked at: {handle, stat} or {missing => 1} or {trouble, real}.
-sub look {
+# Opens one version of a path. Returns {handle, stat}, {missing => 1} or {trouble, real}.
+sub open_entry {
     my ($place, $from, $relative) = @_;
     my $root = open_root($place, $from);
     if (!$root && length $place->{below}) {
@@ -159,7 +160,7 @@ sub look {
     return @stat ? { handle => $handle, stat => \@stat } : { trouble => "it cannot be read: $!" };
 }
 
-# Where a path with links in it really leads inside its volume, for the person who asked.
+# Resolves the links of a path inside its volume, so that the person who asked can be shown the real path.
 sub real_path {
     my ($place, $root, $relative) = @_;
     my $handle = open_beneath($root, $relative, $O_PATH | O_NOFOLLOW, $RESOLVE{NO_MAGICLINKS} | $RESOLVE{IN_ROOT}) or return;
@@ -171,10 +172,10 @@ sub real_path {
     return visible($place->{point} . substr($there, length $base), 4000);
 }
 
-# A look that must find something, or the call ends.
-sub must_look {
+# Does the same as open_entry, but ends the call unless the entry can be opened.
+sub must_open_entry {
     my ($place, $from, $relative, $what) = @_;
-    my $seen = look($place, $from, $relative);
+    my $seen = open_entry($place, $from, $relative);
     return $seen if $seen->{stat};
     my $name = visible("$place->{point}/$relative", 500) . ($from eq 'live' ? '' : " in $from");
     fault('not-found', $what, "there is no $name", 'file.versions lists what there is') if $seen->{missing};
@@ -188,7 +189,7 @@ sub kind_of {
     return $KIND{ S_IFMT($stat->[2]) } // 'unknown';
 }
 
-# The id maps of a container: [[inside, outside, count],…] for 'u' or 'g'.
+# Returns a container's id map for 'u' or 'g', as ranges [inside, outside, count].
 sub id_map {
     my ($config, $which) = @_;
     my @map;
@@ -200,7 +201,7 @@ sub id_map {
     return ([0, 100_000, 65_536]);
 }
 
-# An owner as the container sees it; 65534 (nobody) for one outside its map.
+# Returns an owner as the container sees it, or 65534 (nobody) for one outside its map.
 sub id_inside {
     my ($id, @map) = @_;
     for my $range (@map) {

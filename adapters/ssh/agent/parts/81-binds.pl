@@ -7,7 +7,7 @@ sub is_within {
     return index("$path/", "$folder/") == 0;
 }
 
-# Without doubled and trailing slashes, . and .., so that / is ''.
+# Removes doubled and trailing slashes and resolves . and .., so that / becomes ''.
 sub plain_path {
     my ($written) = @_;
     my @parts;
@@ -18,7 +18,7 @@ sub plain_path {
     return join q{}, map { "/$_" } @parts;
 }
 
-# The lxc.mount.entry lines of a config: {point, source, recursive}. Only a bind mount has a source.
+# Parses the lxc.mount.entry lines of a config into {point, source, recursive}. Only a bind mount has a source.
 sub raw_mounts {
     my ($config) = @_;
     my @mounts;
@@ -32,7 +32,7 @@ sub raw_mounts {
     return @mounts;
 }
 
-# LXC mounts these over all that Proxmox has mounted, so a volume holds at most what they cover.
+# LXC mounts these over Proxmox's mounts, so the files that a volume has there are not those that the container sees.
 sub must_not_be_raw {
     my ($vmid, $config, $path) = @_;
     my ($raw) = grep { is_within($path, $_->{point}) } reverse raw_mounts($config) or return;
@@ -40,7 +40,7 @@ sub must_not_be_raw {
     return fault('unavailable', 'nothing was done', $why, 'as root on the node, write a bind mount as a mount point (mpN) instead');
 }
 
-# What a path of the node lies on: that row of mount_table, with `inner`, the path from the root of its file system.
+# Finds the row of mount_table that holds a path of the node, and adds `inner`, the path from the root of its file system.
 sub mount_holding {
     my ($path, @table) = @_;
     my $holder;
@@ -51,14 +51,14 @@ sub mount_holding {
     return { %{$holder}, inner => $holder->{root} . substr $path, length $holder->{point} };
 }
 
-# Where the whole of a data set is mounted. The node may have bound parts of it elsewhere too.
+# Finds where the whole of a data set is mounted. The node may have bound parts of it elsewhere too.
 sub whole_mount {
     my ($dataset, @table) = @_;
     my ($row) = grep { $_->{type} eq 'zfs' && $_->{source} eq $dataset && $_->{root} eq '' } @table;
     return $row;
 }
 
-# One name for a folder of the node, by whichever mount it is reached.
+# Returns the same path for a folder of the node, by whichever mount it is reached.
 sub node_path {
     my ($path, @table) = @_;
     my $holder = mount_holding($path, @table);
@@ -66,7 +66,7 @@ sub node_path {
     return $whole ? $whole->{point} . $holder->{inner} : $path;
 }
 
-# A place as place_of tells it, and: `below` (the source, counted from the root of the data set) and `bind`.
+# Returns a place as place_of does, plus `bind` and `below` (the source, relative to the root of the data set).
 sub bind_place {
     my ($vmid, $config, $path, $mount) = @_;
     my $what  = 'nothing was done';
@@ -75,7 +75,7 @@ sub bind_place {
     my $where  = visible($path, 100) . " is in the bind mount $mount->{key} of CT $vmid";
     my $holder = mount_holding($source, @table) // { type => 'unknown', point => '' };
     my @listed = zfs_datasets($what);
-    must_lack_no_dataset("$source/$mount->{relative}", $holder, $where, @listed);
+    must_have_datasets_mounted("$source/$mount->{relative}", $holder, $where, @listed);
     if ($holder->{type} ne 'zfs' || $holder->{source} =~ /@/x) {
         my $why = "$where, and " . visible($source, 100) . ' is not on a ZFS data set (' . one_line($holder->{type} eq 'zfs' ? 'a snapshot' : $holder->{type}) . ')';
         fault('unavailable', $what, $why, 'only files on ZFS have versions here: use the backups of that folder');
@@ -97,7 +97,7 @@ sub bind_place {
 }
 
 # Where a data set is not mounted, as an encrypted one after a reboot, the folder beneath it says nothing of its files.
-sub must_lack_no_dataset {
+sub must_have_datasets_mounted {
     my ($path, $holder, $where, @listed) = @_;
     for my $row (grep { !$_->{mounted} && $_->{belongs_at} =~ m{\A/.}x } @listed) {
         next if !is_within($path, $row->{belongs_at}) || length $row->{belongs_at} <= length $holder->{point};
@@ -125,14 +125,14 @@ sub with_child_dataset {
     return fault('unavailable', 'nothing was done', $why, "as root on the node, give it a mount point of its own: $there,mp=$here");
 }
 
-# Whether a running container has this mount of the node at that point.
+# Tells whether a running container has this mount of the node at that point.
 sub has_mounted {
     my ($vmid, $row, $point) = @_;
     my $pid = init_pid($vmid, 10) or return 0;
     return scalar grep { $_->{point} eq $point && $_->{device} eq $row->{device} && $_->{root} eq $row->{root} } mount_table($pid);
 }
 
-# A container that has a folder above it can rename that folder, and put a link in its place.
+# The device is compared because a container that has a parent folder can rename it, and put a link in its place.
 sub opened_mount {
     my ($row) = @_;
     my ($relative) = $row->{point} =~ m{\A/?(.*)\z}xs;
@@ -143,7 +143,7 @@ sub opened_mount {
     return fault('changed', 'nothing was done', one_line($row->{source}) . ' is not at ' . visible($row->{point}, 200) . ' now', 'check zfs list -o name,mounted,mountpoint');
 }
 
-# This only tells why. Each version opens the source again, and follows no link either.
+# This check only gives a better message. Each version opens the source again, and follows no link either.
 sub must_be_folder {
     my ($top, $below, $whose) = @_;
     fault('refused', 'nothing was done', "$whose lies in .zfs", 'bind the data set itself') if is_within("/$below", '/.zfs');
@@ -160,7 +160,7 @@ sub must_be_allowed {
     return fault('forbidden', 'nothing was done', "$where, and $NODE does not allow its data set $dataset", $next);
 }
 
-# Whether the container has both of these ids of the node.
+# Tells whether the container's id map has both of these ids of the node.
 sub is_mapped {
     my ($place, $uid, $gid) = @_;
     my %id = (u => $uid, g => $gid);
@@ -180,15 +180,15 @@ sub must_be_open_to_root {
     return fault('refused', $what, $why, "as root on the node, copy it from .zfs/snapshot of $place->{dataset}{dataset}");
 }
 
-# A folder of the node may hold files of ids that the container does not have. Its root cannot copy such an owner, and
-# the one that is kept would become its own. `old` is what is to be moved aside, if anything.
+# A folder of the node may hold files whose ids the container does not have. Its root cannot copy such an owner, and the old
+# file that is kept would become root's own. `old` is what is to be moved aside, if anything.
 sub must_keep_owners {
     my ($place, $source, $old, $what) = @_;
     return if !$place->{bind};
     my $shown   = visible($place->{path}, 150);
     my $foreign = (grep { $_ && !is_mapped($place, @{ $_->{stat} }[4, 5]) } $source, $old) ? $shown : undef;
     if (!$foreign && S_ISDIR($source->{stat}[2])) {
-        my $weight = weigh($source->{handle}, sub { $foreign //= visible($_[0], 80) . " in $shown" if !is_mapped($place, @{ $_[1] }[4, 5]) });
+        my $weight = measure_tree($source->{handle}, sub { $foreign //= visible($_[0], 80) . " in $shown" if !is_mapped($place, @{ $_[1] }[4, 5]) });
         fault('refused', $what, "$shown is too large to check who owns all in it", 'restore parts of it one by one') if !$foreign && !$weight->{complete};
     }
     return if !$foreign;

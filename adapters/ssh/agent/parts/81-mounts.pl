@@ -1,10 +1,10 @@
 
 # ---- mounts that only this call sees ---------------------------------------------------------------------------
 
-# A look through .zfs/snapshot would make ZFS mount the snapshot for everybody and for minutes: it shows in the
-# container, and each mount namespace made meanwhile keeps it from being destroyed. A look at the live files would write
-# access times, which ZFS counts as `written` also on a replica. So each version gets a mount of its own that is in no
-# namespace, and that ends with its last handle, however this program ends. Nobody else's mount is touched.
+# Reading through .zfs/snapshot would make ZFS mount the snapshot for everybody and for minutes: it shows in the container,
+# and each mount namespace made meanwhile keeps it from being destroyed. Reading the current files would write access times,
+# which ZFS counts as `written` also on a replica. So each version gets its own mount that is in no namespace, and that ends
+# with its last handle, however this program ends. Nobody else's mount is touched.
 
 # These system calls have the same numbers on every architecture, and need Linux 5.12.
 my %SYS        = (open_tree => 428, fsopen => 430, fsconfig => 431, fsmount => 432, mount_setattr => 442);
@@ -14,7 +14,7 @@ my ($FS_CLOEXEC, $OPEN_TREE_CLONE, $AT_EMPTY_PATH, $MS_PRIVATE) = (1, 1, 0x1000,
 
 $PROGRAM{umount} = '/usr/bin/umount';
 
-# The arguments are copied, since syscall wants texts that it could write to.
+# The arguments are copied, since syscall needs writable strings.
 sub system_call {
     my ($name, @arguments) = @_;
     return syscall $SYS{$name}, @arguments;
@@ -27,8 +27,8 @@ sub handle_of {
     return $handle;
 }
 
-# The same folder through a mount that writes no access times, and without what is mounted below it. O_NOATIME would
-# serve neither for symbolic links nor for other programs. Like the functions below, it returns undef with $! set.
+# Reopens a folder through a mount that writes no access times and has no submounts. O_NOATIME would work neither for
+# symbolic links nor for other programs. Like the functions below, it returns undef with $! set on failure.
 sub without_atime {
     my ($folder) = @_;
     my $mount = handle_of(system_call('open_tree', fileno $folder, '', $OPEN_TREE_CLONE | $O_CLOEXEC | $AT_EMPTY_PATH)) or return;
@@ -54,13 +54,13 @@ sub mount_snapshot {
     return;
 }
 
-# Whether the kernel has this data set or snapshot mounted on the node.
+# Tells whether the kernel has this data set or snapshot mounted on the node.
 sub is_zfs_mount {
     my ($name) = @_;
     return scalar grep { "@{$_}" eq "zfs $name" } values %{ node_mounts() };
 }
 
-# A whole data set as it is in one version. Where something stands in for ZFS, a snapshot is the folder of its name.
+# Opens one version of a whole data set. Where ZFS is only simulated, a snapshot is the folder of its name.
 sub open_version {
     my ($place, $from) = @_;
     my $dataset = $place->{dataset}{dataset};
@@ -69,7 +69,7 @@ sub open_version {
     return without_atime($folder);
 }
 
-# The folder of such a version that the container has: all of it, or what `below` names.
+# Opens the part of such a version that the container has: all of it, or the folder that `below` names.
 sub container_folder {
     my ($place, $version) = @_;
     return open_beneath($version, $place->{below} // '', $O_PATH | O_DIRECTORY);
@@ -94,21 +94,21 @@ sub with_automount {
     return $result;
 }
 
-# Where a running container has something mounted. The node reads it, so nothing runs inside.
+# Lists the mount points of a running container. The node reads them, so nothing runs inside.
 sub mounted_inside {
     my ($pid) = @_;
     return map { $_->{point} || q{/} } mount_table($pid);
 }
 
-# The first process of a container, if it runs.
+# Returns the pid of a container's first process, or undef unless it runs.
 sub init_pid {
     my ($vmid, $wait) = @_;
     my ($pid) = command('lxc-info', ['-n', $vmid, '-p', '-H'], { wait => $wait, limit => 4096 })->{out} =~ /\A\s*([0-9]{1,9})\s*\z/x;
     return $pid;
 }
 
-# Lets the commands that this call starts have a handle, for as long as it is open. Returns its number.
-sub handed_on {
+# Lets the commands that this call starts inherit a handle, for as long as it is open. Returns its descriptor.
+sub inheritable_fd {
     my ($handle) = @_;
     fcntl $handle, F_SETFD, 0 or fault('internal', 'nothing was done', "a handle cannot be handed on: $!", 'report this');
     return fileno $handle;

@@ -1,7 +1,7 @@
 
 # ---- who else has the same data: through a bind mount, or a volume that another container binds -------------------
 
-# The mounts of a container whose place on the node is known: {point, source}.
+# Lists the mounts of a container as {point, source}. The source is the path on the node, where that is known.
 sub mounts_on_node {
     my ($config, $storages, @table) = @_;
     my %at = mount_points($config);
@@ -17,7 +17,7 @@ sub mounts_on_node {
     return map { +{ %{$_}, source => defined $_->{source} ? node_path($_->{source}, @table) : undef } } @mounts;
 }
 
-# By vmid, the mounts of every container of this node.
+# Returns the mounts of every container of this node, by vmid.
 sub all_mounts {
     my (@table) = @_;
     opendir my $folder, $GUESTS or fault('unavailable', 'nothing was done', "$GUESTS cannot be read: $!", 'is pve-cluster running on this node?');
@@ -36,13 +36,13 @@ sub path_on_node {
 }
 
 # A container that binds a whole pool does not get the data sets below it that way.
-sub reaches {
+sub mount_reaches_path {
     my ($vmid, $mount, $holder) = @_;
     return 1 if !$holder || $mount->{recursive} || length $holder->{point} <= length $mount->{source};
     return has_mounted($vmid, $holder, $mount->{point} . substr $holder->{point}, length $mount->{source});
 }
 
-# Every other mount that holds the path or lies in it: {vmid, path}, as that container has it.
+# Lists every other mount that contains the path or lies in it: {vmid, path}, with the path as that container sees it.
 sub sharers_of {
     my ($place) = @_;
     my $path   = path_on_node($place);
@@ -54,7 +54,7 @@ sub sharers_of {
         for my $mount (grep { defined $_->{source} } @{ $mounts->{$vmid} }) {
             my $holds = is_within($path, $mount->{source});
             next if !$holds && !is_within($mount->{source}, $path);
-            next if $holds && !reaches($vmid, $mount, $holder);
+            next if $holds && !mount_reaches_path($vmid, $mount, $holder);
             my $there = $mount->{point} . ($holds ? substr $path, length $mount->{source} : '');
             next if $vmid == $place->{vmid} && (!$holds || $there eq plain_path($place->{path}));
             push @sharers, { vmid => 0 + $vmid, path => $there || q{/} };
@@ -73,7 +73,7 @@ sub paths_elsewhere {
     return map { +{ path => plain_path("$_/$place->{below}/$place->{relative}") } } @points;
 }
 
-# For an answer. By these paths the caller knows what is never shown. A guest outside vmids stays without its number.
+# The caller needs these paths to decide what may never be shown. A guest outside vmids is reported without its number.
 sub shared_facts {
     my ($place) = @_;
     return if !$place->{config};
@@ -99,8 +99,8 @@ sub must_be_writable {
     return fault('forbidden', $what, 'another container has the same data, and this node does not allow that one', "as root on $NODE, find it by its mounts in $GUESTS, and add it to vmids in $CONFIG");
 }
 
-# What is moved aside takes along the mounts in it, of the node and of other containers, and stays the source of those
-# that were bound from it. They would go on with the old data.
+# Moving a folder aside takes along the mounts in it, of the node and of other containers, and it stays the source of mounts
+# that were bound from it. They would all go on with the old data.
 sub must_anchor_no_mount {
     my ($place, $relative, $what, $next) = @_;
     my $path  = path_on_node({ %{$place}, relative => $relative });

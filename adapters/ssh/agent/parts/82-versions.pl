@@ -4,15 +4,15 @@
 our $HASH_FILE   = 4_194_304;
 our $HASH_BUDGET = 67_108_864;
 
-# The bytes of a looked-at file: opened again through the very handle, so it is the same file whatever moved.
+# Reopens an entry for reading through its handle, so it is the same file even if something was renamed.
 sub content_handle {
     my ($seen) = @_;
     sysopen my $file, '/proc/self/fd/' . fileno($seen->{handle}), O_RDONLY | O_NONBLOCK or return;
     return $file;
 }
 
-# Files with one identity are one content; others are hashed while the budget lasts.
-sub content_of {
+# Files with the same identity have the same content, so it is hashed once. Hashing stops when the budget is used up.
+sub cached_content_hash {
     my ($seen, $known, $budget) = @_;
     return if !S_ISREG($seen->{stat}[2]);
     my $identity = identity($seen->{stat});
@@ -23,7 +23,7 @@ sub content_of {
     return $known->{$identity} = sha256_of($seen);
 }
 
-# Nothing when the file cannot be read, or is too large.
+# Returns nothing when the file cannot be read, or is too large.
 sub sha256_of {
     my ($seen) = @_;
     my $file = content_handle($seen) or return;
@@ -47,14 +47,14 @@ sub file_versions {
     my $budget = $HASH_BUDGET;
     my $absent = 0;
     for my $snapshot ({ name => 'live', class => 'live' }, map { +{ %{$_}, name => version_name($_) } } reverse snapshots_of($place->{config}, $place->{dataset})) {
-        my $seen = look($place, $snapshot->{name}, $place->{relative});
+        my $seen = open_entry($place, $snapshot->{name}, $place->{relative});
         if ($seen->{missing}) { $absent++; next }
         if (!$seen->{stat}) { push @troubles, { from => $snapshot->{name}, why => $seen->{trouble}, real => $seen->{real} }; next }
-        # The current one may be written between its stat and its hash, so no snapshot takes that hash over.
+        # The current file may be written between its stat and its hash, so no snapshot reuses that hash.
         my $known = $snapshot->{name} eq 'live' ? {} : \%known;
         push @versions, {
             from => $snapshot->{name}, class => $snapshot->{class}, guid => $snapshot->{guid}, taken => $snapshot->{taken}, hidden => $snapshot->{hidden},
-            %{ stat_facts($place, $seen->{stat}) }, sha256 => scalar content_of($seen, $known, \$budget), identity => identity($seen->{stat}),
+            %{ stat_facts($place, $seen->{stat}) }, sha256 => scalar cached_content_hash($seen, $known, \$budget), identity => identity($seen->{stat}),
         };
     }
     return { vmid => $args->{vmid}, path => visible($place->{path}, 4000), dataset => $place->{dataset}{dataset}, storage => $place->{storage}, volume => $place->{volume},
@@ -71,16 +71,16 @@ sub identity {
 our $WEIGH_ENTRIES = 500_000;
 our $WEIGH_WAIT    = 20;
 
-# Entries and bytes below a folder, without following anything. Gives up counting at the limits, and at what cannot be read.
-# $visit gets the name and stat of each entry, always in the same order.
-sub weigh {
+# Counts the entries and bytes below a folder, without following links. It gives up at the limits, and at what cannot be
+# read. $visit gets the name and stat of each entry, always in the same order.
+sub measure_tree {
     my ($handle, $visit, $count) = @_;
     $count ||= { entries => 0, bytes => 0, space => 0, complete => 1, end => Time::HiRes::time() + $WEIGH_WAIT, depth => 0 };
     if ($count->{depth} > 200) { $count->{complete} = 0; return $count }
     my $names = names_in($handle);
     if (!$names) { $count->{complete} = 0; return $count }
     local $count->{depth} = $count->{depth} + 1;
-    # One name in a folder that is held open: nothing of it is followed, and each costs one call.
+    # Each path is one name below an open folder, so no link is followed and each entry costs one system call.
     my $folder = '/proc/self/fd/' . fileno $handle;
     for my $name (@{$names}) {
         if (++$count->{entries} > $WEIGH_ENTRIES || Time::HiRes::time() > $count->{end}) { $count->{complete} = 0; return $count }
@@ -94,13 +94,13 @@ sub weigh {
         my $entry = open_beneath($handle, $name, $O_PATH | O_NOFOLLOW | O_DIRECTORY);
         next if !$entry && ($!{ENOENT} || $!{ENOTDIR});
         if (!$entry) { $count->{complete} = 0; return $count }
-        weigh($entry, $visit, $count);
+        measure_tree($entry, $visit, $count);
         return $count if !$count->{complete};
     }
     return $count;
 }
 
-# Names in an opened folder; clean, for a directory entry holds neither slash nor NUL.
+# Lists the names in an open folder. They can be untainted, since a directory entry holds neither slash nor NUL.
 sub names_in {
     my ($handle) = @_;
     opendir my $folder, '/proc/self/fd/' . fileno $handle or return;
@@ -111,8 +111,9 @@ sub names_in {
 
 our $LISTED = 20_000;
 
-# Every name below a folder, and where each link leads. Nothing when they are too many, or some cannot be read.
-sub listed {
+# Lists every name below a folder, with the target of each link. Returns nothing when they are too many, or some cannot be
+# read.
+sub list_tree {
     my ($handle, $above, $rows) = @_;
     my $names = names_in($handle) or return;
     return if ($above =~ tr{/}{}) > 50;
@@ -121,7 +122,7 @@ sub listed {
         my $target = readlink '/proc/self/fd/' . fileno($handle) . "/$name";
         push @{$rows}, { path => visible("$above$name", 14_000), defined $target ? (target => visible($target, 4000)) : () };
         my $entry = open_beneath($handle, $name, $O_PATH | O_NOFOLLOW | O_DIRECTORY);
-        return if $entry ? !listed($entry, "$above$name/", $rows) : !$!{ENOTDIR};
+        return if $entry ? !list_tree($entry, "$above$name/", $rows) : !$!{ENOTDIR};
     }
     return $rows;
 }
@@ -129,14 +130,14 @@ sub listed {
 sub file_stat {
     my ($args) = @_;
     my $place = place_of($args);
-    needed_snapshot($place, $args->{from}) if $args->{from} ne 'live';
-    my $seen = must_look($place, $args->{from}, $place->{relative}, 'nothing was read');
+    require_snapshot($place, $args->{from}) if $args->{from} ne 'live';
+    my $seen = must_open_entry($place, $args->{from}, $place->{relative}, 'nothing was read');
     my %facts = %{ stat_facts($place, $seen->{stat}) };
     if ($facts{type} eq 'directory' && $args->{list}) {
-        $facts{below} = listed($seen->{handle}, '', []);
+        $facts{below} = list_tree($seen->{handle}, '', []);
     }
     elsif ($facts{type} eq 'directory') {
-        my $weight = weigh($seen->{handle});
+        my $weight = measure_tree($seen->{handle});
         @facts{qw(entries bytes complete)} = ($weight->{entries}, $weight->{bytes}, flag($weight->{complete}));
     }
     return { vmid => $args->{vmid}, path => visible($place->{path}, 4000), from => $args->{from}, %facts, shared_facts($place) };
@@ -145,19 +146,19 @@ sub file_stat {
 sub file_show {
     my ($args) = @_;
     my $place = place_of($args);
-    needed_snapshot($place, $args->{from}) if $args->{from} ne 'live';
-    my $seen = must_look($place, $args->{from}, $place->{relative}, 'nothing was shown');
+    require_snapshot($place, $args->{from}) if $args->{from} ne 'live';
+    my $seen = must_open_entry($place, $args->{from}, $place->{relative}, 'nothing was shown');
     my %facts = (vmid => $args->{vmid}, path => visible($place->{path}, 4000), from => $args->{from}, %{ stat_facts($place, $seen->{stat}) }, shared_facts($place));
     return { %facts, shown_file($seen) } if $facts{type} eq 'file';
     return { %facts, shown_folder($seen) } if $facts{type} eq 'directory';
     return \%facts if $facts{type} ne 'symlink';
     my ($above, $name) = $place->{relative} =~ m{\A(?:(.*)/)?([^/]+)\z}xs;
-    my $parent = must_look($place, $args->{from}, $above // '', 'nothing was shown');
+    my $parent = must_open_entry($place, $args->{from}, $above // '', 'nothing was shown');
     my $target = readlink '/proc/self/fd/' . fileno($parent->{handle}) . "/$name";
     return { %facts, target => defined $target ? visible($target, 4000) : undef };
 }
 
-# The first 64 KiB when it is text. The caller decides who may see it, and masks what looks like a secret.
+# Returns the first 64 KiB if the file is text. The caller decides who may see it, and masks what looks like a secret.
 sub shown_file {
     my ($seen) = @_;
     my $file = content_handle($seen) or fault('refused', 'nothing was shown', "it cannot be read: $!", 'check it inside the container');
@@ -169,7 +170,7 @@ sub shown_file {
     }
     my $whole = length $bytes >= $seen->{stat}[7];
     my $text = $bytes;
-    # A cut in the middle of a letter is no sign of binary data.
+    # A cut in the middle of a UTF-8 character is no sign of binary data.
     $text =~ s/[\xc2-\xf4][\x80-\xbf]{0,2}\z//x if !$whole;
     return (binary => true()) if $text =~ /\0/x || !utf8::decode($text);
     return (text => visible(bytes_of($text), 80_000), whole => flag($whole));

@@ -13,9 +13,9 @@ our $COPY_WAIT = 1800;
 
 $PROGRAM{unshare} = '/usr/bin/unshare';
 
-# Adds to a place how its files are to be touched now: `inside` or in the sandbox, and where the volume and the snapshot
-# are there. The sandbox shows the snapshot to nobody else. But its root can make neither devices nor trusted attributes,
-# which a privileged container may have. A bind mount need not have a .zfs that its container could read.
+# Adds to a place how its files are to be changed: `inside` the container or in the sandbox, and the paths of the volume and
+# the snapshot there. The sandbox shows the snapshot to nobody else. But its root can make neither devices nor trusted
+# attributes, which a privileged container may have. A bind mount need not have a .zfs that its container could read.
 sub with_access {
     my ($place, $from) = @_;
     my $state = guest_state($place->{vmid});
@@ -27,19 +27,19 @@ sub with_access {
 }
 
 # Runs a command of coreutils on the container's files.
-sub act {
+sub run_on_files {
     my ($place, $argv, $opt) = @_;
-    return noted($place->{inside} ? "CT $place->{vmid}:" : 'sandbox:', $argv, $opt) if $DRY_RUN;
-    return sandboxed($place, $place->{from}, 'live', $argv, $opt) if !$place->{inside};
+    return record_dry_run($place->{inside} ? "CT $place->{vmid}:" : 'sandbox:', $argv, $opt) if $DRY_RUN;
+    return run_in_sandbox($place, $place->{from}, 'live', $argv, $opt) if !$place->{inside};
     my $work = sub { inside($place->{vmid}, $argv, $opt) };
     return $place->{from} eq 'live' ? $work->() : with_automount($place, $place->{from}, $work);
 }
 
-# Runs a command of the node's /usr as the container's own root where only these two versions exist, the first read-only.
-sub sandboxed {
+# Runs a program of the node's /usr as the container's root. It sees only these two versions, the first of them read-only.
+sub run_in_sandbox {
     my ($place, $source, $target, $argv, $opt) = @_;
     my @sides = map { sandbox_side($place, $_) } $source, $target;
-    my @handles = map { handed_on($_->{mount}) . ':' . handed_on($_->{folder}) } @sides;
+    my @handles = map { inheritable_fd($_->{mount}) . ':' . inheritable_fd($_->{folder}) } @sides;
     my @maps = map { my $which = $_; map { ('-m', "$which:" . join ':', @{$_}) } id_map($place->{config}, $which) } qw(u g);
     my ($program, @arguments) = @{$argv};
     my @room = ('/usr/bin/perl', '-e', $SANDBOX);
@@ -59,43 +59,44 @@ sub sandbox_side {
     return { mount => $mount, folder => $folder };
 }
 
-# Is there something of this name now? Looked at from the node, so the container cannot lie about it.
-sub stands {
+# Returns the current entry of this name, if there is one. The node reads it, so the container cannot lie about it.
+sub current_entry {
     my ($place, $relative) = @_;
-    my $seen = look($place, 'live', $relative);
+    my $seen = open_entry($place, 'live', $relative);
     return $seen if $seen->{stat};
     return if $seen->{missing};
     return fault('refused', 'nothing was done', visible("$place->{point}/$relative", 500) . ": $seen->{trouble}", defined $seen->{real} ? "use the real path: $seen->{real}" : 'check it inside the container');
 }
 
-# Is it there, or can nobody tell? For what is said after a failure, where a second failure would hide the first.
-sub stands_still {
+# Returns 1, 0, or undef if it is unknown. It never ends the call, so it cannot hide a failure that is being reported.
+sub exists_if_known {
     my ($place, $relative) = @_;
-    my $seen = look($place, 'live', $relative);
+    my $seen = open_entry($place, 'live', $relative);
     return $seen->{stat} ? 1 : $seen->{missing} ? 0 : undef;
 }
 
-# What lies beside under another name is root's alone: a web server would send wp-config.php.restored-… as text. A link
-# has no mode, and a file with further names would be closed under all of them. Returns inode, owner and mode of before.
-sub close_to_others {
+# A copy under another name is made accessible to root alone: a web server would send wp-config.php.restored-… as text. A
+# link has no mode, and a file with further hard links would be closed under all its names, so both are left alone. Returns
+# the inode, and the previous owner and mode.
+sub restrict_to_root {
     my ($place, $relative) = @_;
-    my $seen = stands($place, $relative) or return;
+    my $seen = current_entry($place, $relative) or return;
     my (undef, $inode, $mode, $links, $uid) = @{ $seen->{stat} };
     return if S_ISLNK($mode) || !S_ISDIR($mode) && $links > 1;
     # What belongs to the node itself must not become the container's, whatever was put under this name meanwhile.
     return if $place->{bind} && !is_mapped($place, @{ $seen->{stat} }[4, 5]);
-    set_owner_and_mode($place, $relative, $seen, root_outside($place), S_ISDIR($mode) ? oct 700 : oct 600);
+    set_owner_and_mode($place, $relative, $seen, root_uid_on_node($place), S_ISDIR($mode) ? oct 700 : oct 600);
     return ($inode, $uid, S_IMODE($mode));
 }
 
-# The container's root as the node sees it.
-sub root_outside {
+# Returns the uid that the container's root has on the node.
+sub root_uid_on_node {
     my ($place) = @_;
     my ($range) = grep { $_->[0] == 0 } id_map($place->{config}, 'u');
     return $range->[1];
 }
 
-# Through the handle of a look, so that no link is followed. Even a chown to the same owner would drop capabilities.
+# This goes through the open handle, so no link is followed. Even a chown to the same owner would drop capabilities.
 sub set_owner_and_mode {
     my ($place, $relative, $seen, $uid, $mode) = @_;
     my $opened = '/proc/self/fd/' . fileno $seen->{handle};
@@ -105,8 +106,8 @@ sub set_owner_and_mode {
 
 our $BESIDE = 'restore it beside the one there now, without overwrite';
 
-# A folder that is moved aside takes along what is mounted below it, and its data are missed where they were. The config
-# knows volumes; a running container may have mounted more.
+# Moving a folder aside takes along what is mounted below it, and those data are then missing at their path. The config
+# lists the volumes, but a running container may have mounted more.
 sub must_hold_no_mount {
     my ($place, $relative, $what, $next) = @_;
     my %at = mount_points($place->{config});
@@ -121,13 +122,13 @@ sub must_hold_no_mount {
     return fault('refused', $what, visible($below, 500) . " is mounted below it$which and would be moved away with it", $next);
 }
 
-# Runs moves.sh. steps: what a dry run tells instead.
-sub moves {
+# Runs moves.sh. A dry run reports $steps instead.
+sub run_moves {
     my ($place, $names, $what, $arguments, $steps) = @_;
     if ($DRY_RUN) {
-        act($place, $_, {}) for @{$steps};
+        run_on_files($place, $_, {}) for @{$steps};
         return { code => 0, out => '', err => '' };
     }
     my $parent = join q{/}, grep { $_ ne '' } $place->{live}, $names->{parent};
-    return act($place, ['sh', '-c', $MOVES, 'sh', $what, $parent =~ m{\A(/.*)\z}xs ? $1 : "/$parent", @{$arguments}], { wait => $COPY_WAIT });
+    return run_on_files($place, ['sh', '-c', $MOVES, 'sh', $what, $parent =~ m{\A(/.*)\z}xs ? $1 : "/$parent", @{$arguments}], { wait => $COPY_WAIT });
 }

@@ -11,7 +11,7 @@ sub a_guid {
     return a_text($name, $value, qr/\A([0-9]{1,20})\z/x, 'the guid of a snapshot, in quotes');
 }
 
-# What was done is written down on the node, so that a probe and an undo know it: STATE/restores/VMID-RUN.json
+# The node records each restore for a later probe or undo.
 sub record_file {
     my ($vmid, $run) = @_;
     return "$STATE/restores/$vmid-$run.json";
@@ -22,7 +22,7 @@ sub record_of {
     my $text = trusted_text(record_file($vmid, $run), 65_536) // return;
     my $record = eval { JSON::PP->new->utf8->max_depth(3)->decode($text) };
     fault('internal', 'nothing was done', record_file($vmid, $run) . ' is damaged', 'check it on the node') if ref $record ne 'HASH';
-    # Written by this program into a folder of root's, so its values are as clean as they were then.
+    # This program wrote the record into a folder that only root can write, so its values can be untainted.
     my %clean = map { $_ => defined $record->{$_} && "$record->{$_}" =~ /\A(.*)\z/xs ? $1 : undef } keys %{$record};
     return \%clean;
 }
@@ -40,7 +40,7 @@ sub write_record {
     return;
 }
 
-# Names of everything a restore touches, relative to the volume's root; bytes.
+# Returns the paths of everything that a restore touches, as bytes and relative to the volume's root.
 sub names_of {
     my ($place, $args) = @_;
     my ($above, $name) = $place->{relative} =~ m{\A(?:(.*)/)?([^/]+)\z}xs;
@@ -61,11 +61,11 @@ sub shown_path {
     return visible("$place->{point}/$relative", 4200);
 }
 
-# The folder that a restore writes in, as it is now.
+# Opens the current folder that a restore writes in.
 sub parent_folder {
     my ($place, $names, $what) = @_;
     my $shown  = shown_path($place, $names->{parent});
-    my $parent = stands($place, $names->{parent}) // fault('not-found', $what, "there is no $shown", 'restore the folder that was deleted');
+    my $parent = current_entry($place, $names->{parent}) // fault('not-found', $what, "there is no $shown", 'restore the folder that was deleted');
     fault('refused', $what, "$shown is not a folder now", 'check it inside the container') if !S_ISDIR($parent->{stat}[2]);
     return $parent;
 }
@@ -73,17 +73,17 @@ sub parent_folder {
 sub restore_state {
     my ($args, $place, $names) = @_;
     my $record = record_of($args->{vmid}, $args->{run});
-    my $temporary = stands($place, $names->{temporary});
+    my $temporary = current_entry($place, $names->{temporary});
     return { state => $temporary ? 'unknown' : 'absent', evidence => $temporary ? shown_path($place, $names->{temporary}) . ' is there without a record' : 'no restore of this run is recorded on this node' } if !$record;
     return { state => 'unknown', evidence => 'this run restored something else: ' . visible($record->{target}, 500) } if $record->{target} ne MIME::Base64::encode_base64($names->{target}, '') || $record->{from} ne $args->{from};
     return { state => 'unknown', evidence => 'this run was begun on another volume' } if !is_place_of_record($place, $record);
     my $new = $args->{overwrite} ? $names->{target} : $names->{beside};
-    return { state => 'done', evidence => "recorded as $record->{state}; it stands as " . shown_path($place, $new) } if $record->{state} eq 'done' && stands($place, $new);
+    return { state => 'done', evidence => "recorded as $record->{state}; it stands as " . shown_path($place, $new) } if $record->{state} eq 'done' && current_entry($place, $new);
     return { state => 'unknown', evidence => "recorded as $record->{state}, but it is not there any more" } if $record->{state} ne 'begun';
-    my $kept = stands($place, $names->{kept});
+    my $kept = current_entry($place, $names->{kept});
     return { state => 'partial', evidence => 'begun; ' . shown_path($place, $names->{temporary}) . ' is left' . ($kept ? ' and the old one is ' . shown_path($place, $names->{kept}) : '') } if $temporary;
     return { state => 'partial', evidence => 'begun; the old one was moved to ' . shown_path($place, $names->{kept}) } if $kept;
-    return { state => !$args->{overwrite} && stands($place, $names->{beside}) ? 'done' : 'absent', evidence => 'begun; nothing of it is left in the container but what stands there now' };
+    return { state => !$args->{overwrite} && current_entry($place, $names->{beside}) ? 'done' : 'absent', evidence => 'begun; nothing of it is left in the container but what stands there now' };
 }
 
 sub file_restore_probe {
@@ -100,16 +100,16 @@ sub file_restore {
     fault('conflict', $what, "CT $args->{vmid} is locked (" . one_line($place->{config}{now}{lock}) . ')', 'wait until the lock is gone') if $place->{config}{now}{lock};
     bad_input('from is live: there is nothing to restore') if $args->{from} eq 'live';
     must_be_writable($place, $what);
-    my $snapshot = needed_snapshot($place, $args->{from}, $args->{guid});
-    my $source = must_look($place, $args->{from}, $place->{relative}, $what);
-    my $old = stands($place, $names->{target});
+    my $snapshot = require_snapshot($place, $args->{from}, $args->{guid});
+    my $source = must_open_entry($place, $args->{from}, $place->{relative}, $what);
+    my $old = current_entry($place, $names->{target});
     my $parent = parent_folder($place, $names, $what);
     my $access = with_access($place, $args->{from});
     my $new = $args->{overwrite} ? $names->{target} : $names->{beside};
     my $before = restore_state($args, $place, $names);
-    return restored($args, $place, $names, $new, $old && $args->{overwrite}, 0) if $before->{state} eq 'done';
+    return restore_answer($args, $place, $names, $new, $old && $args->{overwrite}, 0) if $before->{state} eq 'done';
     fault('in-doubt', $what, "this restore was already started: $before->{evidence}", 'check it, then start a new restore') if $before->{state} ne 'absent';
-    fault('conflict', $what, shown_path($place, $_) . ' is there already', 'try again with another time') for grep { stands($place, $_) } $names->{temporary}, $names->{beside}, $names->{kept};
+    fault('conflict', $what, shown_path($place, $_) . ' is there already', 'try again with another time') for grep { current_entry($place, $_) } $names->{temporary}, $names->{beside}, $names->{kept};
     must_hold_no_mount($access, $names->{target}, $what, $BESIDE) if $old && $args->{overwrite};
     must_be_open_to_root($place, $parent, shown_path($place, $names->{parent}), $what);
     must_keep_owners($place, $source, $args->{overwrite} ? $old : undef, $what);
@@ -117,30 +117,31 @@ sub file_restore {
     my %record = (vmid => $args->{vmid}, run => $args->{run}, from => $args->{from}, overwrite => $args->{overwrite}, stamp => $args->{stamp}, state => 'begun', at => time,
         dataset => $place->{dataset}{dataset}, volume => $place->{volume}, point => MIME::Base64::encode_base64($place->{point}, ''), target => MIME::Base64::encode_base64($names->{target}, ''), kept => $old && $args->{overwrite} ? 1 : 0);
     write_record($args->{vmid}, $args->{run}, \%record);
-    my $result = moves($access, $names, 'restore', restore_moves($access, $names, $new, $record{kept}));
+    my $result = run_moves($access, $names, 'restore', restore_moves($access, $names, $new, $record{kept}));
     return {} if $DRY_RUN;
     my $left = defined $result->{code} && $result->{code} == 26 && !$result->{late};
     restore_failed($access, $names, $result, { new => $new, kept => $record{kept}, old => $old, what => $what }) if !ok($result) && !$left;
-    fault('in-doubt', $what, 'the old one is not where it was moved to', 'check it inside the container') if $record{kept} && ((stands($place, $names->{kept}) || {})->{stat} || [0, 0])->[1] != $old->{stat}[1];
-    return { %{ settled($args, $place, $names, $new, $source, \%record) }, $left ? (left => shown_path($place, $names->{temporary})) : () };
+    fault('in-doubt', $what, 'the old one is not where it was moved to', 'check it inside the container') if $record{kept} && ((current_entry($place, $names->{kept}) || {})->{stat} || [0, 0])->[1] != $old->{stat}[1];
+    return { %{ verify_and_finish_restore($args, $place, $names, $new, $source, \%record) }, $left ? (left => shown_path($place, $names->{temporary})) : () };
 }
 
 our $FREE_SPACE = 'free some space and try again; nothing was changed';
 
-# Said before anything is begun, so that a dry run says it too. Counted as the disk counts: holes and compression do not.
+# Space is checked before anything begins, so a dry run reports it too. It counts allocated blocks, which allows for holes
+# and compression.
 sub must_fit {
     my ($place, $snapshot, $source, $what) = @_;
     my $free = $place->{dataset}{free};
     # Where the whole snapshot fits, no part of it has to be counted file by file.
     return if defined $free && defined $snapshot->{refer} && $snapshot->{refer} <= $free;
     my $need = $source->{stat}[12] * 512;
-    $need = weigh($source->{handle})->{space} if S_ISDIR($source->{stat}[2]);
+    $need = measure_tree($source->{handle})->{space} if S_ISDIR($source->{stat}[2]);
     fault('conflict', $what, "the volume is full: it takes $need bytes, $free are free", $FREE_SPACE) if defined $free && $need > $free;
     return;
 }
 
-# The copy is made in a folder of its own beside the target, so the target is not touched until it is whole.
-# Returns the arguments of the moves, and the steps as a dry run tells them.
+# The copy is made in its own folder beside the target, so the target is not touched until the copy is complete. Returns the
+# arguments for moves.sh, and the steps that a dry run reports.
 sub restore_moves {
     my ($access, $names, $new, $kept) = @_;
     my ($live, $last) = ($access->{live}, $new =~ m{([^/]+)\z}x ? $1 : '');
@@ -159,7 +160,7 @@ sub restore_moves {
     );
 }
 
-# Exit codes of moves.sh: kind, what is known by it, and does the command's own word help?
+# Each exit code of moves.sh maps to [kind, why, whether to add the command's own error].
 my %MOVES_FAILED = (
     20  => ['changed', 'its folder is another one now'],
     21  => ['refused', 'no folder to copy into could be made', 1],
@@ -174,7 +175,7 @@ sub is_full {
     return scalar $result->{err} =~ /No\sspace\sleft|quota\sexceeded/x;
 }
 
-# Says what went wrong and, looked at from the node, what is left of it. Never returns.
+# Ends the call with what went wrong, and with what is left of the restore as the node sees it.
 sub restore_failed {
     my ($access, $names, $result, $wish) = @_;
     my $code = $result->{late} || $result->{cut} || !defined $result->{code} ? 0 : $result->{code};
@@ -182,22 +183,22 @@ sub restore_failed {
     my $full = is_full($result);
     my ($kind, $why, $words) = @{ $known || ['refused', 'moving it failed', 1] };
     ($kind, $why) = ('conflict', 'the volume is full') if $full;
-    $why .= ': ' . reason($result) if $words;
-    # Ended in the middle, it could not tidy up by itself.
-    moves({ %{$access}, from => 'live' }, $names, 'clean', [$names->{temporary} =~ m{([^/]+)\z}x]) if stands_still($access, $names->{temporary});
-    my $left = stands_still($access, $names->{temporary}) // 1;
+    $why .= ': ' . failure_reason($result) if $words;
+    # A script that was killed midway could not clean up.
+    run_moves({ %{$access}, from => 'live' }, $names, 'clean', [$names->{temporary} =~ m{([^/]+)\z}x]) if exists_if_known($access, $names->{temporary});
+    my $left = exists_if_known($access, $names->{temporary}) // 1;
     $why .= '; still there: ' . shown_path($access, $names->{temporary}) if $left;
-    my $aside = $wish->{kept} && stands_still($access, $names->{kept});
+    my $aside = $wish->{kept} && exists_if_known($access, $names->{kept});
     $why .= '; the old one is ' . shown_path($access, $names->{kept}) if $aside;
-    # Nobody knows how far an unknown end came, unless what stands there is what stood there before.
-    my $now = look($access, 'live', $wish->{new});
+    # After an unknown exit the result is in doubt, unless the target is still what it was before.
+    my $now = open_entry($access, 'live', $wish->{new});
     my $before = $wish->{old} && $wish->{new} eq $names->{target} ? $now->{stat} && $now->{stat}[1] == $wish->{old}{stat}[1] : $now->{missing};
     $kind = 'in-doubt' if $aside || (!$known || $full) && !$before;
     missing_inside($access->{vmid}, ['cp'], $wish->{what}) if $code == 127 && $access->{inside} && $before;
     return fault($kind, $wish->{what}, $why, $full && !$left && $kind ne 'in-doubt' ? $FREE_SPACE : 'check it inside the container');
 }
 
-# How a copy differs from its source, if it does. Content is compared as far as files are hashed.
+# Says how a copy differs from its source, if it does. Content is compared only for files that are small enough to hash.
 sub difference {
     my ($place, $copy, $source) = @_;
     my ($now, $then) = ($copy->{stat}, $source->{stat});
@@ -212,27 +213,27 @@ sub difference {
     return $is eq $was ? undef : 'its content differs';
 }
 
-# The container's own cp is not believed: what stands there now is held against the snapshot from the node.
-sub settled {
+# The container's own cp is not trusted, so the node compares the result with the snapshot.
+sub verify_and_finish_restore {
     my ($args, $place, $names, $new, $source, $record) = @_;
-    my $seen = stands($place, $new);
+    my $seen = current_entry($place, $new);
     my $wrong = $seen ? difference($place, $seen, $source) : 'it is not there';
     fault('in-doubt', 'what was restored is not what the snapshot holds', "$wrong (" . shown_path($place, $new) . ')', 'check it inside the container') if defined $wrong;
-    return finished($args, $place, $names, $new, $record);
+    return finish_restore($args, $place, $names, $new, $record);
 }
 
-# Closes the one that lies beside, and writes down what an undo must know.
-sub finished {
+# Restricts the version beside the target to root, and records what an undo must know.
+sub finish_restore {
     my ($args, $place, $names, $new, $record) = @_;
-    close_to_others($place, $new) if !$args->{overwrite};
-    @{$record}{qw(kept_ino kept_uid kept_mode)} = close_to_others($place, $names->{kept}) if $record->{kept};
-    my $seen = stands($place, $new) or fault('in-doubt', 'nothing was restored', shown_path($place, $new) . ' is not there', 'check it inside the container');
+    restrict_to_root($place, $new) if !$args->{overwrite};
+    @{$record}{qw(kept_ino kept_uid kept_mode)} = restrict_to_root($place, $names->{kept}) if $record->{kept};
+    my $seen = current_entry($place, $new) or fault('in-doubt', 'nothing was restored', shown_path($place, $new) . ' is not there', 'check it inside the container');
     @{$record}{qw(state at ino ctime)} = ('done', time, $seen->{stat}[1], change_time($seen->{stat}));
     write_record($args->{vmid}, $args->{run}, $record);
-    # This can take long, and the restore is done also when the call is ended meanwhile.
+    # This can take long. The record is already written, so the restore counts as done even if the call is ended meanwhile.
     my $tree = S_ISDIR($seen->{stat}[2]) && tree_state($seen);
     write_record($args->{vmid}, $args->{run}, { %{$record}, tree => $tree->{digest} }) if $tree && $tree->{complete};
-    return restored($args, $place, $names, $new, $record->{kept}, 1);
+    return restore_answer($args, $place, $names, $new, $record->{kept}, 1);
 }
 
 sub owner_inside {
@@ -240,7 +241,7 @@ sub owner_inside {
     return id_inside($stat->[4], id_map($place->{config}, 'u')) . ':' . id_inside($stat->[5], id_map($place->{config}, 'g'));
 }
 
-sub restored {
+sub restore_answer {
     my ($args, $place, $names, $new, $kept, $changed) = @_;
     return { vmid => $args->{vmid}, from => $args->{from}, restored => shown_path($place, $new), kept => $kept ? shown_path($place, $names->{kept}) : undef,
         changed => flag($changed), undoUntil => time + 86_400 };

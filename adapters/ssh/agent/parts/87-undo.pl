@@ -1,11 +1,11 @@
 
 # ---- file.undo ------------------------------------------------------------------------------------------------
 
-# The restore a record tells of, as its own request would have named it.
-sub recorded {
+# Returns the record of a restore, with the place and the names that its request had.
+sub recorded_restore {
     my ($args) = @_;
     my $record = record_of($args->{vmid}, $args->{run}) or fault('not-found', 'nothing was undone', 'no restore of this run is recorded on this node', 'ask the node the container was on');
-    my $path = sound_path('the recorded path', MIME::Base64::decode_base64($record->{point}) . '/' . MIME::Base64::decode_base64($record->{target}));
+    my $path = checked_path('the recorded path', MIME::Base64::decode_base64($record->{point}) . '/' . MIME::Base64::decode_base64($record->{target}));
     ($path) = $path =~ /\A(.*)\z/xs;
     my $place = place_of({ vmid => $args->{vmid}, path => $path });
     fault('changed', 'nothing was undone', 'the path is on another volume than the restore was made on', 'check it inside the container') if !is_place_of_record($place, $record);
@@ -22,12 +22,12 @@ sub change_time {
     return sprintf '%.3f', $stat->[10];
 }
 
-# The latest change time below a folder, and a digest of all its entries. Each write, chmod and chown sets the change time
-# of a file, each new, removed or renamed entry that of its folder, and no program can set it back.
+# Returns the latest change time below a folder, and a digest of all its entries. Each write, chmod and chown sets the
+# change time of a file, each new, removed or renamed entry that of its folder, and no program can set it back.
 sub tree_state {
     my ($seen) = @_;
     my ($sum, $latest) = (Digest::SHA->new(256), 0);
-    my $weight = weigh($seen->{handle}, sub {
+    my $weight = measure_tree($seen->{handle}, sub {
         my ($name, $stat) = @_;
         my $changed = change_time($stat);
         $latest = $changed if $changed > $latest;
@@ -40,7 +40,7 @@ sub tree_state {
 # records of older programs too. The digest, which they lack, also holds when the node's clock was set back.
 sub must_be_as_restored {
     my ($place, $new, $record, $what) = @_;
-    my $seen = stands($place, $new);
+    my $seen = current_entry($place, $new);
     my $shown = shown_path($place, $new);
     fault('changed', $what, "$shown was changed or moved since", 'check it inside the container')
       if !$seen || $seen->{stat}[1] ne $record->{ino} || change_time($seen->{stat}) ne ($record->{moved_back} // $record->{ctime});
@@ -53,21 +53,21 @@ sub must_be_as_restored {
     return;
 }
 
-# How far an undo came, by what stands where: 'none', 'half' (only the restored one was moved), 'all' or 'unknown'.
+# Tells from the files how far an undo came: 'none', 'half' (only the restored version was moved), 'all' or 'unknown'.
 sub undo_progress {
     my ($place, $names, $record) = @_;
-    my $is_restored = sub { my $stat = look($place, 'live', $_[0])->{stat}; return $stat && $stat->[1] eq $record->{ino} };
+    my $is_restored = sub { my $stat = open_entry($place, 'live', $_[0])->{stat}; return $stat && $stat->[1] eq $record->{ino} };
     return 'none' if $is_restored->(restored_name($record, $names));
     return 'unknown' if !$is_restored->($names->{undone});
     return 'all' if !$record->{kept};
-    my ($kept, $target) = map { scalar stands_still($place, $_) } @{$names}{qw(kept target)};
+    my ($kept, $target) = map { scalar exists_if_known($place, $_) } @{$names}{qw(kept target)};
     return 'unknown' if !defined $kept || !defined $target || $kept == $target;
     return $kept ? 'half' : 'all';
 }
 
 sub file_undo_probe {
     my ($args) = @_;
-    my ($record, $place, $names) = recorded($args);
+    my ($record, $place, $names) = recorded_restore($args);
     my $evidence = "recorded as $record->{state}";
     return { state => 'done', evidence => $evidence } if $record->{state} eq 'undone';
     return { state => 'absent', evidence => $evidence } if $record->{state} ne 'undoing';
@@ -79,7 +79,7 @@ sub file_undo_probe {
 sub file_undo {
     my ($args) = @_;
     my $what = 'nothing was undone';
-    my ($record, $place, $names) = recorded($args);
+    my ($record, $place, $names) = recorded_restore($args);
     return { vmid => $args->{vmid}, changed => false(), evidence => 'it was undone before' } if $record->{state} eq 'undone';
     my $progress = $record->{state} eq 'undoing' ? undo_progress($place, $names, $record) : 'none';
     fault('in-doubt', $what, "the restore is recorded as $record->{state}", 'check it inside the container') if $record->{state} eq 'begun' || $progress eq 'unknown';
@@ -91,12 +91,12 @@ sub file_undo {
     # On a full volume ZFS refuses even a rename.
     fault('conflict', $what, 'the volume is full', $FREE_SPACE) if defined $place->{dataset}{free} && $place->{dataset}{free} == 0;
     write_record($args->{vmid}, $args->{run}, { %{$record}, state => 'undoing' });
-    my $before = look($place, 'live', restored_name($record, $names))->{stat};
+    my $before = open_entry($place, 'live', restored_name($record, $names))->{stat};
     my $result = undo_moves($access, $names, $record, $progress);
     return {} if $DRY_RUN;
     undo_failed($args, $access, $names, $record, { %{$result}, before => $before }) if undo_progress($place, $names, $record) ne 'all';
-    open_again($place, $names->{target}, $record);
-    close_to_others($place, $names->{undone});
+    restore_owner_and_mode($place, $names->{target}, $record);
+    restrict_to_root($place, $names->{undone});
     write_record($args->{vmid}, $args->{run}, { %{$record}, state => 'undone' });
     return { vmid => $args->{vmid}, changed => true(), back => $record->{kept} ? shown_path($place, $names->{target}) : undef, aside => shown_path($place, $names->{undone}) };
 }
@@ -106,17 +106,17 @@ sub must_be_undoable {
     my $new = restored_name($record, $names);
     must_hold_no_mount($access, $new, $what, 'move the files by hand');
     must_be_as_restored($access, $new, $record, $what);
-    fault('changed', $what, 'the previous one is gone: ' . shown_path($access, $names->{kept}), 'restore it from a snapshot') if $record->{kept} && !stands($access, $names->{kept});
-    fault('conflict', $what, shown_path($access, $names->{undone}) . ' is there already', 'move it away and try again') if stands($access, $names->{undone});
+    fault('changed', $what, 'the previous one is gone: ' . shown_path($access, $names->{kept}), 'restore it from a snapshot') if $record->{kept} && !current_entry($access, $names->{kept});
+    fault('conflict', $what, shown_path($access, $names->{undone}) . ' is there already', 'move it away and try again') if current_entry($access, $names->{undone});
     return;
 }
 
-# Only the very one that was closed: whoever can write the folder may have put another in its place.
-sub open_again {
+# Only the same inode gets its owner and mode back: whoever can write the folder may have put another file in its place.
+sub restore_owner_and_mode {
     my ($place, $relative, $record) = @_;
     return if !defined $record->{kept_ino};
-    my $seen = stands($place, $relative);
-    return if !$seen || $seen->{stat}[1] != $record->{kept_ino} || $seen->{stat}[4] != root_outside($place) || S_ISLNK($seen->{stat}[2]);
+    my $seen = current_entry($place, $relative);
+    return if !$seen || $seen->{stat}[1] != $record->{kept_ino} || $seen->{stat}[4] != root_uid_on_node($place) || S_ISLNK($seen->{stat}[2]);
     return set_owner_and_mode($place, $relative, $seen, $record->{kept_uid}, $record->{kept_mode});
 }
 
@@ -129,14 +129,14 @@ sub undo_moves {
     my @steps = map { ['mv', '-T', '--no-clobber', '--', "$live/$_->[0]", "$live/$_->[1]"] } grep { $_->[0] ne '' } [$new, $names->{undone}], [$kept, $names->{target}];
     # Where only modes are left to set, a dry run must not answer that there is nothing to do.
     @steps = (['chmod', 'go=', '--', "$live/$names->{undone}"]) if !@steps;
-    return moves($access, $names, 'undo', [map { m{([^/]+)\z}x ? $1 : '' } $new, $names->{undone}, $names->{name}, $kept], \@steps);
+    return run_moves($access, $names, 'undo', [map { m{([^/]+)\z}x ? $1 : '' } $new, $names->{undone}, $names->{name}, $kept], \@steps);
 }
 
-# A failure after which the restored one stands where it stood leaves the restore as it was. Never returns.
+# Ends the call. If the restored version is still in its place, the restore is recorded as done again.
 sub undo_failed {
     my ($args, $access, $names, $record, $result) = @_;
     my $what = 'nothing was undone';
-    my $said = ' (' . reason($result) . ')';
+    my $said = ' (' . failure_reason($result) . ')';
     my $progress = undo_progress($access, $names, $record);
     if ($progress eq 'half') {
         fault('in-doubt', $what, 'the old one could not be moved back; the restored one is ' . shown_path($access, $names->{undone}) . $said,
@@ -146,7 +146,7 @@ sub undo_failed {
     my %again = (%{$record}, state => 'done');
     # Being moved away and back has set its change time.
     my $moved_back = ($result->{code} // 0) == 24;
-    my ($now, $before) = (look($access, 'live', restored_name($record, $names))->{stat}, $result->{before});
+    my ($now, $before) = (open_entry($access, 'live', restored_name($record, $names))->{stat}, $result->{before});
     $again{moved_back} = change_time($now) if $moved_back && $now && $before && "@{$now}[2, 4, 5, 7, 9]" eq "@{$before}[2, 4, 5, 7, 9]";
     write_record($args->{vmid}, $args->{run}, \%again);
     fault('conflict', $what, "the volume is full$said", $FREE_SPACE) if is_full($result);

@@ -6,7 +6,7 @@ our $UNPACK = <<'END_OF_UNPACK';
 END_OF_UNPACK
 
 our $ARCHIVE_LIMIT = 1_073_741_824;
-# Seconds without a byte after which whoever sends is taken for gone.
+# After this many seconds without a byte, the sender counts as gone.
 our $ARCHIVE_PAUSE = 120;
 
 sub a_length {
@@ -22,22 +22,22 @@ sub a_sha256 {
     return a_text($name, $value, qr/\A([0-9a-f]{64})\z/x, 'a SHA-256 (64 hex digits)');
 }
 
-# Of the same files always the same bytes: names in order, no times of access, no number of a process (it is always 1
-# in the sandbox). Owners are as the container sees them. Returns what tar said when it did not end well.
-sub packed {
+# The same files must always give the same bytes, so names are sorted and access times are left out. The process number is
+# always 1 in the sandbox. Owners are as the container sees them. Returns the result of the tar command.
+sub pack_archive {
     my ($place, $args, $take) = @_;
     my ($above, $name) = $place->{relative} =~ m{\A(?:(.*)/)?([^/]+)\z}xs;
     fault('refused', 'nothing was packed', 'a whole volume is not restored by its files', 'name a file or a folder') if !defined $name;
-    return sandboxed($place, $args->{from}, $args->{from}, [
+    return run_in_sandbox($place, $args->{from}, $args->{from}, [
         'tar', '--create', '--file=-', '--format=posix', '--pax-option=exthdr.name=%d/PaxHeaders/%f,delete=atime,delete=ctime', '--sort=name', '--numeric-owner',
         '--sparse', '--acls', '--xattrs', '--xattrs-include=*', '--one-file-system', '--directory', join(q{/}, '/src', $above // ()), "./$name",
     ], { wait => $COPY_WAIT, take => $take });
 }
 
-sub packed_well {
+sub must_have_packed {
     my ($result) = @_;
     return if ok($result);
-    return fault('refused', 'nothing was packed', $result->{err} ne '' || !$result->{cut} ? reason($result) : "it is more than $ARCHIVE_LIMIT bytes", 'restore parts of it one by one');
+    return fault('refused', 'nothing was packed', $result->{err} ne '' || !$result->{cut} ? failure_reason($result) : "it is more than $ARCHIVE_LIMIT bytes", 'restore parts of it one by one');
 }
 
 sub must_be_volume {
@@ -46,36 +46,37 @@ sub must_be_volume {
     return fault('refused', $what, visible($place->{path}, 300) . ' is in a bind mount, which no replica or backup holds', 'restore it from a snapshot of its data set');
 }
 
-# What follows the answer of this call on standard output; main runs it.
+# main calls this sub after the answer, to write the archive to standard output.
 our $FOLLOWS;
 
-# Without `bytes`: how long the archive is, and its SHA-256. With it, the archive follows the answer.
+# Without `bytes`, this answers the archive's length and SHA-256. With it, the archive follows the answer.
 sub file_pack {
     my ($args) = @_;
     my $what = 'nothing was packed';
     my $place = place_of($args);
     must_be_volume($place, $what);
-    # Into a replica nobody writes but replication, and what arrives is held against the SHA-256 that was told before.
+    # Only replication writes into a replica, and the receiver compares the archive with the SHA-256 that was reported
+    # before.
     bad_input('from is live: it may change while it is read') if $args->{from} eq 'live' && $place->{config};
-    # Its id map tells who owns what in its replica.
+    # The guest's id map says who owns what in its replica.
     $place->{config} ||= config_elsewhere($args->{vmid});
-    needed_snapshot($place, $args->{from}, $args->{guid}) if $args->{from} ne 'live';
-    my $seen = must_look($place, $args->{from}, $place->{relative}, $what);
+    require_snapshot($place, $args->{from}, $args->{guid}) if $args->{from} ne 'live';
+    my $seen = must_open_entry($place, $args->{from}, $place->{relative}, $what);
     my %facts = (vmid => $args->{vmid}, path => visible($place->{path}, 4000), from => $args->{from});
     if ($args->{bytes}) {
-        $FOLLOWS = sub { return ok(packed($place, $args, \&written)) };
+        $FOLLOWS = sub { return ok(pack_archive($place, $args, \&write_stdout)) };
         return { %facts, bytes => $args->{bytes} };
     }
-    my $space = S_ISDIR($seen->{stat}[2]) ? weigh($seen->{handle})->{space} : $seen->{stat}[12] * 512;
+    my $space = S_ISDIR($seen->{stat}[2]) ? measure_tree($seen->{handle})->{space} : $seen->{stat}[12] * 512;
     fault('refused', $what, "it takes $space bytes, $ARCHIVE_LIMIT can be sent at once", 'restore parts of it one by one') if $space > $ARCHIVE_LIMIT;
     my ($sum, $length) = (Digest::SHA->new(256), 0);
-    my $result = packed($place, $args, sub { $sum->add($_[0]); $length += length $_[0]; return $length <= $ARCHIVE_LIMIT });
-    packed_well($result);
+    my $result = pack_archive($place, $args, sub { $sum->add($_[0]); $length += length $_[0]; return $length <= $ARCHIVE_LIMIT });
+    must_have_packed($result);
     my $sockets = () = $result->{err} =~ /:[ ]socket[ ]ignored$/gmx;
     return { %facts, bytes => $length, sha256 => $sum->hexdigest, sockets => $sockets };
 }
 
-sub written {
+sub write_stdout {
     my ($bytes) = @_;
     while (length $bytes) {
         my $sent = syswrite STDOUT, $bytes;
@@ -86,8 +87,9 @@ sub written {
     return 1;
 }
 
-# Hands the archive on as it comes in and, once all of it is the approved one, the word that lets it be put in place.
-sub incoming {
+# Returns a callback that passes the archive on as it arrives. If all of it matches the approved SHA-256, the word "sound"
+# follows, which lets unpack.sh put it in place.
+sub archive_reader {
     my ($args, $seen) = @_;
     my $sum = Digest::SHA->new(256);
     my $reading = IO::Select->new(\*STDIN);
@@ -114,12 +116,12 @@ sub incoming {
     };
 }
 
-# As of a restore; what one that was cut off has left is no doubt once nobody works on the container: it goes with the
-# next try.
+# Does the same as restore_state. But leftovers of an interrupted unpack count as absent once no call works on the
+# container, since the next try removes them.
 sub unpack_state {
     my ($args, $place, $names, $alone) = @_;
     my $state = restore_state($args, $place, $names);
-    return $state if $state->{state} ne 'partial' || stands($place, $names->{kept});
+    return $state if $state->{state} ne 'partial' || current_entry($place, $names->{kept});
     return { state => 'unknown', evidence => "under way: $state->{evidence}" } if !$alone && is_busy("ct-$args->{vmid}");
     return { state => 'absent', evidence => "$state->{evidence}; the next try clears it away", left => 1 };
 }
@@ -145,17 +147,17 @@ sub file_unpack {
     fault('conflict', $what, "CT $args->{vmid} is locked (" . one_line($place->{config}{now}{lock}) . ')', 'wait until the lock is gone') if $place->{config}{now}{lock};
     must_be_volume($place, $what);
     must_be_writable($place, $what);
-    my $old = stands($place, $names->{target});
+    my $old = current_entry($place, $names->{target});
     parent_folder($place, $names, $what);
     # Also of a running container: no program of its own is trusted with a stranger's archive.
     my $access = { %{ with_access($place, 'live') }, inside => 0, live => '/dst' };
     my $new = $args->{overwrite} ? $names->{target} : $names->{beside};
     my $keep = $old && $args->{overwrite} ? 1 : 0;
     my $before = unpack_state($args, $place, $names, 1);
-    return restored($args, $place, $names, $new, $keep, 0) if $before->{state} eq 'done';
+    return restore_answer($args, $place, $names, $new, $keep, 0) if $before->{state} eq 'done';
     fault('in-doubt', $what, "this restore was already started: $before->{evidence}", 'check it, then start a new restore') if $before->{state} ne 'absent';
-    moves($access, $names, 'clean', [$names->{temporary} =~ m{([^/]+)\z}x], []) if $before->{left};
-    fault('conflict', $what, shown_path($place, $_) . ' is there already', 'try again with another time') for grep { stands($place, $_) } $names->{temporary}, $names->{beside}, $names->{kept};
+    run_moves($access, $names, 'clean', [$names->{temporary} =~ m{([^/]+)\z}x], []) if $before->{left};
+    fault('conflict', $what, shown_path($place, $_) . ' is there already', 'try again with another time') for grep { current_entry($place, $_) } $names->{temporary}, $names->{beside}, $names->{kept};
     must_hold_no_mount($access, $names->{target}, $what, $BESIDE) if $keep;
     my $free = $place->{dataset}{free};
     fault('conflict', $what, "the volume is full: it takes $args->{bytes} bytes, $free are free", $FREE_SPACE) if defined $free && $args->{bytes} > $free;
@@ -163,21 +165,21 @@ sub file_unpack {
         dataset => $place->{dataset}{dataset}, volume => $place->{volume}, point => MIME::Base64::encode_base64($place->{point}, ''), target => MIME::Base64::encode_base64($names->{target}, ''), kept => $keep);
     write_record($args->{vmid}, $args->{run}, \%record);
     return unpack_steps($access, $names, $new, $keep) if $DRY_RUN;
-    my $result = unpacked($args, $access, $names, $new, $keep);
+    my $result = unpack_archive($args, $access, $names, $new, $keep);
     my $left = defined $result->{code} && $result->{code} == 26;
     restore_failed($access, $names, $result, { new => $new, kept => $keep, old => $old, what => $what }) if !ok($result) && !$left;
-    return { %{ finished($args, $place, $names, $new, \%record) }, $left ? (left => shown_path($place, $names->{temporary})) : () };
+    return { %{ finish_restore($args, $place, $names, $new, \%record) }, $left ? (left => shown_path($place, $names->{temporary})) : () };
 }
 
 # Runs unpack.sh on what comes in. Ends the call when that was not the approved archive: then nothing was changed.
-sub unpacked {
+sub unpack_archive {
     my ($args, $access, $names, $new, $keep) = @_;
     my ($temporary, $last, $kept) = map { m{([^/]+)\z}x ? $1 : '' } $names->{temporary}, $new, $names->{kept};
     my ($parent) = join(q{/}, '/dst', $names->{parent} eq '' ? () : $names->{parent}) =~ /\A(.*)\z/xs;
     my %seen;
-    my $result = act($access, ['sh', '-c', $UNPACK, 'sh', $parent, $temporary, $names->{name}, $last, $keep ? $kept : '', $args->{bytes}],
-        { wait => $COPY_WAIT, more => incoming($args, \%seen) });
-    return $result if ok($result) || stands_still($access, $names->{temporary}) // 1;
+    my $result = run_on_files($access, ['sh', '-c', $UNPACK, 'sh', $parent, $temporary, $names->{name}, $last, $keep ? $kept : '', $args->{bytes}],
+        { wait => $COPY_WAIT, more => archive_reader($args, \%seen) });
+    return $result if ok($result) || exists_if_known($access, $names->{temporary}) // 1;
     my $what = 'nothing was restored';
     my $code = $result->{code} // 0;
     fault('refused', $what, "only $seen{bytes} of $args->{bytes} bytes of the archive arrived", 'try again; nothing was changed') if $seen{ended} && $seen{bytes} < $args->{bytes};
@@ -189,7 +191,7 @@ sub unpacked {
 sub unpack_steps {
     my ($access, $names, $new, $keep) = @_;
     my $live = $access->{live};
-    act($access, $_, {}) for ['mkdir', '-m', '700', '--', "$live/$names->{temporary}"], ['tar', '--extract', '--directory', "$live/$names->{temporary}"],
+    run_on_files($access, $_, {}) for ['mkdir', '-m', '700', '--', "$live/$names->{temporary}"], ['tar', '--extract', '--directory', "$live/$names->{temporary}"],
       ($keep ? ['mv', '-T', '--no-clobber', '--', "$live/$names->{target}", "$live/$names->{kept}"] : ()),
       ['mv', '-T', '--no-clobber', '--', "$live/$names->{temporary}/$names->{name}", "$live/$new"], ['rmdir', '--', "$live/$names->{temporary}"];
     return {};

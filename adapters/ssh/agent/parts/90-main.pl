@@ -1,7 +1,7 @@
 
 # ---- one call -----------------------------------------------------------------------------------------------
 
-# Does an archive follow the request? Then it begins with its own length: +LENGTH and a line break.
+# This is true if an archive follows the request. The request then begins with its own length: +LENGTH and a line break.
 our $ARCHIVE = 0;
 
 sub request_text {
@@ -9,13 +9,13 @@ sub request_text {
     alarm $REQUEST_WAIT;
     my $text = read_exactly(1);
     $ARCHIVE = $text eq '+';
-    $text = $ARCHIVE ? read_exactly(announced()) : $text . read_all(\*STDIN, $REQUEST_LIMIT, 'the request');
+    $text = $ARCHIVE ? read_exactly(read_announced_length()) : $text . read_all(\*STDIN, $REQUEST_LIMIT, 'the request');
     alarm 0;
     bad_input("the request is larger than $REQUEST_LIMIT bytes") if length $text > $REQUEST_LIMIT;
     return $text;
 }
 
-sub announced {
+sub read_announced_length {
     my $digits = '';
     while (length $digits < 8) {
         my $next = read_exactly(1);
@@ -26,7 +26,7 @@ sub announced {
     return $digits;
 }
 
-# Not a byte more: what follows belongs to the verb. Fewer at the end of the input.
+# Never reads more than $length bytes, since what follows belongs to the verb. At the end of the input it returns fewer.
 sub read_exactly {
     my ($length) = @_;
     my $bytes = '';
@@ -40,7 +40,7 @@ sub read_exactly {
 
 my %REQUEST_KEYS = map { $_ => 1 } qw(v id verb mode args);
 
-# The whole way of one request: text in, result out; failures leave as faults.
+# Checks and runs one request. Returns its result, or dies with a fault.
 sub handle {
     my ($text) = @_;
     my $request = eval { JSON::PP->new->utf8->max_depth($REQUEST_DEPTH)->decode($text) };
@@ -60,11 +60,11 @@ sub handle {
     my $args = checked_args($verb, $VERB{$verb}{args}, $request->{args});
     $CALL{vmid} = $args->{vmid} if defined $args->{vmid};
     $CALL{user} = $args->{user} if defined $args->{user};
-    return judged($verb, $mode, $args);
+    return authorize_and_run($verb, $mode, $args);
 }
 
-# What the node's own config says comes before anything is looked at.
-sub judged {
+# The node's own config is checked before the verb reads anything.
+sub authorize_and_run {
     my ($verb, $mode, $args) = @_;
     my $config = node_config();
     fault('forbidden', 'nothing was done', "this node does not allow $verb", "add it to verbs in $CONFIG") if !$config->{verbs}{$verb};
@@ -118,7 +118,7 @@ our $LOG = sub {
     return;
 };
 
-# One line per call. Everything in it has passed a field's check, so no line can be forged.
+# Logs one line per call. Everything in it has passed a field's check, so no line can be forged.
 sub log_call {
     my ($outcome, $seconds) = @_;
     my $line = join ' ', map { "$_=" . ($CALL{$_} // '-') } qw(id verb mode vmid user);
@@ -139,7 +139,7 @@ sub main {
     my $text = eval { bad_input('it takes no arguments') if @arguments; request_text() };
     my ($code, $answer) = defined $text ? answer($text) : ($EXIT{'bad-input'}, { v => 1, ok => false(), error => is_fault($@) ? $@ : { kind => 'bad-input', what => 'nothing was done', why => one_line("$@"), next => 'try again' } });
     log_call('bad-input', 0) if !defined $text;
-    return $code if !written(encode($answer)) || !$FOLLOWS;
+    return $code if !write_stdout(encode($answer)) || !$FOLLOWS;
     return $FOLLOWS->() ? 0 : $EXIT{refused};
 }
 
