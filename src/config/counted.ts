@@ -1,6 +1,7 @@
 import { z } from 'zod';
+import { readConfigDuration } from '../core/text/read-duration.ts';
 import { readSize } from '../core/text/read-size.ts';
-import { readDuration } from './durations.ts';
+import { HOUR } from '../core/time-units.ts';
 import { issueText } from './issues.ts';
 
 /** Numbers that people also write with their unit: `memory: 16G`, `storageFull: 90%`. */
@@ -17,7 +18,7 @@ function read(text: string, unit: Unit): number | string {
   const bare = /^\s*\d+(?:\.\d+)?\s*$/.test(unit === '%' ? text.replace('%', '') : text);
   if (bare) return Number.parseFloat(text);
   if (unit === '%') return 'is not a percentage';
-  if (unit === 'h') return (readDuration(text, 'minutes') ?? Number.NaN) / 3600 || 'is not a number of hours';
+  if (unit === 'h') return (readConfigDuration(text, 'minutes') ?? Number.NaN) / HOUR || 'is not a number of hours';
   const size = readSize(text, unit);
   return 'value' in size ? size.value : size.problem;
 }

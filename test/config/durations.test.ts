@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { readDuration } from '../../src/config/durations.ts';
 import { examineText } from '../../src/config/read.ts';
+import { readConfigDuration } from '../../src/core/text/read-duration.ts';
 
 const HOUR = 3600;
 const MONTH = 30 * 24 * HOUR;
@@ -18,6 +18,7 @@ describe('durations are read as people write them', () => {
     ['90m', 1.5 * HOUR],
     ['2 hours', 2 * HOUR],
     ['1.5h', 1.5 * HOUR],
+    ['1,5h', 1.5 * HOUR],
     ['2h30', 2.5 * HOUR],
     ['2h 30m', 2.5 * HOUR],
     ['8H', 8 * HOUR],
@@ -25,13 +26,13 @@ describe('durations are read as people write them', () => {
     ['2mo', 2 * MONTH],
     ['1y2m', 365 * 24 * HOUR + 2 * MONTH],
   ])('%s', (text, seconds) => {
-    expect(readDuration(text, 'minutes')).toBe(seconds);
+    expect(readConfigDuration(text, 'minutes')).toBe(seconds);
   });
 
-  test.each(['', '0h', '10', 'h', '2x', '1,5h', '-2h', '10M', 'NaNh', '99999999h', '2h and more'])(
+  test.each(['', '0h', '10', 'h', '2x', '1,000d', '-2h', '10M', 'NaNh', '99999999h', '2h and more'])(
     'and what is none is none: %j',
     (text) => {
-      expect(readDuration(text, 'minutes')).toBeUndefined();
+      expect(readConfigDuration(text, 'minutes')).toBeUndefined();
     },
   );
 });
