@@ -1,7 +1,8 @@
 import { z } from 'zod';
 import type { Clock } from '../../src/core/clock.ts';
+import type { HttpAnswer } from '../../src/core/http.ts';
 import { MAX_KEYS, type Remembered } from './cache.ts';
-import { isOut, type Line, type Out, type Reply } from './http.ts';
+import { isOut, type Line, type Out } from './http.ts';
 
 /** Who a login belongs to now. The id stays when an account is renamed; the login may then go to somebody else. */
 export interface Account {
@@ -99,7 +100,7 @@ export class Api {
     return { out: `lists more than ${MAX_KEYS} keys` };
   }
 
-  async #get(path: string, etag?: string): Promise<Reply | Gone | Out> {
+  async #get(path: string, etag?: string): Promise<HttpAnswer | Gone | Out> {
     if (this.#clock.now() < this.#quietUntil) return this.#limited();
     const reply = await this.#line.get(`${this.#base}${path}`, {
       accept: 'application/vnd.github+json',
@@ -138,7 +139,7 @@ const USUAL_QUIET = 60_000;
  * How long GitHub asks to keep quiet, ms, or undefined when it names no time. The reset is in GitHub's time, so it is
  * measured from the answer's own Date where it has one.
  */
-function quietMs(reply: Reply, now: number): number | undefined {
+function quietMs(reply: HttpAnswer, now: number): number | undefined {
   const after = seconds(reply.header('retry-after'));
   if (after !== undefined) return clamp(after * 1000);
   const reset = seconds(reply.header('x-ratelimit-reset'));
@@ -155,7 +156,7 @@ const seconds = (text: string | undefined): number | undefined =>
 const clamp = (ms: number): number => Math.min(Math.max(ms, 1_000), LONGEST_QUIET);
 
 /** Only what can go back in a header as it is. */
-function etagOf(reply: Reply): string | undefined {
+function etagOf(reply: HttpAnswer): string | undefined {
   const etag = reply.header('etag');
   return etag !== undefined && /^(W\/)?"[\x21\x23-\x7e]{1,200}"$/.test(etag) ? etag : undefined;
 }

@@ -1,93 +1,79 @@
-import { Agent, errors, request } from 'undici';
 import type { Clock } from '../../src/core/clock.ts';
+import { type HttpAnswer, HttpClient } from '../../src/core/http.ts';
+import { toMs } from '../../src/core/time-units.ts';
 
-/** What GitHub answered, whole. Redirects are not followed: a token must not travel on. */
-export interface Reply {
-  readonly status: number;
-  header(name: string): string | undefined;
-  readonly text: string;
-}
-
-/** There was no usable answer; `out` says why, to stand after "GitHub's API " or "its page ". */
+/** There was no usable answer. */
 export interface Out {
+  /** The reason, worded to follow "GitHub's API " or "its web page ". */
   readonly out: string;
 }
 
 export const isOut = (answer: object): answer is Out => 'out' in answer;
 
-/** A login's keys are a few kB; 100 keys of the longest kind stay below this. */
-const ANSWER_LIMIT = 1024 * 1024;
-const CONNECT_MS = 5_000;
-/** From the first byte asked to the last byte answered, so that a server that drips cannot hold anyone up. */
-const ANSWER_MS = 15_000;
+/** A login's keys take a few kB, and 100 keys of the longest kind stay below this. */
+const MAX_ANSWER_BYTES = 1024 * 1024;
+const CONNECT_TIMEOUT = 5;
+/** It covers the whole exchange, so that a server that sends byte by byte cannot hold anyone up. */
+const ANSWER_TIMEOUT = 15;
 
-/** Asks over HTTP with its own connections, timeouts and limits. */
+const TOO_SLOW = `did not answer within ${ANSWER_TIMEOUT} s`;
+
+/** Makes requests to GitHub, and turns every failure of the connection into a reason for people. */
 export class Line {
-  readonly #agent: Agent;
+  readonly #http: HttpClient;
   readonly #clock: Clock;
   readonly #closing = new AbortController();
 
   constructor(clock: Clock, ca?: string) {
     this.#clock = clock;
-    this.#agent = new Agent({
-      connect: { timeout: CONNECT_MS, ...(ca === undefined ? {} : { ca }) },
-      allowH2: false,
-      connections: 4,
-      headersTimeout: ANSWER_MS,
-      bodyTimeout: ANSWER_MS,
-      maxResponseSize: ANSWER_LIMIT,
-      maxHeaderSize: 32 * 1024,
+    this.#http = new HttpClient({
+      connect: { timeout: toMs(CONNECT_TIMEOUT), ca },
+      maxConnections: 4,
+      silenceTimeoutMs: toMs(ANSWER_TIMEOUT),
+      maxBodyBytes: MAX_ANSWER_BYTES,
+      maxHeaderBytes: 32 * 1024,
     });
   }
 
-  /** GETs, once more when a kept connection was cut under it. Never throws for anything the other side does. */
-  async get(url: string, headers: Readonly<Record<string, string>>): Promise<Reply | Out> {
-    const late = new AbortController();
-    const done = new AbortController();
-    void this.#clock.wait(ANSWER_MS, done.signal).then(() => late.abort());
-    const signal = AbortSignal.any([late.signal, this.#closing.signal]);
+  /** Tries once more when a reused connection was cut. Nothing that the other side does makes it throw. */
+  async get(url: string, headers: Readonly<Record<string, string>>): Promise<HttpAnswer | Out> {
+    const timeout = new AbortController();
+    const finished = new AbortController();
+    void this.#clock.wait(toMs(ANSWER_TIMEOUT), finished.signal).then(() => timeout.abort());
+    const request = {
+      // GitHub refuses requests without a User-Agent.
+      headers: { 'user-agent': 'bascule', ...headers },
+      signal: AbortSignal.any([timeout.signal, this.#closing.signal]),
+    };
     try {
-      return await this.#once(url, headers, signal).catch((error: unknown) => {
-        if (!wasCut(error)) throw error;
-        return this.#once(url, headers, signal);
+      return await this.#http.get(url, request).catch((error: unknown) => {
+        if (!wasConnectionCut(error)) throw error;
+        return this.#http.get(url, request);
       });
     } catch (error) {
       if (this.#closing.signal.aborted) return { out: 'was not asked: the bot is stopping' };
-      return { out: late.signal.aborted ? `did not answer within ${ANSWER_MS / 1000} s` : whyOut(error) };
+      if (timeout.signal.aborted) return { out: TOO_SLOW };
+      return { out: describeError(error) };
     } finally {
-      done.abort();
+      finished.abort();
     }
   }
 
   async close(): Promise<void> {
     this.#closing.abort();
-    await this.#agent.destroy();
-  }
-
-  async #once(url: string, headers: Readonly<Record<string, string>>, signal: AbortSignal): Promise<Reply> {
-    // GitHub refuses requests without a User-Agent.
-    const response = await request(url, {
-      dispatcher: this.#agent,
-      headers: { 'user-agent': 'bascule', ...headers },
-      signal,
-    });
-    const text = await response.body.text();
-    const header = (name: string): string | undefined => {
-      const value = response.headers[name];
-      return Array.isArray(value) ? value[0] : value;
-    };
-    return { status: response.statusCode, header, text };
+    await this.#http.close();
   }
 }
 
-const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException | undefined)?.code ?? '';
+const errorCode = (error: unknown): string => (error as NodeJS.ErrnoException | undefined)?.code ?? '';
 
-const wasCut = (error: unknown): boolean => ['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET'].includes(codeOf(error));
+const wasConnectionCut = (error: unknown): boolean =>
+  ['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET'].includes(errorCode(error));
 
-/** Codes only: messages of the connection may hold addresses and certificates. */
-function whyOut(error: unknown): string {
-  if (error instanceof errors.ResponseExceededMaxSizeError) return 'sent too much data';
-  if (error instanceof errors.HeadersTimeoutError || error instanceof errors.BodyTimeoutError)
-    return `did not answer within ${ANSWER_MS / 1000} s`;
-  return `cannot be reached (${codeOf(error) || 'the connection failed'})`;
+/** It shows only the code, because the message of an error may hold addresses and certificates. */
+function describeError(error: unknown): string {
+  const code = errorCode(error);
+  if (code === 'UND_ERR_RES_EXCEEDED_MAX_SIZE') return 'sent too much data';
+  if (code === 'UND_ERR_HEADERS_TIMEOUT' || code === 'UND_ERR_BODY_TIMEOUT') return TOO_SLOW;
+  return `cannot be reached (${code || 'the connection failed'})`;
 }

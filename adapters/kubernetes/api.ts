@@ -1,6 +1,7 @@
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
-import { Agent, buildConnector, request } from 'undici';
+import { buildConnector } from 'undici';
 import { z } from 'zod';
+import { HttpClient } from '../../src/core/http.ts';
 
 export interface ApiOptions {
   /** `https://k8s.example:6443`, with a path where a proxy such as Rancher is in front. */
@@ -37,7 +38,7 @@ export class Api {
   readonly #base: string;
   readonly #token: string;
   readonly #patience: number;
-  readonly #agent: Agent;
+  readonly #http: HttpClient;
 
   constructor({ url, token, ca, patience = 30_000 }: ApiOptions) {
     this.#base = url.replace(/\/+$/, '');
@@ -45,8 +46,8 @@ export class Api {
     this.#patience = patience;
     // A resumed session shows no certificate.
     const connect = buildConnector({ ca, rejectUnauthorized: true, allowH2: false, maxCachedSessions: 0 });
-    this.#agent = new Agent({
-      maxResponseSize: LARGEST,
+    this.#http = new HttpClient({
+      maxBodyBytes: LARGEST,
       connect: (options, callback) =>
         connect(options, (error, socket) => {
           if (error) return callback(error, null);
@@ -58,12 +59,11 @@ export class Api {
 
   async get(path: string, signal = AbortSignal.timeout(this.#patience)): Promise<{ status: number; text: string }> {
     try {
-      const { statusCode, body } = await request(`${this.#base}${path}`, {
-        dispatcher: this.#agent,
+      const { status, text } = await this.#http.get(`${this.#base}${path}`, {
         headers: { authorization: `Bearer ${this.#token}`, accept: 'application/json', 'user-agent': 'bascule' },
         signal,
       });
-      return { status: statusCode, text: (await body.text()).replaceAll(this.#token, '***') };
+      return { status, text: text.replaceAll(this.#token, '***') };
     } catch (error) {
       const { message, code } = error as NodeJS.ErrnoException;
       throw new Unread(0, signal.aborted ? `no answer within ${this.#patience / 1000} s` : message || String(code));
@@ -87,7 +87,7 @@ export class Api {
   }
 
   close(): Promise<void> {
-    return this.#agent.destroy();
+    return this.#http.close();
   }
 }
 

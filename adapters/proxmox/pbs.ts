@@ -1,6 +1,6 @@
-import { Agent, type Dispatcher, request } from 'undici';
 import type { Clock } from '../../src/core/clock.ts';
 import { fail } from '../../src/core/failure.ts';
+import { type HttpAnswer, HttpClient } from '../../src/core/http.ts';
 import type { Observation } from '../../src/core/news.ts';
 import type { PbsConnection } from '../../src/core/pbs.ts';
 import { connectorFor, PinMismatch, type Trust } from './tls.ts';
@@ -38,12 +38,7 @@ export function connectPbs({ name, url, token, tls, clock, timings }: PbsOptions
       next: 'copy it from proxmox-backup-manager user generate-token: tokenid, a colon, value',
     });
   const base = new URL(url).origin;
-  const agent = new Agent({
-    connect: connectorFor(tls, connect),
-    headersTimeout: read,
-    bodyTimeout: read,
-    maxResponseSize: LARGEST,
-  });
+  const http = new HttpClient({ connect: connectorFor(tls, connect), silenceTimeoutMs: read, maxBodyBytes: LARGEST });
   const secret = token.slice(token.indexOf(':') + 1);
 
   const get = async (endpoint: string): Promise<Seen> => {
@@ -54,11 +49,10 @@ export function connectPbs({ name, url, token, tls, clock, timings }: PbsOptions
       ...answer,
     });
     try {
-      const response = await request(`${base}/api2/json${endpoint}`, {
-        dispatcher: agent,
+      const answer = await http.get(`${base}/api2/json${endpoint}`, {
         headers: { authorization: `PBSAPIToken=${token}`, accept: 'application/json' },
       });
-      return seen(contentOf(response.statusCode, await response.body.text(), response));
+      return seen(contentOf(answer));
     } catch (error) {
       const why =
         error instanceof PinMismatch ? `another certificate than the pinned one: ${error.seen}` : wordsOf(error);
@@ -74,7 +68,7 @@ export function connectPbs({ name, url, token, tls, clock, timings }: PbsOptions
       return Promise.all([byType.then((answers) => together(tasks, answers)), get('/status/datastore-usage')]);
     },
     read: get,
-    close: () => agent.destroy(),
+    close: () => http.close(),
   };
 }
 
@@ -84,7 +78,7 @@ function together(endpoint: string, answers: readonly Seen[]): Seen {
   return { ...(missing ?? { ...answers[0]!, data: answers.flatMap(({ data }) => data as unknown[]) }), endpoint };
 }
 
-function contentOf(status: number, text: string, { statusText }: Dispatcher.ResponseData) {
+function contentOf({ status, statusText, text }: HttpAnswer) {
   if (status !== 200) return { status, error: (text.trim() || statusText || `HTTP ${status}`).slice(0, 300) };
   try {
     const body = JSON.parse(text) as { data?: unknown } | null;

@@ -1,13 +1,13 @@
 import { createHmac } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { request } from 'undici';
 import type { Config } from '../config/schema.ts';
 import type { Head } from '../core/audit-chain.ts';
 import type { Anchor } from '../core/audit-check.ts';
 import type { Place } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import { fail } from '../core/failure.ts';
+import { requestStatus } from '../core/http.ts';
 import type { Log } from '../core/log.ts';
 import type { Store } from '../core/store.ts';
 import { fileProblem } from '../core/text/file-problem.ts';
@@ -191,7 +191,7 @@ function webhookTarget({ url, secret }: { readonly url: string; readonly secret:
     name: `webhook ${new URL(url).host}`,
     async tell({ seq, hash }, at) {
       const sent = JSON.stringify({ at: new Date(at).toISOString(), head: `${seq}:${hash}` });
-      const { statusCode, body } = await request(url, {
+      const status = await requestStatus(url, {
         method: 'POST',
         headers: {
           'content-type': 'application/json',
@@ -200,8 +200,7 @@ function webhookTarget({ url, secret }: { readonly url: string; readonly secret:
         body: sent,
         signal: AbortSignal.timeout(TIMEOUT),
       });
-      await body.dump();
-      if (statusCode >= 300) throw new Error(`it answered ${statusCode}`);
+      if (status >= 300) throw new Error(`it answered ${status}`);
     },
   };
 }

@@ -1,5 +1,5 @@
-import { request } from 'undici';
 import type { Clock } from '../core/clock.ts';
+import { requestStatus } from '../core/http.ts';
 import type { Log } from '../core/log.ts';
 
 export interface HeartbeatParts {
@@ -44,12 +44,11 @@ export class Heartbeat {
     this.#looks = now ?? -1;
     if (!leading() || idle) return false;
     try {
-      const { statusCode, body } = await request(url, {
+      const status = await requestStatus(url, {
         signal: AbortSignal.any([this.#stop.signal, AbortSignal.timeout(TIMEOUT)]),
       });
-      await body.dump();
-      if (statusCode < 400) return true;
-      log.warn({ status: statusCode }, 'the heartbeat service refused the call; check deadMan.url in the config');
+      if (status < 400) return true;
+      log.warn({ status }, 'the heartbeat service refused the call; check deadMan.url in the config');
     } catch (error) {
       const { code, name } = error as { code?: string; name?: string };
       if (!this.#stop.signal.aborted)

@@ -1,5 +1,5 @@
-import { request } from 'undici';
 import type { Config } from '../config/schema.ts';
+import { requestStatus } from '../core/http.ts';
 import type { Severity } from '../core/news.ts';
 import { cut, visibleBlock } from '../core/text/untrusted.ts';
 
@@ -38,14 +38,13 @@ export async function callPager(
 async function post(url: string, json: object, signal: AbortSignal | undefined): Promise<string | undefined> {
   const ends = [AbortSignal.timeout(TIMEOUT), ...(signal ? [signal] : [])];
   try {
-    const { statusCode, body } = await request(url, {
+    const status = await requestStatus(url, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify(json),
       signal: AbortSignal.any(ends),
     });
-    await body.dump();
-    return statusCode < 300 ? undefined : `it answered HTTP ${statusCode}`;
+    return status < 300 ? undefined : `it answered HTTP ${status}`;
   } catch (error) {
     const { code, name } = error as { code?: string; name?: string };
     return name === 'TimeoutError'

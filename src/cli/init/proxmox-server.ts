@@ -1,8 +1,8 @@
 import { connect } from 'node:tls';
-import { Agent, request } from 'undici';
 import { badAddress, baseUrl } from '../../../adapters/proxmox/addresses.ts';
 import { connectorFor, type Trust } from '../../../adapters/proxmox/tls.ts';
 import { Failed } from '../../core/failure.ts';
+import { HttpClient } from '../../core/http.ts';
 
 /** What can be known of a Proxmox server before anybody logs in. */
 
@@ -80,26 +80,20 @@ function reasonFor(url: string, code: string): string {
 
 /** Why this cannot be used as Proxmox VE. The list of realms is open to all, and answered at once. */
 export async function notProxmox(url: string, trust: Trust): Promise<string | undefined> {
-  const dispatcher = new Agent({ connect: connectorFor(trust, TIMEOUT) });
+  const http = new HttpClient({ connect: connectorFor(trust, TIMEOUT), silenceTimeoutMs: TIMEOUT });
   try {
-    const { body, headers, statusCode } = await request(`${url}/api2/json/access/domains`, {
-      dispatcher,
-      headersTimeout: TIMEOUT,
-      bodyTimeout: TIMEOUT,
-    });
-    const text = await body.text();
-    if (statusCode === 200 && /"realm"/.test(text)) return undefined;
-    const server = [headers['server']]
-      .flat()[0]
+    const { status, text, header } = await http.get(`${url}/api2/json/access/domains`);
+    if (status === 200 && /"realm"/.test(text)) return undefined;
+    const server = header('server')
       ?.replace(/[^\w./ -]/g, '')
       .slice(0, 40);
     const who = server && !server.startsWith('pve-api') ? `${server} answers there` : 'Something else answers there';
-    return `${url} is not Proxmox VE itself: ${who}, with HTTP ${statusCode}. If it is a proxy, let it pass /api2/ on, or use the address of a node and port ${PORT}.`;
+    return `${url} is not Proxmox VE itself: ${who}, with HTTP ${status}. If it is a proxy, let it pass /api2/ on, or use the address of a node and port ${PORT}.`;
   } catch (error) {
     if (error instanceof Failed) throw error;
     return `${url} did not answer like Proxmox VE: ${(error as Error).message}.`;
   } finally {
-    await dispatcher.destroy();
+    await http.close();
   }
 }
 
