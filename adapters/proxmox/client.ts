@@ -2,10 +2,9 @@ import { Agent, type Dispatcher } from 'undici';
 import { Failed, fail } from '../../src/core/failure.ts';
 import type { Call } from '../../src/core/plan.ts';
 import { badAddress, baseUrl, checkPath, checkToken, isClean } from './addresses.ts';
-import { parse } from './answer-parser.ts';
 import { type Read, reads } from './endpoints.ts';
 import { type Attempt, closed, messageOf, refused, unanswered, unreadable } from './errors.ts';
-import { encode, exchange, type Params, type Raw, statusOf } from './http.ts';
+import { encode, exchange, type Params, parseBody, type Raw, statusOf } from './http.ts';
 import { type Held, heldOf, missingRight, tokenId } from './missing-privileges.ts';
 import { cannotBegin, entryBroken, sentOf, wasCut } from './retry.ts';
 import { Permissions } from './schema.ts';
@@ -269,7 +268,7 @@ export class Client {
   async #bytes(base: string, attempt: Attempt, params: Params, limit: number): Promise<Raw & { bytes: Uint8Array }> {
     const response = await this.#reading.request(this.#call(base, attempt, params));
     const status = statusOf(response);
-    if (status.status !== 200) return { ...status, body: parse(await response.body.text()), bytes: new Uint8Array() };
+    if (status.status !== 200) return { ...status, body: parseBody(await response.body.text()), bytes: new Uint8Array() };
     const chunks: Buffer[] = [];
     let length = 0;
     for await (const chunk of response.body) {
@@ -288,7 +287,7 @@ export class Client {
     const response = await this.#streaming.request(this.#call(base, attempt, params));
     const status = statusOf(response);
     if (status.status === 200) return { ...status, body: undefined, pieces: response.body };
-    return { ...status, body: parse(await response.body.text()), pieces: response.body };
+    return { ...status, body: parseBody(await response.body.text()), pieces: response.body };
   }
 
   #call(base: string, attempt: Attempt, params: Params, patience?: number): Dispatcher.DispatchOptions {

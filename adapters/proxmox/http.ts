@@ -1,5 +1,4 @@
 import type { Dispatcher } from 'undici';
-import { AnswerParser } from './answer-parser.ts';
 
 /** What a call looks like on the wire: its parameters there, its answer back. */
 
@@ -20,10 +19,21 @@ export function encode(params: Params): string {
   return form.toString();
 }
 
+/** The result is undefined for what is not JSON: 401 and 595 to 599 have none, and the caller refuses a 200 without it. */
+export function parseBody(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+const decoder = new TextDecoder();
+
 /** One call and its whole answer, without a stream between: most answers are smaller than what a stream costs. */
 export function exchange(dispatcher: Dispatcher, call: Dispatcher.DispatchOptions): Promise<Raw> {
   return new Promise((resolve, reject) => {
-    const parser = new AnswerParser();
+    const chunks: Buffer[] = [];
     let [status, reason] = [0, ''];
     dispatcher.dispatch(call, {
       onRequestStart: () => undefined,
@@ -31,9 +41,13 @@ export function exchange(dispatcher: Dispatcher, call: Dispatcher.DispatchOption
         status = code;
         reason = text;
       },
-      onResponseData: (_, chunk) => parser.add(chunk),
-      onResponseEnd: () =>
-        resolve(parser.end().then((body) => ({ status, reason: status === 200 ? reason : utf8(reason), body }))),
+      onResponseData(_, chunk) {
+        chunks.push(chunk);
+      },
+      onResponseEnd() {
+        const body = parseBody(decoder.decode(Buffer.concat(chunks)));
+        resolve({ status, reason: status === 200 ? reason : utf8(reason), body });
+      },
       onResponseError: (_, error) => reject(error),
     });
   });

@@ -8,7 +8,6 @@ import { type Read, reads } from './endpoints.ts';
 import { nothingVisible } from './errors.ts';
 import { nodesFrom } from './guests.ts';
 import { heldOf, holds } from './missing-privileges.ts';
-import { arePlainResources } from './plain-resources.ts';
 import * as schema from './schema.ts';
 
 /** One look at a cluster: each question is asked at most once; a failed one may be asked again. */
@@ -29,11 +28,7 @@ export class Questions {
   }
 
   protected resources(): Promise<readonly schema.ResourceRow[]> {
-    return this.once('resources', async () => {
-      const read = reads.resources();
-      const { data } = await this.client.get(read);
-      return arePlainResources(data) ? data : schema.readInSlices(schema.Resources, data, this.client.attempt(read));
-    });
+    return this.get(reads.resources(), schema.Resources);
   }
 
   /** As Proxmox spells it; anything else in a path gives a 596 or a failed name lookup. */

@@ -96,7 +96,7 @@ export const Resources = z.array(
     .refine((row) => !isGuest(row.type) || (row.vmid !== undefined && row.node !== undefined), 'a guest without vmid')
     .refine((row) => row.type !== 'node' || row.node !== undefined, 'a node without name'),
 );
-export type ResourceRow = Omit<z.output<typeof Resources>[number], 'template'> & { template?: boolean | 0 | 1 };
+export type ResourceRow = z.output<typeof Resources>[number];
 
 const isGuest = (type: string) => type === 'lxc' || type === 'qemu';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { arePlainResources } from '../../../adapters/proxmox/plain-resources.ts';
+import { parseBody } from '../../../adapters/proxmox/http.ts';
 import { Resources, readAs, readInSlices } from '../../../adapters/proxmox/schema.ts';
 import { failureOf } from '../../fakes/failures.ts';
 
@@ -30,14 +30,8 @@ test('a row that lacks a needed field is refused, in a short answer and in a lon
   for (const before of [[], rows]) expect(() => readAs(Resources, [...before, { node: 'ovh1' }], attempt)).toThrow();
 });
 
-test('a row is taken as it came only where the schema would read the same', () => {
-  const guest = { type: 'lxc', node: 'ovh1', vmid: 100 };
-  expect(arePlainResources([guest, { type: 'pool', pool: 'web' }])).toBe(true);
-  for (const odd of [null, {}, [null], ['lxc']]) expect(arePlainResources(odd)).toBe(false);
-  for (const field of Object.keys(Resources.element.shape))
-    for (const odd of ODD) {
-      const data: unknown = [{ ...guest, [field]: odd }];
-      if (arePlainResources(data))
-        expect(readAs(Resources, data, attempt)).toEqual([{ ...data[0], template: data[0]!.template === 1 }]);
-    }
+test('a long answer that is cut off or damaged is no answer, never a shorter list', () => {
+  const text = JSON.stringify({ data: rows });
+  for (const broken of [text.slice(0, -2), text.replace(':"300",', ':<"300",'), `${text}x`])
+    expect(parseBody(broken)).toBeUndefined();
 });
