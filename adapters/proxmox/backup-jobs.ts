@@ -1,15 +1,10 @@
 import type { z } from 'zod';
 import type { BackupJob, RunningBackup } from '../../src/core/cluster.ts';
+import { isVzdumpJob } from '../../src/core/pve/answers/backup-jobs.ts';
 import { type Keep, keepFrom } from '../../src/core/pve/retention.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import type { BackupDefaults, BackupJobs, Tasks } from './schema.ts';
-
-const numbers = (list: string | undefined): readonly number[] =>
-  (list ?? '')
-    .split(/[,;\s]+/)
-    .map(Number)
-    .filter((each) => Number.isInteger(each) && each > 0);
 
 function keepOf(rule: Parameters<typeof keepFrom>[0]): { readonly keep?: Keep } {
   const keep = keepFrom(rule);
@@ -19,21 +14,21 @@ function keepOf(rule: Parameters<typeof keepFrom>[0]): { readonly keep?: Keep } 
 /** A job without `enabled` is enabled; one without a schedule has an old `starttime` and runs daily. */
 export function backupJobsFrom(rows: z.output<typeof BackupJobs>): readonly BackupJob[] {
   return rows
-    .filter((row) => row.type === undefined || row.type === 'vzdump')
+    .filter(isVzdumpJob)
     .map((row) => ({
       id: row.id,
-      enabled: row.enabled !== 0,
+      enabled: row.enabled,
       schedule: row.schedule ?? 'daily',
       all: row.all,
-      vmids: numbers(row.vmid),
-      exclude: numbers(row.exclude),
+      vmids: row.vmid,
+      exclude: row.exclude,
       ...(row.storage ? { storage: row.storage } : {}),
       ...(row.compress ? { compress: row.compress } : {}),
       ...(row.pool ? { pool: row.pool } : {}),
       ...(row.node ? { node: row.node } : {}),
       ...(row.comment ? { comment: row.comment } : {}),
       ...(row['next-run'] ? { nextRun: row['next-run'] } : {}),
-      ...(row.remove === 0 ? { neverPrunes: true as const } : {}),
+      ...(!row.remove ? { neverPrunes: true as const } : {}),
       ...keepOf(row['prune-backups']),
     }))
     .sort((a, b) => naturalOrder(a.id, b.id));

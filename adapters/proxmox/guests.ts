@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import type { Guest, GuestDetail, MoveObjections, Node } from '../../src/core/cluster.ts';
-import type { GuestType } from '../../src/core/plan.ts';
+import type { GuestResource } from '../../src/core/pve/answers/resources.ts';
 import { type Config, fromConfig, tagsOf } from '../../src/core/pve/guest-config.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import type { GuestStatus, MovePrecondition, ResourceRow } from './schema.ts';
@@ -9,7 +9,7 @@ export function nodesFrom(rows: readonly ResourceRow[]): readonly Node[] {
   return rows
     .filter((row) => row.type === 'node')
     .map((row) => ({
-      name: row.node!,
+      name: row.node,
       // `unknown` says that its statistics are missing (pvestatd hangs), `offline` that the cluster does not see it (PVE 9.2, source).
       online: row.status !== 'offline',
       cpu: row.cpu,
@@ -30,7 +30,7 @@ export function guestsFrom(rows: readonly ResourceRow[], names: Map<number, stri
   const up = new Set(nodesFrom(rows).flatMap((node) => (node.online ? [node.name] : [])));
   const tags = new Map<string | undefined, Guest['tags']>();
   const guests: Guest[] = [];
-  for (const row of rows.filter(isGuest)) {
+  for (const row of rows.filter(isGuestResource)) {
     if (row.template) continue;
     if (!tags.has(row.tags)) tags.set(row.tags, tagsOf(row.tags));
     guests.push(guestFrom(row, up, names, tags.get(row.tags)));
@@ -38,27 +38,28 @@ export function guestsFrom(rows: readonly ResourceRow[], names: Map<number, stri
   return guests.sort((a, b) => a.vmid - b.vmid);
 }
 
-const isGuest = ({ type }: ResourceRow): boolean => type === 'lxc' || type === 'qemu';
+export const isGuestResource = (row: ResourceRow): row is GuestResource => row.type === 'lxc' || row.type === 'qemu';
 
 export const guestTemplatesFrom = (rows: readonly ResourceRow[]): readonly Guest[] =>
   rows
-    .filter((row) => isGuest(row) && row.template)
+    .filter(isGuestResource)
+    .filter((row) => row.template)
     .map((row) => ({ ...guestFrom(row, new Set(), new Map()), template: true }));
 
 function guestFrom(
-  row: ResourceRow,
+  row: GuestResource,
   up: ReadonlySet<string>,
   names: Map<number, string>,
   tags = tagsOf(row.tags),
 ): Guest {
-  const vmid = row.vmid!;
+  const vmid = row.vmid;
   if (row.name) names.set(vmid, row.name);
   return {
     vmid,
-    type: row.type as GuestType,
+    type: row.type,
     name: row.name || (names.get(vmid) ?? ''),
-    node: row.node!,
-    status: up.has(row.node!) ? statusOf(row.status, undefined) : 'unknown',
+    node: row.node,
+    status: up.has(row.node) ? statusOf(row.status, undefined) : 'unknown',
     tags,
     pool: row.pool,
     lock: row.lock,

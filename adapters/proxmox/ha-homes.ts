@@ -1,5 +1,6 @@
 import type { z } from 'zod';
 import { type HaHome, type HaManager, type HaPart, type HaRule, type HaSetup, rankedNodes } from '../../src/core/ha.ts';
+import { stateInHaStatus } from '../../src/core/pve/answers/ha.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import type { HaGroups, HaResources, HaRows, HaRules } from './schema.ts';
 
@@ -31,7 +32,7 @@ export function homesFrom(
         ...(rule ? { rule: rule.rule } : group ? { rule: group.group } : {}),
         nodes: rankedNodes(rule?.nodes ?? group?.nodes),
         strict: rule?.strict ?? group?.restricted ?? false,
-        failback: group ? !group.nofailback : failback !== 0,
+        failback: group ? !group.nofailback : failback,
         together: beside('positive'),
         apart: beside('negative'),
       };
@@ -76,7 +77,7 @@ export function managerFrom(rows: z.output<typeof HaRows>): HaManager {
   const parts = (wanted: string): readonly HaPart[] =>
     rows
       .filter(({ type, node }) => type === wanted && node !== undefined)
-      .map(({ node = '', status = '' }) => ({ node, state: /\(([^,)]+)/.exec(status)?.[1] ?? 'unknown' }));
+      .map(({ node = '', status }) => ({ node, state: stateInHaStatus(status) ?? 'unknown' }));
   const [master] = parts('master');
   const fencing = rows.find(({ type }) => type === 'fencing')?.['armed-state'];
   return {

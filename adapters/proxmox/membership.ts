@@ -136,7 +136,7 @@ const localName = (told: Told) => nodeRows(told).find((row) => row.local)?.name 
 /** Without a cluster row it is a stand-alone host, which always has quorum. */
 function isQuorate(told: Told): boolean {
   const cluster = told.status.find((row) => row.type === 'cluster');
-  return cluster === undefined || cluster.quorate;
+  return cluster === undefined || cluster.quorate === true;
 }
 
 function described(told: Told, clock: Clock, cutOff: readonly string[]): Membership {
@@ -148,7 +148,7 @@ function described(told: Told, clock: Clock, cutOff: readonly string[]): Members
   const qdevice = qdeviceOf(told, members.length);
   const expected = sum(members) + (qdevice?.votes ?? 0);
   const present = sum(members.filter((one) => one.online)) + (qdevice?.connected && quorate ? qdevice.votes : 0);
-  const votesKnown = !cluster || members.every((one) => voteRow(one.name, told.votes)?.quorum_votes !== undefined);
+  const votesKnown = !cluster || members.every((one) => voteRow(one.name, told.votes)?.votes !== undefined);
   return {
     ...(cluster?.name === undefined ? {} : { clusterName: cluster.name }),
     asked: localName(told),
@@ -168,16 +168,16 @@ function described(told: Told, clock: Clock, cutOff: readonly string[]): Members
 
 const sum = (members: readonly Member[]) => members.reduce((votes, one) => votes + one.votes, 0);
 
-const votesByNode = perObject((votes: readonly VoteRow[]) => Map.groupBy(votes, (row) => row.name ?? row.node));
+const votesByNode = perObject((votes: readonly VoteRow[]) => Map.groupBy(votes, (row) => row.name));
 const voteRow = (name: string, votes: readonly VoteRow[]) => votesByNode(votes).get(name)?.[0];
 
 function member(row: StatusRow, votes: readonly VoteRow[]): Member {
   const configured = voteRow(row.name!, votes);
-  const address = row.ip ?? configured?.ring0_addr;
+  const address = row.ip ?? configured?.address;
   return {
     name: row.name!,
-    online: row.online,
-    votes: configured?.quorum_votes ?? 1,
+    online: row.online === true,
+    votes: configured?.votes ?? 1,
     ...(address === undefined ? {} : { address }),
   };
 }

@@ -1,5 +1,6 @@
 import type { Clock } from '../../src/core/clock.ts';
 import type { Observation } from '../../src/core/news.ts';
+import { ClusterStatusRow } from '../../src/core/pve/answers/cluster.ts';
 import type { Client, RawAnswer } from './client.ts';
 import { reads } from './endpoints.ts';
 import { messageOf } from './errors.ts';
@@ -75,8 +76,8 @@ function contentOf(answer: Raw): Pick<Observation, 'status' | 'data' | 'error'> 
 function localNode({ status, body }: Raw): string | undefined {
   const rows = (body as { data?: unknown } | null | undefined)?.data;
   if (status !== 200 || !Array.isArray(rows)) return undefined;
-  const own = rows.find((row) => row?.type === 'node' && (row.local === 1 || row.local === '1'));
-  return typeof own?.name === 'string' && own.name !== '' ? own.name : undefined;
+  const readable = rows.map((row) => ClusterStatusRow.safeParse(row).data);
+  return readable.find((row) => row?.type === 'node' && row.local)?.name;
 }
 
 const hostOf = (url: string): string => new URL(url).host;

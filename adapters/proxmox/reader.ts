@@ -31,7 +31,7 @@ import { backupJobsFrom, runningBackupsFrom } from './backup-jobs.ts';
 import { cephFrom } from './ceph.ts';
 import type { Asker } from './client.ts';
 import { reads } from './endpoints.ts';
-import { detailFrom, guestsFrom, guestTemplatesFrom, objectionsFrom } from './guests.ts';
+import { detailFrom, guestsFrom, guestTemplatesFrom, isGuestResource, objectionsFrom } from './guests.ts';
 import { homesFrom, managerFrom, setupFrom } from './ha-homes.ts';
 import { samplesFrom } from './history.ts';
 import { membership } from './membership.ts';
@@ -100,7 +100,7 @@ export class View extends StorageReader implements ClusterReader {
       ...node,
       pveVersion: status.pveversion?.split('/')[1] ?? status.pveversion,
       kernel: status['current-kernel']?.release ?? status.kversion,
-      load: status.loadavg?.map((value) => schema.count(value)),
+      load: status.loadavg,
       rootUsed: status.rootfs?.used,
       rootTotal: status.rootfs?.total,
       ...(status.cpuinfo?.model ? { cpuModel: status.cpuinfo.model } : {}),
@@ -135,7 +135,7 @@ export class View extends StorageReader implements ClusterReader {
 
   async guests(): Promise<readonly Guest[]> {
     const guests = await this.#listed();
-    if (guests.length === 0 && !(await this.resources()).some((row) => row.vmid !== undefined))
+    if (guests.length === 0 && !(await this.resources()).some(isGuestResource))
       await this.mustSee(reads.resources(), ['VM.Audit'], ['/vms', '/pool']);
     return guests;
   }
@@ -192,7 +192,7 @@ export class View extends StorageReader implements ClusterReader {
 
   async bridges(node: string): Promise<readonly string[]> {
     const { name } = await this.named(node);
-    const rows = await this.get(reads.bridges(name), schema.Bridges);
+    const rows = await this.get(reads.bridges(name), schema.Interfaces);
     return rows
       .filter((row) => row.type === undefined || /bridge|vnet/i.test(row.type))
       .map((row) => row.iface)
@@ -219,7 +219,7 @@ export class View extends StorageReader implements ClusterReader {
   }
 
   async nextVmid(skip: ReadonlySet<number>, range?: readonly [number, number]): Promise<number> {
-    const taken = new Set((await this.resources()).flatMap((row) => (row.vmid === undefined ? [] : [row.vmid])));
+    const taken = new Set((await this.resources()).filter(isGuestResource).map(({ vmid }) => vmid));
     const first = range?.[0] ?? (await this.get(reads.nextVmid(), schema.NextVmid));
     return nextVmid({ first, last: range?.[1], unwanted: (vmid) => skip.has(vmid) || taken.has(vmid) }, (vmid) =>
       this.vmidFree(vmid),
@@ -276,8 +276,7 @@ export class View extends StorageReader implements ClusterReader {
   }
 
   async haTakenFrom(): Promise<ReadonlyMap<string, string>> {
-    const { manager_status: status } = await this.get(reads.haManagerStatus(), schema.HaManagerStatus);
-    const services = Object.entries(status?.service_status ?? {});
+    const services = Object.entries(await this.get(reads.haManagerStatus(), schema.HaServiceStatuses));
     return new Map(services.flatMap(([sid, { maintenance_node: node }]) => (node ? [[sid, node] as const] : [])));
   }
 
@@ -308,7 +307,7 @@ export class View extends StorageReader implements ClusterReader {
     if (!status) return undefined;
     const noout = await flag;
     // Only a node that has Ceph can say the rest; monitors are named after theirs.
-    const node = (await this.nodes()).find(({ name, online }) => online && status.quorum_names.includes(name));
+    const node = (await this.nodes()).find(({ name, online }) => online && status.quorum_names?.includes(name));
     if (!node) return { ...cephFrom(status, [], ''), noout };
     const [pools, map] = await Promise.all([
       this.get(reads.cephPools(node.name), schema.CephPools),

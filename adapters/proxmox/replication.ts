@@ -1,6 +1,5 @@
-import type { z } from 'zod';
 import type { ReplicationJob, ReplicationState } from '../../src/core/cluster.ts';
-import type { ReplicationJobRow, ReplicationStates } from './schema.ts';
+import type { ReplicationJobRow, ReplicationStateRow } from '../../src/core/pve/answers/replication.ts';
 
 /** The vmid is the first half of the id as well. */
 const guestOf = (row: { readonly id: string; readonly guest?: number }) =>
@@ -21,16 +20,16 @@ export function jobFrom(row: ReplicationJobRow): ReplicationJob {
   };
 }
 
-export function stateFrom(row: z.output<typeof ReplicationStates>[number]): ReplicationState {
+export function stateFrom(row: ReplicationStateRow): ReplicationState {
   return {
     id: row.id,
     guest: guestOf(row),
     source: row.source,
     target: row.target ?? '',
-    lastSync: row.last_sync ?? 0,
-    lastTry: row.last_try ?? 0,
-    nextSync: row.next_sync ?? 0,
-    failCount: row.fail_count ?? 0,
+    lastSync: row.last_sync,
+    lastTry: row.last_try,
+    nextSync: row.next_sync,
+    failCount: row.fail_count,
     error: row.error,
     duration: row.duration,
     running: row.pid !== undefined,

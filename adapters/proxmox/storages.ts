@@ -1,6 +1,7 @@
 import type { z } from 'zod';
 import type { Backup, BackupPlace, OfferedTemplate, Storage, Template } from '../../src/core/cluster.ts';
-import { type Appliances, type Content, PLACE_KEYS, type StorageConfig, type Storages } from './schema.ts';
+import { StorageLocation, vmidOfBackup } from '../../src/core/pve/answers/storage.ts';
+import type { Appliances, Content, StorageConfig, Storages } from './schema.ts';
 
 export function storageFrom(row: z.output<typeof Storages>[number]): Storage {
   return {
@@ -25,7 +26,9 @@ export function placesOf(rows: z.output<typeof StorageConfig>): readonly BackupP
     .map((row) => ({
       id: row.storage,
       type: row.type ?? '',
-      settings: Object.fromEntries(PLACE_KEYS.flatMap((key) => (row[key] ? [[key, row[key]]] : []))),
+      settings: Object.fromEntries(
+        StorageLocation.keyof().options.flatMap((key) => (row[key] ? [[key, row[key]]] : [])),
+      ),
       shared: row.shared || row.server !== undefined || row.type === 'cephfs',
       encrypted: Boolean(row['encryption-key']),
     }))
@@ -58,8 +61,7 @@ export const offeredTemplateFrom = ({
 /** One whose guest is named nowhere is nobody's. */
 export function backupsOf(storage: string, rows: Rows): readonly Backup[] {
   return rows.flatMap((row) => {
-    const vmid =
-      row.vmid ?? (Number(/(?:vzdump-(?:lxc|qemu)-|backup\/(?:ct|vm)\/)(\d+)/.exec(row.volid)?.[1]) || undefined);
+    const vmid = vmidOfBackup(row);
     if (vmid === undefined) return [];
     const state = row.verification?.state;
     return {

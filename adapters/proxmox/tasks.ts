@@ -1,12 +1,13 @@
 import type { Clock } from '../../src/core/clock.ts';
 import type { TaskEnd } from '../../src/core/cluster.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
+import { num } from '../../src/core/pve/answers/fields.ts';
 import { withoutRawSecret } from '../../src/core/pve/raw-lines.ts';
 import { readUpid, succeeded, type Upid, wasKilled } from '../../src/core/pve/upid.ts';
 import type { Asker } from './client.ts';
 import { reads } from './endpoints.ts';
 import { MigrationLog } from './migration-log.ts';
-import { count, readAs, TaskLog, TaskStatus, Tasks } from './schema.ts';
+import { readAs, TaskLog, TaskStatus, Tasks } from './schema.ts';
 import { TaskFindings } from './task-findings.ts';
 
 /** Milliseconds. */
@@ -182,7 +183,7 @@ class LogReader {
     const { data, total } = await this.#client.get(read);
     const rows = readAs(TaskLog, data, this.#client.attempt(read));
     // Nothing logged is one line `no content`.
-    this.#total = count(total);
+    this.#total = num.safeParse(total).data ?? 0;
     const empty = rows.length === 1 && rows[0]?.t === 'no content' && this.#total <= 1;
     return empty ? [] : rows.map((row) => withoutRawSecret(row.t ?? '').slice(0, 1_000));
   }

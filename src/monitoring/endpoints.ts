@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import { z } from 'zod';
 import type { MonitoringRules } from '../config/schema.ts';
 import type { Observation } from '../core/news.ts';
 import {
@@ -11,8 +10,8 @@ import {
   readCurrent,
   type ServiceRow,
 } from './detectors/ha/answers.ts';
-import { name, ofType, rows } from './detectors/read.ts';
 import { storageRows } from './detectors/resources.ts';
+import { tasksWithUpid } from './detectors/task-rows.ts';
 
 /**
  * What is to be asked of one cluster and when: pure but for what it remembers. Times: epoch milliseconds. Everything is
@@ -113,8 +112,6 @@ export class Calendar {
   }
 }
 
-const taskRow = z.object({ upid: name, status: name });
-
 /**
  * What is known after one answer, the same object where it tells nothing new; of a node without quorum only what cannot
  * be frozen is believed by the caller.
@@ -147,7 +144,7 @@ function withMembers(known: Known, told: ClusterStatus['nodes']): Known {
 }
 
 function endedIn(data: unknown): string {
-  const told = rows(taskRow, ofType(data, 'vzdump')).filter(({ status }) => status !== 'RUNNING');
+  const told = tasksWithUpid(data).filter(({ type, status }) => type === 'vzdump' && status && status !== 'RUNNING');
   return told
     .map(({ upid }) => upid)
     .sort()

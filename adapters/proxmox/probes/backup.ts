@@ -7,6 +7,7 @@ import { succeeded, wasKilled } from '../../../src/core/pve/upid.ts';
 import { archivedIn } from '../archived-guest.ts';
 import type { Asker } from '../client.ts';
 import { guestWord, reads } from '../endpoints.ts';
+import { isGuestResource } from '../guests.ts';
 import { backupJobNow } from '../job-members.ts';
 import { BackupConfig, Content, Resources, readAs } from '../schema.ts';
 import { answer, configOf, ourTask, type Timed, wherever } from './lookups.ts';
@@ -66,7 +67,7 @@ export async function backupJobTakes(
   if (!job) return answer('unknown', `there is no backup job ${id}`);
   const read = reads.resources();
   const rows = job.pool ? readAs(Resources, (await client.get(read)).data, client.attempt(read)) : [];
-  const poolOf = (vmid: number) => rows.find((row) => row.vmid === vmid)?.pool;
+  const poolOf = (vmid: number) => rows.filter(isGuestResource).find((row) => row.vmid === vmid)?.pool;
   const taken = vmids.filter((vmid) => covers(job, { vmid, pool: poolOf(vmid) }));
   const evidence = `backup job ${id} takes ${taken.length > 0 ? taken.join(', ') : 'none of them'}`;
   if (taken.length === (want ? vmids.length : 0)) return answer('already', evidence);

@@ -6,6 +6,7 @@ import type { Config } from '../../../src/core/pve/guest-config.ts';
 import { readUpid } from '../../../src/core/pve/upid.ts';
 import type { Asker } from '../client.ts';
 import { type Read, reads } from '../endpoints.ts';
+import { isGuestResource } from '../guests.ts';
 import { GuestConfig, GuestStatus, NextVmid, NodeTime, Pending, Resources, readAs } from '../schema.ts';
 import { settingsFrom } from '../settings.ts';
 import { ourTasks, taskState } from '../tasks.ts';
@@ -65,8 +66,8 @@ export async function settingsAt(client: Asker, { node, type, vmid }: Spot) {
 /** Where a guest is now, as far as our token may see. */
 export async function whereIs(client: Asker, vmid: number): Promise<Spot | undefined> {
   const rows = await get(client, reads.resources(), Resources);
-  const row = rows.find((one) => one.vmid === vmid && (one.type === 'lxc' || one.type === 'qemu'));
-  return row && { node: row.node!, type: row.type as GuestType, vmid };
+  const row = rows.filter(isGuestResource).find((guest) => guest.vmid === vmid);
+  return row && { node: row.node, type: row.type, vmid };
 }
 
 /** Whether any guest has this vmid, also one that our token may not see. */

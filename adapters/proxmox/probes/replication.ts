@@ -1,10 +1,11 @@
 import type { ProbeAnswer, ReplicationJob, Trace } from '../../../src/core/cluster.ts';
 import { fillHoles, MARKER, type Probe } from '../../../src/core/plan.ts';
+import { ReplicationJobRow, ReplicationStateRow } from '../../../src/core/pve/answers/replication.ts';
 import { hasMarker } from '../../../src/core/pve/guest-config.ts';
 import type { Asker } from '../client.ts';
 import { reads } from '../endpoints.ts';
 import { jobFrom } from '../replication.ts';
-import { OneReplicationJob, OneReplicationState, readAs } from '../schema.ts';
+import { readAs } from '../schema.ts';
 import { answer, sinceOn, type Timed, unlessMissing } from './lookups.ts';
 
 type Asked<K extends Probe['kind']> = Extract<Probe, { readonly kind: K }>;
@@ -13,7 +14,7 @@ type Asked<K extends Probe['kind']> = Extract<Probe, { readonly kind: K }>;
 async function job(client: Asker, id: string): Promise<ReplicationJob | undefined> {
   const read = reads.replicationJob(id);
   const answered = await unlessMissing(client.get(read));
-  return answered && jobFrom(readAs(OneReplicationJob, answered.data, client.attempt(read)));
+  return answered && jobFrom(readAs(ReplicationJobRow, answered.data, client.attempt(read)));
 }
 
 export async function replicationExists(
@@ -74,8 +75,8 @@ export async function replicationRan(
   const answered = await unlessMissing(client.get(read));
   if (!answered)
     return answer('unknown', `${node} has no replication job ${id}: its guest has moved, or it was removed`);
-  const state = readAs(OneReplicationState, answered.data, client.attempt(read));
-  const { last_sync: synced = 0, last_try: tried = 0, fail_count: failed = 0 } = state;
+  const state = readAs(ReplicationStateRow, answered.data, client.attempt(read));
+  const { last_sync: synced, last_try: tried, fail_count: failed } = state;
   if (synced >= since && synced > 0) return answer('done', `replication job ${id} has copied since`);
   if (state.pid !== undefined) return { ...answer('unknown', `replication job ${id} is copying`), underWay: true };
   if (tried >= since && failed > 0)

@@ -1,8 +1,9 @@
 import { z } from 'zod';
 import type { Detector, DetectorWorld, News, Observation, Severity } from '../../core/news.ts';
+import { maybe, num } from '../../core/pve/answers/fields.ts';
 import { DAY } from '../../core/time-units.ts';
 import { isWebhook, readNotification } from './notification-text.ts';
-import { maybe, name, num, pathOf, rows, text } from './read.ts';
+import { name, pathOf, rows, text } from './read.ts';
 import { stepped } from './step.ts';
 
 /** Certificates of the nodes near their end: `/nodes/N/certificates/info`. Those of web sites are in `systems/web`. */

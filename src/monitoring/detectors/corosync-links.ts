@@ -1,7 +1,9 @@
 import { z } from 'zod';
 import type { Detector, News, Observation } from '../../core/news.ts';
+import { flag, num } from '../../core/pve/answers/fields.ts';
 import { duration } from '../../core/text/format.ts';
-import { entries, flag, name, num, rows } from './read.ts';
+import { memberRows } from './ha/answers.ts';
+import { entries } from './read.ts';
 
 /**
  * Corosync links that are cut while others still hold the cluster together: quorum says nothing of it, and the next cut
@@ -47,11 +49,9 @@ export const linksDetector: Detector<LinksMemory> = {
   },
 };
 
-const memberRow = z.object({ type: z.literal('node'), name, nodeid: num });
-
 /** A node that left the cluster takes its cuts along. */
 function membersAfter(memory: LinksMemory, { data }: Observation): LinksMemory {
-  const told = rows(memberRow, data);
+  const told = memberRows(data).filter(({ nodeid }) => nodeid !== undefined);
   const names = Object.fromEntries(told.map((row) => [String(row.nodeid), row.name]));
   if (told.length === 0 || JSON.stringify(names) === JSON.stringify(memory.names)) return memory;
   const there = new Set(Object.values(names));

@@ -1,9 +1,12 @@
-import { z } from 'zod';
 import type { Detector, DetectorWorld, News, Step } from '../../core/news.ts';
+import { GuestConfigAnswer } from '../../core/pve/answers/guest-config.ts';
+import { TaskStatus } from '../../core/pve/answers/tasks.ts';
+import type { Config } from '../../core/pve/guest-config.ts';
 import { readUpid, succeeded } from '../../core/pve/upid.ts';
 import { guestName } from './guest-names.ts';
-import { maybe, name, num, pathOf, rows, text } from './read.ts';
+import { pathOf } from './read.ts';
 import { stepped } from './step.ts';
+import { numberedLogLines } from './task-rows.ts';
 
 /** Containers that were made, where somebody followed the task: warnings are no failure. */
 
@@ -24,9 +27,6 @@ const TASK = /^\/nodes\/[^/]+\/tasks\/([^/]+)\/(status|log)$/;
 const CONFIG = /^\/nodes\/([^/]+)\/lxc\/(\d+)\/config$/;
 const PATIENCE = 120;
 const AT_MOST = 3600;
-
-const statusAnswer = z.object({ status: name, exitstatus: maybe(text) });
-const configAnswer = z.object({ hostname: maybe(name), net0: maybe(text) });
 
 export const createdDetector: Detector<CreatedMemory> = {
   name: 'created',
@@ -50,7 +50,7 @@ export const createdDetector: Detector<CreatedMemory> = {
       );
       if (!found) return [];
       delete memory.making[found[0]];
-      const config = configAnswer.safeParse(data);
+      const config = GuestConfigAnswer.safeParse(data);
       return told(found[1], at, world, config.success ? config.data : {});
     });
   },
@@ -66,16 +66,14 @@ export const createdDetector: Detector<CreatedMemory> = {
   },
 };
 
-const logLine = z.object({ n: num, t: text });
-
 function follow(memory: CreatedMemory, upid: string, data: unknown): void {
   const read = readUpid(upid);
   if (read?.type !== 'vzcreate' || !/^\d+$/.test(read.id)) return;
   memory.making[upid] ??= { vmid: Number(read.id), node: read.node, start: read.start, warnings: [] };
   const making = memory.making[upid];
-  const state = statusAnswer.safeParse(data);
+  const state = TaskStatus.safeParse(data);
   if (state.success && state.data.status === 'stopped' && state.data.exitstatus) making.exit = state.data.exitstatus;
-  const warnings = rows(logLine, data).flatMap(({ t }) => /^WARN: (.*)$/.exec(t)?.[1] ?? []);
+  const warnings = numberedLogLines(data).flatMap(({ t }) => /^WARN: (.*)$/.exec(t)?.[1] ?? []);
   if (warnings.length > 0) making.warnings = warnings.slice(0, 10);
 }
 
@@ -83,11 +81,11 @@ function told(
   { vmid, node, exit, warnings, start }: Making,
   at: number,
   world: DetectorWorld,
-  { hostname, net0 }: z.output<typeof configAnswer>,
+  { hostname, net0 }: Config,
 ): News[] {
   if (exit === undefined || !succeeded(exit)) return [];
   const ip = /(?:^|,)ip=([^,]+)/.exec(net0 ?? '')?.[1];
-  const called = hostname ?? world.guests[vmid]?.name;
+  const called = hostname || world.guests[vmid]?.name;
   return [
     {
       kind: 'ct-created',

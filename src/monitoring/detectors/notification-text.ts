@@ -1,6 +1,6 @@
 import { z } from 'zod';
+import { maybe, num } from '../../core/pve/answers/fields.ts';
 import { type GuestBackup, readVzdumpLog, size, type VzdumpLog } from './backups/vzdump-log.ts';
-import { maybe, num } from './read.ts';
 
 /** What the notification systems of PVE and PBS say, as a webhook brings it: words for people, read back. */
 

@@ -1,10 +1,12 @@
 import { z } from 'zod';
 import type { Detector, News, Observation } from '../../core/news.ts';
+import { QdeviceStatus } from '../../core/pve/answers/cluster.ts';
+import { num } from '../../core/pve/answers/fields.ts';
 import { duration } from '../../core/text/format.ts';
 import { QUORUM_FACTS } from './corosync-links.ts';
 import { someOf } from './guest-names.ts';
 import { HA, quorumSaid, readClusterStatus, readCurrent } from './ha/answers.ts';
-import { entries, name, num, pathOf } from './read.ts';
+import { entries, pathOf } from './read.ts';
 import { stepped } from './step.ts';
 import { seeCounted, seeVotes, type VotesMemory } from './votes.ts';
 
@@ -129,8 +131,6 @@ function lostText(said: readonly string[], missing: readonly string[], most: boo
   ].join('\n');
 }
 
-const qdeviceAnswer = z.looseObject({ State: name, 'QNetd host': z.string().optional().catch(undefined) });
-
 /** Seconds. A node whose corosync-qdevice has stopped answers as if there had never been one (PVE 9.2). */
 const REMOVED = 86_400;
 
@@ -145,13 +145,14 @@ function seeVoters(memory: QuorumMemory, { data, at }: Observation): void {
 
 /** Twice in a row before it is news: it reconnects by itself. */
 function seeQdevice(memory: QuorumMemory, { data, at }: Observation, say: Say): void {
-  const read = qdeviceAnswer.safeParse(data);
+  const qdevice = QdeviceStatus.safeParse(data).data;
+  const state = qdevice?.State;
   const none = typeof data === 'object' && data !== null && !Array.isArray(data) && Object.keys(data).length === 0;
-  if (!read.success && !none) return;
+  if (!state && !none) return;
   const known = memory.qdevice;
-  const connected = read.success && /^connected$/i.test(read.data.State.trim());
-  const host = read.data?.['QNetd host'] ?? known?.host;
-  const facts = { state: read.data?.State ?? 'gone', ...(host ? { host } : {}) };
+  const connected = state?.trim().toLowerCase() === 'connected';
+  const host = qdevice?.['QNetd host'] ?? known?.host;
+  const facts = { state: state ?? 'gone', ...(host ? { host } : {}) };
   if (connected) {
     memory.qdevice = { state: 'connected', bad: 0, since: at, ...(host ? { host } : {}) };
     if (known?.state === 'lost')

@@ -4,30 +4,13 @@ import { inOneGo, type Stepwise } from '../../core/give-way.ts';
 import { perObject } from '../../core/per-object.ts';
 
 /**
- * Tolerant readers for what Proxmox answers: numbers come as text, keys are missing, whole answers are HTML.
- * A row that cannot be read is left out; nothing here throws.
+ * Monitoring reads answers tolerantly: keys may be missing, and a whole answer may be HTML. A row that cannot be read
+ * is left out, and nothing here throws. The fields, and the rows that commands read too, are in src/core/pve/answers.
  */
 
-const NUMBER = /^-?\d+(\.\d+)?(e\d+)?$/i;
-
-/** A number, also as text. */
-export const num = z.union([z.number(), z.string().trim().regex(NUMBER).transform(Number).refine(Number.isFinite)]);
-
-/** 1, "1" and true; 0, "0", "" and false. Anything else is unreadable, not false (PVE 9.2). */
-export const flag = z.literal([1, '1', true, 0, '0', '', false]).transform((said) => Number(said) === 1);
-
+/** Unlike the fields of Proxmox's rows, these two refuse a number: in an answer of the node program it is a fault. */
 export const text = z.string();
 export const name = z.string().min(1);
-
-/** Absent, or unreadable, is undefined; the rest of the row still counts. */
-export function maybe<S extends z.ZodType>(schema: S) {
-  return schema.optional().catch(undefined);
-}
-
-/** Absent, or unreadable, is `value`. With `catch` alone an error would be made for each row that lacks it. */
-export function orElse<T extends string | number | boolean>(schema: z.ZodType<T>, value: NoInfer<T>) {
-  return maybe(schema).transform((read) => read ?? value);
-}
 
 /** The readable rows of a list; none when it is no list. */
 export function rows<S extends z.ZodType>(schema: S, data: unknown): z.output<S>[] {

@@ -1,8 +1,8 @@
-import { z } from 'zod';
 import type { Detector, DetectorWorld, GuestName, News, Step } from '../../core/news.ts';
+import { GuestCardRow } from '../../core/pve/answers/node.ts';
 import { stopCopy } from '../../core/pve/second-copy.ts';
 import { guestNames, someOf } from './guest-names.ts';
-import { num, pathOf, rows } from './read.ts';
+import { pathOf, rows } from './read.ts';
 import { wholeJobs } from './replication/configured.ts';
 
 /**
@@ -48,8 +48,6 @@ const JOBS = '/cluster/replication';
 const LOOKS = 2;
 const APART = 8;
 
-const cardRow = z.object({ vmid: num });
-
 export const twiceDetector: Detector<TwiceMemory> = {
   name: 'twice',
   blank: { listedAt: 0, jobs: [], nodes: {} },
@@ -65,7 +63,7 @@ export const twiceDetector: Detector<TwiceMemory> = {
     const sure = Object.entries(copies).flatMap(([vmid, { since, looks }]) =>
       looks >= LOOKS && at - since >= APART && memory.listedAt > since ? [world.guests[Number(vmid)]!] : [],
     );
-    const running = new Set(rows(cardRow, data).map(({ vmid }) => vmid));
+    const running = new Set(rows(GuestCardRow, data).map(({ vmid }) => vmid));
     const still = (before?.told?.guests ?? []).filter(({ vmid }) => running.has(vmid));
     // While a guest moves nobody can tell its copy from itself, so that the alert stays as it is.
     const isUnclear = still.some(({ vmid }) => vmid in copies || world.guests[vmid]?.lock === 'migrate');
@@ -98,7 +96,7 @@ function copiesOn(
   at: number,
   { guests }: DetectorWorld,
 ): Record<number, Copy> {
-  const vmids = new Set(rows(cardRow, data).map(({ vmid }) => vmid));
+  const vmids = new Set(rows(GuestCardRow, data).map(({ vmid }) => vmid));
   const away = [...vmids].filter((vmid) => {
     const guest = guests[vmid];
     return guest !== undefined && guest.node !== node && guest.lock !== 'migrate';

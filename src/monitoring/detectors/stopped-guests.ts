@@ -1,10 +1,11 @@
-import { z } from 'zod';
 import type { Detector, DetectorWorld, News, Observation, Step } from '../../core/news.ts';
+import { GuestConfigAnswer, startsAtBoot } from '../../core/pve/answers/guest-config.ts';
 import { readUpid } from '../../core/pve/upid.ts';
 import { guestName } from './guest-names.ts';
-import { flag, maybe, name, num, pathOf, rows, text } from './read.ts';
+import { pathOf } from './read.ts';
 import { GUEST_CONFIG, type GuestRow, guestRows } from './resources.ts';
 import { stepped } from './step.ts';
+import { tasksWithUpid } from './task-rows.ts';
 
 /**
  * A guest that should run and does not: it starts with its node (`onboot`), its node is well, no backup, move or
@@ -49,9 +50,6 @@ const TASKS = /^(\/cluster\/tasks|\/nodes\/[^/]+\/tasks)$/;
 const STOPS =
   /^(vz|qm)(stop|shutdown|destroy|migrate|suspend|reboot|restore|rollback|template)$|^(qmigrate|hastop|hamigrate|stopall|suspendall|migrateall|pbs-restore)$/;
 
-const bootSetting = z.object({ onboot: flag.catch(false) });
-const taskRow = z.object({ upid: name, starttime: maybe(num), endtime: maybe(num), status: maybe(text) });
-
 export const guestsDetector: Detector<GuestsMemory> = {
   name: 'guests',
   blank: { ran: {}, down: {}, stops: {}, backups: {}, backedUp: {} },
@@ -70,8 +68,8 @@ export const guestsDetector: Detector<GuestsMemory> = {
         const down = memory.down[Number(config[2])];
         // Nobody can know whether it should run.
         if (down && refused) down.onboot = false;
-        const onboot = bootSetting.safeParse(data);
-        if (down && onboot.success) down.onboot = onboot.data.onboot;
+        const settings = GuestConfigAnswer.safeParse(data).data;
+        if (down && settings) down.onboot = startsAtBoot(settings) ?? false;
         return [];
       }
       if (TASKS.test(path)) {
@@ -89,7 +87,7 @@ export const guestsDetector: Detector<GuestsMemory> = {
 };
 
 function tasks(memory: GuestsMemory, data: unknown, at: number): void {
-  for (const row of rows(taskRow, data)) {
+  for (const row of tasksWithUpid(data)) {
     const upid = readUpid(row.upid);
     if (!upid) continue;
     if (upid.type === 'vzdump') {

@@ -1,6 +1,8 @@
 import { z } from 'zod';
 import type { News, Observation } from '../../core/news.ts';
-import { entries, name, num, rows } from './read.ts';
+import { CorosyncNodeRow } from '../../core/pve/answers/cluster.ts';
+import { num } from '../../core/pve/answers/fields.ts';
+import { entries, rows } from './read.ts';
 
 /** Votes unlike expected: changed in the config of corosync, or lowered at run time with `pvecm expected`. */
 
@@ -19,17 +21,16 @@ const ACCEPTED = 86_400;
 
 type Say = (news: Omit<News, 'cluster'>) => void;
 
-const voteRow = z.object({ name, quorum_votes: num });
-
 /** `/cluster/config/nodes`. Nodes that come and go are no news of ours. */
 export function seeVotes(
   before: VotesMemory | undefined,
   { data, at }: Observation,
   say: Say,
 ): VotesMemory | undefined {
-  const found = rows(voteRow, data);
-  if (found.length === 0) return before;
-  const now = Object.fromEntries(found.map((row) => [row.name, row.quorum_votes]));
+  const now: Record<string, number> = {};
+  for (const { name, votes } of rows(CorosyncNodeRow, data))
+    if (name !== undefined && votes !== undefined) now[name] = votes;
+  if (Object.keys(now).length === 0) return before;
   const accepted = before?.told !== undefined && before.lowered === undefined && at - before.told.since >= ACCEPTED;
   const known = accepted ? now : (before?.expected ?? {});
   const expected = Object.fromEntries(Object.entries(now).map(([node, votes]) => [node, known[node] ?? votes]));

@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { maybe, name, num, rows, text } from '../read.ts';
+import { maybe, num } from '../../../core/pve/answers/fields.ts';
+import { name, rows, text } from '../read.ts';
 import type { Damage } from './memory.ts';
 import { readSnapshot, snapshotName } from './snapshots.ts';
 

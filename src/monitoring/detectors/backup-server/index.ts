@@ -1,8 +1,9 @@
 import { z } from 'zod';
 import type { Detector, DetectorWorld, Observation } from '../../../core/news.ts';
+import { flag, maybe } from '../../../core/pve/answers/fields.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
 import { isWebhook, readNotification } from '../notification-text.ts';
-import { decoded, flag, maybe, name, pathOf, rows, text } from '../read.ts';
+import { decoded, name, pathOf, rows, text } from '../read.ts';
 import { stepped } from '../step.ts';
 import { listsOf, seeSnapshots, settle } from './damage.ts';
 import { mailedRun } from './mails.ts';

@@ -1,6 +1,7 @@
 import { z } from 'zod';
+import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { readUpid, type Upid } from '../../../core/pve/upid.ts';
-import { maybe, name, num, rows, text } from '../read.ts';
+import { name, rows, text } from '../read.ts';
 import { type Job, KEPT, type Kept, type Run, type Work } from './memory.ts';
 import { snapshotOfTask } from './snapshots.ts';
 

@@ -1,5 +1,5 @@
-import { z } from 'zod';
-import { maybe, name, num, onceInSteps, rowsInSteps, text } from '../read.ts';
+import { StorageContentRow, vmidOfBackup } from '../../../core/pve/answers/storage.ts';
+import { onceInSteps, rowsInSteps } from '../read.ts';
 
 /** What lies on the backup storages: by storage and guest, the newest good archive. Pure but for the memory it is given. */
 
@@ -16,15 +16,12 @@ export interface ArchiveMemory {
   empty?: Record<string, { since: number; at: number }>;
 }
 
-const contentRow = z.object({
-  volid: name,
-  ctime: num,
-  vmid: maybe(num),
-  notes: maybe(text),
-  verification: maybe(z.object({ state: maybe(name) })),
+type Archive = StorageContentRow & { ctime: number };
+
+export const archiveRows = onceInSteps(function* (data) {
+  const content = yield* rowsInSteps(StorageContentRow, data);
+  return content.filter((row): row is Archive => row.ctime !== undefined);
 });
-export const archiveRows = onceInSteps((data) => rowsInSteps(contentRow, data));
-type Archive = z.output<typeof contentRow>;
 
 interface Listing {
   readonly node: string;
@@ -40,7 +37,7 @@ export function listArchives(
   { node, storage, data, at, vmid }: Listing,
   guests: Readonly<Record<number, { readonly name?: string }>>,
 ): void {
-  const byGuest = Map.groupBy(archiveRows(data), (row) => row.vmid ?? vmidIn(row.volid));
+  const byGuest = Map.groupBy(archiveRows(data), vmidOfBackup);
   const all = [...byGuest].filter((one): one is [number, Archive[]] => one[0] !== undefined);
   memory.empty ??= {};
   memory.goodOn ??= {};
@@ -101,8 +98,3 @@ function isOfAnother(notes: string | undefined, same: readonly Archive[], called
 
 const names = (notes: string | undefined, called: string): boolean =>
   (notes ?? '').split(/[^\w.-]+/).some((word) => word.toLowerCase() === called.toLowerCase());
-
-function vmidIn(volid: string): number | undefined {
-  const found = /(?:vzdump-(?:lxc|qemu)-|backup\/(?:ct|vm)\/)(\d+)/.exec(volid);
-  return found ? Number(found[1]) : undefined;
-}

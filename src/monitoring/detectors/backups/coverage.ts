@@ -1,9 +1,10 @@
 import { z } from 'zod';
 import type { Detector, DetectorWorld, GuestName, News, Step } from '../../../core/news.ts';
+import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { covers } from '../../../core/pve/backup-jobs.ts';
 import { count } from '../../../core/text/format.ts';
 import { guestName, guestNames } from '../guest-names.ts';
-import { maybe, name, num, pathOf, rows } from '../read.ts';
+import { name, pathOf, rows } from '../read.ts';
 import { guestRows } from '../resources.ts';
 import { stepped } from '../step.ts';
 import { type AgeMemory, knowJobs, namesOf, tooOld } from './age.ts';

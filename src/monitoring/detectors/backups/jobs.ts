@@ -1,7 +1,7 @@
-import { z } from 'zod';
+import { BackupJobRow, isVzdumpJob } from '../../../core/pve/answers/backup-jobs.ts';
 import { wasKilled } from '../../../core/pve/upid.ts';
 import { DAY } from '../../../core/time-units.ts';
-import { flag, maybe, name, num, rows, text } from '../read.ts';
+import { rows } from '../read.ts';
 import type { Command } from './vzdump-log.ts';
 
 /** A row of `/cluster/backup`. */
@@ -20,34 +20,22 @@ export interface BackupJob {
   readonly nextRun?: number | undefined;
 }
 
-const vmidList = z
-  .union([z.string(), z.number()])
-  .transform((list) =>
-    String(list)
-      .split(/[\s,;]+/)
-      .filter((one) => /^\d+$/.test(one))
-      .map(Number),
-  )
-  .catch([]);
-
-const jobRow = z
-  .object({
-    id: name,
-    enabled: flag.catch(true),
-    storage: name.catch('local'),
-    all: flag.catch(false),
-    vmid: vmidList,
-    exclude: vmidList,
-    pool: maybe(name),
-    node: maybe(name),
-    mode: maybe(name),
-    schedule: maybe(text),
-    'next-run': maybe(num),
-  })
-  .transform(({ vmid, 'next-run': nextRun, ...job }): BackupJob => ({ ...job, vmids: vmid, nextRun }));
-
 export function readJobs(data: unknown): BackupJob[] {
-  return rows(jobRow, data);
+  return rows(BackupJobRow, data)
+    .filter(isVzdumpJob)
+    .map((row) => ({
+      id: row.id,
+      enabled: row.enabled,
+      storage: row.storage ?? 'local',
+      all: row.all,
+      vmids: row.vmid,
+      exclude: row.exclude,
+      pool: row.pool,
+      node: row.node,
+      mode: row.mode,
+      schedule: row.schedule,
+      nextRun: row['next-run'],
+    }));
 }
 
 /** What is known of a run whose job is looked for. */

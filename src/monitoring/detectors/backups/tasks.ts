@@ -1,7 +1,8 @@
-import { z } from 'zod';
 import type { Observation } from '../../../core/news.ts';
+import { TaskStatus } from '../../../core/pve/answers/tasks.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
-import { decoded, maybe, name, num, pathOf, rows, text } from '../read.ts';
+import { decoded, pathOf } from '../read.ts';
+import { numberedLogLines, tasksWithUpid } from '../task-rows.ts';
 import { noisy } from './vzdump-log.ts';
 
 /** Backup tasks as they are gathered from lists, states and pages of their log. Plain JSON. */
@@ -45,15 +46,6 @@ export interface TaskMemory {
   newest: Record<string, number>;
 }
 
-const listRow = z.object({
-  upid: name,
-  type: maybe(text),
-  starttime: maybe(num),
-  endtime: maybe(num),
-  status: maybe(text),
-  exitstatus: maybe(text),
-});
-
 const FIRST_LOOK = 26 * 3600;
 const KEPT = 8 * 86_400;
 const LINES_KEPT = 4000;
@@ -80,7 +72,7 @@ export function gather(memory: TaskMemory, { endpoint, status, data, at }: Obser
     return;
   }
   if (status !== 200) return;
-  const told = rows(listRow, data).flatMap((row) => {
+  const told = tasksWithUpid(data).flatMap((row) => {
     const upid = readUpid(row.upid);
     return upid?.type === 'vzdump' ? [{ row, upid }] : [];
   });
@@ -131,7 +123,7 @@ function one(memory: TaskMemory, upid: string, { status, data, at, limit }: Answ
     if (Array.isArray(data) && data.length >= limit) task.lookedAt = at - 60;
     return;
   }
-  const read = rows(listRow, [data])[0];
+  const read = TaskStatus.safeParse(data).data;
   if (read?.status === 'running') task.runsAt = at;
   if (read?.status === 'stopped' && read.exitstatus !== undefined) ends(task, read.exitstatus, at);
 }
@@ -159,8 +151,6 @@ function ends(task: BackupTask, exit: string, at: number): void {
   task.endSeen ??= at;
 }
 
-const line = z.object({ n: num, t: text });
-
 /** Proxmox gives 50 lines of a log unless asked for more; 0 means all (PVE 9.2). */
 function limitOf(endpoint: string): number {
   const asked = Number(/[?&]limit=(\d+)/.exec(endpoint)?.[1] ?? 50);
@@ -169,7 +159,7 @@ function limitOf(endpoint: string): number {
 
 function page(task: BackupTask, data: unknown, limit: number): void {
   if (!Array.isArray(data)) return;
-  const read = rows(line, data).sort((a, b) => a.n - b.n);
+  const read = numberedLogLines(data).sort((a, b) => a.n - b.n);
   if (read.length === 0 || (read.length === 1 && read[0]!.t === 'no content')) {
     // A page behind the last line: there is no more.
     if (task.exit !== undefined) task.whole = true;

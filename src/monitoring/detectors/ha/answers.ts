@@ -1,20 +1,16 @@
-import { z } from 'zod';
 import type { Stepwise } from '../../../core/give-way.ts';
 import type { Observation } from '../../../core/news.ts';
+import { ClusterStatusRow } from '../../../core/pve/answers/cluster.ts';
 import {
-  entries,
-  flag,
-  maybe,
-  name,
-  num,
-  ofType,
-  once,
-  onceInSteps,
-  pathOf,
-  rows,
-  rowsInSteps,
-  text,
-} from '../read.ts';
+  HaLrmStatusEntry,
+  HaManagerStatus,
+  HaNodeRequestEntry,
+  HaServiceStatusEntry,
+  HaStatusRow,
+  stateInHaStatus,
+} from '../../../core/pve/answers/ha.ts';
+import { entries, name, ofType, once, onceInSteps, pathOf, rows, rowsInSteps } from '../read.ts';
+import { taskRows } from '../task-rows.ts';
 
 /** The answers that say what HA and the cluster believe, each with the quorum of the node that was asked. */
 
@@ -81,104 +77,74 @@ export interface ClusterStatus {
   readonly nodes: readonly { readonly name: string; readonly online: boolean }[];
 }
 
-const quorumRow = z.object({ quorate: flag });
-const memberRow = z.object({ name, online: flag });
-const masterRow = z.object({ node: name, status: text, timestamp: maybe(num) });
-const fencingRow = z.object({ 'armed-state': maybe(name), resource_mode: maybe(name) });
-const lrmRow = z.object({ node: name, status: maybe(text), timestamp: maybe(num) });
-const serviceRow = z.object({
-  sid: z.string().regex(/^(ct|vm):\d+$/),
-  node: name,
-  crm_state: maybe(name),
-  state: name,
-  request_state: maybe(name),
-  failback: maybe(flag),
-  group: maybe(name),
-});
-
 export const readCurrent = onceInSteps(currentIn);
 export const readManager = once(managerIn);
 export const readClusterStatus = once(statusIn);
 
 function* currentIn(data: unknown): Stepwise<HaCurrent> {
-  const lrms = yield* rowsInSteps(lrmRow, ofType(data, 'lrm'));
-  const services = yield* rowsInSteps(serviceRow, ofType(data, 'service'));
-  const of = <S extends z.ZodType>(type: string, schema: S) => rows(schema, ofType(data, type));
-  const quorum = of('quorum', quorumRow)[0];
-  const master = of('master', masterRow)[0];
-  const fencing = of('fencing', fencingRow)[0];
+  const allRows = yield* rowsInSteps(HaStatusRow, data);
+  const {
+    quorum = [],
+    master = [],
+    fencing = [],
+    lrm = [],
+    service = [],
+  } = Object.groupBy(allRows, (row) => row.type ?? '');
+  const [fencingRow] = fencing;
   return {
-    ...(quorum ? { quorate: quorum.quorate } : {}),
-    ...(master ? { master: readMaster(master) } : {}),
-    ...(fencing?.['armed-state'] ? { armed: fencing['armed-state'] } : {}),
-    ...(fencing?.resource_mode ? { disarmMode: fencing.resource_mode } : {}),
-    lrms: lrms.map(({ node, status = '', timestamp }) => ({
-      node,
-      mode: modeIn(status),
-      timestamp,
-      masked: /\((old timestamp|detected time)/.test(status),
-    })),
-    services: services.map(({ sid, node, state, failback, group, crm_state, request_state }) => ({
-      sid,
-      node,
-      state,
-      failback,
-      group,
-      crm: crm_state,
-      request: request_state,
-    })),
+    quorate: quorum[0]?.quorate,
+    master: readMaster(master[0]),
+    armed: fencingRow?.['armed-state'],
+    disarmMode: fencingRow?.resource_mode,
+    lrms: lrm.flatMap((row) => readLrm(row) ?? []),
+    services: service.flatMap((row) => readService(row) ?? []),
   };
 }
 
-function readMaster({ node, status, timestamp }: z.output<typeof masterRow>): NonNullable<HaCurrent['master']> {
-  const words = /\(([^,)]*)/.exec(status)?.[1] ?? '';
-  return {
-    node,
-    ...(timestamp === undefined ? {} : { timestamp }),
-    idle: words === 'idle',
-    old: words.startsWith('old timestamp'),
-  };
+function readMaster(row: HaStatusRow | undefined): HaCurrent['master'] {
+  if (row?.node === undefined || row.status === undefined) return undefined;
+  const state = stateInHaStatus(row.status) ?? '';
+  return { node: row.node, timestamp: row.timestamp, idle: state === 'idle', old: state.startsWith('old timestamp') };
+}
+
+function readLrm({ node, status = '', timestamp }: HaStatusRow): LrmRow | undefined {
+  if (node === undefined) return undefined;
+  return { node, mode: modeIn(status), timestamp, masked: /\((old timestamp|detected time)/.test(status) };
+}
+
+function readService({
+  sid = '',
+  node,
+  state,
+  failback,
+  group,
+  crm_state,
+  request_state,
+}: HaStatusRow): ServiceRow | undefined {
+  if (!/^(ct|vm):\d+$/.test(sid) || node === undefined || state === undefined) return undefined;
+  return { sid, node, state, failback, group, crm: crm_state, request: request_state };
 }
 
 /** `ovh2 (restart mode, watchdog standby, …)` → `restart`; a dead one's text hides its mode (PVE 9.2). */
 function modeIn(status: string): string | undefined {
-  const words = /\(([^,)]*)/.exec(status)?.[1]?.trim();
+  const words = stateInHaStatus(status)?.trim();
   if (!words || /^(old timestamp|unable to read|detected time)/.test(words)) return undefined;
   return words.endsWith(' mode') ? words.slice(0, -' mode'.length) : 'active';
 }
 
-const lrmStatus = z.object({ mode: maybe(name), timestamp: maybe(num) });
-const nodeRequest = z.object({ maintenance: maybe(flag) });
-const serviceStatus = z.object({
-  node: maybe(name),
-  target: maybe(name),
-  maintenance_node: maybe(name),
-  failed_nodes: maybe(z.array(name)),
-});
-const managerAnswer = z.object({
-  manager_status: z.object({
-    timestamp: maybe(num),
-    node_status: z.unknown().optional(),
-    node_request: z.unknown().optional(),
-    service_status: z.unknown().optional(),
-    disarm: maybe(z.object({ mode: maybe(name), state: maybe(name) })),
-  }),
-  lrm_status: z.unknown().optional(),
-  quorum: maybe(z.object({ quorate: maybe(flag) })),
-});
-
 function managerIn(data: unknown): HaManager | undefined {
-  const read = managerAnswer.safeParse(data);
+  const read = HaManagerStatus.safeParse(data);
   if (!read.success) return undefined;
   const { manager_status: manager, quorum, lrm_status } = read.data;
-  const services = entries(serviceStatus, manager.service_status).filter(
+  if (!manager) return undefined;
+  const services = entries(HaServiceStatusEntry, manager.service_status).filter(
     ([, one]) => one.failed_nodes ?? one.maintenance_node ?? one.target,
   );
   return {
     ...(quorum?.quorate === undefined ? {} : { quorate: quorum.quorate }),
     ...(manager.timestamp === undefined ? {} : { timestamp: manager.timestamp }),
     nodes: entries(name, manager.node_status),
-    requested: entries(nodeRequest, manager.node_request)
+    requested: entries(HaNodeRequestEntry, manager.node_request)
       .filter(([, asked]) => asked.maintenance === true)
       .map(([node]) => node),
     ...(manager.disarm ? { disarm: manager.disarm } : {}),
@@ -187,15 +153,22 @@ function managerIn(data: unknown): HaManager | undefined {
       node && left && node !== left ? [[sid, left] as const] : [],
     ),
     targets: services.flatMap(([sid, { target }]) => (target ? [[sid, target] as const] : [])),
-    lrms: entries(lrmStatus, lrm_status).map(([node, { mode, timestamp }]) => ({ node, mode, timestamp })),
+    lrms: entries(HaLrmStatusEntry, lrm_status).map(([node, { mode, timestamp }]) => ({ node, mode, timestamp })),
   };
 }
 
+/** These are the nodes in `/cluster/status`. */
+export const memberRows = once((data) =>
+  rows(ClusterStatusRow, ofType(data, 'node')).filter(
+    (row): row is ClusterStatusRow & { name: string } => row.name !== undefined,
+  ),
+);
+
 function statusIn(data: unknown): ClusterStatus {
-  const nodes = rows(memberRow, ofType(data, 'node'));
+  const nodes = memberRows(data).flatMap(({ name, online }) => (online === undefined ? [] : [{ name, online }]));
   // A host that stands alone has no cluster row, and has quorum (PVE 9.2).
   const isAlone = nodes.length === 1 && (data as unknown[]).length === 1;
-  const quorate = isAlone || rows(quorumRow, ofType(data, 'cluster'))[0]?.quorate;
+  const quorate = isAlone || rows(ClusterStatusRow, ofType(data, 'cluster'))[0]?.quorate;
   return { ...(quorate === undefined ? {} : { quorate }), nodes };
 }
 
@@ -214,16 +187,23 @@ export function quorumSaid({ endpoint, status, data }: Observation): boolean | u
   }
 }
 
-const taskRow = z.object({
-  node: name,
-  type: name,
-  id: z.union([z.string(), z.number().transform(String)]).catch(''),
-  user: text.catch(''),
-  starttime: num,
-  endtime: maybe(num),
-  status: maybe(text),
-});
-export type Task = z.output<typeof taskRow>;
+/** A task that says where and when it began. Times are epoch seconds. */
+export interface Task {
+  node: string;
+  type: string;
+  id: string;
+  user: string;
+  starttime: number;
+  endtime?: number;
+  status?: string;
+}
 
 /** `/cluster/tasks`. */
-export const readTasks = once((data): readonly Task[] => rows(taskRow, data));
+export const readTasks = once((data): readonly Task[] => {
+  const tasks: Task[] = [];
+  for (const { node, type, id, user, starttime, endtime, status } of taskRows(data)) {
+    if (node === undefined || type === undefined || starttime === undefined) continue;
+    tasks.push({ node, type, id, user, starttime, endtime, status });
+  }
+  return tasks;
+});

@@ -1,5 +1,5 @@
-import { z } from 'zod';
 import type { DataLoss, DetectorWorld } from '../../../core/news.ts';
+import { GuestConfigAnswer } from '../../../core/pve/answers/guest-config.ts';
 import { duration } from '../../../core/text/format.ts';
 
 /** What of a guest's data did not come along: disk by disk, since each may lie elsewhere. */
@@ -14,15 +14,13 @@ export interface Disk {
   readonly leftOut: boolean;
 }
 
-const config = z.record(z.string(), z.unknown());
-
 /** From a guest's config; undefined when it holds none, or a storage that nobody knows. */
 export function disksOf(data: unknown, storages: DetectorWorld['storages']): Disk[] | undefined {
-  const read = config.safeParse(data);
+  const read = GuestConfigAnswer.safeParse(data);
   if (!read.success) return undefined;
   const disks: Disk[] = [];
   for (const [disk, value] of Object.entries(read.data).sort()) {
-    if (!/^(rootfs|(mp|scsi|virtio|sata|ide|efidisk|tpmstate)\d+)$/.test(disk) || typeof value !== 'string') continue;
+    if (!/^(rootfs|(mp|scsi|virtio|sata|ide|efidisk|tpmstate)\d+)$/.test(disk)) continue;
     const [volume = '', ...options] = value.split(',');
     if (volume === 'none' || options.includes('media=cdrom')) continue;
     if (volume.startsWith('/')) {

@@ -1,5 +1,6 @@
-import { z } from 'zod';
-import { flag, name, orElse, rows, text } from '../read.ts';
+import { rankedNodes } from '../../../core/ha.ts';
+import { HaGroupRow } from '../../../core/pve/answers/ha.ts';
+import { rows } from '../read.ts';
 import type { HaMemory } from './memory.ts';
 
 /** Whether HA takes a guest home. On Proxmox VE 9 the guest says so itself, on 8 its group does. */
@@ -21,14 +22,12 @@ export function failsBack(memory: HaMemory, vmid: number, home: string): boolean
   return rank(home) > rank(service.node) || undefined;
 }
 
-const groupRow = z.object({ group: name, nodes: text, nofailback: orElse(flag, false) });
-
 export function seeGroups(memory: HaMemory, data: unknown): void {
   if (!Array.isArray(data)) return;
-  const groups = rows(groupRow, data).map(({ group, nodes, nofailback }) => {
-    const ranked = nodes.split(',').map((entry) => entry.trim().split(':'));
-    const priorities = Object.fromEntries(ranked.map(([node = '', priority]) => [node, Number(priority) || 0]));
-    return [group, { nofailback, priorities }] as const;
+  const groups = rows(HaGroupRow, data).flatMap(({ group, nodes, nofailback }) => {
+    if (nodes === undefined) return [];
+    const priorities = Object.fromEntries(rankedNodes(nodes).map(({ name, priority }) => [name, priority]));
+    return [[group, { nofailback, priorities }] as const];
   });
   memory.groups = Object.fromEntries(groups);
 }

@@ -1,20 +1,11 @@
-import { z } from 'zod';
-import { flag, maybe, name, num, once, orElse, rows, text } from '../read.ts';
+import { ReplicationJobRow } from '../../../core/pve/answers/replication.ts';
+import { once, rows } from '../read.ts';
 
 /** `/cluster/replication`, read. A job counts as there by its id alone. */
 
-const configuredJob = z.object({
-  id: name,
-  guest: maybe(num),
-  source: maybe(name),
-  target: maybe(name),
-  schedule: maybe(text),
-  disable: orElse(flag, false),
-  remove_job: maybe(text),
-});
-export type ConfiguredJob = z.output<typeof configuredJob>;
+export type ConfiguredJob = ReplicationJobRow;
 
-export const configuredJobs = once((data): readonly ConfiguredJob[] => rows(configuredJob, data));
+export const configuredJobs = once((data): readonly ConfiguredJob[] => rows(ReplicationJobRow, data));
 
 /** Those that say what they copy, and where to. */
 export const wholeJobs = (data: unknown) =>

@@ -1,9 +1,9 @@
-import { z } from 'zod';
 import type { Detector, DetectorWorld, Observation, Step } from '../../../core/news.ts';
 import { guestName } from '../guest-names.ts';
 import { isWebhook } from '../notification-text.ts';
-import { pathOf, rows, text } from '../read.ts';
+import { pathOf } from '../read.ts';
 import { stepped } from '../step.ts';
+import { logTexts } from '../task-rows.ts';
 import { configuredJobs } from './configured.ts';
 import { type JobRow, readJobRows, stateOf } from './job.ts';
 import { mailed } from './mail.ts';
@@ -184,13 +184,11 @@ function listed(memory: ReplicationMemory, data: unknown, at: number): Untold[] 
   return news;
 }
 
-const logLine = z.object({ t: text });
-
 function logged(memory: ReplicationMemory, id: string, data: unknown, at: number, world: DetectorWorld): Untold[] {
   const known = memory.jobs[id];
   if (!known) return [];
-  known.log = rows(logLine, data)
-    .map(({ t }) => t.slice(0, 300))
+  known.log = logTexts(data)
+    .map((line) => line.slice(0, 300))
     .slice(-30);
   known.logTry = known.row.last_try;
   return stateOf(known.row, at).state === 'failing' ? failing(known, at, world) : [];

@@ -1,28 +1,20 @@
-import { z } from 'zod';
+import { ReplicationStateRow } from '../../../core/pve/answers/replication.ts';
 import { isRealTime, type ReplicationHealth, replicationHealth } from '../../../core/pve/replication.ts';
-import { flag, maybe, name, num, once, orElse, rows, text } from '../read.ts';
+import { once, rows } from '../read.ts';
 
 /** One row of `/nodes/N/replication` and what it means at a time. Pure. */
 
-const jobRow = z.object({
-  id: z.string().regex(/^\d+-\d+$/),
-  guest: num.optional().catch(undefined),
-  source: maybe(name),
-  target: name,
-  schedule: maybe(text),
-  disable: orElse(flag, false),
-  remove_job: maybe(text),
-  last_sync: orElse(num, 0),
-  last_try: orElse(num, 0),
-  next_sync: orElse(num, 0),
-  fail_count: orElse(num, 0),
-  duration: orElse(num, 0),
-  pid: maybe(num),
-  error: maybe(text),
-});
-export type JobRow = z.output<typeof jobRow>;
+/** A job that has not run yet has a duration of 0. */
+export type JobRow = ReplicationStateRow & { target: string; duration: number };
 
-export const readJobRows = once((data): readonly JobRow[] => rows(jobRow, data));
+export const readJobRows = once((data): readonly JobRow[] => {
+  const jobs: JobRow[] = [];
+  for (const row of rows(ReplicationStateRow, data)) {
+    const { id, target, duration = 0 } = row;
+    if (/^\d+-\d+$/.test(id) && target !== undefined) jobs.push({ ...row, target, duration });
+  }
+  return jobs;
+});
 
 export interface JobState {
   readonly state: ReplicationHealth;

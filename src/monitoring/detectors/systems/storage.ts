@@ -1,7 +1,8 @@
 import { z } from 'zod';
 import type { Detector, DetectorWorld, News, Severity, Step } from '../../../core/news.ts';
+import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { sentence, size } from '../../../core/text/format.ts';
-import { maybe, name, num, pathOf, rows, text } from '../read.ts';
+import { name, pathOf, rows, text } from '../read.ts';
 import { listsAll, onlineNodes, type StorageRow, storageGroups, storageRows } from '../resources.ts';
 import { stepped } from '../step.ts';
 import { type Absence, isHabit } from './habit.ts';

@@ -1,7 +1,10 @@
 import { z } from 'zod';
 import { kubernetesEndpoint, kubernetesFacts } from '../../../../core/kubernetes.ts';
 import type { Observation } from '../../../../core/news.ts';
-import { name, num, rows } from '../../read.ts';
+import { CephPoolRow } from '../../../../core/pve/answers/ceph.ts';
+import { StorageConfigRow } from '../../../../core/pve/answers/storage.ts';
+import { archiveRows } from '../../backups/archives.ts';
+import { name } from '../../read.ts';
 import { nextReading, type Reading } from '../readings.ts';
 import type { Scene } from '../system.ts';
 
@@ -13,7 +16,6 @@ export const STORE_BACKUP = 'bascule:backup';
 const POOLS = /^\/nodes\/[^/]+\/ceph\/pool$/;
 export const ARCHIVES = /^\/nodes\/([^/]+)\/storage\/([^/]+)\/content\?content=backup$/;
 
-const optional = z.string().optional();
 const hostBackup = z.object({ id: name, at: z.number(), files: z.array(name), where: name });
 export type HostBackup = z.output<typeof hostBackup>;
 const unreadPlace = z.object({ unread: name });
@@ -22,15 +24,13 @@ export type UnreadPlace = z.output<typeof unreadPlace>;
 
 const SOURCES = {
   storages: z.array(
-    z
-      .object({ storage: name, type: name, pool: optional, 'data-pool': optional, 'encryption-key': optional })
-      .transform((row) => ({
-        id: row.storage,
-        pools: row.type === 'rbd' ? [row.pool ?? 'rbd', ...(row['data-pool'] ? [row['data-pool']] : [])] : [],
-        isEncrypted: Boolean(row['encryption-key']),
-      })),
+    StorageConfigRow.refine(({ type }) => type !== undefined).transform((row) => ({
+      id: row.storage,
+      pools: row.type === 'rbd' ? [row.pool ?? 'rbd', ...(row['data-pool'] ? [row['data-pool']] : [])] : [],
+      isEncrypted: Boolean(row['encryption-key']),
+    })),
   ),
-  pools: z.array(z.object({ pool_name: name, bytes_used: num.optional() })),
+  pools: z.array(CephPoolRow.pick({ pool_name: true, bytes_used: true })),
   hosts: z.array(z.union([hostBackup, unreadPlace])),
   store: z.object({ newest: z.number().optional() }),
   etcd: kubernetesFacts.snapshots,
@@ -57,8 +57,6 @@ const FIXED = new Map<string, Source>([
 export const sourceOf = (endpoint: string): Source | undefined =>
   POOLS.test(endpoint) ? 'pools' : FIXED.get(endpoint);
 
-const archive = z.object({ vmid: num, ctime: num });
-
 export function remember(memory: BackupsMemory, seen: Observation, { world }: Scene): void {
   const source = sourceOf(seen.endpoint);
   if (source) Object.assign(memory, { [source]: nextReading<unknown>(memory[source], SOURCES[source], seen) });
@@ -66,7 +64,7 @@ export function remember(memory: BackupsMemory, seen: Observation, { world }: Sc
   if (source || vmid === undefined || seen.status !== 200 || !Array.isArray(seen.data)) return;
   const [, node, storage] = ARCHIVES.exec(seen.endpoint)!;
   const place = `${world.storages[storage!]?.shared ? '' : node!}/${storage!}`;
-  const times = rows(archive, seen.data).flatMap((one) => (one.vmid === vmid ? [one.ctime] : []));
+  const times = archiveRows(seen.data).flatMap((one) => (one.vmid === vmid ? [one.ctime] : []));
   if (times.length > 0) memory.guest[place] = { vmid, at: Math.max(...times) };
   else delete memory.guest[place];
 }

@@ -1,41 +1,17 @@
 import { z } from 'zod';
-import { flag, maybe, name, num, text } from '../../read.ts';
+import { type CephCheck, CephStatusAnswer } from '../../../../core/pve/answers/ceph.ts';
+import { maybe, num } from '../../../../core/pve/answers/fields.ts';
+import { name, text } from '../../read.ts';
 
 /** What is kept of Ceph's status, as Proxmox or `ceph -s` gives it, and of its tree of disks. */
-
-const check = z.object({
-  severity: maybe(text),
-  summary: maybe(z.object({ message: text })),
-  detail: maybe(z.array(z.object({ message: text }))),
-  muted: flag.catch(false),
-});
-const counts = z.object({ num_osds: num, num_up_osds: num, num_in_osds: num });
-const daemons = maybe(z.array(z.object({ name })));
-
-const answer = z.object({
-  fsid: maybe(text),
-  health: z.object({ status: z.enum(['HEALTH_OK', 'HEALTH_WARN', 'HEALTH_ERR']), checks: z.record(text, check) }),
-  // Nautilus nests the map once more.
-  osdmap: z.union([counts, z.object({ osdmap: counts }).transform(({ osdmap }) => osdmap)]),
-  pgmap: z.object({
-    pgs_by_state: z.array(z.object({ state_name: text, count: num })).default([]),
-    bytes_used: maybe(num),
-    bytes_total: maybe(num),
-    degraded_objects: maybe(num),
-    recovering_objects_per_sec: maybe(num),
-  }),
-  quorum_names: maybe(z.array(name)),
-  monmap: maybe(z.object({ mons: daemons, num_mons: maybe(num) })),
-  mgrmap: maybe(z.object({ available: flag, standbys: daemons, num_standbys: maybe(num) })),
-  fsmap: maybe(z.object({ by_rank: z.array(z.object({ status: text })), 'up:standby': num.default(0) })),
-});
 
 export type Status = NonNullable<ReturnType<typeof readStatus>>;
 
 export function readStatus(data: unknown) {
-  const read = answer.safeParse(data).data;
+  const read = CephStatusAnswer.safeParse(data).data;
   if (!read) return undefined;
   const { health, osdmap, pgmap, quorum_names: quorum = [], monmap, mgrmap, fsmap } = read;
+  if (!health?.status || !osdmap || !pgmap.pgs_by_state) return undefined;
   const all = Object.entries(health.checks).sort(([a], [b]) => (a < b ? -1 : 1));
   const monitors = monmap?.mons?.map(({ name }) => name) ?? quorum;
   return {
@@ -56,12 +32,12 @@ export function readStatus(data: unknown) {
   };
 }
 
-function readCheck(code: string, { severity, summary, detail = [] }: z.output<typeof check>) {
+function readCheck(code: string, { severity, summary, detail = [] }: CephCheck) {
   const disks = detail.flatMap(({ message }) => {
     const [, disk, host] = /^(osd\.\d+)(?: \([^)]*\bhost=([^,)]+))?/.exec(message) ?? [];
     return disk ? [{ disk, host }] : [];
   });
-  return { code, isError: severity === 'HEALTH_ERR', says: summary?.message.slice(0, 200) ?? code, disks };
+  return { code, isError: severity === 'HEALTH_ERR', says: summary?.message?.slice(0, 200) ?? code, disks };
 }
 
 /** The first that fits says it: `stale+active+clean` serves nobody. */

@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { maybe, name, num, rows, text } from '../../read.ts';
+import { maybe, num } from '../../../../core/pve/answers/fields.ts';
+import { name, rows, text } from '../../read.ts';
 
 /** What a drive says of itself, as `disks/list` and `disks/smart` of Proxmox hand it on (pve-storage 9.1). */
 

@@ -1,6 +1,8 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
-import { maybe, name, num, ofType, pathOf, rows, text } from '../../read.ts';
+import { RrdRow } from '../../../../core/pve/answers/rrd.ts';
+import { name, pathOf, rows, text } from '../../read.ts';
+import { taskRows } from '../../task-rows.ts';
 import { isOfKernel, kernelPools } from '../pools/kernel.ts';
 import { hasNoZfs, isResilvering, isScrubbing, LIST, POOL } from '../pools/status.ts';
 import { ANSWERED, nodeQuestion } from '../readings.ts';
@@ -123,16 +125,14 @@ function seeZpool(activity: Activity, pool: string, seen: Observation): void {
 /** Tasks that read or write whole disks of guests. */
 // biome-ignore format: this is a table
 const HEAVY = ['vzdump', 'vzrestore', 'qmrestore', 'vzmigrate', 'qmigrate', 'vzclone', 'qmclone', 'qmmove', 'move_volume', 'imgcopy', 'wipedisk'];
-const task = z.object({ node: name, endtime: maybe(num) });
 
 function seeTasks(all: Record<string, Activity>, { data, at }: Observation): void {
-  for (const { node, endtime = at } of rows(task, ofType(data, ...HEAVY))) {
+  for (const { node, type = '', endtime = at } of taskRows(data)) {
+    if (node === undefined || !HEAVY.includes(type)) continue;
     all[node] ??= {};
     all[node].busyAt = Math.max(all[node].busyAt ?? 0, Math.min(endtime, at));
   }
 }
-
-const point = z.object({ time: num, iowait: maybe(num), pressureiofull: maybe(num) });
 
 /** Seconds that the waiting must last. Pools are read as often, so a scrub behind it is known by then. */
 const PRESSED_FOR = 900;
@@ -140,7 +140,7 @@ const PRESSED_FOR = 900;
 const CALM_FOR = 300;
 
 function seePressure(activity: Activity, node: string, { data, at }: Observation, { world }: Scene): void {
-  const all = rows(point, data).sort((a, b) => a.time - b.time);
+  const all = rows(RrdRow, data).sort((a, b) => a.time - b.time);
   const isIowait = !all.some(({ pressureiofull }) => pressureiofull !== undefined);
   const end = all.at(-1)?.time ?? 0;
   // The ages do not depend on the node's clock. Pressure is a percentage, iowait a fraction.

@@ -1,6 +1,6 @@
-import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
-import { flag, once } from '../../read.ts';
+import { GuestConfigAnswer, startsAtBoot } from '../../../../core/pve/answers/guest-config.ts';
+import { once } from '../../read.ts';
 import { GUEST_CONFIG, type GuestRow, guestRows, nodeRows, storageRows } from '../../resources.ts';
 import type { Ask, Scene, Trouble } from '../system.ts';
 
@@ -107,16 +107,16 @@ const wellKeys = once((data) => {
   ]);
 });
 
-const bootSetting = z.object({ onboot: flag.default(false) });
-
 export function seeGuestConfig(
   { reboots }: RebootsMemory,
   node: string,
   { endpoint, status, data }: Observation,
 ): void {
   const reboot = reboots[node];
-  const read = reboot && status === 200 ? bootSetting.safeParse(data).data : undefined;
-  if (reboot && read) reboot.onboot[Number(GUEST_CONFIG.exec(endpoint)?.[2])] = read.onboot;
+  if (!reboot || status !== 200) return;
+  const config = GuestConfigAnswer.safeParse(data).data;
+  const onboot = config && startsAtBoot(config);
+  if (onboot !== undefined) reboot.onboot[Number(GUEST_CONFIG.exec(endpoint)?.[2])] = onboot;
 }
 
 /** Undefined: nobody knows. HA does not go by “Start at boot”. */

@@ -1,8 +1,9 @@
 import { z } from 'zod';
+import { maybe } from '../../../../core/pve/answers/fields.ts';
 import type { SystemAdvice } from '../../../../core/systems.ts';
 import { naturalOrder } from '../../../../core/text/order.ts';
 import { someOf } from '../../guest-names.ts';
-import { maybe, name } from '../../read.ts';
+import { name } from '../../read.ts';
 import { lastGood, type Readings } from '../readings.ts';
 import type { Judged, Scene } from '../system.ts';
 

@@ -1,6 +1,6 @@
-import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
-import { name, pathOf, rows } from '../../read.ts';
+import { NetworkInterfaceRow } from '../../../../core/pve/answers/node.ts';
+import { pathOf, rows } from '../../read.ts';
 import type { Ask, Scene } from '../system.ts';
 import type { Fact, NetworkMemory } from './memory.ts';
 
@@ -12,7 +12,6 @@ import type { Fact, NetworkMemory } from './memory.ts';
 type Leg = Fact<'bonds'>['legs'][number];
 
 const CARD_LIST = /^\/nodes\/([A-Za-z0-9][\w.-]*)\/network$/;
-const card = z.object({ iface: name, altnames: z.array(name) });
 
 export const isCardList = (endpoint: string): boolean => CARD_LIST.test(pathOf(endpoint));
 
@@ -25,7 +24,9 @@ export function askCards({ bonds }: NetworkMemory, { world: { nodes, limits } }:
 }
 
 export function seeCards(memory: NetworkMemory, { endpoint, data }: Observation): void {
-  const cards = rows(card, data).map(({ iface, altnames }) => [iface, ...altnames]);
+  const cards = rows(NetworkInterfaceRow, data).flatMap(({ iface, altnames }) =>
+    altnames ? [[iface, ...altnames]] : [],
+  );
   // A call that failed, or a list of bridges only, says nothing of the cards.
   if (cards.length > 0) memory.cards = { ...memory.cards, [CARD_LIST.exec(pathOf(endpoint))![1]!]: cards };
 }

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
 import { unhurried } from '../../../../core/system-paces.ts';
 import { count } from '../../../../core/text/format.ts';
-import { name, rows } from '../../read.ts';
+import { memberRows } from '../../ha/answers.ts';
 import { concernedAfter } from '../concerned.ts';
 import { isIgnored } from '../detector.ts';
 import { askNodes, keep, lastGood, nodeEndpoint, nodeQuestion, unread } from '../readings.ts';
@@ -16,7 +16,7 @@ import { judgeMustAnswer } from './must-answer.ts';
 import { judgeSites, siteTargets } from './sites.ts';
 
 const STATUS = '/cluster/status';
-const member = z.object({ type: z.literal('node'), name, ip: z.union([z.ipv4(), z.ipv6()]) });
+const ipAddress = z.union([z.ipv4(), z.ipv6()]);
 
 const TOPICS: Readonly<Record<Question, string>> = {
   bonds: 'Bonds',
@@ -46,7 +46,7 @@ function askPings(memory: NetworkMemory, scene: Scene): Ask[] {
 
 function see(memory: NetworkMemory, seen: Observation): void {
   if (seen.endpoint === STATUS) {
-    for (const { name, ip } of rows(member, seen.data)) memory.ips[name] = ip;
+    for (const { name, ip } of memberRows(seen.data)) if (ip && ipAddress.safeParse(ip).success) memory.ips[name] = ip;
     return;
   }
   if (isCardList(seen.endpoint)) {

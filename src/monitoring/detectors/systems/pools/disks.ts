@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { maybe, name, num, rows, text } from '../../read.ts';
+import { maybe, num } from '../../../../core/pve/answers/fields.ts';
+import { name, rows, text } from '../../read.ts';
 import { diskName } from '../disk-mail.ts';
 import { isResilvering } from './status.ts';
 

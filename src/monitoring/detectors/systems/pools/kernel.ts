@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { maybe, name, num } from '../../read.ts';
+import { maybe, num } from '../../../../core/pve/answers/fields.ts';
+import { name } from '../../read.ts';
 import { nodeQuestion } from '../readings.ts';
 
 /** The pools as the node's kernel shows them, which it does even while `zpool` hangs. */

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
-import { maybe, name, pathOf } from '../../read.ts';
+import { maybe } from '../../../../core/pve/answers/fields.ts';
+import { name, pathOf } from '../../read.ts';
 import { diskName } from '../disk-mail.ts';
 import { nodeQuestion } from '../readings.ts';
 import { nameOf, type PoolDisk } from './disks.ts';

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
-import { name, num, pathOf, text } from '../../read.ts';
+import { num } from '../../../../core/pve/answers/fields.ts';
+import { name, pathOf, text } from '../../read.ts';
 import { storageRows } from '../../resources.ts';
 import type { Concerned } from '../concerned.ts';
 import { keep, nodeEndpoint, nodeQuestion, type Readings } from '../readings.ts';

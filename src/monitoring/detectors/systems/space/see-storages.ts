@@ -1,6 +1,8 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
-import { maybe, name, num, rows } from '../../read.ts';
+import { maybe, num } from '../../../../core/pve/answers/fields.ts';
+import { StorageConfigRow } from '../../../../core/pve/answers/storage.ts';
+import { name, rows } from '../../read.ts';
 import { listsAll, nodeRows, onlineNodes, type StorageRow, storageGroups, storageRows } from '../../resources.ts';
 import type { Scene } from '../system.ts';
 import { measured } from './gauge.ts';
@@ -91,8 +93,8 @@ export function seePools(memory: SpaceMemory, node: string, data: readonly unkno
   memory.pools[node] = Object.fromEntries(now);
 }
 
-const definition = z.object({ storage: name, type: z.literal('zfspool'), pool: name });
-
 export function seeDefinitions(memory: SpaceMemory, data: unknown): void {
-  memory.poolOf = Object.fromEntries(rows(definition, data).map((one) => [one.storage, one.pool.split('/')[0]!]));
+  memory.poolOf = {};
+  for (const { storage, type, pool: dataset } of rows(StorageConfigRow, data))
+    if (type === 'zfspool' && dataset) memory.poolOf[storage] = dataset.split('/')[0]!;
 }

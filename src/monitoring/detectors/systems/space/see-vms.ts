@@ -1,7 +1,8 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
+import { maybe, num, orElse } from '../../../../core/pve/answers/fields.ts';
 import { ignoringTag } from '../../by-tag.ts';
-import { maybe, name, num, orElse, rows, text } from '../../read.ts';
+import { name, rows, text } from '../../read.ts';
 import { ANSWERED, nodeQuestion } from '../readings.ts';
 import type { Scene } from '../system.ts';
 import { measured } from './gauge.ts';

@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { maybe, name, rows, text } from '../../read.ts';
+import { maybe } from '../../../../core/pve/answers/fields.ts';
+import { name, rows, text } from '../../read.ts';
 import { disksIn, isBesidePool, isOut, nameOf, type PoolDisk, unwellOf, widthOf } from '../pools/disks.ts';
 import { isUnexplained, isUsable } from '../pools/findings.ts';
 import { kernelPools } from '../pools/kernel.ts';

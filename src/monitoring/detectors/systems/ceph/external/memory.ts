@@ -1,6 +1,8 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../../core/news.ts';
-import { flag, maybe, name, pathOf, rows, text } from '../../../read.ts';
+import { maybe } from '../../../../../core/pve/answers/fields.ts';
+import { StorageConfigRow } from '../../../../../core/pve/answers/storage.ts';
+import { name, pathOf, rows, text } from '../../../read.ts';
 import { storageRows } from '../../../resources.ts';
 import { ANSWERED, nodeEndpoint, nodeQuestion } from '../../readings.ts';
 import type { Ask, Scene } from '../../system.ts';
@@ -51,14 +53,6 @@ export const STORAGES = '/storage';
 const RESOURCES = '/cluster/resources';
 /** So many nodes are tried for one storage, each only while those before it get no status. */
 const WITNESSES = 3;
-
-const storageConfig = z.object({
-  storage: name,
-  type: z.enum(['rbd', 'cephfs']),
-  monhost: maybe(text),
-  nodes: maybe(text),
-  disable: flag.catch(false),
-});
 
 /** Of adapters/ssh/agent/parts/53-cephstatus.pl: one for each list of monitors. */
 export const cephAnswer = z.array(
@@ -126,7 +120,8 @@ function seeResources(memory: ExternalMemory, data: unknown): void {
   if (all.length > 0) memory.onCeph = [...new Set(onCeph.map(({ storage }) => storage))].sort();
 }
 
-const enabledOnCeph = (data: unknown) => rows(storageConfig, data).filter(({ disable }) => !disable);
+const enabledOnCeph = (data: unknown) =>
+  rows(StorageConfigRow, data).filter(({ type, disable }) => (type === 'rbd' || type === 'cephfs') && !disable);
 
 /** Those in the config of the storages that have monitors of their own. */
 export const externalStorages = (data: unknown): ExternalMemory['storages'] =>

@@ -1,0 +1,52 @@
+import { z } from 'zod';
+import { flag, maybe, name, num, orElse, text } from './fields.ts';
+
+const CephCheck = z.object({
+  severity: maybe(text),
+  summary: maybe(z.object({ message: maybe(text), count: maybe(num) })),
+  detail: maybe(z.array(z.object({ message: text }))),
+  muted: orElse(flag, false),
+});
+export type CephCheck = z.output<typeof CephCheck>;
+
+const health = z.object({
+  status: maybe(z.enum(['HEALTH_OK', 'HEALTH_WARN', 'HEALTH_ERR'])),
+  checks: z.record(z.string(), CephCheck),
+});
+const osdCounts = z.object({ num_osds: num, num_up_osds: num, num_in_osds: num });
+/** Nautilus nests the map once more. */
+const nestedOsdCounts = z.object({ osdmap: osdCounts }).transform(({ osdmap }) => osdmap);
+const placementGroups = z.array(z.object({ state_name: text, count: num }));
+const daemons = maybe(z.array(z.object({ name })));
+
+/** `/cluster/ceph/status` is what `ceph -s` prints as JSON. */
+export const CephStatusAnswer = z.object({
+  fsid: maybe(text),
+  health: maybe(health),
+  osdmap: maybe(z.union([osdCounts, nestedOsdCounts])),
+  pgmap: z.object({
+    num_pgs: maybe(num),
+    /** A list that is absent is empty. One that cannot be read is null. */
+    pgs_by_state: placementGroups.nullable().default([]).catch(null),
+    bytes_used: maybe(num),
+    bytes_total: maybe(num),
+    degraded_objects: maybe(num),
+    recovering_objects_per_sec: maybe(num),
+  }),
+  quorum_names: maybe(z.array(name)),
+  /** Older releases of Ceph list their monitors, and newer ones count them. */
+  monmap: maybe(z.object({ mons: daemons, num_mons: maybe(num) })),
+  mgrmap: maybe(z.object({ available: flag, standbys: daemons, num_standbys: maybe(num) })),
+  fsmap: maybe(z.object({ by_rank: z.array(z.object({ status: text })), 'up:standby': num.default(0) })),
+});
+export type CephStatusAnswer = z.output<typeof CephStatusAnswer>;
+
+/** `/nodes/N/ceph/pool` lists the pools. `size` and `min_size` count copies. */
+export const CephPoolRow = z.object({
+  pool_name: name,
+  size: maybe(num),
+  min_size: maybe(num),
+  crush_rule_name: maybe(text),
+  bytes_used: maybe(num),
+});
+export type CephPoolRow = z.output<typeof CephPoolRow>;

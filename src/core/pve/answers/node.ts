@@ -1,0 +1,18 @@
+import { z } from 'zod';
+import { maybe, name, text, vmid } from './fields.ts';
+
+/** `/nodes/N/netstat` has one row for each network card of a guest. */
+export const GuestCardRow = z.object({ vmid });
+
+const strings = maybe(z.array(z.string()));
+
+/** `/nodes/N/network` lists the interfaces. `options` and `options6` hold the lines that Proxmox does not understand. */
+export const NetworkInterfaceRow = z.object({
+  iface: name,
+  type: maybe(text),
+  altnames: maybe(z.array(name)),
+  address: maybe(text),
+  address6: maybe(text),
+  options: strings,
+  options6: strings,
+});

@@ -1,0 +1,52 @@
+import { z } from 'zod';
+import { flag, maybe, name, num, orElse, text } from './fields.ts';
+
+/** These settings say where a storage is, by the names of `pvesm add`. */
+export const StorageLocation = z.object({
+  server: maybe(text),
+  export: maybe(text),
+  share: maybe(text),
+  path: maybe(text),
+  port: maybe(text),
+  datastore: maybe(text),
+  namespace: maybe(text),
+  username: maybe(text),
+  fingerprint: maybe(text),
+  options: maybe(text),
+});
+
+/** `/storage` lists the storages as storage.cfg has them. `content` and `nodes` are comma-separated. */
+export const StorageConfigRow = z.object({
+  storage: name,
+  type: maybe(name),
+  content: maybe(text),
+  nodes: maybe(text),
+  shared: orElse(flag, false),
+  disable: orElse(flag, false),
+  'encryption-key': maybe(text),
+  pool: maybe(name),
+  'data-pool': maybe(name),
+  monhost: maybe(text),
+  ...StorageLocation.shape,
+});
+export type StorageConfigRow = z.output<typeof StorageConfigRow>;
+
+/** `/nodes/N/storage/S/content` lists disks, templates and backups. */
+export const StorageContentRow = z.object({
+  volid: name,
+  content: maybe(text),
+  vmid: maybe(num),
+  ctime: maybe(num),
+  size: maybe(num),
+  notes: maybe(text),
+  protected: orElse(flag, false),
+  verification: maybe(z.object({ state: maybe(name) })),
+});
+export type StorageContentRow = z.output<typeof StorageContentRow>;
+
+/** Where the row names no guest, the name of the archive may. */
+export function vmidOfBackup(row: StorageContentRow): number | undefined {
+  if (row.vmid !== undefined) return row.vmid;
+  const digits = /(?:vzdump-(?:lxc|qemu)-|backup\/(?:ct|vm)\/)(\d+)/.exec(row.volid)?.[1];
+  return Number(digits) || undefined;
+}
