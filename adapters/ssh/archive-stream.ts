@@ -1,30 +1,31 @@
+/** Streams archives to and from nodes. No archive is ever held in memory as a whole. */
+
 import type { Writable } from 'node:stream';
 import { inspect } from 'node:util';
 import type { ClientChannel } from 'ssh2';
 import type { Clock } from '../../src/core/clock.ts';
-import { Failed } from '../../src/core/failure.ts';
+import { Failed, type Failure } from '../../src/core/failure.ts';
+import { toMs } from '../../src/core/time-units.ts';
 import { COMMAND } from './agent-command.ts';
-import { read } from './answer.ts';
+import { type ChannelOutput, read } from './answer.ts';
 import type { Opener } from './connection.ts';
 import { type Errand, lost, refused, words } from './errors.ts';
 import type { Alarms } from './timeouts.ts';
 
-/** Archives on their way from and to nodes, piece by piece: none is ever held as a whole. */
-
 /**
- * Writes a request and the archive behind it, as fast as the node takes them. The node is told first how long the
- * request is, since it must not read a byte more of it. Resolves with what broke the archive off, if something did:
- * the node then sees that it is too short. Never throws.
+ * Writes a request and the archive behind it, as fast as the node takes them. The request's length goes first, since
+ * the node must not read a byte beyond it. This never throws: it resolves with the error that interrupted the archive,
+ * if there was one, and the node then sees that the archive is too short.
  */
 export async function feed(stdin: Writable, request: string, archive: AsyncIterable<Uint8Array>): Promise<unknown> {
-  const put = async (piece: string | Uint8Array): Promise<void> => {
-    if (!stdin.write(piece)) await drained(stdin);
+  const write = async (piece: string | Uint8Array): Promise<void> => {
+    if (!stdin.write(piece)) await waitForDrain(stdin);
   };
   try {
-    await put(`+${Buffer.byteLength(request)}\n${request}`);
+    await write(`+${Buffer.byteLength(request)}\n${request}`);
     for await (const piece of archive) {
-      if (!stdin.writable) break; // it has its answer already
-      await put(piece);
+      if (!stdin.writable) break; // The node has answered already.
+      await write(piece);
     }
     return undefined;
   } catch (error) {
@@ -34,7 +35,7 @@ export async function feed(stdin: Writable, request: string, archive: AsyncItera
   }
 }
 
-function drained(stdin: Writable): Promise<void> {
+function waitForDrain(stdin: Writable): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
       stdin.off('drain', done).off('close', done);
@@ -45,18 +46,18 @@ function drained(stdin: Writable): Promise<void> {
   });
 }
 
-/** The node's refusal of an archive that we broke off: what broke it is the reason. */
-export function brokenOff(errand: Errand, error: unknown, trouble: unknown): unknown {
-  if (trouble === undefined || !(error instanceof Failed) || error.failure.sent !== 'refused') return error;
-  const [why, next, kind] =
-    trouble instanceof Failed
-      ? [trouble.failure.why, trouble.failure.next, trouble.failure.kind]
-      : [
-          words(inspect(trouble, { depth: 0 }).split('\n')[0]!),
-          'check the log of the bot, and report this',
-          'internal' as const,
-        ];
-  return new Failed(refused(errand, `what was to be sent broke off: ${why}`, next, kind), { cause: trouble });
+/** When the node refuses an archive that ended early on our side, people need our reason and not the node's. */
+export function brokenOff(request: Errand, error: unknown, uploadError: unknown): unknown {
+  const isRefusal = error instanceof Failed && error.failure.sent === 'refused';
+  if (uploadError === undefined || !isRefusal) return error;
+  const { why, next, kind } = describeUploadError(uploadError);
+  return new Failed(refused(request, `what was to be sent broke off: ${why}`, next, kind), { cause: uploadError });
+}
+
+function describeUploadError(error: unknown): Pick<Failure, 'why' | 'next' | 'kind'> {
+  if (error instanceof Failed) return error.failure;
+  const [firstLine = ''] = inspect(error, { depth: 0 }).split('\n');
+  return { why: words(firstLine), next: 'check the log of the bot, and report this', kind: 'internal' };
 }
 
 /**
@@ -64,7 +65,7 @@ export function brokenOff(errand: Errand, error: unknown, trouble: unknown): unk
  * memory, and an archive can be larger than the bot's memory.
  */
 export const downloadOpener: Opener<ClientChannel> = {
-  patient: true,
+  retriesWhenBusy: true,
   open: ({ client }) =>
     new Promise((resolve, reject) => {
       client.exec(COMMAND, (error, channel) => {
@@ -74,72 +75,81 @@ export const downloadOpener: Opener<ClientChannel> = {
     }),
 };
 
-/** Of an answer's first line. */
-const HEAD = 64 * 1024;
+/** The answer is the first line of a download, and may be this long. */
+const MAX_ANSWER_BYTES = 64 * 1024;
 
-/** What follows the answer on a channel. Throws Failed for a refusal, and for an end that is none. */
+/** Yields the archive that follows the answer on a channel. Throws Failed for a refusal, and when it ends early. */
 export async function* behindAnswer(
   channel: ClientChannel,
-  errand: Errand,
-  time: number,
+  request: Errand,
+  timeoutMs: number,
   alarms: Alarms,
 ): AsyncGenerator<Uint8Array> {
-  const closed = new Promise<{ code?: number; signal?: string }>((resolve) =>
-    channel.on('close', (code?: number | null, signal?: string) =>
-      resolve({ ...(typeof code === 'number' ? { code } : {}), ...(signal ? { signal } : {}) }),
-    ),
-  );
+  const closed = waitForExit(channel);
   let stderr = '';
   channel.stderr.on('data', (text: Buffer) => {
     if (stderr.length < 4096) stderr += text.toString();
   });
-  const cancel = alarms.set(time, () => channel.destroy());
-  let head: Buffer | undefined = Buffer.alloc(0);
+  const cancelTimeout = alarms.set(timeoutMs, () => channel.destroy());
+  let head = Buffer.alloc(0);
+  let isAnswered = false;
   try {
     for await (const piece of channel as AsyncIterable<Buffer>) {
-      if (!head) {
+      if (isAnswered) {
         yield piece;
         continue;
       }
       head = Buffer.concat([head, piece]);
-      const end = head.indexOf('\n') + 1;
-      if (end === 0 && head.length > HEAD) throw new Failed(lost(errand, `${errand.node} sent no answer first`));
-      if (end === 0 || !/"ok":true/.test(head.toString('latin1', 0, end))) continue;
-      read({ stdout: head.subarray(0, end), stderr, end: 'closed', code: 0 }, errand);
-      const rest = head.subarray(end);
-      head = undefined;
+      const lineEnd = head.indexOf('\n') + 1;
+      if (lineEnd === 0 && head.length > MAX_ANSWER_BYTES)
+        throw new Failed(lost(request, `${request.node} sent no answer first`));
+      // A refusal is read below, together with its exit code.
+      if (lineEnd === 0 || !/"ok":true/.test(head.toString('latin1', 0, lineEnd))) continue;
+      read({ stdout: head.subarray(0, lineEnd), stderr, end: 'closed', code: 0 }, request);
+      isAnswered = true;
+      const rest = head.subarray(lineEnd);
       if (rest.length > 0) yield rest;
     }
     const exit = await closed;
-    if (head) read({ stdout: head, stderr, end: 'closed', ...exit }, errand);
+    if (!isAnswered) read({ stdout: head, stderr, end: 'closed', ...exit }, request);
     if (exit.code !== 0)
-      throw new Failed(lost(errand, `${errand.node} broke off in the middle${stderr && `: ${words(stderr)}`}`));
+      throw new Failed(lost(request, `${request.node} broke off in the middle${stderr && `: ${words(stderr)}`}`));
   } catch (error) {
     if (error instanceof Failed) throw error;
-    throw new Failed(lost(errand, `the connection to ${errand.node} died: ${words(String(error))}`), { cause: error });
+    throw new Failed(lost(request, `the connection to ${request.node} died: ${words(String(error))}`), {
+      cause: error,
+    });
   } finally {
-    cancel();
+    cancelTimeout();
     channel.destroy();
   }
 }
 
-/** Milliseconds between two lines about how far an archive has come. */
-const TELL = 2000;
+function waitForExit(channel: ClientChannel): Promise<Pick<ChannelOutput, 'code' | 'signal'>> {
+  return new Promise((resolve) => {
+    channel.on('close', (code?: number | null, signal?: string) =>
+      resolve({ code: code ?? undefined, signal: signal || undefined }),
+    );
+  });
+}
+
+const PROGRESS_INTERVAL_MS = toMs(2);
 const MiB = 1024 * 1024;
 
-/** The same pieces, and a line now and then. */
+/** Passes the archive on unchanged, and logs now and then how much of it has been sent. */
 export async function* telling(
   archive: AsyncIterable<Uint8Array>,
-  bytes: number,
+  totalBytes: number,
   clock: Clock,
   onLog: (line: string) => void,
 ): AsyncGenerator<Uint8Array> {
-  let [sent, last] = [0, clock.now()];
+  let sentBytes = 0;
+  let loggedAt = clock.now();
   for await (const piece of archive) {
     yield piece;
-    sent += piece.length;
-    if (clock.now() - last < TELL) continue;
-    last = clock.now();
-    onLog(`${Math.floor(sent / MiB)} of ${Math.ceil(bytes / MiB)} MiB sent`);
+    sentBytes += piece.length;
+    if (clock.now() - loggedAt < PROGRESS_INTERVAL_MS) continue;
+    loggedAt = clock.now();
+    onLog(`${Math.floor(sentBytes / MiB)} of ${Math.ceil(totalBytes / MiB)} MiB sent`);
   }
 }

@@ -1,84 +1,85 @@
 /**
- * Channels at once on one connection: with 4 sshd refused none, with 6 now and then, with 10 every tenth, although
- * MaxSessions is 10, since it frees a session late: of 400 it refuses 1 with 6 open at once, 70 with 8 (OpenSSH 9.2).
+ * How many channels are open at once on one connection. sshd frees a session late, so it refuses some although
+ * MaxSessions is 10. Of 400 sessions, OpenSSH 9.2 refused none with 4 open at once, 1 with 6, and 70 with 8; with 10
+ * it refused every tenth.
  */
 export const CHANNELS = 4;
-/** Long work leaves one channel free, so that looking never waits for a restore. */
-const CHANNELS_FOR_WORK = 3;
+/** Long jobs leave one channel free, so that a read never waits for a restore. */
+const CHANNELS_FOR_LONG_JOBS = 3;
 
-/** A place in the queue, and then a channel, until it is left. */
+/** A request's place in the queue, which becomes its right to a channel. */
 export interface Place {
-  /** Undefined when it is this one's turn at once; rejects when the queue is closed first. */
+  /** It is undefined when a channel is free at once. It rejects when the queue is closed first. */
   readonly ready: Promise<void> | undefined;
-  /** Out of the queue, or back with the channel. */
+  /** Leaves the queue, or gives the channel back. */
   leave(): void;
 }
 
 interface Waiting {
-  readonly work: boolean;
+  readonly isLongJob: boolean;
   readonly start: () => void;
   readonly refuse: (error: unknown) => void;
 }
 
-/** First come, first served; work that must wait lets looking pass. */
+/** Hands out channels in the order of asking, but a read may pass a long job that has to wait. */
 export class Slots {
-  #busy = 0;
-  #working = 0;
+  #inUse = 0;
+  #longJobs = 0;
   #queue: Waiting[] = [];
-  #closed: unknown;
+  #closedBy: unknown;
 
-  take(work: boolean): Place {
-    if (this.#closed === undefined && this.#queue.length === 0 && this.#hasRoom(work)) {
-      this.#start(work);
-      return { ready: undefined, leave: this.#leaving(work) };
+  take(isLongJob: boolean): Place {
+    if (this.#closedBy === undefined && this.#queue.length === 0 && this.#hasRoom(isLongJob)) {
+      this.#start(isLongJob);
+      return { ready: undefined, leave: this.#makeLeave(isLongJob) };
     }
     const { promise: ready, resolve: start, reject: refuse } = Promise.withResolvers<void>();
-    const waiting: Waiting = { work, start, refuse };
-    if (this.#closed !== undefined) refuse(this.#closed);
+    const waiting: Waiting = { isLongJob, start, refuse };
+    if (this.#closedBy !== undefined) refuse(this.#closedBy);
     else this.#queue.push(waiting);
-    this.#next();
-    return { ready, leave: this.#leaving(work, waiting) };
+    this.#startWaiting();
+    return { ready, leave: this.#makeLeave(isLongJob, waiting) };
   }
 
-  /** Nobody gets a channel any more. */
+  /** Rejects every request that waits, and all later ones. */
   close(error: unknown): void {
-    this.#closed = error;
+    this.#closedBy = error;
     for (const { refuse } of this.#queue.splice(0)) refuse(error);
   }
 
-  #hasRoom(work: boolean): boolean {
-    return this.#busy < CHANNELS && (!work || this.#working < CHANNELS_FOR_WORK);
+  #hasRoom(isLongJob: boolean): boolean {
+    return this.#inUse < CHANNELS && (!isLongJob || this.#longJobs < CHANNELS_FOR_LONG_JOBS);
   }
 
-  #start(work: boolean): void {
-    this.#busy += 1;
-    if (work) this.#working += 1;
+  #start(isLongJob: boolean): void {
+    this.#inUse += 1;
+    if (isLongJob) this.#longJobs += 1;
   }
 
-  #leaving(work: boolean, waiting?: Waiting): () => void {
-    let left = false;
+  #makeLeave(isLongJob: boolean, waiting?: Waiting): () => void {
+    let hasLeft = false;
     return () => {
-      if (left) return;
-      left = true;
+      if (hasLeft) return;
+      hasLeft = true;
       const index = waiting ? this.#queue.indexOf(waiting) : -1;
       if (index >= 0) this.#queue.splice(index, 1);
-      else if (this.#closed === undefined) this.#free(work);
+      else if (this.#closedBy === undefined) this.#free(isLongJob);
     };
   }
 
-  #free(work: boolean): void {
-    this.#busy -= 1;
-    if (work) this.#working -= 1;
-    this.#next();
+  #free(isLongJob: boolean): void {
+    this.#inUse -= 1;
+    if (isLongJob) this.#longJobs -= 1;
+    this.#startWaiting();
   }
 
-  #next(): void {
+  #startWaiting(): void {
     for (;;) {
-      const index = this.#queue.findIndex(({ work }) => this.#hasRoom(work));
-      if (index < 0) return;
-      const [waiting] = this.#queue.splice(index, 1);
-      this.#start(waiting!.work);
-      waiting!.start();
+      const next = this.#queue.find(({ isLongJob }) => this.#hasRoom(isLongJob));
+      if (!next) return;
+      this.#queue.splice(this.#queue.indexOf(next), 1);
+      this.#start(next.isLongJob);
+      next.start();
     }
   }
 }

@@ -3,13 +3,13 @@ import type { Ssh, SshConnection } from '../../src/core/nodes.ts';
 import { nodeReader } from './reader.ts';
 import { nodeWriter } from './writer.ts';
 
-/** What the rest of the bot holds of a shell to the nodes of one cluster. */
-export function connectNodes(cluster: string, shell: Ssh, clock: Clock): SshConnection {
+/** Wraps SSH access to the nodes of one cluster in the reader and the writer that the rest of the bot uses. */
+export function connectNodes(cluster: string, ssh: Ssh, clock: Clock): SshConnection {
   return {
     cluster,
-    reader: nodeReader(shell, cluster, clock),
-    writer: nodeWriter(shell, cluster, clock),
-    close: () => shell.close(),
-    onChangedKey: (tell) => shell.onChangedKey?.(tell),
+    reader: nodeReader(ssh, cluster, clock),
+    writer: nodeWriter(ssh, cluster, clock),
+    close: () => ssh.close(),
+    onChangedKey: (listener) => ssh.onChangedKey?.(listener),
   };
 }

@@ -1,32 +1,34 @@
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../../src/core/clock.ts';
 import type { ChangedKey } from '../../src/core/nodes.ts';
+import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import { NoConnection, words } from './errors.ts';
 import { addressOf, dial, type Host, type Link, type Login, loadLibrary } from './login.ts';
 import type { Alarms } from './timeouts.ts';
 
-/** Milliseconds. */
+/** All of these are milliseconds. */
 export interface Timings {
-  /** Until logged in on one machine. */
+  /** How long the login on one machine may take. */
   readonly connect: number;
+  /** How long a connection may be silent before a keepalive is sent. */
   readonly keepalive: number;
-  /** Until an asked-for channel is open. */
+  /** How long a channel may take to open. */
   readonly open: number;
-  /** As long as refused channels are asked for again. */
+  /** For how long a refused channel is asked for again. */
   readonly refused: number;
-  /** In the queue for one of the four channels. */
+  /** How long a request may wait for one of the four channels. */
   readonly queue: number;
 }
 
 export const usualTimings: Timings = {
-  connect: 10_000,
-  keepalive: 10_000,
-  open: 15_000,
-  refused: 10_000,
-  queue: 60_000,
+  connect: toMs(10),
+  keepalive: toMs(10),
+  open: toMs(15),
+  refused: toMs(10),
+  queue: toMs(MINUTE),
 };
 
-/** Structured log as pino writes it. */
+/** The part of pino's logger that this adapter uses. */
 export interface SshLog {
   info(fields: object, text: string): void;
   warn(fields: object, text: string): void;
@@ -46,13 +48,18 @@ export interface LineOptions {
   readonly through?: () => Promise<Duplex>;
 }
 
-/** RFC 4254 5.1: what sshd says when its sessions are all taken, and what others say for the same. */
+/** When all sessions are taken, sshd gives the first of these reasons and other servers the second (RFC 4254 5.1). */
 const CONNECT_FAILED = 2;
 const RESOURCE_SHORTAGE = 4;
 
+const FIRST_PAUSE_MS = 50;
+const MAX_PAUSE_MS = toMs(1);
+/** How long the other side gets to close the connection before we cut it. */
+const CLOSE_TIMEOUT_MS = toMs(1);
+
 /**
  * One persistent connection to one machine. It is made when first needed and again when it was lost; while it is
- * being made, all wait for the same one.
+ * being made, all requests wait for the same attempt.
  */
 export class Line {
   readonly #options: LineOptions;
@@ -63,10 +70,10 @@ export class Line {
 
   constructor(options: LineOptions) {
     this.#options = options;
-    loadLibrary(); // at the start, where it holds up no command
+    loadLibrary(); // Loading it at the start holds up no command.
   }
 
-  /** Another number for each connection that was made. */
+  /** It counts the connections made so far, so a caller can tell that its connection was replaced. */
   get generation(): number {
     return this.#generation;
   }
@@ -77,47 +84,51 @@ export class Line {
    */
   async channel<C extends Destroyable>(opener: Opener<C>): Promise<C> {
     const { clock, timings, name } = this.#options;
-    const until = clock.now() + timings.refused;
-    let replaced = false;
-    for (let pause = 50; ; ) {
-      const link = this.#live ?? (await this.#link());
-      const refusal = await this.#open(link, opener);
-      if (!(refusal instanceof Refusal)) return refusal;
-      const { reason, message } = refusal;
-      const busy = reason === CONNECT_FAILED || reason === RESOURCE_SHORTAGE;
-      if (busy && opener.patient && clock.now() + pause <= until) {
-        await clock.wait(pause, this.#closing.signal);
-        pause = Math.min(pause * 2, 1000);
-      } else if (this.#isDead(link, message) && !replaced) {
-        replaced = true;
-        this.#forget(link);
-      } else {
-        const why = words(message.replace('(SSH) Channel open failure: ', '')) || 'refused';
-        throw new NoConnection(
-          'unavailable',
-          `${name} refuses a new session: ${why}`,
-          'check the load and the sshd log of that machine',
-          refusal,
-        );
+    const giveUpAt = clock.now() + timings.refused;
+    let pauseMs = FIRST_PAUSE_MS;
+    let hasReconnected = false;
+    for (;;) {
+      const link = this.#live ?? (await this.#connectOnce());
+      const result = await this.#open(link, opener);
+      if (!(result instanceof Refusal)) return result;
+
+      const { reason, message } = result;
+      const isBusy = reason === CONNECT_FAILED || reason === RESOURCE_SHORTAGE;
+      if (isBusy && opener.retriesWhenBusy && clock.now() + pauseMs <= giveUpAt) {
+        await clock.wait(pauseMs, this.#closing.signal);
+        pauseMs = Math.min(pauseMs * 2, MAX_PAUSE_MS);
+        continue;
       }
+      if (this.#isDead(link, message) && !hasReconnected) {
+        hasReconnected = true;
+        this.#forget(link);
+        continue;
+      }
+      const why = words(message.replace('(SSH) Channel open failure: ', '')) || 'refused';
+      throw new NoConnection(
+        'unavailable',
+        `${name} refuses a new session: ${why}`,
+        'check the load and the sshd log of that machine',
+        result,
+      );
     }
   }
 
-  /** Ends the connection; what is under way on it dies. */
+  /** Ends the connection. Requests that are under way on it fail. */
   async close(): Promise<void> {
     this.#closing.abort();
     const link = this.#live;
     if (!link) return;
-    const gone = new Promise<void>((resolve) => link.client.once('close', () => resolve()));
-    const waited = new AbortController();
+    const closed = new Promise<void>((resolve) => link.client.once('close', () => resolve()));
+    const stopWaiting = new AbortController();
     link.client.end();
-    await Promise.race([gone, this.#options.clock.wait(1000, waited.signal)]);
-    waited.abort();
+    await Promise.race([closed, this.#options.clock.wait(CLOSE_TIMEOUT_MS, stopWaiting.signal)]);
+    stopWaiting.abort();
     link.drop();
   }
 
-  #link(): Promise<Link> {
-    if (this.#closing.signal.aborted) return Promise.reject(closed());
+  #connectOnce(): Promise<Link> {
+    if (this.#closing.signal.aborted) return Promise.reject(closedError());
     this.#connecting ??= this.#connect().finally(() => {
       this.#connecting = undefined;
     });
@@ -140,12 +151,12 @@ export class Line {
     });
     if (this.#closing.signal.aborted) {
       link.drop();
-      throw closed();
+      throw closedError();
     }
     this.#live = link;
     this.#generation += 1;
     link.client.once('close', () => {
-      // Nothing is wrong yet: it is made again when it is needed, and whoever was waiting is told.
+      // This is no error yet. The next request connects again, and those under way report their own failure.
       if (!this.#closing.signal.aborted) log.info({ node: name }, 'the connection was lost');
       this.#forget(link);
     });
@@ -164,7 +175,7 @@ export class Line {
     link.drop();
   }
 
-  /** One try. Throws NoConnection when it takes too long. */
+  /** Tries once to open a channel. Throws NoConnection when it takes too long. */
   async #open<C extends Destroyable>(link: Link, opener: Opener<C>): Promise<C | Refusal> {
     const { alarms, timings, name } = this.#options;
     const opening = opener.open(link).catch((error: Error) => new Refusal(error));
@@ -181,7 +192,10 @@ export class Line {
   }
 }
 
-/** No channel. `reason` is RFC 4254's number when the other side refused, anything else when the connection broke. */
+/**
+ * Why a channel was not opened. `reason` is RFC 4254's number when the other side refused, and anything else when the
+ * connection broke.
+ */
 class Refusal {
   readonly reason: unknown;
   readonly message: string;
@@ -191,21 +205,22 @@ class Refusal {
   }
 }
 
-const closed = () => new NoConnection('internal', 'the connection to the nodes was closed', 'ask again later');
+const closedError = () => new NoConnection('internal', 'the connection to the nodes was closed', 'ask again later');
 
 export interface Destroyable {
   destroy(): void;
 }
 
+/** Opens one kind of channel: a command, a download or a tunnel. */
 export interface Opener<C extends Destroyable> {
-  /** Refused for want of sessions, it is worth asking again. */
-  readonly patient: boolean;
+  /** Whether to ask again when sshd has no session free. */
+  readonly retriesWhenBusy: boolean;
   /** It rejects, and never throws, when there is no channel. */
   open(link: Link): Promise<C>;
 }
 
-/** A stream to another machine, through this one. */
+/** Opens a tunnel through a jump host to the SSH port of another machine. */
 export const forward = ({ host, port = 22 }: Host): Opener<Duplex> => ({
-  patient: false,
+  retriesWhenBusy: false,
   open: async ({ ssh }) => ssh.forwardOut('127.0.0.1', 0, host, port),
 });

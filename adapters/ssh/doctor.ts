@@ -1,3 +1,5 @@
+/** What `bascule doctor` checks on a node. */
+
 import { z } from 'zod';
 import { Failed } from '../../src/core/failure.ts';
 import type { Finding } from '../../src/core/finding.ts';
@@ -6,7 +8,7 @@ import { nodeProgramSha256, nodeVerbs } from './agent/program.ts';
 import { releasedAgent } from './agent/released.ts';
 import { COMMAND, HELPER } from './agent-command.ts';
 
-/** What the bot's config makes of a node. */
+/** What the bot's config expects of a node. */
 export interface ExpectedNode {
   readonly account: string;
   /** The jump account, where people jump through this node. */
@@ -15,7 +17,7 @@ export interface ExpectedNode {
   readonly sudo: boolean;
 }
 
-const fact = z.record(z.string(), z.string());
+const sshdSettings = z.record(z.string(), z.string());
 const setupSchema = z.object({
   files: z.array(
     z.object({
@@ -28,36 +30,42 @@ const setupSchema = z.object({
   ),
   keys: z.array(z.object({ options: z.string(), fingerprint: z.string() })),
   sudo: z.array(z.string()),
-  sshd: fact,
-  jump: fact.nullable(),
+  sshd: sshdSettings,
+  jump: sshdSettings.nullable(),
 });
 
-const AGAIN = 'run what `bascule setup node --script` prints on that node, as root';
+const RUN_SETUP = 'run what `bascule setup node --script` prints on that node, as root';
 
-/** Everything `bascule setup node` set up on one node. Throws Failed only when the node cannot be asked at all. */
-export async function examineNode(node: string, shell: Ssh, expected: ExpectedNode): Promise<readonly Finding[]> {
-  const hello = await shell.hello(node);
+/**
+ * Checks everything that `bascule setup node` set up on one node. Throws Failed only when the node cannot be asked at
+ * all.
+ */
+export async function examineNode(node: string, ssh: Ssh, expected: ExpectedNode): Promise<readonly Finding[]> {
+  const hello = await ssh.hello(node);
   const about = (what: string) => `node ${node}: ${what}`;
-  const found: Finding[] = [
+  const findings: Finding[] = [
     {
       about: about('login'),
       state: 'ok',
       says: `${expected.account} reaches bascule-node ${hello.version} through sudo`,
     },
-    helper(about('helper'), hello),
-    verbs(about('verbs'), hello),
-    sudo(about('sudo for people'), hello, expected),
-    ...jumps(about('jump account'), hello, expected),
-    ...binds(about('bind mounts'), hello),
+    checkProgram(about('helper'), hello),
+    checkVerbs(about('verbs'), hello),
+    checkSudo(about('sudo for people'), hello, expected),
+    ...checkJumpAccount(about('jump account'), hello, expected),
+    ...checkBindMounts(about('bind mounts'), hello),
   ];
   if (!hello.verbs.includes('setup.facts')) {
     const says = 'this node does not allow the check (verb setup.facts)';
-    return [...found, { about: about('set-up'), state: 'unknown', says, remedy: 'allow it in /etc/bascule-node.json' }];
+    return [
+      ...findings,
+      { about: about('set-up'), state: 'unknown', says, remedy: 'allow it in /etc/bascule-node.json' },
+    ];
   }
-  return [...found, ...(await setUp(node, shell, expected))];
+  return [...findings, ...(await checkSetup(node, ssh, expected))];
 }
 
-function helper(about: string, hello: Hello): Finding {
+function checkProgram(about: string, hello: Hello): Finding {
   const wanted = nodeProgramSha256();
   if (hello.sha256 === wanted) return { about, state: 'ok', says: `sha256 ${wanted}` };
   const earlier = releasedAgent(hello.sha256);
@@ -68,122 +76,122 @@ function helper(about: string, hello: Hello): Finding {
     return { about, state: 'ok', says };
   }
   const says = `is not the expected program: expected sha256 ${wanted}, seen ${hello.sha256}`;
-  return { about, state: 'wrong', says, remedy: AGAIN };
+  return { about, state: 'wrong', says, remedy: RUN_SETUP };
 }
 
-function verbs(about: string, hello: Hello): Finding {
-  const known = releasedAgent(hello.sha256)?.verbs ?? nodeVerbs();
-  const missing = known.filter((verb) => !hello.verbs.includes(verb));
+function checkVerbs(about: string, hello: Hello): Finding {
+  const knownVerbs = releasedAgent(hello.sha256)?.verbs ?? nodeVerbs();
+  const missing = knownVerbs.filter((verb) => !hello.verbs.includes(verb));
   const guests = `guests ${hello.vmids.join(', ') || 'none'}`;
   if (missing.length === 0) return { about, state: 'ok', says: `all ${hello.verbs.length} allowed, ${guests}` };
   const remedy = 'add them to verbs in /etc/bascule-node.json, unless this node must refuse them';
   return { about, state: 'warning', says: `not allowed: ${missing.join(', ')}; ${guests}`, remedy };
 }
 
-function sudo(about: string, hello: Hello, expected: ExpectedNode): Finding {
-  if (hello.sudo || !expected.sudo)
-    return { about, state: 'ok', says: hello.sudo ? 'allowed' : 'not allowed, nor asked for' };
+function checkSudo(about: string, hello: Hello, expected: ExpectedNode): Finding {
+  if (hello.sudo) return { about, state: 'ok', says: 'allowed' };
+  if (!expected.sudo) return { about, state: 'ok', says: 'not allowed, nor asked for' };
   const remedy = 'set sudo to true in /etc/bascule-node.json, or house.ssh.sudo to false in the config';
   return { about, state: 'warning', says: 'the config offers it, the node refuses it', remedy };
 }
 
-function jumps(about: string, hello: Hello, { jump }: ExpectedNode): Finding[] {
+function checkJumpAccount(about: string, hello: Hello, { jump }: ExpectedNode): Finding[] {
   if (jump === undefined) return [];
   if (hello.jump.includes(jump)) return [{ about, state: 'ok', says: jump }];
-  const remedy = `add it to jump in /etc/bascule-node.json and make the account: ${AGAIN}`;
+  const remedy = `add it to jump in /etc/bascule-node.json and make the account: ${RUN_SETUP}`;
   return [{ about, state: 'wrong', says: `the node does not let the keys of ${jump} be set`, remedy }];
 }
 
-function binds(about: string, { binds: allowed }: Hello): Finding[] {
+function checkBindMounts(about: string, { binds: allowed }: Hello): Finding[] {
   if (allowed === undefined) return [];
   if (allowed.length > 0) return [{ about, state: 'ok', says: `file commands work in ${allowed.join(', ')}` }];
   return [{ about, state: 'ok', says: 'file commands work in none: `bascule setup node --binds` allows data sets' }];
 }
 
-async function setUp(node: string, shell: Ssh, { account, jump }: ExpectedNode): Promise<readonly Finding[]> {
+async function checkSetup(node: string, ssh: Ssh, { account, jump }: ExpectedNode): Promise<readonly Finding[]> {
   const about = (what: string) => `node ${node}: ${what}`;
-  const args = { account, ...(jump === undefined ? {} : { jump }) };
+  const args: Record<string, string> = { account };
+  if (jump !== undefined) args['jump'] = jump;
   let facts: z.infer<typeof setupSchema>;
   try {
-    const asked = await shell.ask(node, { verb: 'setup.facts', mode: 'run', id: 'doctor', args }, { looks: true });
-    facts = setupSchema.parse(asked);
+    const answer = await ssh.ask(node, { verb: 'setup.facts', mode: 'run', id: 'doctor', args }, { looks: true });
+    facts = setupSchema.parse(answer);
   } catch (error) {
     if (error instanceof z.ZodError)
-      return [{ about: about('set-up'), state: 'unknown', says: 'its answer cannot be read', remedy: AGAIN }];
+      return [{ about: about('set-up'), state: 'unknown', says: 'its answer cannot be read', remedy: RUN_SETUP }];
     if (!(error instanceof Failed)) throw error;
     const { why, next } = error.failure;
     return [{ about: about('set-up'), state: 'unknown', says: why, remedy: next }];
   }
   return [
-    ...facts.files.map((file) => fileFinding(about(file.name), file)),
-    keyFinding(about('key'), facts.keys),
-    sudoersFinding(about('sudoers'), facts.sudo),
-    ...sshdFindings(about, facts.sshd, facts.jump),
+    ...facts.files.map((file) => checkFile(about(file.name), file)),
+    checkKeys(about('key'), facts.keys),
+    checkSudoers(about('sudoers'), facts.sudo),
+    ...checkSshd(about, facts.sshd, facts.jump),
   ];
 }
 
-function fileFinding(about: string, file: z.infer<typeof setupSchema>['files'][number]): Finding {
-  if (!file.there) return { about, state: 'wrong', says: `${file.path} is missing`, remedy: AGAIN };
+function checkFile(about: string, file: z.infer<typeof setupSchema>['files'][number]): Finding {
+  if (!file.there) return { about, state: 'wrong', says: `${file.path} is missing`, remedy: RUN_SETUP };
   if (file.sound) return { about, state: 'ok', says: `${file.path}, root's, ${file.mode ?? ''}` };
   const says = `${file.path} can be changed by others than root (mode ${file.mode ?? 'unknown'})`;
-  return { about, state: 'wrong', says, remedy: `find out who changed it, then: ${AGAIN}` };
+  return { about, state: 'wrong', says, remedy: `find out who changed it, then: ${RUN_SETUP}` };
 }
 
-function keyFinding(about: string, keys: readonly { readonly options: string }[]): Finding {
-  const open = keys.filter(({ options }) => !options.startsWith(`restrict,command="${COMMAND}"`));
-  if (keys.length > 0 && open.length === 0)
-    return {
-      about,
-      state: 'ok',
-      says: `${keys.length === 1 ? 'one key' : `${keys.length} keys`}, each can only run bascule-node`,
-    };
-  const says =
-    keys.length === 0
-      ? 'the account has no key file that can be read'
-      : `${open.length} of its keys can do more than run bascule-node`;
-  return { about, state: 'wrong', says, remedy: AGAIN };
+function checkKeys(about: string, keys: readonly { readonly options: string }[]): Finding {
+  if (keys.length === 0)
+    return { about, state: 'wrong', says: 'the account has no key file that can be read', remedy: RUN_SETUP };
+  const unrestricted = keys.filter(({ options }) => !options.startsWith(`restrict,command="${COMMAND}"`));
+  if (unrestricted.length > 0) {
+    const says = `${unrestricted.length} of its keys can do more than run bascule-node`;
+    return { about, state: 'wrong', says, remedy: RUN_SETUP };
+  }
+  const keyCount = keys.length === 1 ? 'one key' : `${keys.length} keys`;
+  return { about, state: 'ok', says: `${keyCount}, each can only run bascule-node` };
 }
 
-function sudoersFinding(about: string, lines: readonly string[]): Finding {
+function checkSudoers(about: string, lines: readonly string[]): Finding {
   const wanted = `(root) NOPASSWD: ${HELPER} ""`;
-  const more = lines.filter((line) => line.trim() !== wanted);
+  const extraRules = lines.filter((line) => line.trim() !== wanted);
   if (lines.length === 0) return { about, state: 'unknown', says: 'sudo does not show what the account may run' };
-  if (more.length === 0) return { about, state: 'ok', says: wanted };
+  if (extraRules.length === 0) return { about, state: 'ok', says: wanted };
   return {
     about,
     state: 'wrong',
-    says: `the account may also run: ${more.join('; ')}`,
+    says: `the account may also run: ${extraRules.join('; ')}`,
     remedy: 'remove that from sudoers',
   };
 }
 
-type SshdFacts = z.infer<typeof fact>;
+type SshdFacts = z.infer<typeof sshdSettings>;
 
-function sshdFindings(about: (what: string) => string, sshd: SshdFacts, jump: SshdFacts | null): Finding[] {
+function checkSshd(about: (what: string) => string, sshd: SshdFacts, jump: SshdFacts | null): Finding[] {
   if (sshd['unreadable'] !== undefined)
     return [{ about: about('sshd'), state: 'unknown', says: `sshd -T: ${sshd['unreadable']}` }];
-  const found: Finding[] = [
-    told(about('sshd'), sshd, {
+  const findings: Finding[] = [
+    checkSshdSettings(about('sshd'), sshd, {
       forcecommand: COMMAND,
       permittty: 'no',
       authorizedkeysfile: '/etc/ssh/bascule-keys/%u',
     }),
   ];
-  if (jump) found.push(told(about('sshd, jumps'), jump, { forcecommand: '/usr/sbin/nologin', permittty: 'no' }));
-  const root = sshd['permitrootlogin'] ?? 'unknown';
-  if (root === 'yes')
-    found.push({
+  if (jump)
+    findings.push(
+      checkSshdSettings(about('sshd, jumps'), jump, { forcecommand: '/usr/sbin/nologin', permittty: 'no' }),
+    );
+  if (sshd['permitrootlogin'] === 'yes')
+    findings.push({
       about: about('root login'),
       state: 'warning',
       says: 'root may log in with a password',
       remedy: 'PermitRootLogin prohibit-password (the cluster itself needs root between its nodes)',
     });
-  return found;
+  return findings;
 }
 
-function told(about: string, facts: SshdFacts, wanted: SshdFacts): Finding {
-  const off = Object.entries(wanted).filter(([name, value]) => facts[name] !== value);
-  if (off.length === 0) return { about, state: 'ok', says: 'forces the one command, no terminal' };
-  const says = off.map(([name]) => `${name} is ${facts[name] ?? 'unknown'}`).join(', ');
-  return { about, state: 'wrong', says, remedy: AGAIN };
+function checkSshdSettings(about: string, facts: SshdFacts, wanted: SshdFacts): Finding {
+  const differing = Object.entries(wanted).filter(([name, value]) => facts[name] !== value);
+  if (differing.length === 0) return { about, state: 'ok', says: 'forces the one command, no terminal' };
+  const says = differing.map(([name]) => `${name} is ${facts[name] ?? 'unknown'}`).join(', ');
+  return { about, state: 'wrong', says, remedy: RUN_SETUP };
 }

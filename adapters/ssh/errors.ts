@@ -1,24 +1,26 @@
+/** The failures of a request to a node. Each says whether the request was sent, refused, or has an unknown result. */
+
 import { Failed, type Failure, type FailureKind, failure } from '../../src/core/failure.ts';
 import { cut, visible } from '../../src/core/text/untrusted.ts';
 
-/** What was asked and where, for the words of a failure. */
+/** What a failure needs to know about its request. */
 export interface Errand {
   readonly node: string;
   readonly verb: string;
   readonly id: string;
-  /** It may change something: a lost answer is a doubt. */
+  /** Whether the request may change something, so that a lost answer leaves its result unknown. */
   readonly changes: boolean;
 }
 
-/** Characters of a node's own words that people ever see. */
-const WORDS = 500;
+/** People never see more characters of a node's own text than this. */
+const MAX_SHOWN_LENGTH = 500;
 
-/** Foreign text, safe to look at: one line, nothing hidden, 500 characters. */
-export const words = (text: string): string => cut(visible(text.trim()), WORDS);
+/** Makes untrusted text safe to show: one short line, with no hidden characters. */
+export const words = (text: string): string => cut(visible(text.trim()), MAX_SHOWN_LENGTH);
 
 /** What each verb of bascule-node is about, for the title of a card. */
 // biome-ignore format: this is a table
-const subjects: Readonly<Record<string, string | undefined>> = {
+const SUBJECTS: Readonly<Record<string, string | undefined>> = {
   'hello':          'the version of bascule-node',
   'ct.users':       'users and SSH keys',
   'file.versions':  'the versions of the file',
@@ -63,31 +65,36 @@ const subjects: Readonly<Record<string, string | undefined>> = {
   'file.undo':      'undo the restore',
 };
 
-const whatOf = ({ node, verb, changes }: Errand): string =>
-  `${changes ? 'Not done' : 'Not read'} on ${node}: ${subjects[verb] ?? verb}`;
+const subjectOf = (verb: string): string => SUBJECTS[verb] ?? verb;
+
+function failureTitle({ node, verb, changes }: Errand): string {
+  const result = changes ? 'Not done' : 'Not read';
+  return `${result} on ${node}: ${subjectOf(verb)}`;
+}
 
 /** Nothing reached the node's program. */
-export function notSent(errand: Errand, why: string, next: string, kind: FailureKind = 'unavailable'): Failure {
-  return failure(kind, { what: whatOf(errand), why, next, sent: 'no' });
+export function notSent(request: Errand, why: string, next: string, kind: FailureKind = 'unavailable'): Failure {
+  return failure(kind, { what: failureTitle(request), why, next, sent: 'no' });
 }
 
 /** The node said no before anything was done. */
-export function refused(errand: Errand, why: string, next: string, kind: FailureKind): Failure {
-  return failure(kind, { what: whatOf(errand), why, next, sent: 'refused' });
+export function refused(request: Errand, why: string, next: string, kind: FailureKind): Failure {
+  return failure(kind, { what: failureTitle(request), why, next, sent: 'refused' });
 }
 
-/** The request left and its result is unknown. Only for what changes something is that a doubt. */
-export function lost(errand: Errand, why: string): Failure {
-  const { changes } = errand;
-  return failure(changes ? 'in-doubt' : 'unavailable', {
-    what: changes ? `Result UNKNOWN on ${errand.node}: ${subjects[errand.verb] ?? errand.verb}` : whatOf(errand),
+/** The request was sent, and no usable answer came. That leaves the result unknown only if it changes something. */
+export function lost(request: Errand, why: string): Failure {
+  if (!request.changes)
+    return failure('unavailable', { what: failureTitle(request), why, next: 'try again', sent: 'unknown' });
+  return failure('in-doubt', {
+    what: `Result UNKNOWN on ${request.node}: ${subjectOf(request.verb)}`,
     why,
-    next: changes ? 'check on the node whether it was done, then try again' : 'try again',
+    next: 'check on the node whether it was done, then try again',
     sent: 'unknown',
   });
 }
 
-/** Why there is no connection, before anybody asked for anything on it. */
+/** There is no connection or no channel, so no request has been sent. */
 export class NoConnection extends Error {
   override readonly name = 'NoConnection';
   readonly kind: FailureKind;
@@ -101,17 +108,17 @@ export class NoConnection extends Error {
   }
 }
 
-/** A failure to connect in the words of one request; anything that is a {@link Failed} already stays as it is. */
-export function unconnected(errand: Errand, error: unknown): Failed {
+/** Turns an error from before the request was sent into that request's failure. A {@link Failed} stays as it is. */
+export function unconnected(request: Errand, error: unknown): Failed {
   if (error instanceof Failed) return error;
   if (error instanceof NoConnection)
-    return new Failed(notSent(errand, error.why, error.next, error.kind), { cause: error });
+    return new Failed(notSent(request, error.why, error.next, error.kind), { cause: error });
   const why = words(error instanceof Error ? error.message : String(error));
-  return new Failed(notSent(errand, why, 'check the log of the bot, and report this', 'internal'), { cause: error });
+  return new Failed(notSent(request, why, 'check the log of the bot, and report this', 'internal'), { cause: error });
 }
 
 // biome-ignore format: this is a table
-const reasons: Readonly<Record<string, string>> = {
+const SOCKET_ERRORS: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'connection refused',
   ENOTFOUND:    'the name does not resolve',
   EAI_AGAIN:    'the name does not resolve now',
@@ -122,18 +129,17 @@ const reasons: Readonly<Record<string, string>> = {
   EPIPE:        'the connection was cut',
 };
 
-/** What ssh2 says when it could not log in. `level` is ssh2's own word for how far it came. */
+/** Explains ssh2's error for a failed login. Its `level` says how far the login came. */
 export function whyNoLogin(
   error: Error & { level?: string; code?: unknown },
   where: string,
   user: string,
 ): NoConnection {
-  const code = typeof error.code === 'string' ? error.code : undefined;
   if (error.level === 'client-authentication')
     return new NoConnection(
       'no-privilege',
       `${where} refuses the SSH key of ${user}`,
-      // The client is told the same for a wrong key, a locked account, AllowUsers and an expired line (OpenSSH 9.2).
+      // The client gets the same answer for a wrong key, a locked account, AllowUsers and an expired line (OpenSSH 9.2).
       `run there: journalctl -u ssh -g ${user}; what bascule setup node prints makes the account and its key`,
       error,
     );
@@ -150,8 +156,9 @@ export function whyNoLogin(
       'the private key for the nodes cannot be read',
       'use an OpenSSH private key without a passphrase, or an agent',
     );
-  if (code !== undefined && code in reasons)
-    return new NoConnection('unavailable', `${where}: ${reasons[code]!}`, 'check the address and the node', error);
+  const socketError = SOCKET_ERRORS[String(error.code)];
+  if (socketError !== undefined)
+    return new NoConnection('unavailable', `${where}: ${socketError}`, 'check the address and the node', error);
   return new NoConnection(
     'unavailable',
     `${where}: ${words(error.message) || 'the connection was lost'}`,
@@ -160,7 +167,7 @@ export function whyNoLogin(
   );
 }
 
-/** Asked for something that cannot be sent. */
-export function unfit(errand: Errand, why: string, next: string): Failed {
-  return new Failed(notSent(errand, why, next, 'bad-input'));
+/** The request cannot be sent as it is. */
+export function unfit(request: Errand, why: string, next: string): Failed {
+  return new Failed(notSent(request, why, next, 'bad-input'));
 }

@@ -10,13 +10,13 @@ import { NoConnection, whyNoLogin } from './errors.ts';
 /** A machine with sshd. */
 export interface Host {
   readonly host: string;
-  /** 22 when not given. */
+  /** The default is 22. */
   readonly port?: number;
-  /** `SHA256:…` as `ssh-keygen -lf` prints it; any of them is right, nothing else ever is. */
+  /** The pinned fingerprints, as `ssh-keygen -lf` prints them. The host must show one of them. */
   readonly hostKeys: readonly string[];
 }
 
-/** Who we are there: a private key as text, or the socket of an agent that holds one. */
+/** The account, with a private key as text, or the socket of an agent that holds one. */
 export interface Login {
   readonly user: string;
   readonly key?: string;
@@ -25,13 +25,13 @@ export interface Login {
 
 export interface Dialling {
   readonly clock: Clock;
-  /** Milliseconds until logged in. */
+  /** How many milliseconds the login may take. */
   readonly connect: number;
-  /** Milliseconds between keepalives of a silent connection; three without answer end it. */
+  /** A silent connection gets a keepalive after this many milliseconds. Three without an answer end it. */
   readonly keepalive: number;
   /** A stream through a jump host instead of a socket of our own. */
   readonly through?: Duplex;
-  /** Gives up when it aborts. */
+  /** It cancels the login. */
   readonly signal?: AbortSignal;
   readonly onChangedKey?: (expected: readonly string[], seen: string) => void;
 }
@@ -47,7 +47,7 @@ export interface Link {
   drop(): void;
 }
 
-/** Not imported: a bot without SSH is spared its time and memory. */
+/** node-ssh is not imported, so that a bot without SSH spends no time or memory on it. */
 export const loadLibrary = (): typeof import('node-ssh') => createRequire(import.meta.url)('node-ssh');
 
 export const addressOf = ({ host, port = 22 }: Host): string => (port === 22 ? host : `${host}:${port}`);
@@ -55,22 +55,22 @@ export const addressOf = ({ host, port = 22 }: Host): string => (port === 22 ? h
 /**
  * Logs in, with the host key checked before anything of ours is shown. Throws {@link NoConnection}. The connection
  * has a listener for errors from its first moment: node-ssh takes its own away on `ready`, and an `error` without
- * listener would end the process. What remains to be heard is `close`.
+ * listener would end the process. Callers need to listen only for `close`.
  */
-export async function dial(host: Host, login: Login, how: Dialling): Promise<Link> {
+export async function dial(host: Host, login: Login, options: Dialling): Promise<Link> {
   const { NodeSSH } = loadLibrary();
   const where = addressOf(host);
-  let strange: string | undefined;
+  let unexpectedKey: string | undefined;
   const hostVerifier = (key: Buffer): boolean => {
     const seen = fingerprintOf(key);
     if (host.hostKeys.includes(seen)) return true;
-    strange = `${seen} (${keyType(key)})`;
+    unexpectedKey = `${seen} (${keyType(key)})`;
     return false;
   };
   // Without noDelay each command takes 44 ms instead of 2 (Nagle and delayed acknowledgement; node-ssh 13.2).
-  const stream = how.through ?? connect({ host: host.host, port: host.port ?? 22, noDelay: true });
+  const stream = options.through ?? connect({ host: host.host, port: host.port ?? 22, noDelay: true });
   const ssh = new NodeSSH();
-  const connecting = ssh.connect(config(stream, login, how, hostVerifier));
+  const connecting = ssh.connect(connectConfig(stream, login, options, hostVerifier));
   // node-ssh makes the client before it first waits.
   const client = ssh.connection;
   let hasFailed = false;
@@ -81,44 +81,51 @@ export async function dial(host: Host, login: Login, how: Dialling): Promise<Lin
   client?.setMaxListeners(0);
   client?.setNoDelay(true);
 
-  const tooLate = new AbortController();
-  const enough = how.signal ? AbortSignal.any([tooLate.signal, how.signal]) : tooLate.signal;
-  const late = how.clock.wait(how.connect, enough).then(() => 'late' as const);
+  const finished = new AbortController();
+  const stopSignals = [finished.signal];
+  if (options.signal) stopSignals.push(options.signal);
+  const late = options.clock.wait(options.connect, AbortSignal.any(stopSignals)).then(() => 'late' as const);
   try {
     if ((await Promise.race([connecting, late])) === 'late') {
-      connecting.catch(() => {}); // told below, as being late
+      connecting.catch(() => {}); // The timeout is reported instead.
       throw new NoConnection('unavailable', `${where}: no login in time`, 'check that sshd answers there');
     }
     if (!client) throw new NoConnection('unavailable', `${where}: the connection was lost`, 'try again');
     return { ssh, client, isAlive: () => !hasFailed && ssh.isConnected(), drop: () => stream.destroy() };
   } catch (error) {
-    stream.on('error', () => {}); // what was wrong with it is told below
+    stream.on('error', () => {}); // The first error is reported below.
     stream.destroy();
-    if (strange !== undefined) {
-      how.onChangedKey?.(host.hostKeys, strange);
-      throw changedKey(where, host.hostKeys, strange);
+    if (unexpectedKey !== undefined) {
+      options.onChangedKey?.(host.hostKeys, unexpectedKey);
+      throw changedKeyError(where, host.hostKeys, unexpectedKey);
     }
-    throw error instanceof NoConnection ? error : whyNoLogin(error as Error, where, login.user);
+    if (error instanceof NoConnection) throw error;
+    throw whyNoLogin(error as Error, where, login.user);
   } finally {
-    tooLate.abort();
+    finished.abort();
   }
 }
 
-function config(stream: Duplex, login: Login, how: Dialling, hostVerifier: (key: Buffer) => boolean): Config {
-  return {
+function connectConfig(
+  stream: Duplex,
+  login: Login,
+  options: Dialling,
+  hostVerifier: (key: Buffer) => boolean,
+): Config {
+  const common = {
     sock: stream as Config['sock'],
     username: login.user,
-    ...(login.key === undefined ? { agent: login.agent } : { privateKey: login.key }),
-    // Nothing but the one key: no passwords, no asking what would be accepted.
-    authHandler: [login.key === undefined ? 'agent' : 'publickey'],
     hostVerifier,
-    readyTimeout: 0, // ours is `how.connect`, on our clock
-    keepaliveInterval: how.keepalive,
+    readyTimeout: 0, // We keep that time limit ourselves, on our own clock.
+    keepaliveInterval: options.keepalive,
     keepaliveCountMax: 3,
   };
+  // Only the one method is tried: no password, and no asking what the server would accept.
+  if (login.key === undefined) return { ...common, agent: login.agent, authHandler: ['agent'] };
+  return { ...common, privateKey: login.key, authHandler: ['publickey'] };
 }
 
-function changedKey(where: string, expected: readonly string[], seen: string): NoConnection {
+function changedKeyError(where: string, expected: readonly string[], seen: string): NoConnection {
   return new NoConnection(
     'unavailable',
     `${where} has another host key than the config expects (${expected.join(' or ')}): ${seen}; nothing was sent`,
@@ -126,7 +133,7 @@ function changedKey(where: string, expected: readonly string[], seen: string): N
   );
 }
 
-/** As OpenSSH prints it: base64 without padding. */
+/** Returns the fingerprint as OpenSSH prints it, in base64 without padding. */
 export function fingerprintOf(key: Buffer): string {
   return `SHA256:${createHash('sha256').update(key).digest('base64').replace(/=+$/, '')}`;
 }

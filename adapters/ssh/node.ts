@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { Failed } from '../../src/core/failure.ts';
 import type { Hello, NodeRequest, RequestLimits } from '../../src/core/nodes.ts';
 import type { Json } from '../../src/core/plan.ts';
+import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import { releasedAgent } from './agent/released.ts';
 import { HELPER, NODE_SECONDS } from './agent-command.ts';
 import { read } from './answer.ts';
@@ -12,83 +13,89 @@ import { type Errand, lost, NoConnection, notSent, unconnected, unfit, words } f
 import { startNodeProgram, type WaitingProgram } from './request.ts';
 import type { Alarms } from './timeouts.ts';
 
-const names = z.array(z.string().max(100)).max(10_000);
-const hello = z.object({
+const nameList = z.array(z.string().max(100)).max(10_000);
+const helloSchema = z.object({
   version: z.string().max(100),
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
-  known: names.default([]),
-  verbs: names.default([]),
-  vmids: names.default([]),
+  known: nameList.default([]),
+  verbs: nameList.default([]),
+  vmids: nameList.default([]),
   sudo: z.boolean().default(false),
-  jump: names.default([]),
+  jump: nameList.default([]),
   binds: z.array(z.string().max(255)).max(10_000).optional(),
 });
 
 const MiB = 1024 * 1024;
-const usual = { seconds: 60, bytes: MiB };
-const mostBytes = 16 * MiB;
-/** Milliseconds. A busy node starts the program for several looks at once, and this one must not fail them all. */
-const GREETING_TIME = 30_000;
-/** Of a request; the helper's own limit. */
-const mostSent = 256 * 1024;
+const DEFAULT_LIMITS = { seconds: MINUTE, bytes: MiB };
+const MAX_ANSWER_BYTES = 16 * MiB;
+/** This is the node program's own limit. */
+const MAX_REQUEST_BYTES = 256 * 1024;
 
-/** The helper on one node. */
+const HELLO: NodeRequest = { verb: 'hello', mode: 'run', id: 'hello', args: {} };
+/** It is generous because a busy node starts the program for several reads at once, and a late hello fails them all. */
+const HELLO_TIMEOUT_MS = toMs(30);
+const MAX_HELLO_BYTES = 64 * 1024;
+
+const READ_ONLY: RequestLimits = { looks: true };
+
+/** Sends requests to the node program on one node. */
 export class Node {
   readonly #name: string;
   readonly #sha256: string | undefined;
   readonly #alarms: Alarms;
-  readonly #queueTime: number;
+  readonly #queueTimeoutMs: number;
   readonly #line: Line;
   readonly #slots = new Slots();
-  /** The connection the helper was last looked at on, and that look while it is under way. */
-  #checkedOn: number | undefined;
+  /** The connection on which the node last showed an accepted program. */
+  #checkedGeneration: number | undefined;
+  /** The check that is under way, which all requests share. */
   #checking: Promise<void> | undefined;
 
   constructor(options: LineOptions & { readonly sha256?: string }) {
     this.#name = options.name;
     this.#sha256 = options.sha256;
     this.#alarms = options.alarms;
-    this.#queueTime = options.timings.queue;
+    this.#queueTimeoutMs = options.timings.queue;
     this.#line = new Line(options);
   }
 
-  /** Throws Failed. */
+  /** Sends a request, and the archive behind it if there is one, and returns the result. Throws Failed. */
   async ask(request: NodeRequest, limits: RequestLimits = {}, archive?: AsyncIterable<Uint8Array>): Promise<Json> {
-    const errand = errandOf(this.#name, request, limits);
-    const text = encode(errand, request);
-    const bounds = boundsOf(errand, limits);
-    return this.#inSlot(errand, async () => {
-      const program = await this.#checkedChannel(errand, this.#programOpener(bounds.bytes));
-      const told = await program.send(text, bounds.time, archive);
+    const summary = summarize(this.#name, request, limits);
+    const text = encodeRequest(summary, request);
+    const bounds = checkedLimits(summary, limits);
+    return this.#withSlot(summary, async () => {
+      const program = await this.#openCheckedChannel(summary, this.#programOpener(bounds.maxBytes));
+      const output = await program.send(text, bounds.timeoutMs, archive);
       try {
-        return read(told, errand);
+        return read(output, summary);
       } catch (error) {
-        throw brokenOff(errand, error, told.trouble);
+        throw brokenOff(summary, error, output.uploadError);
       }
     });
   }
 
-  /** What follows the answer. Throws Failed. */
+  /** Downloads the archive that follows the answer to a request. Throws Failed. */
   async *pull(request: NodeRequest, seconds: number): AsyncGenerator<Uint8Array> {
-    const errand = errandOf(this.#name, request, looking);
-    const text = encode(errand, request);
-    const { time } = boundsOf(errand, { seconds });
-    const place = this.#slots.take(true);
+    const summary = summarize(this.#name, request, READ_ONLY);
+    const text = encodeRequest(summary, request);
+    const { timeoutMs } = checkedLimits(summary, { seconds });
+    const slot = this.#slots.take(true);
     try {
-      if (place.ready) await this.#turn(place.ready);
-      const channel = await this.#checkedChannel(errand, downloadOpener);
+      if (slot.ready) await this.#waitForTurn(slot.ready);
+      const channel = await this.#openCheckedChannel(summary, downloadOpener);
       channel.end(text);
-      yield* behindAnswer(channel, errand, time, this.#alarms);
+      yield* behindAnswer(channel, summary, timeoutMs, this.#alarms);
     } catch (error) {
-      throw unconnected(errand, error);
+      throw unconnected(summary, error);
     } finally {
-      place.leave();
+      slot.leave();
     }
   }
 
-  /** Throws Failed. */
+  /** Asks the node program for its version and for what it allows. Throws Failed. */
   async hello(): Promise<Hello> {
-    return this.#inSlot(errandOf(this.#name, greeting, looking), () => this.#greet());
+    return this.#withSlot(summarize(this.#name, HELLO, READ_ONLY), () => this.#askHello());
   }
 
   async close(): Promise<void> {
@@ -96,106 +103,105 @@ export class Node {
     await this.#line.close();
   }
 
-  async #inSlot<T>(errand: Errand, work: () => Promise<T>): Promise<T> {
-    const place = this.#slots.take(errand.changes);
+  async #withSlot<T>(summary: Errand, work: () => Promise<T>): Promise<T> {
+    const slot = this.#slots.take(summary.changes);
     try {
-      if (place.ready) await this.#turn(place.ready);
+      if (slot.ready) await this.#waitForTurn(slot.ready);
       return await work();
     } catch (error) {
-      throw unconnected(errand, error);
+      throw unconnected(summary, error);
     } finally {
-      place.leave();
+      slot.leave();
     }
   }
 
-  async #turn(ready: Promise<void>): Promise<void> {
-    const late = Promise.withResolvers<never>();
-    const why = new NoConnection('unavailable', `${this.#name} is busy with earlier requests`, 'try again later');
-    const cancel = this.#alarms.set(this.#queueTime, () => late.reject(why));
-    await Promise.race([ready, late.promise]).finally(cancel);
+  async #waitForTurn(ready: Promise<void>): Promise<void> {
+    const timeout = Promise.withResolvers<never>();
+    const error = new NoConnection('unavailable', `${this.#name} is busy with earlier requests`, 'try again later');
+    const cancel = this.#alarms.set(this.#queueTimeoutMs, () => timeout.reject(error));
+    await Promise.race([ready, timeout.promise]).finally(cancel);
   }
 
   #programOpener(maxBytes: number): Opener<WaitingProgram> {
-    return { patient: true, open: ({ ssh }) => startNodeProgram(ssh, maxBytes, this.#alarms) };
+    return { retriesWhenBusy: true, open: ({ ssh }) => startNodeProgram(ssh, maxBytes, this.#alarms) };
   }
 
-  /** A channel with the command waiting behind it, on a connection whose helper is the expected one. */
-  async #checkedChannel<C extends Destroyable>(errand: Errand, opener: Opener<C>): Promise<C> {
+  /** Starts the node program, on a connection on which it has shown the expected checksum. */
+  async #openCheckedChannel<C extends Destroyable>(summary: Errand, opener: Opener<C>): Promise<C> {
     if (this.#sha256 === undefined) return this.#line.channel(opener);
     for (let tries = 0; tries < 3; tries += 1) {
-      if (this.#checkedOn !== this.#line.generation) await this.#expect(errand, this.#sha256);
+      if (this.#checkedGeneration !== this.#line.generation) await this.#checkProgramOnce(summary, this.#sha256);
       const channel = await this.#line.channel(opener);
-      if (this.#checkedOn === this.#line.generation) return channel;
-      channel.destroy(); // lost and made anew in between; the command got no request and does nothing
+      if (this.#checkedGeneration === this.#line.generation) return channel;
+      // The connection was replaced since the check. The program got no request, so it does nothing.
+      channel.destroy();
     }
     throw new NoConnection('unavailable', `the connection to ${this.#name} breaks again and again`, 'check that node');
   }
 
-  async #expect(errand: Errand, sha256: string): Promise<void> {
-    this.#checking ??= this.#look(sha256).finally(() => {
+  async #checkProgramOnce(summary: Errand, sha256: string): Promise<void> {
+    this.#checking ??= this.#checkProgram(sha256).finally(() => {
       this.#checking = undefined;
     });
     try {
       await this.#checking;
     } catch (error) {
-      // Nothing of this errand was sent, whatever became of the look.
+      // This request was not sent, whatever became of the hello.
       if (error instanceof Failed)
-        throw new Failed(notSent(errand, error.failure.why, error.failure.next, error.failure.kind));
+        throw new Failed(notSent(summary, error.failure.why, error.failure.next, error.failure.kind));
       throw error;
     }
   }
 
-  async #look(sha256: string): Promise<void> {
-    const seen = await this.#greet();
-    if (!this.#accepts(seen.sha256))
+  async #checkProgram(sha256: string): Promise<void> {
+    const hello = await this.#askHello();
+    if (!this.#isAccepted(hello.sha256))
       throw new NoConnection(
         'unavailable',
-        `${HELPER} on ${this.#name} is not the expected program: expected sha256 ${sha256}, seen ${seen.sha256} (version ${words(seen.version)})`,
+        `${HELPER} on ${this.#name} is not the expected program: expected sha256 ${sha256}, seen ${hello.sha256} (version ${words(hello.version)})`,
         'compare it with what `bascule setup node` prints, and install it again',
       );
   }
 
-  #accepts(sha256: string): boolean {
+  #isAccepted(sha256: string): boolean {
     return sha256 === this.#sha256 || releasedAgent(sha256) !== undefined;
   }
 
-  async #greet(): Promise<Hello> {
-    const errand = errandOf(this.#name, greeting, looking);
-    const program = await this.#line.channel(this.#programOpener(64 * 1024));
+  async #askHello(): Promise<Hello> {
+    const summary = summarize(this.#name, HELLO, READ_ONLY);
+    const program = await this.#line.channel(this.#programOpener(MAX_HELLO_BYTES));
     const generation = this.#line.generation;
-    const text = encode(errand, greeting);
-    const told = await program.send(text, GREETING_TIME);
-    const answer = hello.safeParse(read(told, errand));
-    if (!answer.success) throw new Failed(lost(errand, `${HELPER} on ${this.#name} does not say what it is`));
-    if (this.#accepts(answer.data.sha256)) this.#checkedOn = generation;
+    const text = encodeRequest(summary, HELLO);
+    const output = await program.send(text, HELLO_TIMEOUT_MS);
+    const answer = helloSchema.safeParse(read(output, summary));
+    if (!answer.success) throw new Failed(lost(summary, `${HELPER} on ${this.#name} does not say what it is`));
+    if (this.#isAccepted(answer.data.sha256)) this.#checkedGeneration = generation;
     return answer.data;
   }
 }
 
-const greeting: NodeRequest = { verb: 'hello', mode: 'run', id: 'hello', args: {} };
-const looking: RequestLimits = { looks: true };
-
-const errandOf = (node: string, { verb, mode, id }: NodeRequest, { looks = false }: RequestLimits): Errand => ({
+const summarize = (node: string, { verb, mode, id }: NodeRequest, { looks = false }: RequestLimits): Errand => ({
   node,
   verb: words(verb),
   id,
   changes: mode === 'run' && !looks,
 });
 
-/** One line of JSON. Throws Failed bad-input for what cannot be sent. */
-function encode(errand: Errand, { verb, mode, id, args }: NodeRequest): string {
-  if (!/^[a-z]{2,12}(\.[a-z]{2,12}){0,2}$/.test(verb)) throw unfit(errand, 'there is no such verb', 'report this');
-  if (!/^[A-Za-z0-9][A-Za-z0-9._:-]{0,63}$/.test(id)) throw unfit(errand, 'its id is not plain', 'report this');
+/** Returns the request as one line of JSON. Throws Failed bad-input for what cannot be sent. */
+function encodeRequest(summary: Errand, { verb, mode, id, args }: NodeRequest): string {
+  if (!/^[a-z]{2,12}(\.[a-z]{2,12}){0,2}$/.test(verb)) throw unfit(summary, 'there is no such verb', 'report this');
+  if (!/^[A-Za-z0-9][A-Za-z0-9._:-]{0,63}$/.test(id)) throw unfit(summary, 'its id is not plain', 'report this');
   const text = `${JSON.stringify({ v: 1, id, verb, mode, args })}\n`;
-  if (Buffer.byteLength(text) > mostSent) throw unfit(errand, 'it is larger than 256 KiB', 'ask for less at once');
+  if (Buffer.byteLength(text) > MAX_REQUEST_BYTES)
+    throw unfit(summary, 'it is larger than 256 KiB', 'ask for less at once');
   return text;
 }
 
-function boundsOf(errand: Errand, limits: RequestLimits): { time: number; bytes: number } {
-  const { seconds, bytes } = { ...usual, ...limits };
+function checkedLimits(summary: Errand, limits: RequestLimits): { timeoutMs: number; maxBytes: number } {
+  const { seconds, bytes } = { ...DEFAULT_LIMITS, ...limits };
   if (!(seconds > 0 && seconds <= NODE_SECONDS))
-    throw unfit(errand, `${seconds} s is no time limit`, `at most ${NODE_SECONDS} s`);
-  if (!(bytes > 0 && bytes <= mostBytes))
-    throw unfit(errand, `${bytes} bytes is no limit`, `at most ${mostBytes} bytes`);
-  return { time: seconds * 1000, bytes };
+    throw unfit(summary, `${seconds} s is no time limit`, `at most ${NODE_SECONDS} s`);
+  if (!(bytes > 0 && bytes <= MAX_ANSWER_BYTES))
+    throw unfit(summary, `${bytes} bytes is no limit`, `at most ${MAX_ANSWER_BYTES} bytes`);
+  return { timeoutMs: toMs(seconds), maxBytes: bytes };
 }

@@ -1,9 +1,10 @@
 import type { Clock } from '../../src/core/clock.ts';
+import { toMs } from '../../src/core/time-units.ts';
 
-/** Milliseconds. Long enough for the looks of one command. */
-const KEPT = 30_000;
+/** This is long enough for all reads of one command. */
+const CACHE_MS = toMs(30);
 
-/** Which version of the program each node has, without one more call to the node before each look. */
+/** Remembers which version of the program each node has, to save a request before each read. */
 export class ProgramVersions {
   readonly #ask: (node: string) => Promise<string>;
   readonly #clock: Clock;
@@ -15,21 +16,24 @@ export class ProgramVersions {
     this.#clock = clock;
   }
 
-  /** Only a yes comes from memory: whoever was told to update the program tries again at once. Throws Failed. */
+  /**
+   * Only a yes comes from the cache, since a person who has just updated the program tries again at once. Throws
+   * Failed.
+   */
   async isAtLeast(node: string, wanted: string): Promise<boolean> {
     const seen = this.#seen.get(node);
-    const isRecent = seen !== undefined && Math.abs(this.#clock.now() - seen.at) < KEPT;
+    const isRecent = seen !== undefined && Math.abs(this.#clock.now() - seen.at) < CACHE_MS;
     if (isRecent && !isBefore(seen.version, wanted)) return true;
     return !isBefore(await this.#askOnce(node), wanted);
   }
 
   #askOnce(node: string): Promise<string> {
-    const asking = this.#asking.get(node) ?? this.#remembered(node).finally(() => this.#asking.delete(node));
+    const asking = this.#asking.get(node) ?? this.#askAndRemember(node).finally(() => this.#asking.delete(node));
     this.#asking.set(node, asking);
     return asking;
   }
 
-  async #remembered(node: string): Promise<string> {
+  async #askAndRemember(node: string): Promise<string> {
     const version = await this.#ask(node);
     this.#seen.set(node, { version, at: this.#clock.now() });
     return version;
@@ -39,5 +43,6 @@ export class ProgramVersions {
 function isBefore(version: string, other: string): boolean {
   const [major = 0, minor = 0] = version.split('.').map(Number);
   const [otherMajor = 0, otherMinor = 0] = other.split('.').map(Number);
-  return major === otherMajor ? minor < otherMinor : major < otherMajor;
+  if (major !== otherMajor) return major < otherMajor;
+  return minor < otherMinor;
 }

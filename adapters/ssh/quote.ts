@@ -1,20 +1,20 @@
 import { fail } from '../../src/core/failure.ts';
 
 /**
- * The only place where an argument vector becomes a command line, for a POSIX shell. Every word is quoted, so that
- * no reserved word, assignment, option or glob can come of one. Throws Failed bad-input for what no argument can
- * hold: a NUL, or half a surrogate pair (it would arrive as another character).
+ * This is the only place where an argument vector becomes a command line, for a POSIX shell. Every word is quoted, so
+ * that none can become a reserved word, an assignment, an option or a glob. Throws Failed bad-input for what no
+ * argument can hold: a NUL, or half a surrogate pair (it would arrive as another character).
  */
 export function quoteArgs(argv: readonly string[]): string {
   return argv.map(quoteWord).join(' ');
 }
 
 function quoteWord(word: string): string {
-  if (word.includes('\0')) return unfit('it holds a NUL');
-  if (!word.isWellFormed()) return unfit('it holds half a character');
+  if (word.includes('\0')) return failUnquotable('it holds a NUL');
+  if (!word.isWellFormed()) return failUnquotable('it holds half a character');
   return `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
-function unfit(why: string): never {
+function failUnquotable(why: string): never {
   return fail('bad-input', { what: 'the command was not sent', why, next: 'write it without', sent: 'no' });
 }

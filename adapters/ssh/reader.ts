@@ -5,6 +5,7 @@ import { Failed, fail } from '../../src/core/failure.ts';
 import type { FilePath, NodeReader, Ssh } from '../../src/core/nodes.ts';
 import { fillHoles, type Json } from '../../src/core/plan.ts';
 import type { NodeAnswer, NodeQuestions } from '../../src/core/systems.ts';
+import { MINUTE } from '../../src/core/time-units.ts';
 import { ProgramVersions } from './program-versions.ts';
 import {
   fileFacts,
@@ -25,8 +26,9 @@ import {
 } from './schema.ts';
 import { withSureHashes } from './sure-hashes.ts';
 
+/** What each verb would show, for the message that a node has no SSH access. */
 // biome-ignore format: this is a table
-const gains: Readonly<Record<string, string>> = {
+const WOULD_SEE: Readonly<Record<string, string>> = {
   'zfs.snapshots': 'snapshots that Proxmox does not know',
   'ct.users':      'the accounts and keys inside containers',
   'jump.keys':     'the keys of its jump account',
@@ -46,24 +48,29 @@ const gains: Readonly<Record<string, string>> = {
 const TOO_OLD = 'the program on the node is too old: update it with bascule setup node --script';
 
 const MiB = 1024 * 1024;
-/** Bytes of an answer: thousands of snapshots or keys. */
-const bytes = 16 * MiB;
-/** Hashing the versions of a large file takes its time; everything else is quick. */
-const seconds = 120;
-/** As long as whoever gets it may take for it. */
-const PACKING = 2400;
+const READ_LIMITS = {
+  // Hashing the versions of a large file takes time; everything else is quick.
+  seconds: 2 * MINUTE,
+  // An answer may list thousands of snapshots or keys.
+  bytes: 16 * MiB,
+};
+/** A download may last as long as the node that receives the archive may take. */
+const DOWNLOAD_TIMEOUT = 40 * MINUTE;
 
-/** Looks at the nodes of one cluster. Without a shell, or for a node that it does not reach, every look throws. */
-export function nodeReader(shell: Ssh | undefined, cluster: string, clock: Clock): NodeReader {
-  const reach = (node: string, gain: string): Ssh => (shell?.has(node) ? shell : noAccess(cluster, node, gain));
-  const hello = async (node: string) => reach(node, 'which program is there').hello(node);
+/** Reads from the nodes of one cluster. Every read throws for a node that has no SSH access. */
+export function nodeReader(ssh: Ssh | undefined, cluster: string, clock: Clock): NodeReader {
+  function requireAccess(node: string, wouldSee: string): Ssh {
+    if (ssh?.has(node)) return ssh;
+    return failNoAccess(cluster, node, wouldSee);
+  }
+  const hello = async (node: string) => requireAccess(node, 'which program is there').hello(node);
   const versions = new ProgramVersions(async (node) => (await hello(node)).version, clock);
   const isVersion13OrLater = (node: string) => versions.isAtLeast(node, '1.3');
   const isVersion15OrLater = (node: string) => versions.isAtLeast(node, '1.5');
-  async function look<S extends z.ZodType>(node: string, verb: string, args: Json, schema: S): Promise<z.output<S>> {
-    const there = reach(node, gains[verb] ?? verb);
-    const request = { verb, mode: 'run', id: madeUp('look'), args } as const;
-    const answer = schema.safeParse(await there.ask(node, request, { looks: true, seconds, bytes }));
+  async function read<S extends z.ZodType>(node: string, verb: string, args: Json, schema: S): Promise<z.output<S>> {
+    const access = requireAccess(node, WOULD_SEE[verb] ?? verb);
+    const request = { verb, mode: 'run', id: randomId('look'), args } as const;
+    const answer = schema.safeParse(await access.ask(node, request, { looks: true, ...READ_LIMITS }));
     if (answer.success) return answer.data;
     const [issue] = answer.error.issues;
     return fail('unavailable', {
@@ -76,9 +83,10 @@ export function nodeReader(shell: Ssh | undefined, cluster: string, clock: Clock
   /** An older program refuses the whole call for one question that it does not know, so the others are asked again. */
   async function askQuestions(node: string, ask: NodeQuestions): Promise<Readonly<Record<string, NodeAnswer>>> {
     try {
-      return (await look(node, 'system.facts', { ask }, systemFacts)).answers;
+      return (await read(node, 'system.facts', { ask }, systemFacts)).answers;
     } catch (error) {
-      const unknown = error instanceof Failed ? /there is no question (\w+)/.exec(error.failure.why)?.[1] : undefined;
+      if (!(error instanceof Failed)) throw error;
+      const unknown = /there is no question (\w+)/.exec(error.failure.why)?.[1];
       if (unknown === undefined || !Object.hasOwn(ask, unknown)) throw error;
       const { [unknown]: _, ...others } = ask;
       const answers = Object.keys(others).length > 0 ? await askQuestions(node, others) : {};
@@ -86,60 +94,61 @@ export function nodeReader(shell: Ssh | undefined, cluster: string, clock: Clock
     }
   }
   return {
-    has: (node) => shell?.has(node) ?? false,
+    has: (node) => ssh?.has(node) ?? false,
     hello,
-    zfsSnapshots: (node, vmid) => look(node, 'zfs.snapshots', { vmid }, zfsSnapshots),
-    users: async (node, vmid) => (await look(node, 'ct.users', { vmid }, users)).users,
-    jumpKeys: async (node, account) => (await look(node, 'jump.keys', { user: account }, jumpKeys)).keys,
-    quorumFacts: (node) => look(node, 'quorum.facts', {}, quorumFacts),
-    ports: async (node, vmid) => (await look(node, 'ct.ports', { vmid }, openPorts)).ports,
-    logins: (node) => look(node, 'node.logins', {}, nodeLogins),
+    zfsSnapshots: (node, vmid) => read(node, 'zfs.snapshots', { vmid }, zfsSnapshots),
+    users: async (node, vmid) => (await read(node, 'ct.users', { vmid }, users)).users,
+    jumpKeys: async (node, account) => (await read(node, 'jump.keys', { user: account }, jumpKeys)).keys,
+    quorumFacts: (node) => read(node, 'quorum.facts', {}, quorumFacts),
+    ports: async (node, vmid) => (await read(node, 'ct.ports', { vmid }, openPorts)).ports,
+    logins: (node) => read(node, 'node.logins', {}, nodeLogins),
     systemFacts: askQuestions,
-    lostGuest: (node, guest) => look(node, 'guest.lost', { ...guest }, lostGuest),
-    webSites: (node, vmid) => look(node, 'proxy.sites', { vmid }, webSites),
-    reached: (node, asked) => look(node, 'proxy.reach', { ...asked }, reached),
+    lostGuest: (node, guest) => read(node, 'guest.lost', { ...guest }, lostGuest),
+    webSites: (node, vmid) => read(node, 'proxy.sites', { vmid }, webSites),
+    reached: (node, asked) => read(node, 'proxy.reach', { ...asked }, reached),
     async versions(node, vmid, path, volume) {
-      const found = await look(node, 'file.versions', at(vmid, path, volume), fileVersions);
+      const found = await read(node, 'file.versions', fileArgs(vmid, path, volume), fileVersions);
       return withSureHashes(found, () => isVersion15OrLater(node));
     },
-    stat: (node, vmid, path, from, volume) => look(node, 'file.stat', { ...at(vmid, path, volume), from }, fileFacts),
-    show: (node, vmid, path, from, volume) => look(node, 'file.show', { ...at(vmid, path, volume), from }, fileShown),
+    stat: (node, vmid, path, from, volume) =>
+      read(node, 'file.stat', { ...fileArgs(vmid, path, volume), from }, fileFacts),
+    show: (node, vmid, path, from, volume) =>
+      read(node, 'file.show', { ...fileArgs(vmid, path, volume), from }, fileShown),
     async below(node, vmid, path, from, volume) {
-      const args = { ...at(vmid, path, volume), from, list: true };
-      return (await look(node, 'file.stat', args, folderContents)).below ?? undefined;
+      const args = { ...fileArgs(vmid, path, volume), from, list: true };
+      return (await read(node, 'file.stat', args, folderContents)).below ?? undefined;
     },
     closesCopies: isVersion13OrLater,
     checksFolders: isVersion15OrLater,
     tellsTies: isVersion13OrLater,
     knowsStorages: isVersion15OrLater,
     opensBindMounts: isVersion15OrLater,
-    packed: (node, of) => look(node, 'file.pack', of, packed),
+    packed: (node, args) => read(node, 'file.pack', args, packed),
     async *pack(node, args) {
-      const there = reach(node, 'what a replica holds');
-      yield* there.pull(node, { verb: 'file.pack', mode: 'run', id: madeUp('pack'), args }, PACKING);
+      const access = requireAccess(node, 'what a replica holds');
+      yield* access.pull(node, { verb: 'file.pack', mode: 'run', id: randomId('pack'), args }, DOWNLOAD_TIMEOUT);
     },
     async dryRun(call) {
       const { node, verb } = call;
-      const there = reach(node, `what ${verb} would do`);
-      const id = madeUp('dry');
+      const access = requireAccess(node, `what ${verb} would do`);
+      const id = randomId('dry');
       const { args } = fillHoles(call as unknown as Json, { run: id, approvedAt: clock.now() }) as { args: Json };
-      return there.ask(node, { verb, mode: 'dry-run', id, args }, { seconds, bytes });
+      return access.ask(node, { verb, mode: 'dry-run', id, args }, READ_LIMITS);
     },
   };
 }
 
-const madeUp = (what: string): string => `${what}-${randomBytes(6).toString('hex')}`;
+const randomId = (prefix: string): string => `${prefix}-${randomBytes(6).toString('hex')}`;
 
-const at = (vmid: number, path: FilePath, volume: string | undefined) => ({
-  vmid,
-  ...path,
-  ...(volume === undefined ? {} : { volume }),
-});
+function fileArgs(vmid: number, path: FilePath, volume: string | undefined) {
+  if (volume === undefined) return { vmid, ...path };
+  return { vmid, ...path, volume };
+}
 
-function noAccess(cluster: string, node: string, gain: string): never {
+function failNoAccess(cluster: string, node: string, wouldSee: string): never {
   return fail('unavailable', {
     what: `${node} was not asked`,
-    why: `there is no SSH access to it in ${cluster}; with it this command would see ${gain}`,
+    why: `there is no SSH access to it in ${cluster}; with it this command would see ${wouldSee}`,
     next: 'an admin runs what `bascule setup node` prints on that node and names it under shell: in the config',
     sent: 'no',
   });

@@ -35,7 +35,7 @@ export async function startNodeProgram(ssh: NodeSSH, maxBytes: number, alarms: A
   const stdin = new PassThrough();
   const stdout = collectBytes(maxBytes, maxBytes, () => ended.resolve('flood'));
   const stderr = collectBytes(STDERR_KEPT_BYTES, maxBytes, () => ended.resolve('flood'));
-  const exit: { code?: number; signal?: string; trouble?: unknown } = {};
+  const exit: { code?: number; signal?: string; uploadError?: unknown } = {};
 
   function onChannel(channel: ClientChannel): void {
     channel.on('error', () => ended.resolve('closed'));
@@ -52,8 +52,8 @@ export async function startNodeProgram(ssh: NodeSSH, maxBytes: number, alarms: A
   const channel = await started.promise;
 
   async function sendArchive(request: string, archive: AsyncIterable<Uint8Array>): Promise<void> {
-    const trouble = await feed(stdin, request, archive);
-    if (trouble !== undefined) exit.trouble = trouble;
+    const uploadError = await feed(stdin, request, archive);
+    if (uploadError !== undefined) exit.uploadError = uploadError;
   }
 
   return {

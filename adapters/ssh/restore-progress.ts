@@ -4,19 +4,19 @@ import type { Clock } from '../../src/core/clock.ts';
 import { Failed } from '../../src/core/failure.ts';
 import type { Ssh } from '../../src/core/nodes.ts';
 import type { Json, NodeCall } from '../../src/core/plan.ts';
+import { toMs } from '../../src/core/time-units.ts';
 
-/** Milliseconds between two looks at how far a restore has come. */
-const LOOK = 2000;
+const POLL_INTERVAL_MS = toMs(2);
 
-const weight = z.object({ entries: z.number(), bytes: z.number(), complete: z.boolean() });
+const folderSize = z.object({ entries: z.number(), bytes: z.number(), complete: z.boolean() });
 
 /**
- * Tells how a restore gets on until `signal` aborts: the helper copies into a folder of its own beside the target
- * first (node/parts/86-restore.pl), whose growing size can be looked at. Never throws: a restore does not fail
- * because nobody can watch it.
+ * Logs the progress of a restore until `signal` aborts. The node program first copies into a folder beside the target
+ * (agent/parts/86-restore.pl), so the size of that folder shows the progress. This never throws: a restore must not
+ * fail because its progress cannot be read.
  */
 export async function restoreProgress(
-  shell: Ssh,
+  ssh: Ssh,
   call: NodeCall,
   run: string,
   clock: Clock,
@@ -26,35 +26,33 @@ export async function restoreProgress(
   const folder = temporaryFolder(call.args);
   if (!folder) return;
   const args = { vmid: call.args['vmid'] ?? null, ...folder, from: 'live' };
-  let last = '';
+  let lastLine = '';
   for (;;) {
-    await clock.wait(LOOK, signal);
+    await clock.wait(POLL_INTERVAL_MS, signal);
     if (signal.aborted) return;
     try {
-      const seen = weight.safeParse(
-        await shell.ask(call.node, { verb: 'file.stat', mode: 'run', id: run, args }, { looks: true, seconds: 30 }),
+      const size = folderSize.safeParse(
+        await ssh.ask(call.node, { verb: 'file.stat', mode: 'run', id: run, args }, { looks: true, seconds: 30 }),
       );
       if (signal.aborted) return;
-      const line = seen.success ? told(seen.data) : '';
-      if (line !== '' && line !== last) onLog(line);
-      last = line;
+      const line = size.success ? describeProgress(size.data) : '';
+      if (line !== '' && line !== lastLine) onLog(line);
+      lastLine = line;
     } catch (error) {
       if (signal.aborted) return;
-      // Not begun yet, or just put in its place.
+      // The copy has not begun yet, or has just been moved into place.
       if (error instanceof Failed && error.failure.kind === 'not-found') continue;
-      onLog(`how far it has come cannot be told: ${error instanceof Failed ? error.failure.why : String(error)}`);
+      const why = error instanceof Failed ? error.failure.why : String(error);
+      onLog(`how far it has come cannot be told: ${why}`);
       return;
     }
   }
 }
 
-/** As the helper names it; undefined for arguments it would refuse anyway. */
+/** Returns the folder's path as the node program names it, or undefined for arguments that it would refuse. */
 export function temporaryFolder(args: NodeCall['args']): Record<string, Json> | undefined {
-  const { path, pathBase64, run, stamp } = args;
-  const bytes =
-    typeof path === 'string'
-      ? Buffer.from(path)
-      : Buffer.from(typeof pathBase64 === 'string' ? pathBase64 : '', 'base64');
+  const { run, stamp } = args;
+  const bytes = pathBytes(args);
   const slash = bytes.lastIndexOf('/');
   if (slash < 0 || typeof run !== 'string' || typeof stamp !== 'string') return undefined;
   const token = createHash('sha256').update(`${run} ${stamp}`).digest('hex').slice(0, 8);
@@ -62,9 +60,16 @@ export function temporaryFolder(args: NodeCall['args']): Record<string, Json> | 
   return { pathBase64: folder.toString('base64') };
 }
 
-const whole = (number: number) => number.toLocaleString('en', { maximumFractionDigits: 0 });
+function pathBytes({ path, pathBase64 }: NodeCall['args']): Buffer {
+  if (typeof path === 'string') return Buffer.from(path);
+  if (typeof pathBase64 === 'string') return Buffer.from(pathBase64, 'base64');
+  return Buffer.alloc(0);
+}
+
+const formatInteger = (number: number) => number.toLocaleString('en', { maximumFractionDigits: 0 });
 const MiB = 1024 * 1024;
 
-function told({ entries, bytes, complete }: z.output<typeof weight>): string {
-  return `${complete ? '' : 'more than '}${whole(entries)} entries, ${whole(bytes / MiB)} MiB so far`;
+function describeProgress({ entries, bytes, complete }: z.output<typeof folderSize>): string {
+  const progress = `${formatInteger(entries)} entries, ${formatInteger(bytes / MiB)} MiB so far`;
+  return complete ? progress : `more than ${progress}`;
 }

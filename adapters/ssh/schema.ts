@@ -14,26 +14,26 @@ import type {
 } from '../../src/core/nodes.ts';
 
 /**
- * What bascule-node answers where it only reads (agent/README.md), in our words. More fields than we read are fine, other types are
- * not. Text stays as it came, for the renderers to make visible, but bounded.
+ * The answers of the node program to verbs that only read (agent/README.md). An answer may have more fields than we
+ * read, but no other types. Text is limited in length and otherwise stays as it came: the renderers make it safe.
  */
 
 const text = (max: number) => z.string().max(max);
-const perhaps = (max: number) =>
+const optionalText = (max: number) =>
   text(max)
     .nullish()
     .transform((value) => value ?? undefined);
-const orEmpty = (max: number) =>
+const textOrEmpty = (max: number) =>
   text(max)
     .nullish()
     .transform((value) => value ?? '');
 const count = z.number().nonnegative();
-const orZero = count.nullish().transform((value) => value ?? 0);
-const orNo = z
+const countOrZero = count.nullish().transform((value) => value ?? 0);
+const booleanOrFalse = z
   .boolean()
   .nullish()
   .transform((value) => value ?? false);
-const list = <T extends z.ZodType>(of: T) => z.array(of).max(100_000);
+const list = <T extends z.ZodType>(item: T) => z.array(item).max(100_000);
 
 const path = text(20_000);
 const name = text(400);
@@ -44,26 +44,26 @@ export const zfsSnapshots: z.ZodType<ZfsSnapshots> = z.object({
   volumes: list(
     z.object({
       dataset: name,
-      storage: perhaps(400),
+      storage: optionalText(400),
       volume: name,
-      role: orEmpty(40),
-      used: orZero,
+      role: textOrEmpty(40),
+      used: countOrZero,
       usedBySnapshots: count.nullish().transform((value) => value ?? undefined),
     }),
   ),
   snapshots: list(
     z.object({
       dataset: name,
-      storage: perhaps(400),
+      storage: optionalText(400),
       volume: name,
-      role: orEmpty(40),
+      role: textOrEmpty(40),
       name,
       class: z.enum(['autosnap', 'replication', 'vzdump', 'base', 'manual']),
       hidden: z.boolean(),
-      taken: orZero,
-      used: orZero,
-      guid: orEmpty(40),
-      holds: orZero,
+      taken: countOrZero,
+      used: countOrZero,
+      guid: textOrEmpty(40),
+      holds: countOrZero,
     }),
   ),
 });
@@ -92,18 +92,18 @@ export const webSites: z.ZodType<WebSites> = z.object({
 
 export const reached: z.ZodType<Reached> = z.object({ addresses: list(text(60)), open: z.boolean() });
 
-const keyOfNode = z.object({
+const authorizedKey = z.object({
   line: count,
-  type: perhaps(100),
-  fingerprint: perhaps(100),
-  options: perhaps(4000),
-  comment: perhaps(1000),
-  marker: perhaps(100),
+  type: optionalText(100),
+  fingerprint: optionalText(100),
+  options: optionalText(4000),
+  comment: optionalText(1000),
+  marker: optionalText(100),
   ours: z.boolean(),
-  unreadable: perhaps(1000),
+  unreadable: optionalText(1000),
 });
-const key = keyOfNode.extend({ file: path });
-export const jumpKeys = z.object({ keys: list(keyOfNode) });
+const key = authorizedKey.extend({ file: path });
+export const jumpKeys = z.object({ keys: list(authorizedKey) });
 
 const user: z.ZodType<CtUser> = z.object({
   name,
@@ -122,7 +122,7 @@ const user: z.ZodType<CtUser> = z.object({
 export const users = z.object({ users: list(user) });
 
 const rootLogin = z.enum(['no', 'command', 'key', 'password']);
-/** What the facts must be, each system says itself. */
+/** Each monitored system checks the form of its own facts. */
 export const systemFacts = z.object({
   answers: z.record(
     z.string(),
@@ -146,54 +146,54 @@ export const quorumFacts: z.ZodType<QuorumFacts> = z.object({
   expected: count,
   total: count,
   needed: count,
-  blocked: orNo,
+  blocked: booleanOrFalse,
   flags: list(name),
-  members: list(z.object({ nodeid: count, name, votes: count, local: z.boolean(), qdevice: perhaps(40) })),
+  members: list(z.object({ nodeid: count, name, votes: count, local: z.boolean(), qdevice: optionalText(40) })),
   links: list(z.object({ link: count, peers: list(z.object({ nodeid: count, connected: z.boolean() })) }))
     .nullish()
     .transform((value) => value ?? undefined),
 });
 
-const facts = {
+const fileFields = {
   type: text(40),
   size: count,
   mode: text(10),
   uid: count,
   gid: count,
-  /** Before 1970 too. */
+  /** It is negative for a time before 1970. */
   mtime: z.number(),
 };
 
-const sharing = {
+const bindMountFields = {
   bind: z.object({ key: text(40), dataset: name, path: text(60_000) }).optional(),
   sharers: list(z.object({ vmid: count.optional(), path: text(60_000) })).optional(),
 };
 
 export const fileVersions: z.ZodType<FileVersions> = z.object({
-  ...sharing,
+  ...bindMountFields,
   path,
   dataset: name,
   volume: name,
   absent: count,
-  troubles: list(z.object({ from: name, why: text(4000), real: perhaps(20_000) })),
+  troubles: list(z.object({ from: name, why: text(4000), real: optionalText(20_000) })),
   versions: list(
     z.object({
-      ...facts,
+      ...fileFields,
       from: name,
       class: text(40),
-      guid: orEmpty(40),
-      taken: orZero,
-      hidden: orNo,
+      guid: textOrEmpty(40),
+      taken: countOrZero,
+      hidden: booleanOrFalse,
       links: count.optional(),
-      sha256: perhaps(64),
+      sha256: optionalText(64),
       identity: text(100),
     }),
   ),
 });
 
-const stat = {
-  ...facts,
-  ...sharing,
+const statFields = {
+  ...fileFields,
+  ...bindMountFields,
   path,
   from: name,
   links: count,
@@ -201,23 +201,23 @@ const stat = {
   bytes: count.optional(),
   complete: z.boolean().optional(),
 };
-export const fileFacts: z.ZodType<FileFacts> = z.object(stat);
+export const fileFacts: z.ZodType<FileFacts> = z.object(statFields);
 
 export const folderContents = z.object({
-  below: list(z.object({ path: text(60_000), target: perhaps(20_000) })).nullish(),
+  below: list(z.object({ path: text(60_000), target: optionalText(20_000) })).nullish(),
 });
 
 export const packed: z.ZodType<Packed> = z.object({
   bytes: count.int(),
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
-  sockets: orZero,
+  sockets: countOrZero,
 });
 
 export const fileShown: z.ZodType<FileShown> = z.object({
-  ...stat,
+  ...statFields,
   text: text(400_000).optional(),
   binary: z.boolean().optional(),
-  target: perhaps(20_000),
+  target: optionalText(20_000),
   names: list(z.object({ name: text(2000), type: text(40), size: count })).optional(),
   whole: z.boolean().optional(),
 });

@@ -1,9 +1,12 @@
 /** What `bascule setup node --binds` adds to the config of a node. */
 
-/** As ZFS and the node program take it. No quote fits in, so it is safe between quotes in a script. */
+/**
+ * A data set's name as ZFS and the node program take it. It can hold no quote, so it is safe between quotes in a
+ * script.
+ */
 export const DATASET = /^(?=.{1,255}$)[A-Za-z][\w.: -]*(?:\/[\w.: -]+)*$/;
 
-/** `perl - FILE DATASET…`. It prints a line if it has changed the file. */
+/** This script is run as `perl - FILE DATASET…`. It prints a line if it has changed the file. */
 export const ADD_BINDS = String.raw`# Adds data sets to "binds" of the node's config, and keeps all else that it says.
 use strict;
 use warnings;

@@ -1,3 +1,5 @@
+/** Writes what `bascule setup node` prints: the files for a node, a script that installs them, and an Ansible role. */
+
 import { fail } from '../../src/core/failure.ts';
 import { nodeProgram, nodeProgramSha256 } from './agent/program.ts';
 import { COMMAND, HELPER } from './agent-command.ts';
@@ -7,9 +9,9 @@ import { ADD_BINDS, DATASET } from './setup-binds.ts';
 export interface NodeSetupOptions {
   /** The bot's public key, one line as in a `.pub` file. */
   readonly publicKey: string;
-  /** The account the bot logs in as; `bascule` unless told. */
+  /** The account that the bot logs in as; by default `bascule`. */
   readonly account?: string;
-  /** The account people jump through to their containers; left out: none is made. */
+  /** The account people jump through to their containers. Without it, none is made. */
   readonly jump?: string;
   /** Guests the nodes allow, each a number or a range such as `100-199`. */
   readonly vmids: readonly string[];
@@ -17,9 +19,11 @@ export interface NodeSetupOptions {
   readonly verbs: readonly string[];
   /** Whether people may be given sudo in containers. */
   readonly sudo?: boolean;
-  /** ZFS data sets whose bind mounts the file commands may work in. They are added to those that a node allows already. */
+  /**
+   * ZFS data sets whose bind mounts the file commands may work in. They are added to those that a node allows already.
+   */
   readonly binds?: readonly string[];
-  /** Addresses or networks the bot comes from (`10.0.0.5`, `10.0.0.0/24`); left out: any. */
+  /** Addresses or networks the bot comes from (`10.0.0.5`, `10.0.0.0/24`). Without them, any address may log in. */
   readonly from?: readonly string[];
   /** Lets the bot's key forward to the node's own API (127.0.0.1:8006), where the API is out of reach. */
   readonly api?: boolean;
@@ -29,7 +33,7 @@ export interface NodeSetupOptions {
 export interface NodeSetup {
   /** The lines that make the account (and the jump account), with its key line. */
   readonly account: string;
-  /** The helper itself, and its SHA-256 in hex. */
+  /** The source of the node program. */
   readonly helper: string;
   readonly helperSha256: string;
   /** /etc/bascule-node.json: what the node allows, whatever the bot asks. */
@@ -40,72 +44,76 @@ export interface NodeSetup {
   readonly sshd: string;
   /** One script for one node, to run as root; running it again changes nothing. */
   readonly script: string;
-  /** An Ansible role: text by path inside the role. */
+  /** The files of an Ansible role, by their path inside the role. */
   readonly ansible: Readonly<Record<string, string>>;
 }
 
 const KEYS = '/etc/ssh/bascule-keys';
 const JUMP_KEYS = '/etc/ssh/bascule-jump';
 
+const PUBLIC_KEY =
+  /^(?:ssh-(?:ed25519|rsa)|ecdsa-sha2-nistp(?:256|384|521)) [A-Za-z0-9+/]{40,}={0,2}(?: [\w@.+: -]{0,200})?$/;
+
 /** Throws Failed bad-input for options that cannot be right. */
 export function nodeSetup(options: NodeSetupOptions): NodeSetup {
-  const site = checked(options);
+  const site = checkOptions(options);
   const helper = nodeProgram();
-  const pieces = {
+  const files = {
     helper,
     helperSha256: nodeProgramSha256(),
-    config: configOf(site),
-    sudoers: sudoersOf(site),
-    sshd: sshdOf(site),
+    config: nodeConfig(site),
+    sudoers: sudoersFile(site),
+    sshd: sshdConfig(site),
   };
   return {
-    ...pieces,
-    account: accountOf(site),
-    script: scriptOf(site, pieces),
-    ansible: ansibleOf(site, pieces),
+    ...files,
+    account: accountCommands(site),
+    script: installScript(site, files),
+    ansible: ansibleRole(site, files),
   };
 }
 
 type Site = Required<Omit<NodeSetupOptions, 'jump'>> & { readonly jump: string | undefined; readonly keyLine: string };
-type Pieces = Pick<NodeSetup, 'helper' | 'helperSha256' | 'config' | 'sudoers' | 'sshd'>;
+type NodeFiles = Pick<NodeSetup, 'helper' | 'helperSha256' | 'config' | 'sudoers' | 'sshd'>;
 
-const wrong = (why: string): never =>
+const failBadOption = (why: string): never =>
   fail('bad-input', { what: 'the set-up of the nodes was not written', why, next: 'correct it and ask again' });
 
-function checked(options: NodeSetupOptions): Site {
+function checkOptions(options: NodeSetupOptions): Site {
   const { account = 'bascule', jump, sudo = false, from = [], api = false, binds = [], vmids, verbs } = options;
-  for (const name of [account, ...(jump === undefined ? [] : [jump])])
-    if (!/^[a-z_][a-z0-9_-]{0,31}$/.test(name)) wrong(`"${name}" is not a valid account name`);
-  if (account === jump) wrong('the bot and the people cannot share one account');
+  const accounts = [account];
+  if (jump !== undefined) accounts.push(jump);
+  for (const name of accounts)
+    if (!/^[a-z_][a-z0-9_-]{0,31}$/.test(name)) failBadOption(`"${name}" is not a valid account name`);
+  if (account === jump) failBadOption('the bot and the people cannot share one account');
   const publicKey = options.publicKey.trim();
-  if (
-    !/^(?:ssh-(?:ed25519|rsa)|ecdsa-sha2-nistp(?:256|384|521)) [A-Za-z0-9+/]{40,}={0,2}(?: [\w@.+: -]{0,200})?$/.test(
-      publicKey,
-    )
-  )
-    wrong('the public key is not one line of a .pub file');
+  if (!PUBLIC_KEY.test(publicKey)) failBadOption('the public key is not one line of a .pub file');
   for (const range of vmids) {
     const [first = 0, last = first] = range.split('-').map(Number);
-    if (!/^[1-9]\d{2,8}(?:-[1-9]\d{2,8})?$/.test(range) || first > last) wrong(`"${range}" is no range of guests`);
+    if (!/^[1-9]\d{2,8}(?:-[1-9]\d{2,8})?$/.test(range) || first > last)
+      failBadOption(`"${range}" is no range of guests`);
   }
-  for (const verb of verbs) if (!/^[a-z]+(?:\.[a-z]+){0,2}$/.test(verb)) wrong(`"${verb}" is no verb`);
+  for (const verb of verbs) if (!/^[a-z]+(?:\.[a-z]+){0,2}$/.test(verb)) failBadOption(`"${verb}" is no verb`);
   for (const name of binds)
-    if (!DATASET.test(name)) wrong(`"${name}" is not the name of a ZFS data set, such as tank/photos`);
-  for (const place of from) if (!/^[0-9A-Fa-f:.]+(?:\/\d{1,3})?$/.test(place)) wrong(`"${place}" is no address`);
-  const keyLine = [
-    `restrict,command="${COMMAND}"`,
-    ...(from.length > 0 ? [`from="${from.join(',')}"`] : []),
-    ...(api ? ['port-forwarding,permitopen="127.0.0.1:8006"'] : []),
-  ].join(',');
-  return { account, jump, sudo, from, api, binds, vmids, verbs, publicKey, keyLine: `${keyLine} ${publicKey}` };
+    if (!DATASET.test(name)) failBadOption(`"${name}" is not the name of a ZFS data set, such as tank/photos`);
+  for (const address of from)
+    if (!/^[0-9A-Fa-f:.]+(?:\/\d{1,3})?$/.test(address)) failBadOption(`"${address}" is no address`);
+
+  const keyOptions = [`restrict,command="${COMMAND}"`];
+  if (from.length > 0) keyOptions.push(`from="${from.join(',')}"`);
+  if (api) keyOptions.push('port-forwarding,permitopen="127.0.0.1:8006"');
+  const keyLine = `${keyOptions.join(',')} ${publicKey}`;
+  return { account, jump, sudo, from, api, binds, vmids, verbs, publicKey, keyLine };
 }
 
-function configOf({ vmids, verbs, sudo, jump, binds }: Site): string {
-  const config = { v: 1, vmids, verbs, sudo, jump: jump === undefined ? [] : [jump] };
-  return `${JSON.stringify(binds.length > 0 ? { ...config, binds } : config, undefined, 2)}\n`;
+function nodeConfig({ vmids, verbs, sudo, jump, binds }: Site): string {
+  const config: Record<string, unknown> = { v: 1, vmids, verbs, sudo, jump: [] };
+  if (jump !== undefined) config['jump'] = [jump];
+  if (binds.length > 0) config['binds'] = binds;
+  return `${JSON.stringify(config, undefined, 2)}\n`;
 }
 
-function sudoersOf({ account }: Site): string {
+function sudoersFile({ account }: Site): string {
   return [
     `# ${account} may run the helper as root, without any argument, and nothing else.`,
     `Defaults!${HELPER} env_reset, !setenv, !requiretty`,
@@ -114,8 +122,8 @@ function sudoersOf({ account }: Site): string {
   ].join('\n');
 }
 
-/** Neither account has a terminal or a tunnel. */
-const CLOSED = [
+/** Neither account gets a terminal or a tunnel. */
+const RESTRICTIONS = [
   '    PermitTTY no',
   '    X11Forwarding no',
   '    AllowAgentForwarding no',
@@ -124,9 +132,9 @@ const CLOSED = [
   '    PermitUserRC no',
 ];
 
-/** Keys are in folders of root's, so that neither account can add one to itself. */
-function sshdOf({ account, jump, api }: Site): string {
-  return [
+/** The keys are in folders that root owns, so that neither account can add one to itself. */
+function sshdConfig({ account, jump, api }: Site): string {
+  const lines = [
     '# Bascule. Hints for the rest of sshd, which is yours to decide:',
     '# - PermitRootLogin no (or prohibit-password where the cluster itself needs root between its nodes)',
     `# - with AllowUsers in use, add: ${[account, jump].filter(Boolean).join(' ')}`,
@@ -134,45 +142,51 @@ function sshdOf({ account, jump, api }: Site): string {
     `    AuthorizedKeysFile ${KEYS}/%u`,
     '    AuthenticationMethods publickey',
     `    ForceCommand ${COMMAND}`,
-    ...CLOSED,
+    ...RESTRICTIONS,
     `    AllowTcpForwarding ${api ? 'local' : 'no'}`,
-    ...(jump === undefined
-      ? []
-      : [
-          `Match User ${jump}`,
-          `    AuthorizedKeysFile ${JUMP_KEYS}/%u`,
-          '    AuthenticationMethods publickey',
-          '    ForceCommand /usr/sbin/nologin',
-          ...CLOSED,
-          '    AllowTcpForwarding local',
-        ]),
-    'Match all',
-    '',
-  ].join('\n');
+  ];
+  if (jump !== undefined)
+    lines.push(
+      `Match User ${jump}`,
+      `    AuthorizedKeysFile ${JUMP_KEYS}/%u`,
+      '    AuthenticationMethods publickey',
+      '    ForceCommand /usr/sbin/nologin',
+      ...RESTRICTIONS,
+      '    AllowTcpForwarding local',
+    );
+  lines.push('Match all', '');
+  return lines.join('\n');
 }
 
-/** `*` and not `!` as the password: sshd without PAM refuses an account that is locked by `!`. */
-function accountOf({ account, jump, keyLine }: Site): string {
-  const made = (name: string, shell: string): string =>
-    `id -u ${name} >/dev/null 2>&1 || useradd --system --no-create-home --home-dir /nonexistent --shell ${shell} --password '*' ${name}`;
+/** These are the accounts to make, each with its login shell and the folder of its keys. */
+function accountsToMake({ account, jump }: Site): { name: string; shell: string; keyFolder: string }[] {
+  const accounts = [{ name: account, shell: '/bin/sh', keyFolder: KEYS }];
+  if (jump !== undefined) accounts.push({ name: jump, shell: '/usr/sbin/nologin', keyFolder: JUMP_KEYS });
+  return accounts;
+}
+
+/** The password is `*` and not `!`, because sshd without PAM refuses an account that `!` locks. */
+function accountCommands(site: Site): string {
+  const accounts = accountsToMake(site);
+  const addUsers = accounts.map(
+    ({ name, shell }) =>
+      `id -u ${name} >/dev/null 2>&1 || useradd --system --no-create-home --home-dir /nonexistent --shell ${shell} --password '*' ${name}`,
+  );
+  const keyFolders = accounts.map(({ keyFolder }) => keyFolder);
   return [
-    made(account, '/bin/sh'),
-    ...(jump === undefined ? [] : [made(jump, '/usr/sbin/nologin')]),
-    `install -d -o root -g root -m 0755 ${KEYS}${jump === undefined ? '' : ` ${JUMP_KEYS}`}`,
-    `put ${KEYS}/${account} 0644 <<'BASCULE_END'`,
-    keyLine,
-    'BASCULE_END',
-    '',
+    ...addUsers,
+    `install -d -o root -g root -m 0755 ${keyFolders.join(' ')}`,
+    hereDocument(`put ${KEYS}/${site.account} 0644`, `${site.keyLine}\n`),
   ].join('\n');
 }
 
-/** A quoted here-document: the shell changes nothing in it. */
-const here = (command: string, text: string): string => `${command} <<'BASCULE_END'\n${text}BASCULE_END\n`;
+/** The delimiter is quoted, so the shell changes nothing in the text. */
+const hereDocument = (command: string, text: string): string => `${command} <<'BASCULE_END'\n${text}BASCULE_END\n`;
 
-function bindsOf({ binds }: Site): string {
+function bindsCommands({ binds }: Site): string {
   if (binds.length === 0) return '';
   const names = binds.map((name) => `'${name}'`).join(' ');
-  return `${here('cat > "$work/add-binds"', ADD_BINDS)}added=$(perl "$work/add-binds" /etc/bascule-node.json ${names})
+  return `${hereDocument('cat > "$work/add-binds"', ADD_BINDS)}added=$(perl "$work/add-binds" /etc/bascule-node.json ${names})
 [ -z "$added" ] || { echo "$added"; changed=1; }
 `;
 }
@@ -188,7 +202,7 @@ function bindsTask({ binds }: Site): string {
 `;
 }
 
-function scriptOf(site: Site, { helper, helperSha256, config, sudoers, sshd }: Pieces): string {
+function installScript(site: Site, { helper, helperSha256, config, sudoers, sshd }: NodeFiles): string {
   return `#!/bin/sh
 # Sets up one Proxmox VE node for Bascule. Run it as root; run again, it changes only what differs.
 # It never replaces /etc/bascule-node.json, which is this node's own word on what Bascule may do.
@@ -211,26 +225,26 @@ put() {
 }
 
 # 1. the helper, only if it arrived whole
-${here('cat > "$work/helper"', helper)}
+${hereDocument('cat > "$work/helper"', helper)}
 echo '${helperSha256}  '"$work/helper" | sha256sum --check --quiet
 perl -Tc "$work/helper" 2>/dev/null || { echo 'this perl does not take the helper' >&2; exit 1; }
 put ${HELPER} 0755 < "$work/helper"
 
 # 2. what this node allows
 if [ ! -e /etc/bascule-node.json ]; then
-${here('put /etc/bascule-node.json 0644', config)}
+${hereDocument('put /etc/bascule-node.json 0644', config)}
 fi
-${bindsOf(site)}
+${bindsCommands(site)}
 # 3. the accounts
-${accountOf(site)}
+${accountCommands(site)}
 # 4. sudo, only if sudo itself finds it sound
 command -v visudo >/dev/null || { echo 'sudo is missing: apt-get install sudo' >&2; exit 1; }
-${here('cat > "$work/sudoers"', sudoers)}
+${hereDocument('cat > "$work/sudoers"', sudoers)}
 visudo -cqf "$work/sudoers"
 put /etc/sudoers.d/bascule 0440 < "$work/sudoers"
 
 # 5. sshd, only if sshd itself finds it sound
-${here('put /etc/ssh/sshd_config.d/50-bascule.conf 0644', sshd)}
+${hereDocument('put /etc/ssh/sshd_config.d/50-bascule.conf 0644', sshd)}
 if ! sshd=$(command -v sshd) || ! "$sshd" -t; then
   rm -f /etc/ssh/sshd_config.d/50-bascule.conf
   echo 'sshd does not take its part, which was removed again' >&2
@@ -245,17 +259,20 @@ if [ "$changed" = 1 ] && [ -d /run/systemd/system ]; then systemctl reload ssh; 
 
 const indented = (text: string, by: number): string => text.replace(/^(?=.)/gm, ' '.repeat(by));
 
-function ansibleOf(
+function ansibleRole(
   site: Site,
-  { helper, helperSha256, config, sudoers, sshd }: Pieces,
+  { helper, helperSha256, config, sudoers, sshd }: NodeFiles,
 ): Readonly<Record<string, string>> {
-  const { account, jump, keyLine } = site;
-  const user = (name: string, shell: string): string => `- name: The account ${name}
+  const { account, keyLine } = site;
+  const accounts = accountsToMake(site);
+  const userTask = (name: string, shell: string): string => `- name: The account ${name}
   ansible.builtin.user: { name: ${name}, system: true, create_home: false, home: /nonexistent, shell: ${shell}, password: '*' }
 `;
-  const folder = (path: string): string => `- name: The folder ${path}
+  const folderTask = (path: string): string => `- name: The folder ${path}
   ansible.builtin.file: { path: ${path}, state: directory, owner: root, group: root, mode: '0755' }
 `;
+  const userTasks = accounts.map(({ name, shell }) => userTask(name, shell)).join('');
+  const folderTasks = accounts.map(({ keyFolder }) => folderTask(keyFolder)).join('');
   const tasks = `---
 - name: The helper
   ansible.builtin.copy: { src: bascule-node, dest: ${HELPER}, owner: root, group: root, mode: '0755', validate: perl -Tc %s }
@@ -268,7 +285,7 @@ function ansibleOf(
     that: ansible_check_mode or bascule_helper.stat.checksum == '${helperSha256}'
 - name: What this node allows (never replaced)
   ansible.builtin.copy: { src: bascule-node.json, dest: /etc/bascule-node.json, owner: root, group: root, mode: '0644', force: false }
-${bindsTask(site)}${user(account, '/bin/sh')}${jump === undefined ? '' : user(jump, '/usr/sbin/nologin')}${folder(KEYS)}${jump === undefined ? '' : folder(JUMP_KEYS)}- name: The bot's key, each can only run bascule-node
+${bindsTask(site)}${userTasks}${folderTasks}- name: The bot's key, each can only run bascule-node
   ansible.builtin.copy:
     dest: ${KEYS}/${account}
     owner: root
@@ -284,7 +301,7 @@ ${indented(`${keyLine}\n`, 6)}- name: The one sudoers line
   ansible.builtin.command: sshd -t
   changed_when: false
 `;
-  return {
+  const role: Record<string, string> = {
     'tasks/main.yml': tasks,
     'handlers/main.yml': `---
 - name: Reload sshd
@@ -292,8 +309,9 @@ ${indented(`${keyLine}\n`, 6)}- name: The one sudoers line
 `,
     'files/bascule-node': helper,
     'files/bascule-node.json': config,
-    ...(site.binds.length > 0 ? { 'files/add-binds.pl': ADD_BINDS } : {}),
-    'files/sudoers': sudoers,
-    'files/sshd.conf': sshd,
   };
+  if (site.binds.length > 0) role['files/add-binds.pl'] = ADD_BINDS;
+  role['files/sudoers'] = sudoers;
+  role['files/sshd.conf'] = sshd;
+  return role;
 }

@@ -1,38 +1,39 @@
 import type { Clock } from '../../src/core/clock.ts';
 
-interface Alarm {
+interface Timeout {
   readonly at: number;
-  readonly ring: () => void;
+  readonly onTimeout: () => void;
 }
 
 /**
- * Many deadlines over one sleep of the clock, since nearly all of them are cancelled within milliseconds and
- * cancelling a sleep costs more than the rest of a request. A sleep is never cut short: it finds out what is due
- * when it ends, and sleeps on while there is anything left.
+ * Keeps many timeouts on one sleep of the clock. Nearly all of them are cancelled within milliseconds, and cancelling a
+ * sleep costs more than the rest of a request. A sleep is never cut short: when it ends, it fires what is due, and
+ * starts another sleep if any timeout is left.
  */
 export class Alarms {
   readonly #clock: Clock;
-  readonly #alarms = new Set<Alarm>();
+  readonly #timeouts = new Set<Timeout>();
   readonly #closing = new AbortController();
-  #sleeps = new Set<number>();
+  /** When each sleep that is under way ends. */
+  readonly #sleeps = new Set<number>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Rings once after `ms` unless cancelled first. Returns what cancels it. */
-  set(ms: number, ring: () => void): () => void {
-    const alarm = { at: this.#clock.now() + ms, ring };
-    this.#alarms.add(alarm);
-    this.#sleepUntil(alarm.at);
+  /** Calls `onTimeout` once after `ms`. Returns the function that cancels it. */
+  set(ms: number, onTimeout: () => void): () => void {
+    const timeout = { at: this.#clock.now() + ms, onTimeout };
+    this.#timeouts.add(timeout);
+    this.#sleepUntil(timeout.at);
     return () => {
-      this.#alarms.delete(alarm);
+      this.#timeouts.delete(timeout);
     };
   }
 
-  /** Nothing rings any more. */
+  /** Cancels all timeouts, and ignores later ones. */
   close(): void {
-    this.#alarms.clear();
+    this.#timeouts.clear();
     this.#closing.abort();
   }
 
@@ -42,16 +43,16 @@ export class Alarms {
     this.#sleeps.add(at);
     void this.#clock.wait(at - this.#clock.now(), this.#closing.signal).then(() => {
       this.#sleeps.delete(at);
-      this.#ring();
+      this.#fireDue();
     });
   }
 
-  #ring(): void {
+  #fireDue(): void {
     const now = this.#clock.now();
     let next = Number.POSITIVE_INFINITY;
-    for (const alarm of [...this.#alarms]) {
-      if (alarm.at > now) next = Math.min(next, alarm.at);
-      else if (this.#alarms.delete(alarm)) alarm.ring();
+    for (const timeout of [...this.#timeouts]) {
+      if (timeout.at > now) next = Math.min(next, timeout.at);
+      else if (this.#timeouts.delete(timeout)) timeout.onTimeout();
     }
     if (next < Number.POSITIVE_INFINITY) this.#sleepUntil(next);
   }

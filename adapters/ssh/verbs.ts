@@ -3,134 +3,159 @@ import type { Answer } from '../../src/core/cluster.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
 import { asText } from '../../src/core/json.ts';
 import type { Json, NodeCall } from '../../src/core/plan.ts';
+import { count as plural } from '../../src/core/text/format.ts';
 import { Masker } from '../../src/core/text/mask-secrets.ts';
 import { cut, visible, visibleBlock } from '../../src/core/text/untrusted.ts';
 
-/** What bascule-node answers to each verb that changes something (agent/README.md), in the words of a step. */
+/** Turns the node program's answer to each verb that changes something (agent/README.md) into the result of a step. */
 
-/** Of a text in an answer that people see on one line. */
-const LINE = 1000;
-/** Of what a script printed; the helper sends 16 KiB of it. */
-const LINES = 1000;
-const text = z.string().transform((value) => cut(visible(value), LINE));
+/** A text that people see on one line is cut to this length. */
+const MAX_LINE_LENGTH = 1000;
+/** So many lines of a script's output are kept. The node program sends the last 16 KiB of it. */
+const MAX_LINES = 1000;
+const text = z.string().transform((value) => cut(visible(value), MAX_LINE_LENGTH));
 const count = z.number().int().nonnegative();
 const changed = z.boolean();
-/** Epoch seconds that a calendar knows. */
+/** A time in epoch seconds, up to the end of the year 9999. */
 const time = z.number().nonnegative().max(253_402_300_799);
 
 type Reader = (answer: Json, call: NodeCall) => Answer;
 
 const reader =
-  <S extends z.ZodType>(schema: S, tell: (told: z.output<S>, call: NodeCall) => Answer): Reader =>
+  <S extends z.ZodType>(schema: S, describe: (answer: z.output<S>, call: NodeCall) => Answer): Reader =>
   (answer, call) =>
-    tell(schema.parse(answer), call);
+    describe(schema.parse(answer), call);
 
-const output = z.object({ text: z.string(), bytes: count, cut: z.boolean() });
-const keys = reader(z.object({ changed, lines: count, troubles: z.array(text).default([]) }), (told) => ({
-  says: [`${told.lines} ${told.lines === 1 ? 'key line' : 'key lines'} in place`, ...told.troubles].join('; '),
-  ...alreadyUnless(told.changed),
+/** The step changed nothing, because all was as it should be. */
+const unchanged = (says: string): Answer => ({ says, already: true });
+
+function alreadyUnless(changed: boolean): Pick<Answer, 'already'> {
+  return changed ? {} : { already: true };
+}
+
+const scriptOutput = z.object({ text: z.string(), bytes: count, cut: z.boolean() });
+
+const keysSet = reader(z.object({ changed, lines: count, troubles: z.array(text).default([]) }), (answer) => ({
+  says: [`${plural(answer.lines, 'key line')} in place`, ...answer.troubles].join('; '),
+  ...alreadyUnless(answer.changed),
 }));
 
-// Not changed means: this very run restored it before.
-const restored = reader(
+// `changed` is not read: it is false only when this very run restored the file before.
+const fileRestored = reader(
   z.object({ restored: text, kept: text.nullish(), undoUntil: time, left: text.nullish() }),
-  ({ restored, kept, undoUntil, left }) => ({
-    says: `restored as ${restored}${kept ? `; the old one is now ${kept}` : ''}${left ? `; the empty folder ${left} stayed` : ''}`,
-    result: { restored, kept: kept ?? null, undoUntil },
-  }),
+  ({ restored, kept, undoUntil, left }) => {
+    let says = `restored as ${restored}`;
+    if (kept) says += `; the old one is now ${kept}`;
+    if (left) says += `; the empty folder ${left} stayed`;
+    return { says, result: { restored, kept: kept ?? null, undoUntil } };
+  },
 );
 
-const belongs = reader(z.object({ node: text, changed }), (told) => ({
-  says: `it belongs to ${told.node} now`,
-  ...alreadyUnless(told.changed),
+const guestMoved = reader(z.object({ node: text, changed }), (answer) => ({
+  says: `it belongs to ${answer.node} now`,
+  ...alreadyUnless(answer.changed),
 }));
 
 const HA_VERBS = ['ha.add', 'ha.set', 'ha.remove', 'ha.rule', 'ha.group'];
-const ha = reader(z.object({ id: text, changed }), (told) => ({
-  says: told.changed ? `HA was told: ${told.id}` : `HA has it so: ${told.id}`,
-  ...alreadyUnless(told.changed),
-}));
+const haChanged = reader(z.object({ id: text, changed }), ({ id, changed }) => {
+  if (!changed) return unchanged(`HA has it so: ${id}`);
+  return { says: `HA was told: ${id}` };
+});
 
 const readers: Readonly<Record<string, Reader>> = {
-  'ct.user.ensure': reader(z.object({ made: z.boolean(), sudo: z.boolean(), changed }), (told) => ({
-    says: `account ${told.made ? 'added' : 'exists'}, ${told.sudo ? 'with' : 'without'} sudo`,
-    ...alreadyUnless(told.changed),
-  })),
-  'ct.user.remove': reader(z.object({ removed: z.boolean(), home: z.string(), changed }), (told) => ({
-    says: told.removed ? `account removed, home ${told.home === 'remove' ? 'removed' : 'kept'}` : 'no such account',
-    ...alreadyUnless(told.changed),
-  })),
-  'ct.keys.set': keys,
-  'jump.keys.set': keys,
-  'ct.features': reader(z.object({ features: text, restart: z.boolean(), changed }), (told) => ({
-    says: `features: ${told.features || '(none)'}${told.restart ? ', from its next start on' : ''}`,
-    result: { features: told.features, restart: told.restart },
-    ...alreadyUnless(told.changed),
-  })),
-  'ct.quota': reader(z.object({ disk: text, mib: count, changed }), ({ disk, mib, changed: smaller }) => ({
+  'ct.user.ensure': reader(z.object({ made: z.boolean(), sudo: z.boolean(), changed }), ({ made, sudo, changed }) => {
+    const account = made ? 'account added' : 'account exists';
+    const rights = sudo ? 'with sudo' : 'without sudo';
+    return { says: `${account}, ${rights}`, ...alreadyUnless(changed) };
+  }),
+  'ct.user.remove': reader(z.object({ removed: z.boolean(), home: z.string(), changed }), (answer) => {
+    const home = answer.home === 'remove' ? 'removed' : 'kept';
+    const says = answer.removed ? `account removed, home ${home}` : 'no such account';
+    return { says, ...alreadyUnless(answer.changed) };
+  }),
+  'ct.keys.set': keysSet,
+  'jump.keys.set': keysSet,
+  'ct.features': reader(
+    z.object({ features: text, restart: z.boolean(), changed }),
+    ({ features, restart, changed }) => {
+      let says = `features: ${features || '(none)'}`;
+      if (restart) says += ', from its next start on';
+      return { says, result: { features, restart }, ...alreadyUnless(changed) };
+    },
+  ),
+  'ct.quota': reader(z.object({ disk: text, mib: count, changed }), ({ disk, mib, changed }) => ({
     says: `${disk} has ${mib} MiB`,
-    ...alreadyUnless(smaller),
+    ...alreadyUnless(changed),
   })),
-  'proxy.site': reader(z.object({ domain: text, https: z.boolean(), changed }), ({ domain, https }) => ({
-    says: `nginx serves ${domain} ${https ? 'with https' : 'over http'}`,
+  'proxy.site': reader(z.object({ domain: text, https: z.boolean(), changed }), ({ domain, https }) => {
+    const protocol = https ? 'with https' : 'over http';
+    return { says: `nginx serves ${domain} ${protocol}` };
+  }),
+  'proxy.certificate': reader(z.object({ domain: text, changed }), ({ domain, changed }) => {
+    if (!changed) return unchanged(`${domain} has its certificate`);
+    return { says: `${domain} has a certificate` };
+  }),
+  'proxy.remove': reader(z.object({ domain: text, changed }), ({ domain, changed }) => {
+    if (!changed) return unchanged(`${domain} was not there`);
+    return { says: `nginx no longer serves ${domain}` };
+  }),
+  'ct.unlock': reader(z.object({ evidence: text, changed }), ({ evidence, changed }) => ({
+    says: evidence,
+    ...alreadyUnless(changed),
   })),
-  'proxy.certificate': reader(z.object({ domain: text, changed }), ({ domain, changed: isNew }) => ({
-    says: `${domain} has ${isNew ? 'a' : 'its'} certificate`,
-    ...alreadyUnless(isNew),
-  })),
-  'proxy.remove': reader(z.object({ domain: text, changed }), ({ domain, changed: gone }) => ({
-    says: gone ? `nginx no longer serves ${domain}` : `${domain} was not there`,
-    ...alreadyUnless(gone),
-  })),
-  'ct.unlock': reader(z.object({ evidence: text, changed }), (told) => ({
-    says: told.evidence,
-    ...alreadyUnless(told.changed),
-  })),
-  'ct.detach': reader(z.object({ removed: z.array(text), changed }), (told) => ({
-    says: told.changed ? `removed from it: ${told.removed.join(', ')}` : 'nothing of the node was in it',
-    ...alreadyUnless(told.changed),
-  })),
+  'ct.detach': reader(z.object({ removed: z.array(text), changed }), ({ removed, changed }) => {
+    if (!changed) return unchanged('nothing of the node was in it');
+    return { says: `removed from it: ${removed.join(', ')}` };
+  }),
   'ct.ports': reader(z.object({ ports: z.array(count) }), ({ ports }) => ({
     says: `it listens on ${ports.join(', ')}`,
   })),
-  'node.maintenance': reader(z.object({ on: z.boolean(), changed }), ({ on, changed: ordered }) => ({
-    says: `maintenance mode ${ordered ? 'ordered' : 'is already'} ${on ? 'on' : 'off'}`,
-    ...alreadyUnless(ordered),
-  })),
-  'ceph.noout': reader(z.object({ on: z.boolean(), changed }), ({ on, changed: isNew }) => ({
-    says: `noout ${isNew ? 'is now' : 'was already'} ${on ? 'set' : 'unset'}`,
-    ...alreadyUnless(isNew),
-  })),
-  'backup.cover': reader(z.object({ job: text, changed }), ({ job, changed: isNew }) => ({
-    says: `backup job ${job} ${isNew ? 'changed' : 'was so already'}`,
-    ...alreadyUnless(isNew),
-  })),
-  'backup.retention': reader(z.object({ job: text, keep: text, changed }), ({ job, keep, changed: isNew }) => ({
-    says: `backup job ${job} ${isNew ? 'now keeps' : 'already kept'} ${keep}`,
-    ...alreadyUnless(isNew),
-  })),
-  ...Object.fromEntries(HA_VERBS.map((verb) => [verb, ha])),
+  'node.maintenance': reader(z.object({ on: z.boolean(), changed }), ({ on, changed }) => {
+    const state = on ? 'on' : 'off';
+    if (!changed) return unchanged(`maintenance mode is already ${state}`);
+    return { says: `maintenance mode ordered ${state}` };
+  }),
+  'ceph.noout': reader(z.object({ on: z.boolean(), changed }), ({ on, changed }) => {
+    const state = on ? 'set' : 'unset';
+    if (!changed) return unchanged(`noout was already ${state}`);
+    return { says: `noout is now ${state}` };
+  }),
+  'backup.cover': reader(z.object({ job: text, changed }), ({ job, changed }) => {
+    if (!changed) return unchanged(`backup job ${job} was so already`);
+    return { says: `backup job ${job} changed` };
+  }),
+  'backup.retention': reader(z.object({ job: text, keep: text, changed }), ({ job, keep, changed }) => {
+    if (!changed) return unchanged(`backup job ${job} already kept ${keep}`);
+    return { says: `backup job ${job} now keeps ${keep}` };
+  }),
+  ...Object.fromEntries(HA_VERBS.map((verb) => [verb, haChanged])),
   'ct.script': reader(
-    z.object({ sha256: text, exit: z.number().int(), unready: text.nullish(), stdout: output, stderr: output }),
-    scriptEnded,
+    z.object({
+      sha256: text,
+      exit: z.number().int(),
+      unready: text.nullish(),
+      stdout: scriptOutput,
+      stderr: scriptOutput,
+    }),
+    describeScriptEnd,
   ),
-  'guest.adopt': belongs,
-  'guest.return': belongs,
-  'file.restore': restored,
-  'file.unpack': restored,
+  'guest.adopt': guestMoved,
+  'guest.return': guestMoved,
+  'file.restore': fileRestored,
+  'file.unpack': fileRestored,
   'file.undo': reader(
     z.object({ changed, back: text.nullish(), aside: text.nullish() }),
-    ({ changed: moved, back, aside }) => ({
-      says: moved
-        ? `the restored one is now ${aside ?? 'put aside'}${back ? `, and ${back} is back` : ''}`
-        : 'it was undone before',
-      result: { back: back ?? null, aside: aside ?? null },
-      ...alreadyUnless(moved),
-    }),
+    ({ changed, back, aside }) => {
+      const result = { back: back ?? null, aside: aside ?? null };
+      if (!changed) return { says: 'it was undone before', result, already: true };
+      let says = `the restored one is now ${aside ?? 'put aside'}`;
+      if (back) says += `, and ${back} is back`;
+      return { says, result };
+    },
   ),
 };
 
-/** Verbs that change nothing when they are repeated, and bring to its end what was half done. */
+/** These verbs change nothing when they are repeated, and they finish what was half done. */
 const REPEATABLE: ReadonlySet<string> = new Set([
   'ct.user.ensure',
   'ct.user.remove',
@@ -156,15 +181,13 @@ const REPEATABLE: ReadonlySet<string> = new Set([
 export const isChange = (verb: string): boolean => Object.hasOwn(readers, verb);
 export const isRepeatable = (verb: string): boolean => REPEATABLE.has(verb);
 
-function alreadyUnless(changed: boolean): Pick<Answer, 'already'> {
-  return changed ? {} : { already: true };
-}
-
-/** Throws Failed in-doubt for an answer that cannot be read: something was done, but what? */
+/** Throws Failed in-doubt for an answer that cannot be read: something was done, and we do not know what. */
 export function readAnswer(answer: Json, call: NodeCall): Answer {
   const { verb, node } = call;
+  const read = readers[verb];
+  if (!read) throw new Error(`there is no reader for the answer to ${verb}`);
   try {
-    return readers[verb]!(answer, call);
+    return read(answer, call);
   } catch (error) {
     if (!(error instanceof z.ZodError)) throw error;
     const [issue] = error.issues;
@@ -183,21 +206,21 @@ export function readAnswer(answer: Json, call: NodeCall): Answer {
 interface ScriptEnd {
   readonly sha256: string;
   readonly exit: number;
-  /** What the container still missed when the script began. */
+  /** What the container still lacked when the script began. */
   readonly unready?: string | null | undefined;
-  readonly stdout: z.output<typeof output>;
-  readonly stderr: z.output<typeof output>;
+  readonly stdout: z.output<typeof scriptOutput>;
+  readonly stderr: z.output<typeof scriptOutput>;
 }
 
 /** A script that ended badly, with what it printed. */
 export class ScriptFailed extends Failed {
   readonly log: readonly string[];
-  constructor({ node, args }: NodeCall, exit: number, begun: string, log: readonly string[]) {
-    const last = log.slice(-3).join('\n');
+  constructor({ node, args }: NodeCall, exit: number, note: string, log: readonly string[]) {
+    const lastLines = log.slice(-3).join('\n');
     super(
       failure('refused', {
         what: `Setup script FAILED in CT ${asText(args['vmid'])} on ${node}`,
-        why: `it ended with exit code ${exit}${begun}${last && `:\n${last}`}`,
+        why: `it ended with exit code ${exit}${note}${lastLines && `:\n${lastLines}`}`,
         next: 'read its output in the thread, then check inside the container',
         sent: 'refused',
       }),
@@ -206,25 +229,21 @@ export class ScriptFailed extends Failed {
   }
 }
 
-function scriptEnded({ sha256, exit, unready, stdout, stderr }: ScriptEnd, call: NodeCall): Answer {
+function describeScriptEnd({ sha256, exit, unready, stdout, stderr }: ScriptEnd, call: NodeCall): Answer {
   const masker = new Masker();
-  const log = [...lines(stdout, masker), ...lines(stderr, masker, 'on standard error:')];
-  const begun = unready ? `; begun although after a minute ${unready}` : '';
-  if (exit !== 0) throw new ScriptFailed(call, exit, begun, log);
-  return { says: `the script ended OK${begun}`, log, result: { sha256, exit } };
+  const log = [...outputLines(stdout, masker), ...outputLines(stderr, masker, 'on standard error:')];
+  const note = unready ? `; begun although after a minute ${unready}` : '';
+  if (exit !== 0) throw new ScriptFailed(call, exit, note, log);
+  return { says: `the script ended OK${note}`, log, result: { sha256, exit } };
 }
 
-/** Masked here, before anything is kept: from here they go into journal, audit, card and thread. */
-function lines(
-  { text: printed, bytes, cut: short }: z.output<typeof output>,
-  masker: Masker,
-  head?: string,
-): readonly string[] {
-  if (printed === '') return [];
-  const all = visibleBlock(masker.mask(printed)).trimEnd().split('\n');
-  return [
-    ...(head ? [head] : []),
-    ...(short || all.length > LINES ? [`… only the end of ${bytes} bytes`] : []),
-    ...all.slice(-LINES).map((line) => cut(line, LINE)),
-  ];
+/** Secrets are masked here, because the lines go on into the journal, the audit, the card and the thread. */
+function outputLines(output: z.output<typeof scriptOutput>, masker: Masker, heading?: string): readonly string[] {
+  if (output.text === '') return [];
+  const printed = visibleBlock(masker.mask(output.text)).trimEnd().split('\n');
+  const lines: string[] = [];
+  if (heading) lines.push(heading);
+  if (output.cut || printed.length > MAX_LINES) lines.push(`… only the end of ${output.bytes} bytes`);
+  for (const line of printed.slice(-MAX_LINES)) lines.push(cut(line, MAX_LINE_LENGTH));
+  return lines;
 }

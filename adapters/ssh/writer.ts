@@ -5,60 +5,64 @@ import { Failed, failure } from '../../src/core/failure.ts';
 import type { NodeWriter, Ssh } from '../../src/core/nodes.ts';
 import type { NodeCall } from '../../src/core/plan.ts';
 import { cut, visible } from '../../src/core/text/untrusted.ts';
+import { MINUTE } from '../../src/core/time-units.ts';
 import { telling } from './archive-stream.ts';
 import { restoreProgress } from './restore-progress.ts';
 import { isChange, isRepeatable, readAnswer, ScriptFailed } from './verbs.ts';
 
-const probed = z.object({
+const probeSchema = z.object({
   state: z.enum(['done', 'already', 'absent', 'partial', 'unknown']),
   evidence: z.string().transform((text) => cut(visible(text), 500)),
 });
 
-/** The only thing that changes what is on the nodes of a cluster. */
-export function nodeWriter(shell: Ssh, cluster: string, clock: Clock): NodeWriter {
-  const check = (call: NodeCall): void => {
-    const why =
-      call.cluster !== cluster
-        ? `it is for another cluster (${call.cluster})`
-        : isChange(call.verb)
-          ? undefined
-          : 'this Bascule knows no such change';
-    if (why !== undefined) throw notDone(call, why);
-  };
+/** All changes over SSH to the nodes of a cluster go through this writer. */
+export function nodeWriter(ssh: Ssh, cluster: string, clock: Clock): NodeWriter {
+  function assertCanSend(call: NodeCall): void {
+    if (call.cluster !== cluster) throw notDone(call, `it is for another cluster (${call.cluster})`);
+    if (!isChange(call.verb)) throw notDone(call, 'this Bascule knows no such change');
+  }
   return {
     async send(call, run, onLog, archive) {
-      check(call);
+      assertCanSend(call);
       const { node, verb, args, seconds } = call;
-      const watching = new AbortController();
-      // Nobody waits for its last look: it never throws, and tells nothing any more.
-      if (verb === 'file.restore' && onLog) void restoreProgress(shell, call, run, clock, onLog, watching.signal);
+      const progress = new AbortController();
+      // It is not awaited: it never throws, and it logs nothing after the abort.
+      if (verb === 'file.restore' && onLog) void restoreProgress(ssh, call, run, clock, onLog, progress.signal);
       try {
-        const bytes = archive && onLog ? telling(archive, Number(args['bytes']), clock, onLog) : archive;
-        const answer = await shell.ask(node, { verb, mode: 'run', id: run, args }, { seconds: seconds ?? 60 }, bytes);
+        let upload = archive;
+        if (archive && onLog) upload = telling(archive, Number(args['bytes']), clock, onLog);
+        const answer = await ssh.ask(
+          node,
+          { verb, mode: 'run', id: run, args },
+          { seconds: seconds ?? MINUTE },
+          upload,
+        );
         return readAnswer(answer, call);
       } catch (error) {
         if (error instanceof ScriptFailed) for (const line of error.log) onLog?.(line);
         throw error;
       } finally {
-        watching.abort();
+        progress.abort();
       }
     },
     async probe(call, run) {
-      check(call);
+      assertCanSend(call);
       const { node, verb, args } = call;
-      const told = probed.safeParse(await shell.ask(node, { verb, mode: 'probe', id: run, args }, { looks: true }));
-      if (!told.success) return { state: 'unknown', evidence: `${node} does not tell what became of ${verb}` };
-      return meant(verb, told.data);
+      const answer = probeSchema.safeParse(
+        await ssh.ask(node, { verb, mode: 'probe', id: run, args }, { looks: true }),
+      );
+      if (!answer.success) return { state: 'unknown', evidence: `${node} does not tell what became of ${verb}` };
+      return interpretProbe(verb, answer.data);
     },
   };
 }
 
-/** What a verb's probe means for its step. */
-function meant(verb: string, { state, evidence }: z.output<typeof probed>): ProbeAnswer {
+/** Says what the answer to a probe means for the step. */
+function interpretProbe(verb: string, { state, evidence }: z.output<typeof probeSchema>): ProbeAnswer {
   // A copy under way and one that was cut off look alike.
   if ((verb === 'file.restore' || verb === 'file.unpack') && state === 'partial') return { state: 'unknown', evidence };
-  const again = isRepeatable(verb) && (state === 'already' || state === 'partial');
-  return { state, evidence, ...(again ? { again } : {}) };
+  if (isRepeatable(verb) && (state === 'already' || state === 'partial')) return { state, evidence, again: true };
+  return { state, evidence };
 }
 
 function notDone({ verb, node }: NodeCall, why: string): Failed {
