@@ -13,7 +13,7 @@ export { type Remember, type Remembered, rememberedSchema } from './cache.ts';
 export { type KeyDiff, keyDiff, type Refused, readKey, type SshKey } from './keys.ts';
 export { checkLogin } from './urls.ts';
 
-/** One thing worth a line in the log; never holds the token. */
+/** An event for the log. It never holds the token. */
 export interface GithubEvent {
   readonly level: 'info' | 'warn' | 'error';
   readonly says: string;
@@ -21,11 +21,11 @@ export interface GithubEvent {
 }
 
 export interface GithubOptions extends KeyRules {
-  /** https://api.github.com; GitHub Enterprise: https://host/api/v3. */
+  /** The default is https://api.github.com. GitHub Enterprise has https://host/api/v3. */
   readonly apiUrl?: string;
-  /** https://github.com, for LOGIN.keys; by itself the one that belongs to `apiUrl`. */
+  /** Where the page LOGIN.keys is read; by default the web address that belongs to `apiUrl`. */
   readonly webUrl?: string;
-  /** Any token: none of its rights are needed, but it asks 5,000 times an hour instead of 60. */
+  /** Any token will do. It needs no rights, and raises the limit from 60 to 5,000 requests an hour. */
   readonly token?: string;
   /** PEM of a private CA, for GitHub Enterprise. */
   readonly ca?: string;
@@ -34,17 +34,17 @@ export interface GithubOptions extends KeyRules {
   readonly log: (event: GithubEvent) => void;
 }
 
-/** A login's keys, and how sure that is. */
+/** A login's keys, with where and when they were confirmed. */
 export interface KeysOf {
-  /** As GitHub spells it (as asked, when only its page answered and nothing was remembered). */
+  /** The login as GitHub spells it, or as it was typed when only the web page answered and nothing was stored. */
   readonly login: string;
-  /** The account behind the login; stays when it is renamed. */
+  /** The id of the account, which stays when the account is renamed. */
   readonly id: number;
   readonly keys: readonly SshKey[];
   readonly refused: readonly Refused[];
-  /** When GitHub last confirmed it, epoch ms. */
+  /** When GitHub last confirmed it, in epoch milliseconds. */
   readonly at: number;
-  /** GitHub has confirmed it just now, the keys and whose they are. */
+  /** Whether GitHub has just confirmed both the keys and whose they are. */
   readonly fresh: boolean;
   /** Why these are old and how old, when they are not fresh. */
   readonly stale?: string;
@@ -56,38 +56,41 @@ export interface Github {
   /**
    * The keys of a login. Throws Failed: bad-input (no login at all; an organization), not-found (no such login, or
    * no usable key), conflict (the login is somebody else's by now), unavailable (GitHub is out of reach and nothing
-   * is stored). `mayBeEmpty`: no usable key is an answer too, as it is for key drift.
+   * is stored). With `mayBeEmpty`, a login without a usable key is no failure, as the check for key drift needs.
    */
   keys(login: string, options?: { readonly mayBeEmpty?: boolean }): Promise<KeysOf>;
-  /** Fingerprint of the key that signed `message`; undefined when it is no sound signature of it. Never throws. */
+  /**
+   * Returns the fingerprint of the key that signed `message`, or undefined for an invalid signature. It never throws.
+   */
   signer(message: string, signature: string): string | undefined;
   close(): Promise<void>;
 }
 
 export function openGithub(options: GithubOptions): Github {
   const { api, web } = addresses(options.apiUrl, options.webUrl);
-  const line = new Line(options.clock, options.ca);
-  const people = new Lookup(options, api, new Api(line, options.clock, api, options.token), new Page(line, web));
-  const asking = new Map<string, Promise<KeysOf>>();
-  /** Two questions at once about one login are one. */
-  const shared = (login: string): Promise<KeysOf> => {
+  const http = new Line(options.clock, options.ca);
+  const lookup = new KeyLookup(options, api, new Api(http, options.clock, api, options.token), new Page(http, web));
+  const pending = new Map<string, Promise<KeysOf>>();
+  /** Callers who ask about the same login at the same time share one lookup. */
+  const lookUpOnce = (login: string): Promise<KeysOf> => {
     const name = login.toLowerCase();
-    const going = asking.get(name) ?? people.look(login).finally(() => asking.delete(name));
-    asking.set(name, going);
-    return going;
+    const result = pending.get(name) ?? lookup.keysOf(login).finally(() => pending.delete(name));
+    pending.set(name, result);
+    return result;
   };
   return {
     async keys(login, { mayBeEmpty = false } = {}) {
-      const found = await shared(checkLogin(login));
-      return found.keys.length > 0 || mayBeEmpty ? found : noKeys(found);
+      const found = await lookUpOnce(checkLogin(login));
+      if (found.keys.length === 0 && !mayBeEmpty) noKeys(found);
+      return found;
     },
     signer: signerOf,
-    close: () => line.close(),
+    close: () => http.close(),
   };
 }
 
-/** What was learnt in one look, before it is stored. */
-interface Learnt {
+/** What GitHub has confirmed, before it is stored. */
+interface Confirmed {
   readonly id: number;
   readonly login: string;
   readonly offer: Offer;
@@ -95,127 +98,119 @@ interface Learnt {
   readonly keysEtag?: string;
 }
 
-class Lookup {
+class KeyLookup {
   readonly #options: GithubOptions;
-  readonly #from: string;
+  readonly #apiUrl: string;
   readonly #api: Api;
   readonly #page: Page;
 
-  constructor(options: GithubOptions, from: string, api: Api, page: Page) {
+  constructor(options: GithubOptions, apiUrl: string, api: Api, page: Page) {
     this.#options = options;
-    this.#from = from;
+    this.#apiUrl = apiUrl;
     this.#api = api;
     this.#page = page;
   }
 
-  async look(login: string): Promise<KeysOf> {
-    const known = await recall(this.#options.remember, login, this.#from);
-    const account = await this.#api.account(login, known);
-    if (isGone(account)) return this.#gone(login, known);
-    if (isOut(account)) return this.#withoutApi(login, known, undefined, account.out);
+  async keysOf(login: string): Promise<KeysOf> {
+    const cached = await recall(this.#options.remember, login, this.#apiUrl);
+    const account = await this.#api.account(login, cached);
+    if (isGone(account)) return this.#failGone(login, cached);
+    if (isOut(account)) return this.#readWebPage(login, cached, undefined, account.out);
     if (account.type !== 'User') notPerson(account.login, account.type);
-    await this.#sameAccount(known, account.login, account.id);
-    const listed = await this.#api.keys(account.login, known?.keysEtag);
-    if (listed === undefined) return this.#confirmed({ ...remembered(known), ...identity(account) }, 'api');
-    if (isGone(listed)) return this.#gone(login, known);
-    if (isOut(listed)) return this.#withoutApi(login, known, account, listed.out);
-    return this.#confirmed({ ...identity(account), offer: readOffer(listed.texts), keysEtag: listed.etag }, 'api');
+    await this.#assertSameAccount(cached, account.login, account.id);
+    const listed = await this.#api.keys(account.login, cached?.keysEtag);
+    if (listed === undefined) return this.#save({ ...requireCached(cached), ...identity(account) }, 'api');
+    if (isGone(listed)) return this.#failGone(login, cached);
+    if (isOut(listed)) return this.#readWebPage(login, cached, account, listed.out);
+    return this.#save({ ...identity(account), offer: readOffer(listed.texts), keysEtag: listed.etag }, 'api');
   }
 
   /**
-   * Reads the page instead. Keys change only when it is certain whose they are: a login that was given up can be
-   * taken by anyone within minutes. So the page counts when the account's id is confirmed too, or when it shows
-   * the very keys that are stored.
+   * Reads the web page when the API fails. Keys change only when it is certain whose they are: a login that was given
+   * up can be taken by anyone within minutes. So the page counts when the account's id is confirmed too, or when it
+   * shows the very keys that are stored.
    */
-  async #withoutApi(
+  async #readWebPage(
     login: string,
-    known: Remembered | undefined,
+    cached: Remembered | undefined,
     account: Account | undefined,
-    api: string,
+    apiProblem: string,
   ): Promise<KeysOf> {
     const { log } = this.#options;
-    log({ level: 'warn', says: `GitHub's API ${api}; asking its web page`, login });
+    log({ level: 'warn', says: `GitHub's API ${apiProblem}; asking its web page`, login });
+    const useStored = (pageProblem: string) =>
+      this.#useStored(login, cached, `GitHub's API ${apiProblem}, and its web page ${pageProblem}`);
+
     const texts = await this.#page.keys(login);
-    if (isOut(texts)) return this.#stored(login, known, `GitHub's API ${api}, and its web page ${texts.out}`);
+    if (isOut(texts)) return useStored(texts.out);
     if (isGone(texts)) {
-      if (!known) return nobody(login);
-      return this.#stored(login, known, `GitHub's API ${api}, and its web page has no ${login}`);
+      if (!cached) return nobody(login);
+      return useStored(`has no ${login}`);
     }
     const offer = readOffer(texts);
     if (texts.length > 0 && offer.lines.length === 0 && offer.broken.length > 0)
-      return this.#stored(login, known, `GitHub's API ${api}, and its web page has no readable keys`);
+      return useStored('has no readable keys');
+
     const id = account?.id ?? (await this.#page.accountId(login));
-    if (id === undefined && !(known && sameLines(known, offer)))
-      return this.#stored(
-        login,
-        known,
-        `GitHub's API ${api}, and its web page does not show which account ${login} is now`,
-      );
-    const name = account?.login ?? known?.login ?? login;
-    await this.#sameAccount(known, name, id ?? known?.id);
-    return this.#confirmed({ id: id ?? remembered(known).id, login: name, offer }, 'page');
+    const showsStoredKeys = cached !== undefined && hasSameKeys(cached, offer);
+    if (id === undefined && !showsStoredKeys) return useStored(`does not show which account ${login} is now`);
+    const name = account?.login ?? cached?.login ?? login;
+    await this.#assertSameAccount(cached, name, id ?? cached?.id);
+    return this.#save({ id: id ?? requireCached(cached).id, login: name, offer }, 'page');
   }
 
-  async #confirmed(learnt: Learnt, via: 'api' | 'page'): Promise<KeysOf> {
+  async #save(confirmed: Confirmed, via: 'api' | 'page'): Promise<KeysOf> {
     const { clock, remember } = this.#options;
     const at = clock.now();
-    const { id, login, offer, accountEtag, keysEtag } = learnt;
+    const { id, login, offer, accountEtag, keysEtag } = confirmed;
     const { lines, broken } = offer;
-    await remember.write(login.toLowerCase(), {
-      from: this.#from,
-      login,
-      id,
-      at,
-      lines,
-      broken,
-      ...(accountEtag === undefined ? {} : { accountEtag }),
-      ...(keysEtag === undefined ? {} : { keysEtag }),
-    });
-    return { login, id, ...this.#judged(offer), at, fresh: true, via };
+    const entry = { from: this.#apiUrl, login, id, at, lines, broken, accountEtag, keysEtag };
+    await remember.write(login.toLowerCase(), entry);
+    return { login, id, ...this.#applyRules(offer), at, fresh: true, via };
   }
 
-  #stored(login: string, known: Remembered | undefined, why: string): KeysOf {
+  #useStored(login: string, cached: Remembered | undefined, why: string): KeysOf {
     const { clock, log } = this.#options;
-    if (!known) return unreachable(login, why);
-    const stale = `${why}; these are the keys from ${ago(clock.now() - known.at)}`;
+    if (!cached) return unreachable(login, why);
+    const stale = `${why}; these are the keys from ${ago(clock.now() - cached.at)}`;
     log({ level: 'warn', says: stale, login });
     return {
-      login: known.login,
-      id: known.id,
-      ...this.#judged(known),
-      at: known.at,
+      login: cached.login,
+      id: cached.id,
+      ...this.#applyRules(cached),
+      at: cached.at,
       fresh: false,
       stale,
       via: 'store',
     };
   }
 
-  async #gone(login: string, known: Remembered | undefined): Promise<never> {
-    if (!known) return nobody(login);
-    return renamed(login, known.id, await this.#api.loginOf(known.id));
+  async #failGone(login: string, cached: Remembered | undefined): Promise<never> {
+    if (!cached) return nobody(login);
+    return renamed(login, cached.id, await this.#api.loginOf(cached.id));
   }
 
-  async #sameAccount(known: Remembered | undefined, login: string, id: number | undefined): Promise<void> {
-    if (!known || id === undefined || known.id === id) return;
+  async #assertSameAccount(cached: Remembered | undefined, login: string, id: number | undefined): Promise<void> {
+    if (!cached || id === undefined || cached.id === id) return;
     this.#options.log({
       level: 'error',
       says: `the login ${login} now belongs to somebody else`,
-      was: known.id,
+      was: cached.id,
       is: id,
     });
-    somebodyElse(login, known.id, id, await this.#api.loginOf(known.id));
+    somebodyElse(login, cached.id, id, await this.#api.loginOf(cached.id));
   }
 
-  #judged(offer: Offer): Judged {
+  #applyRules(offer: Offer): Judged {
     return judge(offer, { weakRsa: this.#options.weakRsa });
   }
 }
 
 const identity = ({ id, login, etag }: Account) => ({ id, login, accountEtag: etag });
 
-/** Only reached where GitHub was asked about something remembered. */
-function remembered(known: Remembered | undefined): Learnt {
-  if (known) return { id: known.id, login: known.login, offer: known, keysEtag: known.keysEtag };
+/** It is called only after GitHub has confirmed something that is stored. */
+function requireCached(cached: Remembered | undefined): Confirmed {
+  if (cached) return { id: cached.id, login: cached.login, offer: cached, keysEtag: cached.keysEtag };
   return fail('internal', {
     what: 'GitHub keys not read',
     why: 'GitHub says that nothing changed, but no keys are stored',
@@ -223,8 +218,8 @@ function remembered(known: Remembered | undefined): Learnt {
   });
 }
 
-function sameLines(known: Remembered, offer: Offer): boolean {
+function hasSameKeys(cached: Remembered, offer: Offer): boolean {
   return (
-    known.lines.length === offer.lines.length && new Set([...known.lines, ...offer.lines]).size === offer.lines.length
+    cached.lines.length === offer.lines.length && new Set([...cached.lines, ...offer.lines]).size === offer.lines.length
   );
 }

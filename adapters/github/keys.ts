@@ -6,17 +6,17 @@ import { keyTypes, Malformed, measure } from './ssh-key-blob.ts';
 export interface SshKey {
   readonly type: string;
   readonly base64: string;
-  /** As OpenSSH prints it: `SHA256:` and base64 without padding. */
+  /** It is written as OpenSSH prints it: `SHA256:` and base64 without padding. */
   readonly fingerprint: string;
-  /** As `ssh-keygen -l` counts them. */
+  /** The size as `ssh-keygen -l` prints it. */
   readonly bits?: number;
   /** `type base64`: one line of printable ASCII without options, comment or line end. */
   readonly line: string;
-  /** RSA of 2048 to 3071 bits, taken only where the site says so. */
+  /** It marks RSA of 2048 to 3071 bits, which is accepted only where the config allows it. */
   readonly weak?: true;
 }
 
-/** A key that was offered and is never used. Safe to print: nothing of a malformed one but its first word, made visible. */
+/** A listed key that is never used. It is safe to print: of a malformed key it holds only the first word, escaped. */
 export interface Refused {
   readonly why: string;
   readonly type: string;
@@ -28,7 +28,7 @@ export interface KeyRules {
   readonly weakRsa?: 'refuse' | 'allow';
 }
 
-/** What was offered, taken apart: whole keys as `type base64` lines (weak ones too), and what is no key at all. */
+/** A parsed list of keys: the valid ones as `type base64` lines, weak ones included, and the malformed ones. */
 export interface Offer {
   readonly lines: readonly string[];
   readonly broken: readonly Refused[];
@@ -40,23 +40,26 @@ export interface Judged {
 }
 
 /** An RSA key of 16,384 bits takes 2.8 kB. */
-const TEXT_LIMIT = 8_192;
-const RSA_STRONG = 3_072;
-const RSA_LEAST = 2_048;
-const TYPE_SHOWN = 40;
+const MAX_KEY_LENGTH = 8_192;
+const RSA_STRONG_BITS = 3_072;
+const RSA_MIN_BITS = 2_048;
+const MAX_TYPE_LENGTH = 40;
 
-/** Reads one key as it is written in authorized_keys, without options; a comment is dropped. Never throws. */
+/** Reads one key as it is written in authorized_keys, without options; a comment is dropped. It never throws. */
 export function readKey(text: string): SshKey | Refused {
-  if (text.length > TEXT_LIMIT) return { why: 'it is too long', type: shownType(text) };
+  if (text.length > MAX_KEY_LENGTH) return { why: 'it is too long', type: shownType(text) };
   // A line break would let one key bring a second line along, with any options.
   if (/[\p{Cc}\p{Zl}\p{Zp}]/u.test(text))
     return { why: 'it contains line breaks or control characters', type: shownType(text) };
   const [type = '', base64 = ''] = text.split(' ', 2);
   if (/["=,\\]/.test(type)) return { why: 'it begins with options, which are not allowed', type: shownType(text) };
-  const blob = decoded(base64);
+  const blob = decodeStrictly(base64);
   const fingerprint = blob && fingerprintOf(blob);
-  const refused = (why: string): Refused => ({ why, type: shownType(text), ...(fingerprint ? { fingerprint } : {}) });
-  if (!keyTypes.includes(type)) return refused(whyNotType(type));
+  const refused = (why: string): Refused => {
+    if (!fingerprint) return { why, type: shownType(text) };
+    return { why, type: shownType(text), fingerprint };
+  };
+  if (!keyTypes.includes(type)) return refused(whyTypeIsRefused(type));
   if (!blob || !fingerprint) return refused('its base64 is not valid');
   try {
     const { bits } = measure(type, blob);
@@ -67,7 +70,7 @@ export function readKey(text: string): SshKey | Refused {
   }
 }
 
-/** Takes apart what was offered. The same key twice counts once; comments do not make it another. */
+/** Parses a list of keys. A key that is listed twice counts once, even with different comments. */
 export function readOffer(texts: readonly string[]): Offer {
   const lines = new Set<string>();
   const broken: Refused[] = [];
@@ -79,7 +82,7 @@ export function readOffer(texts: readonly string[]): Offer {
   return { lines: [...lines], broken };
 }
 
-/** Which of the offered keys may be used. */
+/** Sorts the keys into those that may be used and those that are refused. */
 export function judge(offer: Offer, rules: KeyRules = {}): Judged {
   const keys: SshKey[] = [];
   const refused: Refused[] = [];
@@ -90,8 +93,9 @@ export function judge(offer: Offer, rules: KeyRules = {}): Judged {
       continue;
     }
     const why = whyWeak(key, rules);
-    if (why === undefined) keys.push(isShort(key) ? { ...key, weak: true } : key);
-    else refused.push({ why, type: key.type, fingerprint: key.fingerprint });
+    if (why !== undefined) refused.push({ why, type: key.type, fingerprint: key.fingerprint });
+    else if (isShortRsa(key)) keys.push({ ...key, weak: true });
+    else keys.push(key);
   }
   return { keys, refused: [...refused, ...offer.broken] };
 }
@@ -104,12 +108,12 @@ export interface KeyDiff {
 
 /** What became of a person's keys, by fingerprint. Order and repeats do not matter; `same` is as in `after`. */
 export function keyDiff(before: readonly SshKey[], after: readonly SshKey[]): KeyDiff {
-  const had = byFingerprint(before);
-  const has = byFingerprint(after);
+  const oldKeys = byFingerprint(before);
+  const newKeys = byFingerprint(after);
   return {
-    added: [...has.values()].filter((key) => !had.has(key.fingerprint)),
-    removed: [...had.values()].filter((key) => !has.has(key.fingerprint)),
-    same: [...has.values()].filter((key) => had.has(key.fingerprint)),
+    added: [...newKeys.values()].filter((key) => !oldKeys.has(key.fingerprint)),
+    removed: [...oldKeys.values()].filter((key) => !newKeys.has(key.fingerprint)),
+    same: [...newKeys.values()].filter((key) => oldKeys.has(key.fingerprint)),
   };
 }
 
@@ -119,27 +123,29 @@ export function fingerprintOf(blob: Buffer): string {
   return `SHA256:${createHash('sha256').update(blob).digest('base64').replaceAll('=', '')}`;
 }
 
-/** Node forgives stray characters, missing padding and left-over bits; sshd does not, and a key must have one spelling. */
-function decoded(base64: string): Buffer | undefined {
+/**
+ * Node forgives stray characters, missing padding and left-over bits; sshd does not, and a key must have one spelling.
+ */
+function decodeStrictly(base64: string): Buffer | undefined {
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(base64)) return undefined;
   const blob = Buffer.from(base64, 'base64');
   return blob.toString('base64') === base64 ? blob : undefined;
 }
 
-function whyNotType(type: string): string {
+function whyTypeIsRefused(type: string): string {
   if (type === 'ssh-dss') return 'DSA keys are not secure, and OpenSSH refuses them';
   if (type.includes('-cert-v0')) return 'it is a certificate, not a key';
   return 'this type of key is not accepted';
 }
 
-const isShort = (key: SshKey): boolean => key.type === 'ssh-rsa' && (key.bits ?? 0) < RSA_STRONG;
+const isShortRsa = (key: SshKey): boolean => key.type === 'ssh-rsa' && (key.bits ?? 0) < RSA_STRONG_BITS;
 
 function whyWeak(key: SshKey, rules: KeyRules): string | undefined {
-  if (!isShort(key)) return undefined;
-  if ((key.bits ?? 0) < RSA_LEAST)
-    return `RSA of ${key.bits ?? 'too few'} bits can be broken; ${RSA_STRONG} or ssh-ed25519 is needed`;
+  if (!isShortRsa(key)) return undefined;
+  if ((key.bits ?? 0) < RSA_MIN_BITS)
+    return `RSA of ${key.bits ?? 'too few'} bits can be broken; ${RSA_STRONG_BITS} or ssh-ed25519 is needed`;
   if (rules.weakRsa === 'allow') return undefined;
-  return `RSA of ${key.bits ?? 'too few'} bits is weak; ${RSA_STRONG} or ssh-ed25519 is needed`;
+  return `RSA of ${key.bits ?? 'too few'} bits is weak; ${RSA_STRONG_BITS} or ssh-ed25519 is needed`;
 }
 
-const shownType = (text: string): string => cut(visible(text.slice(0, 200).split(' ', 1)[0] ?? ''), TYPE_SHOWN);
+const shownType = (text: string): string => cut(visible(text.slice(0, 200).split(' ', 1)[0] ?? ''), MAX_TYPE_LENGTH);

@@ -12,36 +12,36 @@ export class Malformed extends Error {
 }
 
 export interface Measured {
-  /** As `ssh-keygen -l` prints it: of the modulus for RSA, of the curve otherwise. */
+  /** The size as `ssh-keygen -l` prints it: that of the modulus for RSA, and of the curve otherwise. */
   readonly bits: number;
 }
 
-/** Reads one blob to its last byte; throws {@link Malformed}. */
+/** Reads the fields of a blob one after the other. Its methods throw {@link Malformed}. */
 export class Blob {
   readonly #bytes: Buffer;
-  #at = 0;
+  #offset = 0;
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
   }
 
-  /** So many bytes as they are. */
+  /** Reads bytes that have no length in front of them. */
   bytes(length: number): Buffer {
-    if (length > this.#bytes.length - this.#at) throw new Malformed('it is cut off');
-    this.#at += length;
-    return this.#bytes.subarray(this.#at - length, this.#at);
+    if (length > this.#bytes.length - this.#offset) throw new Malformed('it is cut off');
+    this.#offset += length;
+    return this.#bytes.subarray(this.#offset - length, this.#offset);
   }
 
   string(): Buffer {
-    const left = this.#bytes.length - this.#at;
+    const left = this.#bytes.length - this.#offset;
     if (left < 4) throw new Malformed('it is cut off');
-    const length = this.#bytes.readUInt32BE(this.#at);
+    const length = this.#bytes.readUInt32BE(this.#offset);
     if (length > left - 4) throw new Malformed('it is cut off');
-    this.#at += 4 + length;
-    return this.#bytes.subarray(this.#at - length, this.#at);
+    this.#offset += 4 + length;
+    return this.#bytes.subarray(this.#offset - length, this.#offset);
   }
 
-  /** A positive number in its only valid spelling: no needless zero byte before it. */
+  /** Reads a positive number in its only valid spelling, with no needless zero byte before it. */
   positive(): Buffer {
     const bytes = this.string();
     const [first, second] = bytes;
@@ -57,26 +57,27 @@ export class Blob {
   }
 
   end(): void {
-    if (this.#at !== this.#bytes.length) throw new Malformed('bytes follow its end');
+    if (this.#offset !== this.#bytes.length) throw new Malformed('bytes follow its end');
   }
 }
 
+/** Reads the fields of one type of key, and returns its size in bits. */
 type Reader = (blob: Blob) => number;
 
 const readers: Readonly<Record<string, Reader>> = {
-  'ssh-ed25519': ed25519,
-  'sk-ssh-ed25519@openssh.com': (blob) => onSecurityKey(blob, ed25519),
-  'ecdsa-sha2-nistp256': (blob) => ecdsa(blob, 'nistp256'),
-  'ecdsa-sha2-nistp384': (blob) => ecdsa(blob, 'nistp384'),
-  'ecdsa-sha2-nistp521': (blob) => ecdsa(blob, 'nistp521'),
-  'sk-ecdsa-sha2-nistp256@openssh.com': (blob) => onSecurityKey(blob, (inner) => ecdsa(inner, 'nistp256')),
-  'ssh-rsa': rsa,
+  'ssh-ed25519': readEd25519,
+  'sk-ssh-ed25519@openssh.com': (blob) => readSecurityKey(blob, readEd25519),
+  'ecdsa-sha2-nistp256': (blob) => readEcdsa(blob, 'nistp256'),
+  'ecdsa-sha2-nistp384': (blob) => readEcdsa(blob, 'nistp384'),
+  'ecdsa-sha2-nistp521': (blob) => readEcdsa(blob, 'nistp521'),
+  'sk-ecdsa-sha2-nistp256@openssh.com': (blob) => readSecurityKey(blob, (inner) => readEcdsa(inner, 'nistp256')),
+  'ssh-rsa': readRsa,
 };
 
 /** The types of key we take. ssh-dss is out of OpenSSH since 10.0, and certificates are no keys of a person. */
 export const keyTypes: readonly string[] = Object.keys(readers);
 
-/** Takes a blob apart as a key of `type`, which must be one of {@link keyTypes}; throws {@link Malformed}. */
+/** Parses a blob as a key of `type`, which must be one of {@link keyTypes}. Throws {@link Malformed}. */
 export function measure(type: string, bytes: Buffer): Measured {
   const blob = new Blob(bytes);
   if (blob.text() !== type) throw new Malformed('the type inside is another one');
@@ -87,7 +88,7 @@ export function measure(type: string, bytes: Buffer): Measured {
   return { bits };
 }
 
-function ed25519(blob: Blob): number {
+function readEd25519(blob: Blob): number {
   if (blob.string().length !== 32) throw new Malformed('its point has the wrong length');
   return 256;
 }
@@ -98,7 +99,7 @@ const curves = {
   nistp521: { jwk: 'P-521', bits: 521 },
 } as const;
 
-function ecdsa(blob: Blob, name: keyof typeof curves): number {
+function readEcdsa(blob: Blob, name: keyof typeof curves): number {
   if (blob.text() !== name) throw new Malformed('the curve inside is another one');
   const { jwk, bits } = curves[name];
   const size = Math.ceil(bits / 8);
@@ -114,7 +115,7 @@ function ecdsa(blob: Blob, name: keyof typeof curves): number {
 }
 
 /** Hardware keys name the application they were made for; ssh-keygen makes none that does not begin with `ssh:`. */
-function onSecurityKey(blob: Blob, inner: Reader): number {
+function readSecurityKey(blob: Blob, inner: Reader): number {
   const bits = inner(blob);
   if (!/^ssh:[\x21-\x7e]{0,124}$/.test(blob.text())) throw new Malformed('it was made for another purpose, not SSH');
   return bits;
@@ -124,16 +125,17 @@ function onSecurityKey(blob: Blob, inner: Reader): number {
 const RSA_MAX_BITS = 16_384;
 const RSA_MAX_EXPONENT_BYTES = 8;
 
-function rsa(blob: Blob): number {
+function readRsa(blob: Blob): number {
   const exponent = blob.positive();
   const modulus = blob.positive();
   // With the exponent 1 a signature is its own message: anyone could make one.
-  if (!odd(exponent) || (exponent.length === 1 && exponent[0] === 1)) throw new Malformed('its exponent is not valid');
+  if (!isOdd(exponent) || (exponent.length === 1 && exponent[0] === 1))
+    throw new Malformed('its exponent is not valid');
   if (exponent.length > RSA_MAX_EXPONENT_BYTES) throw new Malformed('its exponent is too long');
-  if (!odd(modulus)) throw new Malformed('its modulus is even');
+  if (!isOdd(modulus)) throw new Malformed('its modulus is even');
   const bits = modulus.length * 8 - Math.clz32(modulus[0] ?? 0) + 24;
   if (bits > RSA_MAX_BITS) throw new Malformed(`it has more than ${RSA_MAX_BITS} bits`);
   return bits;
 }
 
-const odd = (number: Buffer): boolean => ((number.at(-1) ?? 0) & 1) === 1;
+const isOdd = (number: Buffer): boolean => ((number.at(-1) ?? 0) & 1) === 1;

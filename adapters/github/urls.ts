@@ -1,6 +1,6 @@
 import { fail } from '../../src/core/failure.ts';
 
-/** Where GitHub is: both without a slash at the end. */
+/** The base URLs of GitHub, both without a slash at the end. */
 export interface Addresses {
   readonly api: string;
   readonly web: string;
@@ -11,37 +11,37 @@ export interface Addresses {
  * the same login there is somebody else.
  */
 export function addresses(apiUrl = 'https://api.github.com', webUrl?: string): Addresses {
-  const api = base(apiUrl, 'https://api.github.com or https://github.example/api/v3');
-  const web = base(webUrl ?? webBeside(api), 'https://github.com');
-  return { api: plain(api), web: plain(web) };
+  const api = parseBaseUrl(apiUrl, 'https://api.github.com or https://github.example/api/v3');
+  const web = parseBaseUrl(webUrl ?? webUrlFor(api), 'https://github.com');
+  return { api: withoutFinalSlash(api), web: withoutFinalSlash(web) };
 }
 
-function webBeside(api: URL): string {
+function webUrlFor(api: URL): string {
   if (api.pathname === '/api/v3' || api.pathname === '/api/v3/') return api.origin;
-  // api.github.com, and api.SUBDOMAIN.ghe.com of Enterprise Cloud with data residency.
+  // This covers api.github.com, and api.SUBDOMAIN.ghe.com of Enterprise Cloud with data residency.
   if (api.hostname.startsWith('api.')) return `${api.protocol}//${api.host.slice('api.'.length)}`;
   return fail('bad-input', {
     what: 'GitHub cannot be used',
-    why: `the web address that belongs to ${plain(api)} is unknown`,
+    why: `the web address that belongs to ${withoutFinalSlash(api)} is unknown`,
     next: 'set the web address as well, like https://github.example',
   });
 }
 
-const plain = (url: URL): string => `${url.origin}${url.pathname.replace(/\/+$/, '')}`;
+const withoutFinalSlash = (url: URL): string => `${url.origin}${url.pathname.replace(/\/+$/, '')}`;
 
-function base(text: string, example: string): URL {
+function parseBaseUrl(text: string, example: string): URL {
   const url = URL.parse(text);
-  if (!url) return bad(text, 'it is not an URL', example);
-  if (url.username || url.password) return bad(url.host, 'it holds a login', example);
-  if (url.search || url.hash) return bad(text, 'it must end after the path', example);
-  // Whoever can change what is answered can log in everywhere: no plain HTTP over any network.
-  const loopback = ['127.0.0.1', '[::1]', 'localhost'].includes(url.hostname);
-  if (url.protocol !== 'https:' && !(url.protocol === 'http:' && loopback))
-    return bad(text, 'it must be https://', example);
+  if (!url) return failBadUrl(text, 'it is not an URL', example);
+  if (url.username || url.password) return failBadUrl(url.host, 'it holds a login', example);
+  if (url.search || url.hash) return failBadUrl(text, 'it must end after the path', example);
+  // Anyone who can change an answer can log in everywhere, so plain HTTP must never cross a network.
+  const isLoopback = ['127.0.0.1', '[::1]', 'localhost'].includes(url.hostname);
+  if (url.protocol !== 'https:' && !(url.protocol === 'http:' && isLoopback))
+    return failBadUrl(text, 'it must be https://', example);
   return url;
 }
 
-function bad(text: string, why: string, example: string): never {
+function failBadUrl(text: string, why: string, example: string): never {
   return fail('bad-input', {
     what: `the GitHub address ${JSON.stringify(text.slice(0, 200))} cannot be used`,
     why,

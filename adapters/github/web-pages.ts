@@ -7,17 +7,17 @@ import { isOut, type Line, type Out } from './http.ts';
  * They get no token.
  */
 export class Page {
-  readonly #line: Line;
+  readonly #http: Line;
   readonly #base: string;
 
-  constructor(line: Line, base: string) {
-    this.#line = line;
+  constructor(http: Line, base: string) {
+    this.#http = http;
     this.#base = base;
   }
 
-  /** {web}/{login}.keys: one key a line. */
+  /** Reads {web}/{login}.keys, which has one key on each line. */
   async keys(login: string): Promise<readonly string[] | Gone | Out> {
-    const reply = await this.#line.get(`${this.#base}/${login}.keys`, { accept: 'text/plain' });
+    const reply = await this.#http.get(`${this.#base}/${login}.keys`, { accept: 'text/plain' });
     if (isOut(reply)) return reply;
     if (reply.status === 404) return { gone: true };
     if (reply.status !== 200) return { out: `answered ${reply.status}` };
@@ -25,15 +25,16 @@ export class Page {
     if (!/^text\/plain\b/i.test(reply.header('content-type') ?? ''))
       return { out: 'sent an answer that cannot be read' };
     const lines = reply.text.split(/\r?\n/).filter((line) => line !== '');
-    return lines.length > MAX_KEYS ? { out: `lists more than ${MAX_KEYS} keys` } : lines;
+    if (lines.length > MAX_KEYS) return { out: `lists more than ${MAX_KEYS} keys` };
+    return lines;
   }
 
   /**
-   * Whose login it is: {web}/{login}.png leads to the avatar, whose address holds the account's id
-   * (https://avatars.githubusercontent.com/u/583231?v=4). Undefined where it does not.
+   * Finds the account behind a login. {web}/{login}.png leads to the avatar, whose address holds the account's id
+   * (https://avatars.githubusercontent.com/u/583231?v=4). The result is undefined where it does not.
    */
   async accountId(login: string): Promise<number | undefined> {
-    const reply = await this.#line.get(`${this.#base}/${login}.png`, { accept: 'image/png' });
+    const reply = await this.#http.get(`${this.#base}/${login}.png`, { accept: 'image/png' });
     if (isOut(reply) || reply.status < 300 || reply.status > 399) return undefined;
     const id = /\/u\/([1-9]\d{0,14})(?:[?#]|$)/.exec(reply.header('location') ?? '')?.[1];
     return id === undefined ? undefined : Number(id);

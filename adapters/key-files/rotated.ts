@@ -2,30 +2,30 @@ import { existsSync, linkSync, mkdirSync, mkdtempSync, readdirSync, renameSync, 
 import { join } from 'node:path';
 import { hasKey, openKey, type Purpose, putKeys } from './index.ts';
 
-/** Keys that were exchanged for new ones stay in `replaced/<purpose>/<n>/`: what they sealed is checked with them for ever. */
+/** A replaced key stays in `replaced/<purpose>/<n>/`, because what it signed must still be checked with it. */
 
-const folder = (directory: string, purpose: Purpose): string => join(directory, 'replaced', purpose);
+const replacedFolder = (directory: string, purpose: Purpose): string => join(directory, 'replaced', purpose);
 
-/** The present key and all before it, newest first; none where none was ever made. Makes nothing. */
+/** Returns the current key and all earlier ones, newest first. It never makes a key, so the list may be empty. */
 export function allKeys(directory: string, purpose: Purpose): readonly Buffer[] {
   if (!hasKey(directory, purpose)) return [];
-  const old = folder(directory, purpose);
-  const numbers = existsSync(old)
-    ? readdirSync(old)
-        .map(Number)
-        .sort((a, b) => b - a)
-    : [];
-  return [openKey(directory, purpose, true), ...numbers.map((n) => openKey(join(old, String(n)), purpose, true))];
+  const folder = replacedFolder(directory, purpose);
+  const numbers = existsSync(folder) ? readdirSync(folder).map(Number) : [];
+  numbers.sort((a, b) => b - a);
+  const current = openKey(directory, purpose, true);
+  const replaced = numbers.map((number) => openKey(join(folder, String(number)), purpose, true));
+  return [current, ...replaced];
 }
 
-/** Puts a new key in the place of the present one, whole or not at all, and keeps that. */
+/** Replaces the current key with a new one in one atomic step, and keeps the old one. */
 export function replaceKey(directory: string, purpose: Purpose): Buffer {
   openKey(directory, purpose, true);
-  const old = folder(directory, purpose);
-  mkdirSync(old, { recursive: true, mode: 0o700 });
-  const kept = join(old, String(Math.max(0, ...readdirSync(old).map(Number)) + 1));
-  mkdirSync(kept, { mode: 0o700 });
-  linkSync(join(directory, `${purpose}.key`), join(kept, `${purpose}.key`));
+  const folder = replacedFolder(directory, purpose);
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  const lastNumber = Math.max(0, ...readdirSync(folder).map(Number));
+  const oldKeyFolder = join(folder, String(lastNumber + 1));
+  mkdirSync(oldKeyFolder, { mode: 0o700 });
+  linkSync(join(directory, `${purpose}.key`), join(oldKeyFolder, `${purpose}.key`));
   const draft = mkdtempSync(join(directory, 'new-'));
   const key = openKey(draft, purpose);
   renameSync(join(draft, `${purpose}.key`), join(directory, `${purpose}.key`));
@@ -33,8 +33,10 @@ export function replaceKey(directory: string, purpose: Purpose): Buffer {
   return key;
 }
 
-/** Out of a backup; newest first, as {@link allKeys} tells them behind the present one. */
+/**
+ * Restores replaced keys from a backup. They come newest first, as {@link allKeys} lists them after the current one.
+ */
 export function putReplaced(directory: string, purpose: Purpose, keys: readonly string[]): void {
-  for (const [n, key] of keys.toReversed().entries())
-    putKeys(join(folder(directory, purpose), String(n + 1)), { [purpose]: key });
+  for (const [index, key] of keys.toReversed().entries())
+    putKeys(join(replacedFolder(directory, purpose), String(index + 1)), { [purpose]: key });
 }

@@ -2,18 +2,19 @@ import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 import { buildConnector } from 'undici';
 import { z } from 'zod';
 import { HttpClient } from '../../src/core/http.ts';
+import { toMs, toSeconds } from '../../src/core/time-units.ts';
 
 export interface ApiOptions {
-  /** `https://k8s.example:6443`, with a path where a proxy such as Rancher is in front. */
+  /** For example `https://k8s.example:6443`, with a path where a proxy such as Rancher is in front. */
   readonly url: string;
   readonly token: string;
-  /** PEM. None: the system's certificate authorities. */
+  /** A certificate authority in PEM; by default those of the system. */
   readonly ca?: string;
-  /** Milliseconds for an answer with all its pages. */
+  /** How many milliseconds an answer may take, with all its pages. */
   readonly patience?: number;
 }
 
-/** `status` 0: no whole answer. 502: not one of Kubernetes. */
+/** A read failed. `status` is 0 when no whole answer came, and 502 when the answer is not one of Kubernetes. */
 export class Unread extends Error {
   readonly status: number;
   constructor(status: number, why: string) {
@@ -22,42 +23,42 @@ export class Unread extends Error {
   }
 }
 
-const PAGE = 500;
-const MOST_PAGES = 100;
-const LARGEST = 32 * 1024 * 1024;
+const PAGE_SIZE = 500;
+const MAX_PAGES = 100;
+const MAX_ANSWER_BYTES = 32 * 1024 * 1024;
 
 export const UNKNOWN_FORM = 'its answer has a form that Bascule does not know';
 
-const page = z.object({ metadata: z.object({ continue: z.string().optional() }), items: z.array(z.unknown()) });
-const refusal = z.object({ message: z.string() });
+const pageSchema = z.object({ metadata: z.object({ continue: z.string().optional() }), items: z.array(z.unknown()) });
+const refusalSchema = z.object({ message: z.string() });
 
-/** GET over verified TLS, and nothing else. No redirect is followed. Throws Unread. */
+/** Reads the Kubernetes API over verified TLS. It sends only GET, and follows no redirect. Throws Unread. */
 export class Api {
-  /** Epoch seconds: the first end in the chain that the server last showed. */
+  /** The earliest expiry in the chain that the server last showed, in epoch seconds. */
   certificateEnds: number | undefined;
   readonly #base: string;
   readonly #token: string;
-  readonly #patience: number;
+  readonly #timeoutMs: number;
   readonly #http: HttpClient;
 
-  constructor({ url, token, ca, patience = 30_000 }: ApiOptions) {
+  constructor({ url, token, ca, patience = toMs(30) }: ApiOptions) {
     this.#base = url.replace(/\/+$/, '');
     this.#token = token;
-    this.#patience = patience;
+    this.#timeoutMs = patience;
     // A resumed session shows no certificate.
     const connect = buildConnector({ ca, rejectUnauthorized: true, allowH2: false, maxCachedSessions: 0 });
     this.#http = new HttpClient({
-      maxBodyBytes: LARGEST,
+      maxBodyBytes: MAX_ANSWER_BYTES,
       connect: (options, callback) =>
         connect(options, (error, socket) => {
           if (error) return callback(error, null);
-          this.certificateEnds = firstEnd((socket as TLSSocket).getPeerCertificate(true));
+          this.certificateEnds = earliestExpiry((socket as TLSSocket).getPeerCertificate(true));
           callback(null, socket);
         }),
     });
   }
 
-  async get(path: string, signal = AbortSignal.timeout(this.#patience)): Promise<{ status: number; text: string }> {
+  async get(path: string, signal = AbortSignal.timeout(this.#timeoutMs)): Promise<{ status: number; text: string }> {
     try {
       const { status, text } = await this.#http.get(`${this.#base}${path}`, {
         headers: { authorization: `Bearer ${this.#token}`, accept: 'application/json', 'user-agent': 'bascule' },
@@ -65,25 +66,26 @@ export class Api {
       });
       return { status, text: text.replaceAll(this.#token, '***') };
     } catch (error) {
+      if (signal.aborted) throw new Unread(0, `no answer within ${toSeconds(this.#timeoutMs)} s`);
       const { message, code } = error as NodeJS.ErrnoException;
-      throw new Unread(0, signal.aborted ? `no answer within ${this.#patience / 1000} s` : message || String(code));
+      throw new Unread(0, message || String(code));
     }
   }
 
-  /** Each page is cut down by `item` before the next is asked for. */
-  async list<T>(path: string, item: z.ZodType<T>): Promise<T[]> {
-    const signal = AbortSignal.timeout(this.#patience);
+  /** Reads all pages of a list. `itemSchema` reduces each page to what we need before the next is read. */
+  async list<T>(path: string, itemSchema: z.ZodType<T>): Promise<T[]> {
+    const signal = AbortSignal.timeout(this.#timeoutMs);
     const all: T[] = [];
-    let from = '';
-    for (let pages = 0; pages < MOST_PAGES && all.length < PAGE * MOST_PAGES; pages += 1) {
-      const answer = await this.get(`${path}?limit=${PAGE}${from}`, signal);
+    let continuation = '';
+    for (let pages = 0; pages < MAX_PAGES && all.length < PAGE_SIZE * MAX_PAGES; pages += 1) {
+      const answer = await this.get(`${path}?limit=${PAGE_SIZE}${continuation}`, signal);
       if (answer.status !== 200) throw refused(answer);
-      const { metadata, items } = checked(page, jsonOf(answer.text));
-      for (const one of items) all.push(checked(item, one));
+      const { metadata, items } = parseWith(pageSchema, parseJson(answer.text));
+      for (const item of items) all.push(parseWith(itemSchema, item));
       if (!metadata.continue) return all;
-      from = `&${new URLSearchParams({ continue: metadata.continue }).toString()}`;
+      continuation = `&${new URLSearchParams({ continue: metadata.continue }).toString()}`;
     }
-    throw new Unread(502, `the list is longer than ${MOST_PAGES} pages of ${PAGE}`);
+    throw new Unread(502, `the list is longer than ${MAX_PAGES} pages of ${PAGE_SIZE}`);
   }
 
   close(): Promise<void> {
@@ -92,16 +94,16 @@ export class Api {
 }
 
 export const refused = ({ status, text }: { status: number; text: string }): Unread =>
-  new Unread(status, refusal.safeParse(jsonOf(text)).data?.message ?? `HTTP ${status}`);
+  new Unread(status, refusalSchema.safeParse(parseJson(text)).data?.message ?? `HTTP ${status}`);
 
-function checked<T>(schema: z.ZodType<T>, data: unknown): T {
-  const read = schema.safeParse(data);
-  if (!read.success) throw new Unread(502, UNKNOWN_FORM);
-  return read.data;
+function parseWith<T>(schema: z.ZodType<T>, data: unknown): T {
+  const result = schema.safeParse(data);
+  if (!result.success) throw new Unread(502, UNKNOWN_FORM);
+  return result.data;
 }
 
-/** Undefined for what is no JSON: the parser's own words would quote it. */
-function jsonOf(text: string): unknown {
+/** It returns undefined and does not throw, because the parser's error would quote the text. */
+function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -109,8 +111,8 @@ function jsonOf(text: string): unknown {
   }
 }
 
-function firstEnd(leaf: DetailedPeerCertificate): number {
+function earliestExpiry(leaf: DetailedPeerCertificate): number {
   const chain = new Set([leaf]);
   for (const { issuerCertificate } of chain) if (issuerCertificate) chain.add(issuerCertificate);
-  return Math.min(...[...chain].map(({ valid_to }) => Date.parse(valid_to) / 1000));
+  return Math.min(...[...chain].map(({ valid_to }) => toSeconds(Date.parse(valid_to))));
 }

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { KubernetesNode, KubernetesPod } from '../../src/core/kubernetes.ts';
+import { toSeconds } from '../../src/core/time-units.ts';
 
 /** The few fields that are read of each kind of object. */
 
@@ -7,13 +8,15 @@ const name = z.string().min(1).max(253);
 const time = z.iso
   .datetime({ offset: true })
   .nullish()
-  .transform((said) => (said ? Date.parse(said) / 1000 : undefined));
-const words = z
+  .transform((text) => (text ? toSeconds(Date.parse(text)) : undefined));
+const shortText = z
   .string()
-  .transform((said) => said.slice(0, 200))
+  .transform((text) => text.slice(0, 200))
   .optional();
 const conditions = z
-  .array(z.object({ type: z.string(), status: z.string(), reason: words, message: words, lastTransitionTime: time }))
+  .array(
+    z.object({ type: z.string(), status: z.string(), reason: shortText, message: shortText, lastTransitionTime: time }),
+  )
   .default([]);
 
 const PRESSURES = /^(MemoryPressure|DiskPressure|PIDPressure|NetworkUnavailable)$/;
@@ -25,41 +28,37 @@ export const node = z
     status: z.object({ conditions }),
   })
   .transform(({ metadata, spec, status }): KubernetesNode => {
-    const said = status.conditions.find(({ type }) => type === 'Ready');
-    const ready = said?.status === 'True' || said?.status === 'False' ? said.status : 'Unknown';
-    const trouble = ready === 'True' ? {} : { since: said?.lastTransitionTime, why: said?.message };
+    const readiness = status.conditions.find(({ type }) => type === 'Ready');
+    const ready = readiness?.status === 'True' || readiness?.status === 'False' ? readiness.status : 'Unknown';
+    let node: KubernetesNode = { name: metadata.name, ready, cordoned: spec.unschedulable };
+    if (ready !== 'True') node = { ...node, since: readiness?.lastTransitionTime, why: readiness?.message };
     const pressures = status.conditions
-      .filter((one) => PRESSURES.test(one.type) && one.status === 'True')
+      .filter((condition) => PRESSURES.test(condition.type) && condition.status === 'True')
       .map(({ type }) => type);
-    return {
-      name: metadata.name,
-      ready,
-      cordoned: spec.unschedulable,
-      ...trouble,
-      ...(pressures.length > 0 && { pressures }),
-    };
+    if (pressures.length > 0) node = { ...node, pressures };
+    return node;
   });
 
-/** Not its message: that can be the end of the container's log. */
-const terminated = z.object({ reason: words, exitCode: z.number() }).optional();
+/** Its message is not read, because that can be the end of the container's log. */
+const terminated = z.object({ reason: shortText, exitCode: z.number() }).optional();
 const containers = z
   .array(
     z.object({
       ready: z.boolean().optional(),
       restartCount: z.number(),
-      state: z.object({ waiting: z.object({ reason: words }).optional() }).optional(),
+      state: z.object({ waiting: z.object({ reason: shortText }).optional() }).optional(),
       lastState: z.object({ terminated }).optional(),
     }),
   )
   .default([]);
 
-const wholePod = z.object({
+const rawPodSchema = z.object({
   metadata: z.object({
     name,
     namespace: name,
     creationTimestamp: time,
     deletionTimestamp: time,
-    labels: z.object({ 'pod-template-hash': words }).optional(),
+    labels: z.object({ 'pod-template-hash': shortText }).optional(),
     ownerReferences: z.array(z.object({ kind: z.string(), name: z.string() })).default([]),
   }),
   spec: z.object({
@@ -70,44 +69,55 @@ const wholePod = z.object({
   status: z.object({ phase: z.string(), conditions, initContainerStatuses: containers, containerStatuses: containers }),
 });
 
-/** Undefined: it has ended, or is held back on purpose. */
-export const pod = wholePod.transform((whole): KubernetesPod | undefined => {
-  const { metadata, spec, status } = whole;
-  const unplaced = status.conditions.find((one) => one.type === 'PodScheduled' && one.status === 'False');
-  if (status.phase === 'Succeeded' || status.phase === 'Failed' || unplaced?.reason === 'SchedulingGated')
+/** A pod that has ended, or is held back on purpose, becomes undefined. */
+export const pod = rawPodSchema.transform((rawPod): KubernetesPod | undefined => {
+  const { metadata, spec, status } = rawPod;
+  const unscheduled = status.conditions.find(
+    (condition) => condition.type === 'PodScheduled' && condition.status === 'False',
+  );
+  if (status.phase === 'Succeeded' || status.phase === 'Failed' || unscheduled?.reason === 'SchedulingGated')
     return undefined;
   // A crash loop is no phase: such a pod is mostly Running.
-  const all = [...status.initContainerStatuses, ...status.containerStatuses];
-  const waiting = all.find(({ state }) => state?.waiting);
-  const ended = (waiting ?? all.toSorted((a, b) => b.restartCount - a.restartCount)[0])?.lastState?.terminated;
-  const within = (what: string) => `${metadata.namespace}/${what.slice(0, 253)}`;
+  const allContainers = [...status.initContainerStatuses, ...status.containerStatuses];
+  const waiting = allContainers.find(({ state }) => state?.waiting);
+  const [mostRestarted] = allContainers.toSorted((a, b) => b.restartCount - a.restartCount);
+  const ended = (waiting ?? mostRestarted)?.lastState?.terminated;
+  const pending = status.phase === 'Pending' ? 'Pending' : undefined;
+  const inNamespace = (objectName: string) => `${metadata.namespace}/${objectName.slice(0, 253)}`;
+  const claims = spec.volumes.map((entry) => entry.persistentVolumeClaim).filter((claim) => claim !== undefined);
   return {
-    name: within(metadata.name),
-    workload: within(workloadOf(metadata)),
+    name: inNamespace(metadata.name),
+    workload: inNamespace(workloadOf(metadata)),
     node: spec.nodeName,
     created: metadata.creationTimestamp,
     isLeaving: metadata.deletionTimestamp !== undefined,
-    waits: unplaced?.reason ?? waiting?.state?.waiting?.reason ?? (status.phase === 'Pending' ? 'Pending' : undefined),
-    why: unplaced?.message ?? (ended && `Last end: ${ended.reason ?? 'stopped'}, exit code ${ended.exitCode}.`),
-    ...(isUnready(whole) && { isUnready: true }),
-    restarts: all.reduce((sum, { restartCount }) => sum + restartCount, 0),
-    claims: spec.volumes.flatMap(({ persistentVolumeClaim: claim }) => (claim ? [within(claim.claimName)] : [])),
+    waits: unscheduled?.reason ?? waiting?.state?.waiting?.reason ?? pending,
+    why: unscheduled?.message ?? (ended && `Last end: ${ended.reason ?? 'stopped'}, exit code ${ended.exitCode}.`),
+    isUnready: isUnready(rawPod) ? true : undefined,
+    restarts: allContainers.reduce((sum, { restartCount }) => sum + restartCount, 0),
+    claims: claims.map(({ claimName }) => inNamespace(claimName)),
   };
 });
 
 /** A pod that is meant to end is not ready from when its first container has ended, and that is no fault. */
-function isUnready({ metadata, spec, status }: z.output<typeof wholePod>): boolean {
+function isUnready({ metadata, spec, status }: z.output<typeof rawPodSchema>): boolean {
   if (spec.restartPolicy !== 'Always' || metadata.ownerReferences.some(({ kind }) => kind === 'Job')) return false;
   const ready = status.conditions.find(({ type }) => type === 'Ready');
-  return ready ? ready.status !== 'True' : status.containerStatuses.some((one) => one.ready === false);
+  if (ready) return ready.status !== 'True';
+  return status.containerStatuses.some((container) => container.ready === false);
 }
 
 /** A Deployment names its ReplicaSets with a hash, and a CronJob its Jobs with the minute. */
-function workloadOf({ name: own, labels, ownerReferences: [owner] }: z.output<typeof wholePod>['metadata']): string {
-  if (!owner || owner.kind === 'Node') return own;
+function workloadOf({
+  name: podName,
+  labels,
+  ownerReferences: [owner],
+}: z.output<typeof rawPodSchema>['metadata']): string {
+  if (!owner || owner.kind === 'Node') return podName;
   if (owner.kind === 'Job') return owner.name.replace(/-\d{8,}$/, '');
   const hash = labels?.['pod-template-hash'];
-  return hash && owner.name.endsWith(`-${hash}`) ? owner.name.slice(0, -hash.length - 1) : owner.name;
+  if (hash && owner.name.endsWith(`-${hash}`)) return owner.name.slice(0, -hash.length - 1);
+  return owner.name;
 }
 
 export const attachment = z.object({

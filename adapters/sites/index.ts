@@ -1,43 +1,49 @@
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
+import { toMs } from '../../src/core/time-units.ts';
 import { type Address, type AskAddress, readAddress, type Visit } from '../../src/core/web.ts';
 
-/** Asks a site or a port once. Of an answer only the status line is read: no redirect is followed, and no body is kept. */
+/**
+ * Checks a site or a port once. It reads only the status line of an answer, so it follows no redirect and keeps no
+ * body. It uses a socket and not the HTTP client, because it also checks bare ports and reads certificates that are not
+ * trusted.
+ */
 
 type Answer = Awaited<ReturnType<AskAddress>>;
 type Outcome = Pick<Visit, 'status' | 'failure'>;
 
-/** Milliseconds from the look-up of the name to the status, however slowly that drips. */
-const PATIENCE = 10_000;
+/** It covers everything from the look-up of the name to the status line, however slowly the bytes come. */
+const TIMEOUT_MS = toMs(10);
 
 const STATUS = /^HTTP\/1\.[01] ([1-5]\d\d)/;
 const STATUS_LENGTH = 'HTTP/1.1 200'.length;
 
-export function askAddress(text: string, patience = PATIENCE): Promise<Answer> {
-  // The config has been checked.
-  const address = readAddress(text)!;
+export function askAddress(text: string, timeoutMs = TIMEOUT_MS): Promise<Answer> {
+  const address = readAddress(text);
+  if (!address) throw new Error('the config let through an address that cannot be read');
   const { promise, resolve } = Promise.withResolvers<Answer>();
   const socket = open(address).unref();
-  let shown: Pick<Answer, 'certificate' | 'untrusted'> = {};
+  let tlsFacts: Pick<Answer, 'certificate' | 'untrusted'> = {};
   let head = '';
-  const timer = setTimeout(() => end({ failure: 'silent' }), patience).unref();
+  const timer = setTimeout(() => end({ failure: 'silent' }), timeoutMs).unref();
   const end = (outcome: Outcome) => {
     clearTimeout(timer);
     socket.destroy();
-    resolve({ address: address.shown, ...outcome, ...shown });
+    resolve({ address: address.shown, ...outcome, ...tlsFacts });
   };
   socket.on('error', (error) => end({ failure: failureOf(error) }));
   socket.on('close', () => end({ failure: 'closed' }));
   socket.once(address.protocol === 'https' ? 'secureConnect' : 'connect', () => {
     if (address.protocol === 'tcp') return end({});
-    if (address.protocol === 'https') shown = certificateOf(socket as TLSSocket);
+    if (address.protocol === 'https') tlsFacts = certificateOf(socket as TLSSocket);
     socket.write(requestFor(address));
   });
   socket.on('data', (bytes: Buffer) => {
     head += bytes.toString('latin1', 0, STATUS_LENGTH);
     if (head.length < STATUS_LENGTH) return;
     const status = STATUS.exec(head)?.[1];
-    end(status ? { status: Number(status) } : { failure: 'closed' });
+    if (status) end({ status: Number(status) });
+    else end({ failure: 'closed' });
   });
   return promise;
 }
@@ -45,7 +51,8 @@ export function askAddress(text: string, patience = PATIENCE): Promise<Answer> {
 /** A certificate that is self-signed or has expired must be read all the same. No password is sent. */
 function open({ protocol, host, port }: Address): Socket {
   if (protocol !== 'https') return connect({ host, port });
-  return connectTls({ host, port, servername: isIP(host) ? undefined : host, rejectUnauthorized: false });
+  const servername = isIP(host) ? undefined : host;
+  return connectTls({ host, port, servername, rejectUnauthorized: false });
 }
 
 const requestFor = ({ path, shown }: Address): string =>
@@ -54,10 +61,10 @@ const requestFor = ({ path, shown }: Address): string =>
 function certificateOf(socket: TLSSocket): Pick<Answer, 'certificate' | 'untrusted'> {
   const { valid_from, valid_to } = socket.getPeerCertificate();
   const [starts, ends] = [valid_from, valid_to].map((time) => new Date(time).toJSON());
-  return {
-    ...(starts && ends ? { certificate: { starts, ends } } : {}),
-    ...(socket.authorized ? {} : { untrusted: String(socket.authorizationError).slice(0, 60) }),
-  };
+  let facts: Pick<Answer, 'certificate' | 'untrusted'> = {};
+  if (starts && ends) facts = { certificate: { starts, ends } };
+  if (!socket.authorized) facts = { ...facts, untrusted: String(socket.authorizationError).slice(0, 60) };
+  return facts;
 }
 
 function failureOf({ code = '', syscall }: NodeJS.ErrnoException): Outcome['failure'] {
@@ -65,5 +72,6 @@ function failureOf({ code = '', syscall }: NodeJS.ErrnoException): Outcome['fail
   if (code === 'ECONNREFUSED') return 'refused';
   if (code === 'ETIMEDOUT') return 'silent';
   if (/^E(HOST|NET)(UNREACH|DOWN)$|^EADDRNOTAVAIL$/.test(code)) return 'unreachable';
-  return /^ERR_(SSL|TLS)_|^EPROTO$/.test(code) ? 'handshake' : 'closed';
+  if (/^ERR_(SSL|TLS)_|^EPROTO$/.test(code)) return 'handshake';
+  return 'closed';
 }

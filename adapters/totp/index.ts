@@ -4,18 +4,21 @@ import { fail } from '../../src/core/failure.ts';
 import type { Enrolment, Enrolments, Factors, StoredEnrolment } from '../../src/core/second-factors.ts';
 import { seal, unseal } from './encrypt.ts';
 
-/** What every authenticator app can do: SHA-1, six digits, 30 seconds. */
+/** Every authenticator app supports these settings. */
 const CODES = { algorithm: 'SHA1', digits: 6, period: 30 } as const;
 const SECRET_BYTES = 20;
-/** Steps of time that a phone's clock may be off, either way. */
+/** A phone's clock may be off by this many time steps, either way. */
 const WINDOW = 1;
-/** How far off is still recognised, to say what is wrong: ten minutes. */
-const FAR = 20;
+/** At enrolment a code is recognised up to ten minutes off, so that we can say that the clock is wrong. */
+const DIAGNOSIS_WINDOW = 20;
 
 export interface FactorParts {
   readonly enrolments: Enrolments;
-  /** Asked for each time, since a terminal may make it while the bot runs. `used`: something was sealed with it. */
-  readonly key: (used: boolean) => Buffer;
+  /**
+   * It is called each time, since a terminal may make the key while the bot runs. `isInUse` says that secrets depend on
+   * it.
+   */
+  readonly key: (isInUse: boolean) => Buffer;
 }
 
 /** What a terminal shows once: the same secret as a link for the QR code, and as text to type. */
@@ -35,7 +38,7 @@ export class SecondFactors implements Factors {
   }
 
   async list(): Promise<readonly Enrolment[]> {
-    return (await this.#enrolments.all()).filter(({ sealed }) => sealed !== undefined).map(known);
+    return (await this.#enrolments.all()).filter(({ sealed }) => sealed !== undefined).map(withoutSecret);
   }
 
   async ready(): Promise<void> {
@@ -43,50 +46,60 @@ export class SecondFactors implements Factors {
   }
 
   async enrolled(person: string): Promise<Enrolment | undefined> {
-    return (await this.list()).find((one) => one.person === person);
+    return (await this.list()).find((enrolment) => enrolment.person === person);
   }
 
   async check(person: string, code: string, at: number): Promise<number | undefined> {
-    const found = (await this.#enrolments.all()).find((one) => one.person === person);
-    if (found?.sealed === undefined) return undefined;
-    const secret = new Secret({ buffer: this.#open(found, found.sealed).buffer });
-    const off = new TOTP({ ...CODES, secret }).validate({
-      token: digits(code),
+    const stored = (await this.#enrolments.all()).find((enrolment) => enrolment.person === person);
+    if (stored?.sealed === undefined) return undefined;
+    const secret = new Secret({ buffer: this.#decrypt(stored, stored.sealed).buffer });
+    const offset = new TOTP({ ...CODES, secret }).validate({
+      token: withoutBlanks(code),
       timestamp: at,
       window: WINDOW,
-      afterCounter: found.step,
+      afterCounter: stored.step,
     });
-    return off === null ? undefined : stepAt(at) + off;
+    if (offset === null) return undefined;
+    return stepAt(at) + offset;
   }
 
-  /** A new secret, which counts for nothing before {@link enrol}. */
+  /** Makes a new secret, which has no effect until {@link enrol}. */
   async offer(person: string): Promise<Offered> {
-    // Before anybody scans anything: a key that cannot be used is no surprise for the end.
-    await this.#keyNow();
+    // A key that cannot be used must fail now, before the person scans anything.
+    await this.#openOrMakeKey();
     const secret = new Secret({ size: SECRET_BYTES });
     return { person, secret, link: new TOTP({ ...CODES, secret, issuer: 'Bascule', label: person }).toString() };
   }
 
-  /** Keeps the secret once a code shows that the phone has it; otherwise resolves by how many seconds its clock is off, if that is why. */
+  /**
+   * Stores the secret once a code shows that the phone has it. Otherwise it returns by how many seconds the phone's
+   * clock is off, or undefined for a code that is simply wrong.
+   */
   async enrol({ person, secret }: Offered, code: string, at: number, by: string): Promise<'kept' | number | undefined> {
-    const off = new TOTP({ ...CODES, secret }).validate({ token: digits(code), timestamp: at, window: FAR });
-    if (off === null) return undefined;
-    if (Math.abs(off) > WINDOW) return off * CODES.period;
-    const key = await this.#keyNow();
+    const offset = new TOTP({ ...CODES, secret }).validate({
+      token: withoutBlanks(code),
+      timestamp: at,
+      window: DIAGNOSIS_WINDOW,
+    });
+    if (offset === null) return undefined;
+    if (Math.abs(offset) > WINDOW) return offset * CODES.period;
+    const key = await this.#openOrMakeKey();
     const id = randomUUID();
-    const sealed = seal(secret.bytes, key, belongsTo({ person, id }));
-    await this.#enrolments.write({ person, id, at, by, sealed, step: stepAt(at) + off, told: false });
+    const sealed = seal(secret.bytes, key, ownerLabel({ person, id }));
+    await this.#enrolments.write({ person, id, at, by, sealed, step: stepAt(at) + offset, told: false });
     return 'kept';
   }
 
-  /** At the terminal; the bot learns of it by what is left. */
+  /** It runs at the terminal, and leaves an entry without a secret, from which the bot learns of the removal. */
   async remove(person: string, at: number, by: string): Promise<void> {
     await this.#enrolments.write({ person, id: randomUUID(), at, by, step: 0, told: false });
   }
 
   async news(): Promise<readonly (Enrolment & { readonly removed: boolean })[]> {
     const all = await this.#enrolments.all();
-    return all.filter(({ told }) => !told).map((one) => ({ ...known(one), removed: one.sealed === undefined }));
+    return all
+      .filter(({ told }) => !told)
+      .map((enrolment) => ({ ...withoutSecret(enrolment), removed: enrolment.sealed === undefined }));
   }
 
   told(enrolment: Enrolment): Promise<void> {
@@ -101,15 +114,15 @@ export class SecondFactors implements Factors {
     return this.#enrolments.close();
   }
 
-  /** Made if nobody is enrolled yet. */
-  async #keyNow(): Promise<Buffer> {
+  /** The key is made if nobody is enrolled yet. */
+  async #openOrMakeKey(): Promise<Buffer> {
     return this.#key((await this.list()).length > 0);
   }
 
-  #open(enrolment: Enrolment, sealed: string): Uint8Array<ArrayBuffer> {
+  #decrypt(enrolment: Enrolment, sealed: string): Uint8Array<ArrayBuffer> {
     const key = this.#key(true);
     try {
-      return new Uint8Array(unseal(sealed, key, belongsTo(enrolment)));
+      return new Uint8Array(unseal(sealed, key, ownerLabel(enrolment)));
     } catch (error) {
       return fail(
         'internal',
@@ -124,8 +137,8 @@ export class SecondFactors implements Factors {
   }
 }
 
-const known = ({ person, id, at, by }: StoredEnrolment): Enrolment => ({ person, id, at, by });
-const belongsTo = ({ person, id }: Pick<Enrolment, 'person' | 'id'>): string => `bascule factor ${id} ${person}`;
+const withoutSecret = ({ person, id, at, by }: StoredEnrolment): Enrolment => ({ person, id, at, by });
+const ownerLabel = ({ person, id }: Pick<Enrolment, 'person' | 'id'>): string => `bascule factor ${id} ${person}`;
 const stepAt = (at: number): number => TOTP.counter({ period: CODES.period, timestamp: at });
-/** Apps show them as `123 456`. */
-const digits = (code: string): string => code.replaceAll(/\s/g, '');
+/** Apps show a code as `123 456`. */
+const withoutBlanks = (code: string): string => code.replaceAll(/\s/g, '');
