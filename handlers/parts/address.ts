@@ -1,4 +1,4 @@
-/** IPv4 addresses of containers, derived from their number: `10.1.0.{vmid}/24`. */
+/** The IPv4 address of a container is derived from its vmid, by a pattern such as `10.1.0.{vmid}/24`. */
 
 export interface Address {
   /** `10.1.0.112/24` */
@@ -18,21 +18,22 @@ export function deriveAddress(pattern: string, vmid: number): Address | { readon
   }
   const value = parseIp(ip);
   if (value === undefined) return { problem: `${cidr} is no address: ${vmid} does not fit an octet (0 to 255)` };
-  if (vmid > 254 && endsWithNumber(pattern)) return { problem: `${vmid} does not fit the last octet (1 to 254)` };
-  if (prefix < 31 && value === network(value, prefix)) return { problem: `${ip} is the network's own address` };
-  if (prefix < 31 && value === broadcast(value, prefix)) return { problem: `${ip} is the broadcast address` };
+  if (vmid > 254 && endsWithVmid(pattern)) return { problem: `${vmid} does not fit the last octet (1 to 254)` };
+  if (prefix < 31 && value === networkAddress(value, prefix)) return { problem: `${ip} is the network's own address` };
+  if (prefix < 31 && value === broadcastAddress(value, prefix)) return { problem: `${ip} is the broadcast address` };
   return { cidr, ip, prefix };
 }
 
-const endsWithNumber = (pattern: string): boolean => /\.\{vmid\}\//.test(pattern);
+const endsWithVmid = (pattern: string): boolean => /\.\{vmid\}\//.test(pattern);
 
 /** An octet holds three digits at most, so no larger vmid can be part of one. */
 export const LARGEST_IN_OCTET = 255;
 
-/** True when `other` is in the same network. */
-export function inside(address: Address, other: string): boolean {
-  const [a, b] = [parseIp(address.ip), parseIp(other)];
-  return a !== undefined && b !== undefined && network(a, address.prefix) === network(b, address.prefix);
+export function inside(address: Address, otherIp: string): boolean {
+  const own = parseIp(address.ip);
+  const other = parseIp(otherIp);
+  if (own === undefined || other === undefined) return false;
+  return networkAddress(own, address.prefix) === networkAddress(other, address.prefix);
 }
 
 /** The IPv4 of a network card's `ip`, without its prefix; undefined for `dhcp`, `manual` and IPv6. */
@@ -49,11 +50,11 @@ function parseIp(text: string): number | undefined {
   return octets.reduce((value, octet) => value * 256 + Number(octet), 0);
 }
 
-function network(value: number, prefix: number): number {
+function networkAddress(value: number, prefix: number): number {
   const hosts = 2 ** (32 - prefix);
   return Math.floor(value / hosts) * hosts;
 }
 
-function broadcast(value: number, prefix: number): number {
-  return network(value, prefix) + 2 ** (32 - prefix) - 1;
+function broadcastAddress(value: number, prefix: number): number {
+  return networkAddress(value, prefix) + 2 ** (32 - prefix) - 1;
 }

@@ -3,7 +3,7 @@ import type { Guest } from '../../src/core/cluster.ts';
 import type { Plan, Target } from '../../src/core/plan.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 
-/** A preview that most changes share: title, lines, what was seen. The pipeline adds the dangers and what is missing. */
+/** Most changes share this preview. The pipeline adds the risks, and what the request still waits for. */
 export function previewCard(plan: Plan, lines: readonly string[], facts: readonly Fact[] = plan.observations): Card {
   return {
     title: plan.title,
@@ -17,23 +17,25 @@ export function resultCard(title: string, run: RunRecord, lines: readonly Text[]
   return { title, tone: 'good', lines, footer: `Run ${run.id}` };
 }
 
-/** A guest as the target of a plan; `identity` is its MAC where it has one. */
+/** Describes a guest as the target of a plan. `identity` is its MAC address, where it has one. */
 export function guestTarget(
   guest: Guest,
-  more: { readonly identity?: string; readonly protected?: boolean } = {},
+  extra: { readonly identity?: string; readonly protected?: boolean } = {},
 ): Target {
-  return {
+  let target: Target = {
     kind: 'guest',
     id: String(guest.vmid),
     name: guest.name,
     node: guest.node,
     vmid: guest.vmid,
     tags: [...guest.tags].sort(),
-    ...(guest.pool ? { pool: guest.pool } : {}),
-    ...(more.identity ? { identity: more.identity } : {}),
-    ...(more.protected === undefined ? {} : { protected: more.protected }),
   };
+  // An empty pool or identity stays out, since it would change the fingerprint.
+  if (guest.pool) target = { ...target, pool: guest.pool };
+  if (extra.identity) target = { ...target, identity: extra.identity };
+  if (extra.protected !== undefined) target = { ...target, protected: extra.protected };
+  return target;
 }
 
-/** Of a change that leaves a guest as it finds it, running or not. */
+/** A preview shows this line when the change leaves the guest running or stopped, as it finds it. */
 export const STAYS_AS_IT_IS = 'It is not stopped or started for this.';

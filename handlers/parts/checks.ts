@@ -5,20 +5,19 @@ import type { Guard } from '../../src/core/plan.ts';
 import { sentence, size } from '../../src/core/text/format.ts';
 
 /**
- * Conditions of a change. Each either holds and returns the guard that says so, or throws the refusal.
- * `what` is the refusal's first part: `robotoff was not created`.
+ * These are the preconditions of a change. Each throws a refusal, or returns the guard that says that it holds. `what`
+ * is the first part of the refusal: `robotoff was not created`.
  */
 
 export function knownNode(nodes: readonly Node[], wanted: string, what: string, option = 'node'): Node {
   const found = nodes.find((node) => node.name.toLowerCase() === wanted.toLowerCase());
-  return (
-    found ??
-    fail('not-found', {
-      what,
-      why: `There is no node ${wanted} here`,
-      next: `choose one of ${nodes.map((node) => `${option}:${node.name}`).join(', ')}`,
-    })
-  );
+  if (found) return found;
+  const choices = nodes.map((node) => `${option}:${node.name}`);
+  return fail('not-found', {
+    what,
+    why: `There is no node ${wanted} here`,
+    next: `choose one of ${choices.join(', ')}`,
+  });
 }
 
 export function online(node: Node, nodes: readonly Node[], what: string, option = 'node'): Guard {
@@ -42,26 +41,27 @@ export async function reachable(guest: Guest, { everything }: PlanContext, what:
   });
 }
 
-/** `passes`: locks that Proxmox itself does not mind for this. */
-export function unlocked(guest: Guest, what: string, passes: readonly string[] = []): Guard {
+/** `harmlessLocks` are those that Proxmox itself does not mind for this change. */
+export function unlocked(guest: Guest, what: string, harmlessLocks: readonly string[] = []): Guard {
   const { lock } = guest;
   if (!lock) return { code: 'unlocked', says: 'no lock is held' };
-  if (passes.includes(lock)) return { code: 'unlocked', says: `its lock (${lock}) is not in the way` };
-  return fail('conflict', { what, why: `It is locked (${lock})`, next: lockEnds(guest, lock) });
+  if (harmlessLocks.includes(lock)) return { code: 'unlocked', says: `its lock (${lock}) is not in the way` };
+  return fail('conflict', { what, why: `It is locked (${lock})`, next: howToUnlock(guest, lock) });
 }
 
 /** A lock outlives a task that was killed, and then never goes by itself (Proxmox VE 8.4). */
-function lockEnds({ node, type, vmid }: Guest, lock: string): string {
+function howToUnlock({ node, type, vmid }: Guest, lock: string): string {
   const tool = type === 'lxc' ? 'pct' : 'qm';
   if (lock === 'mounted') return `somebody mounted it on ${node}; when it is not needed there: pct unmount ${vmid}`;
   if (lock === 'suspended') return `it is hibernated, so start it first: {root}vm start vmid:${vmid}`;
   const unlock = `on ${node}: ${tool} unlock ${vmid}`;
-  return lock === 'create' || lock === 'destroyed'
-    ? `a create or destroy was interrupted; if no task still uses it, ${unlock}`
-    : `try again when the ${lock} has ended; if no task does that any more, ${unlock}`;
+  if (lock === 'create' || lock === 'destroyed') {
+    return `a create or destroy was interrupted; if no task still uses it, ${unlock}`;
+  }
+  return `try again when the ${lock} has ended; if no task does that any more, ${unlock}`;
 }
 
-/** The storage is there, active, holds root disks and has `gib` free. */
+/** The storage must exist, be active, take root disks and have `gib` free. */
 export function roomOn(
   storages: readonly Storage[],
   id: string,
@@ -70,11 +70,7 @@ export function roomOn(
   what: string,
 ): { readonly storage: Storage; readonly guards: readonly Guard[] } {
   const storage = storages.find((candidate) => candidate.id === id);
-  const fitting = storages.filter((candidate) => candidate.active && candidate.content.includes('rootdir'));
-  const next =
-    fitting.length > 0
-      ? `choose one of ${fitting.map((candidate) => `storage:${candidate.id}`).join(', ')}`
-      : `check which storages of ${node} may hold containers, and that the bot's token has Datastore.Audit`;
+  const next = suggestStorages(storages, node);
   if (!storage) return fail('not-found', { what, why: `${node} has no storage ${id}`, next });
   if (!storage.active) return fail('unavailable', { what, why: `Storage ${id} is not active on ${node}`, next });
   if (!storage.content.includes('rootdir')) {
@@ -101,7 +97,14 @@ export function roomOn(
 }
 
 /** What other waiting requests have taken: `vmid/off/112`. */
-export function notReserved(context: PlanContext, name: string, thing: string, what: string, next: string): void {
-  if (!context.reserved.has(name)) return;
-  fail('conflict', { what, why: `${sentence(thing)} is reserved by another request that is still open`, next });
+function suggestStorages(storages: readonly Storage[], node: string): string {
+  const suitable = storages.filter(({ active, content }) => active && content.includes('rootdir'));
+  if (suitable.length > 0) return `choose one of ${suitable.map(({ id }) => `storage:${id}`).join(', ')}`;
+  return `check which storages of ${node} may hold containers, and that the bot's token has Datastore.Audit`;
+}
+
+/** Refuses what another open request has reserved. `key` is as in `vmid/off/112`, and `label` says it in words. */
+export function notReserved(context: PlanContext, key: string, label: string, what: string, next: string): void {
+  if (!context.reserved.has(key)) return;
+  fail('conflict', { what, why: `${sentence(label)} is reserved by another request that is still open`, next });
 }

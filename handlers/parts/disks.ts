@@ -3,26 +3,26 @@ import type { PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { diskContent } from '../../src/core/pve/volumes.ts';
-import { attempt } from './guests.ts';
+import { attempt } from './attempt.ts';
 import { haServiceOf } from './risks.ts';
 import { holds } from './token-rights.ts';
 
-/** Where the disks of a guest really are. */
+/** This file finds out whether the disks of a guest are really on its node, and where else they are. */
 
-type Everything = Pick<PlanContext, 'everything'>;
+type Context = Pick<PlanContext, 'everything'>;
 
-interface Elsewhere {
+interface MissingDisks {
   readonly missing: readonly Volume[];
-  /** Nodes that have at least one of them. */
+  /** These nodes have at least one of the disks. */
   readonly copies: readonly string[];
-  /** Nodes that cannot be asked now. */
-  readonly silent: readonly string[];
+  /** These nodes cannot be asked now. */
+  readonly unreachable: readonly string[];
 }
 
 /**
  * HA moves only the configuration of a guest and does not look whether its disks are there (pve-ha-manager 5.2, source).
  * Until it has them again, its replication jobs and the copies on other nodes may be all there is of it, so whatever
- * could delete them is refused. `orGone`: a guest whose disks are on no node at all may be destroyed.
+ * could delete them is refused. With `orGone`, a guest whose disks are on no node at all passes: it may be destroyed.
  */
 export async function hasItsDisks(
   detail: GuestDetail,
@@ -30,88 +30,97 @@ export async function hasItsDisks(
   what: string,
   { orGone = false }: { readonly orGone?: boolean } = {},
 ): Promise<void> {
-  const found = await disksElsewhere(detail, context);
+  const found = await locateMissingDisks(detail, context);
   if (!found) return;
-  const { missing, copies, silent } = found;
-  const label = guestLabel(detail);
-  const none = `${missing.map(({ volid }) => volid).join(', ')} of ${label} ${missing.length === 1 ? 'is' : 'are'} not on ${detail.node}`;
-  const [copy] = copies;
-  if (copy !== undefined) {
-    const also = silent.length > 0 ? `, and ${silent.join(' and ')}, now unreachable, may have newer data` : '';
-    const why = `${none}, where only its configuration was moved. ${copies.join(' and ')} ${copies.length === 1 ? 'has' : 'have'} a copy${also}`;
-    return fail('conflict', { what, why, next: await backToItsDisks(detail, copy, context) });
+  const { missing, copies, unreachable } = found;
+  const volids = missing.map(({ volid }) => volid).join(', ');
+  const [are, them] = missing.length === 1 ? ['is', 'it'] : ['are', 'them'];
+  const problem = `${volids} of ${guestLabel(detail)} ${are} not on ${detail.node}`;
+  const [nodeWithCopy] = copies;
+  if (nodeWithCopy !== undefined) {
+    const have = copies.length === 1 ? 'has' : 'have';
+    let why = `${problem}, where only its configuration was moved. ${copies.join(' and ')} ${have} a copy`;
+    if (unreachable.length > 0) why += `, and ${unreachable.join(' and ')}, now unreachable, may have newer data`;
+    return fail('conflict', { what, why, next: await howToReturnToDisks(detail, nodeWithCopy, context) });
   }
-  if (silent.length > 0) {
-    const why = `${none}. Only ${silent.join(' or ')}, now unreachable, can have ${missing.length === 1 ? 'it' : 'them'}`;
-    return fail('conflict', { what, why, next: `bring ${silent.join(' and ')} back, and delete nothing there` });
+  if (unreachable.length > 0) {
+    const why = `${problem}. Only ${unreachable.join(' or ')}, now unreachable, can have ${them}`;
+    return fail('conflict', { what, why, next: `bring ${unreachable.join(' and ')} back, and delete nothing there` });
   }
   if (orGone) return;
   return fail('conflict', {
     what,
-    why: `${none}, and on no other node`,
+    why: `${problem}, and on no other node`,
     next: `restore it from a backup in Proxmox: {root}backup list vmid:${detail.vmid}`,
   });
 }
 
-/** For whoever goes on without a guest: its disks that are not on its node. */
-export async function disksAway(detail: GuestDetail, context: Everything): Promise<string | undefined> {
-  const found = await disksElsewhere(detail, context);
+/** Names the disks that are not on the guest's node, for a command that skips the guest instead of refusing. */
+export async function disksAway(detail: GuestDetail, context: Context): Promise<string | undefined> {
+  const found = await locateMissingDisks(detail, context);
   return found && `${found.missing.map(({ volid }) => volid).join(', ')} not on ${detail.node}`;
 }
 
-async function backToItsDisks(detail: GuestDetail, to: string, context: PlanContext): Promise<string> {
+async function howToReturnToDisks(detail: GuestDetail, to: string, context: PlanContext): Promise<string> {
   const { node, type, vmid } = detail;
-  const file = (on: string) => `/etc/pve/nodes/${on}/${type === 'lxc' ? 'lxc' : 'qemu-server'}/${vmid}.conf`;
+  const folder = type === 'lxc' ? 'lxc' : 'qemu-server';
+  const file = (onNode: string) => `/etc/pve/nodes/${onNode}/${folder}/${vmid}.conf`;
   const move = `run on a node: mv ${file(node)} ${file(to)}`;
   const managed = await attempt(() => haServiceOf(context, detail));
   if ('value' in managed && managed.value === undefined) return `${move}, then start ${vmid}`;
   return `set ${vmid} to disabled under Datacenter → HA, ${move}, then set ${vmid} to started`;
 }
 
-/** Undefined where its own node has them all, where it runs, and where nobody can tell. */
-async function disksElsewhere(detail: GuestDetail, context: Everything): Promise<Elsewhere | undefined> {
+/** Returns undefined when the guest's own node has all its disks, when the guest runs, and when nobody can tell. */
+async function locateMissingDisks(detail: GuestDetail, context: Context): Promise<MissingDisks | undefined> {
   if (detail.status !== 'stopped') return undefined;
-  const here = await attempt(() => missingOn(detail, context));
+  const here = await attempt(() => missingOnOwnNode(detail, context));
   if ('failed' in here || here.value.length === 0) return undefined;
   const missing = here.value;
   const others = (await context.everything.nodes()).filter(({ name }) => name !== detail.node);
-  const looks = await Promise.all(
+  const answers = await Promise.all(
     others.map(async ({ name, online }) => {
-      if (!online) return { name, found: undefined };
+      if (!online) return { name, hasCopy: undefined };
       const disks = await attempt(() => context.everything.disksOf({ ...detail, node: name }));
-      return { name, found: 'value' in disks ? missing.some((disk) => isAmong(disk, disks.value)) : undefined };
+      if ('failed' in disks) return { name, hasCopy: undefined };
+      return { name, hasCopy: missing.some((disk) => isAmong(disk, disks.value)) };
     }),
   );
-  const copies = looks.flatMap(({ name, found }) => (found ? [name] : []));
-  // Without the right to see disks every list is empty; a copy that is seen proves that we have it.
-  if (copies.length === 0 && !(await seesDisks(detail, missing, context))) return undefined;
-  return { missing, copies, silent: looks.flatMap(({ name, found }) => (found === undefined ? [name] : [])) };
+  const copies = answers.filter(({ hasCopy }) => hasCopy).map(({ name }) => name);
+  // Without the right to see disks every list is empty; a copy that is seen proves that we have the right.
+  if (copies.length === 0 && !(await maySeeDisks(detail, missing, context))) return undefined;
+  const unreachable = answers.filter(({ hasCopy }) => hasCopy === undefined).map(({ name }) => name);
+  return { missing, copies, unreachable };
 }
 
-/** Its attached disks on storages of its own node that do not have them. */
-async function missingOn(detail: GuestDetail, { everything }: Everything): Promise<readonly Volume[]> {
+/** Returns the attached disks that the local storages of the guest's own node should have, and do not. */
+async function missingOnOwnNode(detail: GuestDetail, { everything }: Context): Promise<readonly Volume[]> {
   const kind = diskContent(detail.type);
   const storages = await everything.storages(detail.node);
-  const local = new Set(
-    storages.flatMap(({ id, active, shared, content }) => (active && !shared && content.includes(kind) ? [id] : [])),
-  );
-  const own = detail.volumes.filter(
+  const localStorages = storages.filter(({ active, shared, content }) => active && !shared && content.includes(kind));
+  const localIds = new Set(localStorages.map(({ id }) => id));
+  const localDisks = detail.volumes.filter(
     ({ key, storage, volid }) =>
-      storage !== undefined && local.has(storage) && !/^unused|:iso\//.test(`${key} ${volid}`),
+      storage !== undefined && localIds.has(storage) && !/^unused|:iso\//.test(`${key} ${volid}`),
   );
-  if (own.length === 0) return [];
-  const there = await everything.disksOf(detail);
-  return own.filter((disk) => !isAmong(disk, there));
+  if (localDisks.length === 0) return [];
+  const listed = await everything.disksOf(detail);
+  return localDisks.filter((disk) => !isAmong(disk, listed));
 }
 
 /** A linked clone is listed with or without the disk that it is based on. */
 const isAmong = ({ volid }: Volume, disks: readonly string[]): boolean =>
-  disks.some((one) => nameOf(one) === nameOf(volid));
-const nameOf = (volid: string): string => `${volid.split(':')[0]!}:${volid.split('/').at(-1)!.split(':').at(-1)!}`;
+  disks.some((disk) => withoutBaseDisk(disk) === withoutBaseDisk(volid));
 
-async function seesDisks(detail: GuestDetail, missing: readonly Volume[], context: Everything): Promise<boolean> {
+function withoutBaseDisk(volid: string): string {
+  const storage = volid.split(':')[0]!;
+  const name = volid.split(/[/:]/).at(-1)!;
+  return `${storage}:${name}`;
+}
+
+async function maySeeDisks(detail: GuestDetail, missing: readonly Volume[], context: Context): Promise<boolean> {
   if (await holds(context, 'Datastore.Allocate', '/storage')) return true;
-  const storages = [...new Set(missing.map(({ storage }) => storage!))];
+  const storages = [...new Set(missing.flatMap(({ storage }) => storage ?? []))];
   const audits = await Promise.all(storages.map((id) => holds(context, 'Datastore.Audit', `/storage/${id}`)));
   return audits.every(Boolean) && holds(context, 'VM.Config.Disk', `/vms/${detail.vmid}`, detail.pool);
 }

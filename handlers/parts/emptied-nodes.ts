@@ -5,16 +5,16 @@ import { DRAINS, drainSchema, readRecords } from '../../src/core/records-kept.ts
 /** A node that takes no guests, since it may go off at any time. */
 export interface EmptiedNode {
   readonly node: string;
-  /** `emptying`, `going-off`: a run that does so is approved or under way. `maintenance`: only HA's mode says so. */
+  /** With `emptying` and `going-off`, such a run is approved or under way. With `maintenance`, only HA says so. */
   readonly state: 'emptied' | 'emptying' | 'going-off' | 'maintenance';
-  /** A sentence without its full stop: `ovh2 was emptied, and may go off at any time`. */
+  /** This is a sentence without its full stop: `ovh2 was emptied, and may go off at any time`. */
   readonly why: string;
   readonly next: string;
 }
 
 type Context = Pick<PlanContext, 'everything' | 'kept' | 'underWay'>;
 
-/** The nodes that are emptied or being emptied, by name. It does not matter who asked for it, or who may see that. */
+/** Reads the nodes that are emptied or being emptied, by name, no matter who asked for that or who may see it. */
 export async function emptiedNodes({ everything, kept, underWay }: Context): Promise<ReadonlyMap<string, EmptiedNode>> {
   const [nodes, drains, plans] = await Promise.all([
     everything.nodes(),
@@ -23,22 +23,30 @@ export async function emptiedNodes({ everything, kept, underWay }: Context): Pro
   ]);
   const changes = plans.flatMap(changesOf);
   // Of several reasons for one node, the last counts.
-  const found = [
-    ...nodes.filter(({ hastate }) => hastate === 'maintenance').map(({ name }) => told(name, 'maintenance')),
-    ...changes.flatMap((change) => (change.kind === 'node-off' ? [told(change.node, 'going-off')] : [])),
-    ...drains.filter(({ cluster }) => cluster === everything.name).map(({ node }) => told(node, 'emptied')),
-    ...changes.flatMap((change) => (change.kind === 'node-emptied' ? [told(change.node, 'emptying')] : [])),
-  ];
-  return new Map(found.map((one) => [one.node, one]));
+  const emptied = new Map<string, EmptiedNode>();
+  const mark = (node: string, state: EmptiedNode['state']) => emptied.set(node, describeEmptied(node, state));
+  for (const { name, hastate } of nodes) {
+    if (hastate === 'maintenance') mark(name, 'maintenance');
+  }
+  for (const change of changes) {
+    if (change.kind === 'node-off') mark(change.node, 'going-off');
+  }
+  for (const { cluster, node } of drains) {
+    if (cluster === everything.name) mark(node, 'emptied');
+  }
+  for (const change of changes) {
+    if (change.kind === 'node-emptied') mark(change.node, 'emptying');
+  }
+  return emptied;
 }
 
-function told(node: string, state: EmptiedNode['state']): EmptiedNode {
-  const back = `if it is ready for guests again: {root}node return node:${node}`;
+function describeEmptied(node: string, state: EmptiedNode['state']): EmptiedNode {
+  const howToReturn = `if it is ready for guests again: {root}node return node:${node}`;
   switch (state) {
     case 'emptied':
-      return { node, state, why: `${node} was emptied, and may go off at any time`, next: back };
+      return { node, state, why: `${node} was emptied, and may go off at any time`, next: howToReturn };
     case 'maintenance':
-      return { node, state, why: `${node} is in maintenance, and may go off at any time`, next: back };
+      return { node, state, why: `${node} is in maintenance, and may go off at any time`, next: howToReturn };
     case 'emptying':
       return {
         node,

@@ -5,9 +5,11 @@ import type {
   GuestDetail,
   GuestType,
   HaService,
+  NetworkCard,
   Node,
   ReplicationJob,
   ReplicationState,
+  Volume,
 } from '../../src/core/cluster.ts';
 import type { Answered, ReadContext } from '../../src/core/command.ts';
 import { copiedDisks, isSearched, standingOf } from '../../src/core/copies.ts';
@@ -17,28 +19,30 @@ import { perObject } from '../../src/core/per-object.ts';
 import { scheduleText } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { count, mebibytes, percent, size, span, usedOf } from '../../src/core/text/format.ts';
+import { toSeconds } from '../../src/core/time-units.ts';
+import { type Attempt, answerOf, attempt, describe } from './attempt.ts';
 import { newestGood, notBackedUp } from './backups.ts';
 import { knownNode } from './checks.ts';
 import { graphCard, graphOffers } from './graphs.ts';
+import { GUEST_NOUN, GUEST_WORD } from './guest-words.ts';
 import { outsideOf } from './outside.ts';
 import { haSid } from './risks.ts';
 import { copiesSeenBy } from './seen-copies.ts';
 
-/** Lists and details of containers and VMs, which differ in little. */
+export { attempt, describe, refusedAs } from './attempt.ts';
+
+/** This file answers `list` and `show` for containers and VMs, which differ in little. */
 
 export interface GuestFilter {
   readonly node?: string;
   readonly tag?: string;
 }
 
-const NOUN = { lxc: 'ct', qemu: 'vm' } as const;
-const LABEL = { lxc: 'container', qemu: 'VM' } as const;
-
 export async function listGuests(type: GuestType, filter: GuestFilter, context: ReadContext): Promise<Card> {
   const { reader, root } = context;
   const [guests, nodes] = await Promise.all([reader.guests(), reader.nodes()]);
   const offline = new Set(nodes.filter((node) => !node.online).map((node) => node.name));
-  const shown = guests.filter((guest) => guest.type === type && fits(guest, filter));
+  const shown = guests.filter((guest) => guest.type === type && matchesFilter(guest, filter));
   let [running, unknown] = [0, 0];
   const rows = shown.map((guest) => {
     const status = statusOf(guest, offline);
@@ -47,23 +51,35 @@ export async function listGuests(type: GuestType, filter: GuestFilter, context: 
     const memory = status === 'running' ? usedOf(guest.memoryUsed, guest.memoryTotal) : '';
     return [`${guest.vmid} ${guest.name || '?'}`, status, guest.node, memory, notesOf(guest)];
   });
-  if (shown.length === 0) return noneOf(type, filter, nodes, context);
+  const [first] = shown;
+  if (!first) return emptyListCard(type, filter, nodes, context);
+  let counts = `${count(shown.length, GUEST_WORD[type])}, ${running} running`;
+  if (unknown > 0) counts += `, ${unknown} UNKNOWN`;
   return {
-    title: `${count(shown.length, LABEL[type])}, ${running} running${unknown ? `, ${unknown} UNKNOWN` : ''}: cluster ${reader.name}`,
+    title: `${counts}: cluster ${reader.name}`,
     tone: unknown > 0 ? 'warning' : 'plain',
     table: { columns: ['Guest', 'Status', 'Node', 'Memory', 'Notes'], rows },
-    footer: `${root}${NOUN[type]} show ${shown[0]!.vmid} for more`,
+    footer: `${root}${GUEST_NOUN[type]} show ${first.vmid} for more`,
   };
 }
 
 /** An empty list must not come from a misspelt node. */
-function noneOf(type: GuestType, { node, tag }: GuestFilter, nodes: readonly Node[], { reader }: ReadContext): Card {
-  const there = node !== undefined && nodes.length > 0 ? knownNode(nodes, node, 'Nothing was listed').name : node;
-  const which = `${there === undefined ? '' : ` on ${there}`}${tag === undefined ? '' : ` with the tag ${tag}`}`;
-  return { title: `No ${LABEL[type]}${which} that you may see: cluster ${reader.name}`, tone: 'plain' };
+function emptyListCard(
+  type: GuestType,
+  { node, tag }: GuestFilter,
+  nodes: readonly Node[],
+  { reader }: ReadContext,
+): Card {
+  let which = '';
+  if (node !== undefined) {
+    const name = nodes.length > 0 ? knownNode(nodes, node, 'Nothing was listed').name : node;
+    which += ` on ${name}`;
+  }
+  if (tag !== undefined) which += ` with the tag ${tag}`;
+  return { title: `No ${GUEST_WORD[type]}${which} that you may see: cluster ${reader.name}`, tone: 'plain' };
 }
 
-function fits(guest: Guest, filter: GuestFilter): boolean {
+function matchesFilter(guest: Guest, filter: GuestFilter): boolean {
   if (filter.node !== undefined && guest.node.toLowerCase() !== filter.node.toLowerCase()) return false;
   const wanted = filter.tag?.split(/[,;\s]+/);
   return wanted === undefined || guest.tags.some((tag) => wanted.includes(tag.toLowerCase()));
@@ -77,11 +93,13 @@ export function statusOf(guest: Guest, offline: ReadonlySet<string>): string {
 
 function notesOf(guest: Guest): string {
   if (!guest.lock && !guest.hastate) return tagsText(guest.tags);
-  const notes = `${guest.lock ? `locked: ${guest.lock} ` : ''}${guest.hastate ? `HA ${guest.hastate} ` : ''}`;
+  let notes = '';
+  if (guest.lock) notes += `locked: ${guest.lock} `;
+  if (guest.hastate) notes += `HA ${guest.hastate} `;
   return (notes + tagsText(guest.tags)).trimEnd();
 }
 
-/** Guests with the same tags share their list. */
+/** Guests with the same tags share one list, so its text is made once. */
 const tagsText = perObject((tags: readonly string[]) => tags.join(' '));
 
 export async function showGuest(
@@ -92,8 +110,9 @@ export async function showGuest(
 ): Promise<Answered> {
   const { reader } = context;
   const guest = await reader.findGuest(wanted, type);
-  const shown = { command: type === 'lxc' ? 'ct show' : 'vm show', options: { vmid: String(guest.vmid) } };
-  if (period) return graphCard(guestLabel(guest), shown, period, await reader.guestHistory(guest, period), context);
+  const showCommand = { command: `${GUEST_NOUN[type]} show`, options: { vmid: String(guest.vmid) } };
+  if (period)
+    return graphCard(guestLabel(guest), showCommand, period, await reader.guestHistory(guest, period), context);
   const nodes = await reader.nodes();
   const offline = new Set(nodes.filter((node) => !node.online).map((node) => node.name));
   const [detail, jobs, states, services, backups] = await Promise.all([
@@ -103,86 +122,86 @@ export async function showGuest(
     attempt(() => reader.haServices()),
     attempt(() => reader.backups(guest)),
   ]);
-  const now = context.clock.now() / 1000;
+  const now = toSeconds(context.clock.now());
   const status = statusOf(guest, offline);
-  const seen = await copiesSeenBy(context);
-  const sent = standingOf(copiedDisks(guest, seen), now, isSearched(guest, seen));
-  const outside = 'value' in detail ? outsideOf(detail.value, 'all') : [];
-  return {
+  const copies = await copiesSeenBy(context);
+  const zfsCopy = standingOf(copiedDisks(guest, copies), now, isSearched(guest, copies));
+
+  const facts: Fact[] = [
+    ...usageFacts(guest, status),
+    ...configurationFacts(detail),
+    { label: 'HA', value: describe(services, (all) => haText(all, guest)) },
+    { label: 'Replication', value: describe(jobs, (all) => replicationText(all, states, guest, now)) },
+  ];
+  if (zfsCopy) {
+    const late = zfsCopy.state === 'old' ? 'LATE: ' : '';
+    facts.push({ label: 'ZFS copy', value: `${late}${zfsCopy.says}` });
+  }
+  facts.push({ label: 'Backup', value: describe(backups, (all) => backupText(all, now)) });
+  if (guest.lock) facts.push({ label: 'Lock', value: guest.lock });
+  if (guest.pool) facts.push({ label: 'Pool', value: guest.pool });
+  if (guest.tags.length > 0) facts.push({ label: 'Tags', value: guest.tags.join(' ') });
+
+  const card: Answered = {
     title: `${guestLabel(guest)}: ${status} on ${guest.node}`,
-    tone: status.startsWith('unknown') || guest.lock ? 'warning' : status === 'running' ? 'good' : 'plain',
-    ...(outside.length > 0 ? { lines: outside } : {}),
-    facts: [
-      ...usage(guest, status),
-      ...configuration(detail),
-      { label: 'HA', value: describe(services, (all) => haText(all, guest)) },
-      { label: 'Replication', value: describe(jobs, (all) => replicationText(all, states, guest, now)) },
-      ...(sent ? [{ label: 'ZFS copy', value: `${sent.state === 'old' ? 'LATE: ' : ''}${sent.says}` }] : []),
-      { label: 'Backup', value: describe(backups, (all) => backupText(all, now)) },
-      ...(guest.lock ? [{ label: 'Lock', value: guest.lock }] : []),
-      ...(guest.pool ? [{ label: 'Pool', value: guest.pool }] : []),
-      ...(guest.tags.length > 0 ? [{ label: 'Tags', value: guest.tags.join(' ') }] : []),
-    ],
-    offers: offline.has(guest.node) ? [] : graphOffers(shown),
+    tone: toneOf(guest, status),
+    facts,
+    offers: offline.has(guest.node) ? [] : graphOffers(showCommand),
     private: true,
   };
+  if ('failed' in detail) return card;
+  const lines = outsideOf(detail.value, 'all');
+  return lines.length > 0 ? { ...card, lines } : card;
 }
 
-type Attempt<T> = { readonly value: T } | { readonly failed: string };
-
-/** One part of an answer may be missing without taking the rest with it; the card then says why. */
-export async function attempt<T>(look: () => Promise<T>): Promise<Attempt<T>> {
-  try {
-    return { value: await look() };
-  } catch (error) {
-    if (!(error instanceof Failed)) throw error;
-    return { failed: error.failure.why };
-  }
+function toneOf(guest: Guest, status: string): Card['tone'] {
+  if (status.startsWith('unknown') || guest.lock) return 'warning';
+  return status === 'running' ? 'good' : 'plain';
 }
 
-export function describe<T>(result: Attempt<T>, say: (value: T) => string): string {
-  return 'value' in result ? say(result.value) : `cannot be read: ${result.failed}`;
-}
-
-function usage(guest: Guest, status: string): readonly Fact[] {
+function usageFacts({ uptime, memoryUsed, memoryTotal, disk, diskTotal }: Guest, status: string): readonly Fact[] {
   if (status !== 'running') return [];
-  return [
-    ...(guest.uptime === undefined ? [] : [{ label: 'Up', value: span(guest.uptime) }]),
-    { label: 'Memory', value: usedOf(guest.memoryUsed, guest.memoryTotal) },
-    ...(guest.diskTotal && guest.disk !== undefined && guest.disk > 0
-      ? [{ label: 'Disk', value: `${usedOf(guest.disk, guest.diskTotal)}, ${percent(guest.disk / guest.diskTotal)}` }]
-      : []),
-  ];
+  const facts: Fact[] = [];
+  if (uptime !== undefined) facts.push({ label: 'Up', value: span(uptime) });
+  facts.push({ label: 'Memory', value: usedOf(memoryUsed, memoryTotal) });
+  if (diskTotal && disk !== undefined && disk > 0) {
+    facts.push({ label: 'Disk', value: `${usedOf(disk, diskTotal)}, ${percent(disk / diskTotal)}` });
+  }
+  return facts;
 }
 
-function configuration(detail: Attempt<GuestDetail>): readonly Fact[] {
+function configurationFacts(detail: Attempt<GuestDetail>): readonly Fact[] {
   if ('failed' in detail) return [{ label: 'Configuration', value: `cannot be read: ${detail.failed}` }];
-  const { value } = detail;
-  const note = firstWords(value.description);
-  return [
-    { label: 'Size', value: sizeText(value) },
-    ...value.networks.map((card) => ({
-      label: card.name,
-      value: [card.ip ?? 'no address', card.bridge, card.gateway ? `gw ${card.gateway}` : undefined, card.mac]
-        .filter((part) => part !== undefined)
-        .join(' '),
-    })),
-    ...value.volumes.map((volume) => ({
-      label: volume.key,
-      value: [
-        volume.volid,
-        ...(volume.size ? [volume.size] : []),
-        ...(volume.replicate ? [] : ['not replicated']),
-        ...(notBackedUp([volume]).length > 0 ? ['NOT in backups'] : []),
-      ].join(', '),
-    })),
-    { label: 'Options', value: optionsText(value) },
-    ...(note ? [{ label: 'Note', value: note }] : []),
+  const guest = detail.value;
+  const facts: Fact[] = [
+    { label: 'Size', value: sizeText(guest) },
+    ...guest.networks.map(networkFact),
+    ...guest.volumes.map(volumeFact),
+    { label: 'Options', value: optionsText(guest) },
   ];
+  const note = firstLineOfNotes(guest.description);
+  if (note) facts.push({ label: 'Note', value: note });
+  return facts;
+}
+
+function networkFact({ name, ip, bridge, gateway, mac }: NetworkCard): Fact {
+  const words = [ip ?? 'no address'];
+  if (bridge !== undefined) words.push(bridge);
+  if (gateway) words.push(`gw ${gateway}`);
+  if (mac !== undefined) words.push(mac);
+  return { label: name, value: words.join(' ') };
+}
+
+function volumeFact(volume: Volume): Fact {
+  const words = [volume.volid];
+  if (volume.size) words.push(volume.size);
+  if (!volume.replicate) words.push('not replicated');
+  if (notBackedUp([volume]).length > 0) words.push('NOT in backups');
+  return { label: volume.key, value: words.join(', ') };
 }
 
 /** Proxmox shows notes as Markdown, and scripts that make guests fill them with HTML. */
-function firstWords(notes: string): string | undefined {
+function firstLineOfNotes(notes: string): string | undefined {
   const text = notes.replace(/<!--[\s\S]*?(-->|$)|<\/?[a-z][a-z0-9]*(\s[^<>]*)?\/?>/gi, '');
   return text
     .split('\n')
@@ -190,29 +209,28 @@ function firstWords(notes: string): string | undefined {
     .find((line) => line !== '');
 }
 
-function sizeText(detail: GuestDetail): string {
-  return [
-    detail.cores === undefined ? undefined : count(detail.cores, 'core'),
-    detail.memoryTotal === undefined ? undefined : size(detail.memoryTotal),
-    detail.swap === undefined ? undefined : `swap ${mebibytes(detail.swap)}`,
-  ]
-    .filter((part) => part !== undefined)
-    .join(', ');
+function sizeText({ cores, memoryTotal, swap }: GuestDetail): string {
+  const sizes: string[] = [];
+  if (cores !== undefined) sizes.push(count(cores, 'core'));
+  if (memoryTotal !== undefined) sizes.push(size(memoryTotal));
+  if (swap !== undefined) sizes.push(`swap ${mebibytes(swap)}`);
+  return sizes.join(', ');
 }
 
+const onOrOff = (isOn: boolean | undefined): string => (isOn ? 'on' : 'off');
+
 function optionsText(detail: GuestDetail): string {
-  return [
-    `protection ${detail.protection ? 'on' : 'off'}`,
-    `onboot ${detail.onboot ? 'on' : 'off'}`,
-    ...(detail.type === 'lxc' ? [detail.unprivileged ? 'unprivileged' : 'PRIVILEGED'] : []),
-    ...(detail.features ? [detail.features] : []),
-  ].join(', ');
+  const options = [`protection ${onOrOff(detail.protection)}`, `onboot ${onOrOff(detail.onboot)}`];
+  if (detail.type === 'lxc') options.push(detail.unprivileged ? 'unprivileged' : 'PRIVILEGED');
+  if (detail.features) options.push(detail.features);
+  return options.join(', ');
 }
 
 function haText(services: readonly HaService[], guest: Guest): string {
   const service = services.find((candidate) => candidate.sid === haSid(guest));
   if (!service) return 'not managed by HA';
-  const [state, wanted] = [service.state ?? service.crmState ?? 'queued', service.requested ?? 'started'];
+  const state = service.state ?? service.crmState ?? 'queued';
+  const wanted = service.requested ?? 'started';
   return state === wanted ? state : `${state}, should be ${wanted}`;
 }
 
@@ -222,13 +240,14 @@ function replicationText(
   guest: Guest,
   now: number,
 ): string {
-  const own = jobs.filter((job) => job.guest === guest.vmid);
-  if (own.length === 0) return 'none';
-  return own
+  const ownJobs = jobs.filter((job) => job.guest === guest.vmid);
+  if (ownJobs.length === 0) return 'none';
+  return ownJobs
     .map((job) => {
-      const state = 'value' in states ? states.value.find((candidate) => candidate.id === job.id) : undefined;
+      const state = answerOf(states)?.find(({ id }) => id === job.id);
       const age = state && state.lastSync > 0 ? `synced ${span(now - state.lastSync)} ago` : 'last sync unknown';
-      return `${job.id} to ${job.target} ${scheduleText(job.schedule)}, ${job.disabled ? 'DISABLED, ' : ''}${age}`;
+      const disabled = job.disabled ? 'DISABLED, ' : '';
+      return `${job.id} to ${job.target} ${scheduleText(job.schedule)}, ${disabled}${age}`;
     })
     .join('; ');
 }
@@ -239,7 +258,10 @@ export function backupText(backups: readonly Backup[], now: number): string {
   return backups.length > 0 ? 'only DAMAGED ones: their verification failed' : 'none found';
 }
 
-/** One that exists, or that was destroyed and has backups: only who may restore it finds that. */
+/**
+ * Finds a guest that exists, or one that was destroyed and has backups. Only a person who may restore the latter finds
+ * it.
+ */
 export async function findOrGone(
   { reader }: Pick<ReadContext, 'reader'>,
   wanted: string,
@@ -253,16 +275,5 @@ export async function findOrGone(
     const guest = await reader.findGone(wanted, type, node);
     if (guest) return { guest, gone: true };
     throw error;
-  }
-}
-
-/** A refusal of the node as that of this command. `missing`: what to try when something is not there. */
-export async function refusedAs<T>(what: string, work: () => Promise<T>, missing?: string): Promise<T> {
-  try {
-    return await work();
-  } catch (error) {
-    if (!(error instanceof Failed)) throw error;
-    const next = missing !== undefined && error.failure.kind === 'not-found' ? missing : error.failure.next;
-    throw new Failed({ ...error.failure, what, next }, { cause: error });
   }
 }

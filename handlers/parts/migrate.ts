@@ -5,44 +5,36 @@ import type { Plan } from '../../src/core/plan.ts';
 import { migrationResult } from '../../src/core/pve/migration.ts';
 import type { RunRecord, StepRecord } from '../../src/core/request.ts';
 import { duration } from '../../src/core/text/format.ts';
+import { toMs, toSeconds } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from './cards.ts';
+import { GUEST_NOUN, GUEST_TOOL } from './guest-words.ts';
 import { type MoveIntent, planMigration } from './migration/plan.ts';
 import { ct, optional, target, vm } from './options.ts';
 import { onGuests } from './privileges.ts';
 
-/** Moving containers and VMs, which differ in what happens to them meanwhile. */
+/** `ct migrate` and `vm migrate` differ only in what happens to the guest while it moves. */
 
 type MoveOptions = { readonly vmid: Option<string>; readonly target: Option<string | undefined> };
 
+const BY_TYPE = {
+  lxc: { vmid: ct, example: '102', summary: 'Move a container to another node; if it runs, it is down meanwhile' },
+  qemu: { vmid: vm, example: '200', summary: 'Move a VM to another node; if it runs, it goes on running' },
+} as const;
+
 export function migrateCommand(type: GuestType): ChangeCommand<MoveOptions, MoveIntent> {
-  const [noun, tool, example] = type === 'lxc' ? (['ct', 'pct', '102'] as const) : (['vm', 'qm', '200'] as const);
-  const online = type === 'lxc' ? '--restart' : '--online';
+  const noun = GUEST_NOUN[type];
+  const { vmid, example, summary } = BY_TYPE[type];
   return defineCommand<MoveOptions, MoveIntent>({
     name: `${noun} migrate`,
-    summary:
-      type === 'lxc'
-        ? 'Move a container to another node; if it runs, it is down meanwhile'
-        : 'Move a VM to another node; if it runs, it goes on running',
+    summary,
     examples: [`${noun} migrate ${example} ovh2`, `${noun} migrate ${example}`],
     options: {
-      vmid: type === 'lxc' ? ct : vm,
+      vmid,
       target: optional({ ...target, summary: 'Node to move it to; default: the best one' }),
     },
     positional: ['vmid', 'target'],
     action: `${noun}.migrate`,
-    aliases: [
-      `${tool} migrate {vmid} {target}`,
-      `${tool} migrate {vmid} {target} ${online}`,
-      `${tool} migrate {vmid} {target} ${online} 1`,
-      ...(type === 'qemu'
-        ? ['--online --with-local-disks', '--online 1 --with-local-disks 1'].map(
-            (how) => `qm migrate {vmid} {target} ${how}`,
-          )
-        : []),
-      ...['migrate', 'relocate', 'crm-command migrate', 'crm-command relocate'].map(
-        (verb) => `ha-manager ${verb} ${noun}:{vmid} {target}`,
-      ),
-    ],
+    aliases: aliasesFor(type),
     privileges: [onGuests('VM.Migrate')],
     risk: 'disruptive',
     version: 1,
@@ -52,30 +44,47 @@ export function migrateCommand(type: GuestType): ChangeCommand<MoveOptions, Move
   });
 }
 
+function aliasesFor(type: GuestType): readonly string[] {
+  const migrate = `${GUEST_TOOL[type]} migrate {vmid} {target}`;
+  const online = type === 'lxc' ? '--restart' : '--online';
+  const aliases = [migrate, `${migrate} ${online}`, `${migrate} ${online} 1`];
+  if (type === 'qemu') {
+    aliases.push(`${migrate} --online --with-local-disks`, `${migrate} --online 1 --with-local-disks 1`);
+  }
+  for (const verb of ['migrate', 'relocate', 'crm-command migrate', 'crm-command relocate']) {
+    aliases.push(`ha-manager ${verb} ${GUEST_NOUN[type]}:{vmid} {target}`);
+  }
+  return aliases;
+}
+
 function preview(plan: Plan<MoveIntent>): Card {
-  const [meanwhile, ...facts] = plan.observations;
-  return previewCard(plan, meanwhile ? [meanwhile.value] : [], facts);
+  const [downtime, ...facts] = plan.observations;
+  return previewCard(plan, downtime ? [downtime.value] : [], facts);
 }
 
 function result(type: GuestType, plan: Plan<MoveIntent>, run: RunRecord): Card {
   const { from, to, replica, paused } = plan.intent;
   const running = plan.intent.running && !migrationResult(run.steps[0]?.result).stopped;
-  const copying = paused ? 'stays disabled' : `now copies from ${to} to ${from}`;
-  const what = `${plan.target.id} ${plan.target.name}`;
-  return resultCard(`Moved: ${what} ${running ? 'runs' : 'is'} on ${to}${running ? '' : ', switched off'}`, run, [
-    ...(running ? awayFor(type, run.steps[0]) : []),
-    ...(replica === null ? [] : [`Its replication turned round: ${replica} ${copying}.`]),
-  ]);
+  const label = `${plan.target.id} ${plan.target.name}`;
+  const title = running ? `Moved: ${label} runs on ${to}` : `Moved: ${label} is on ${to}, switched off`;
+  const lines: string[] = [];
+  if (running) lines.push(...downtimeLines(type, run.steps[0]));
+  if (replica !== null) {
+    const copying = paused ? 'stays disabled' : `now copies from ${to} to ${from}`;
+    lines.push(`Its replication turned round: ${replica} ${copying}.`);
+  }
+  return resultCard(title, run, lines);
 }
 
-/** Measured where the task's log tells it. When HA moves a container, it was away for no longer than the step took. */
-function awayFor(type: GuestType, step: StepRecord | undefined): readonly string[] {
+/** The downtime comes from the task's log. Where HA moves a container, it was at most as long as the step took. */
+function downtimeLines(type: GuestType, step: StepRecord | undefined): readonly string[] {
   const { away } = migrationResult(step?.result);
   if (type === 'qemu') {
-    return [`It went on running${away === undefined ? '' : `, and paused for ${(away * 1000).toFixed(0)} ms`}.`];
+    if (away === undefined) return ['It went on running.'];
+    return [`It went on running, and paused for ${toMs(away).toFixed(0)} ms.`];
   }
   if (away !== undefined) return [`It was down for ${duration(away)}.`];
   const { startedAt, endedAt } = step ?? {};
   if (startedAt === undefined || endedAt === undefined) return [];
-  return [`It was down for less than ${duration(Math.ceil((endedAt - startedAt) / 1000))}.`];
+  return [`It was down for less than ${duration(Math.ceil(toSeconds(endedAt - startedAt)))}.`];
 }

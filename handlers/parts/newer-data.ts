@@ -1,6 +1,6 @@
 import type { ClusterReader, Guest, ReplicationJob } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import { attempt, refusedAs } from './guests.ts';
+import { answerOf, attempt, refusedAs } from './attempt.ts';
 
 /**
  * After a failover or a recovery, the node that failed has what the guest wrote last, and nobody else has. The replication
@@ -11,8 +11,8 @@ export interface NewerData {
   /** The node that may have it. */
   readonly node: string;
   /**
-   * `not-run`: the job has no last run. `untold`: the guest's node does not tell. `lost-disk`: the job is paused, and that
-   * node has a disk that the guest's own has not, as after a restore in place that failed.
+   * With `not-run` the job has no last run. With `untold` the guest's node does not report on the job. With `lost-disk`
+   * the job is disabled, and its other node has a disk that the guest's own lacks, as after a failed restore in place.
    */
   readonly sign: 'not-run' | 'untold' | 'lost-disk';
 }
@@ -26,7 +26,7 @@ export async function newerData(guest: Guest, everything: ClusterReader): Promis
     Promise.all(jobs.map((job) => job.disabled && hasLostDisk(guest, otherEnd(job, guest), everything))),
   ]);
   const found = jobs.map(async (job, index): Promise<readonly NewerData[]> => {
-    const state = 'value' in states ? states.value.find(({ id }) => id === job.id) : undefined;
+    const state = answerOf(states)?.find(({ id }) => id === job.id);
     const node = otherEnd(job, guest);
     if (state && state.lastSync > 0) return lostDisk[index] ? [{ job, node, sign: 'lost-disk' }] : [];
     if (await hasNoDisk(guest, node, everything)) return [];
@@ -46,18 +46,20 @@ async function hasLostDisk(guest: Guest, node: string, everything: ClusterReader
     attempt(() => everything.disksOf(guest)),
     attempt(() => everything.disksOf({ ...guest, node })),
   ]);
-  const seenHere = 'value' in here ? here.value : [];
+  const seenHere = answerOf(here) ?? [];
   return 'value' in there && there.value.some((volid) => !seenHere.includes(volid));
 }
 
-/** An empty list says so only if our token sees the guest's own disks, and their storages are active on that node. */
+/**
+ * An empty list proves this only if our token sees the guest's own disks, and their storages are active on that node.
+ */
 async function hasNoDisk(guest: Guest, node: string, everything: ClusterReader): Promise<boolean> {
   if (!(await everything.nodes()).some(({ name, online }) => online && name === node)) return false;
-  const read = await attempt(() =>
+  const answers = await attempt(() =>
     Promise.all([everything.disksOf(guest), everything.disksOf({ ...guest, node }), everything.storages(node)]),
   );
-  if ('failed' in read) return false;
-  const [here, there, storages] = read.value;
+  if ('failed' in answers) return false;
+  const [here, there, storages] = answers.value;
   const storageOf = (volid: string) => storages.find(({ id }) => volid.startsWith(`${id}:`));
   const isListed = here.length > 0 && here.every((volid) => storageOf(volid)?.active !== false);
   return isListed && there.every((volid) => storageOf(volid)?.shared);
@@ -74,15 +76,20 @@ export async function noOldDisks(
   what: string,
 ): Promise<void> {
   const lists = await refusedAs(what, async () => {
-    const copied = (await reader.storages(node)).filter(({ id, type }) => storages.includes(id) && type === 'zfspool');
-    return Promise.all(copied.map(({ id }) => reader.contents(node, id)));
+    const replicated = (await reader.storages(node)).filter(
+      ({ id, type }) => storages.includes(id) && type === 'zfspool',
+    );
+    return Promise.all(replicated.map(({ id }) => reader.contents(node, id)));
   });
-  const old = lists.flat().flatMap((volume) => (volume.vmid === vmid ? [volume.volid] : []));
-  const [first] = old;
+  const oldVolumes = lists.flat().filter((volume) => volume.vmid === vmid);
+  const oldVolids = oldVolumes.map(({ volid }) => volid);
+  const [first] = oldVolids;
   if (first === undefined) return;
+  const storage = first.split(':')[0]!;
+  const them = oldVolids.length === 1 ? 'it' : 'them';
   fail('conflict', {
     what,
-    why: `${node} already has ${old.join(', ')}. Replication would overwrite or delete ${old.length === 1 ? 'it' : 'them'}, and newer data may be there if a guest ${vmid} ran on ${node} before`,
-    next: `see how to check and delete old copies: {root}storage space node:${node} storage:${first.split(':')[0]!}`,
+    why: `${node} already has ${oldVolids.join(', ')}. Replication would overwrite or delete ${them}, and newer data may be there if a guest ${vmid} ran on ${node} before`,
+    next: `see how to check and delete old copies: {root}storage space node:${node} storage:${storage}`,
   });
 }

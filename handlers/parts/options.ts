@@ -1,4 +1,4 @@
-/** The options that commands share. One has the same name and meaning in every command: a guest is `vmid:`. */
+/** Commands share these options. Each has the same name and meaning in every command: a guest is always `vmid:`. */
 export * from './options/alerts.ts';
 export * from './options/backups.ts';
 export * from './options/define.ts';

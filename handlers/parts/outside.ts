@@ -2,9 +2,9 @@ import { readGuests } from '../../src/core/changes/changed-guests.ts';
 import type { ClusterReader, Guest, GuestDetail } from '../../src/core/cluster.ts';
 import { bindMounts } from '../../src/core/pve/bind-mounts.ts';
 
-/** What cards about snapshots, backups, copies and sizes say of bind mounts, which none of these hold. */
+/** Snapshots, backups, replicas and sizes all leave bind mounts out, and their cards say so with these lines. */
 
-const OUTSIDE = {
+const WARNINGS = {
   snapshot: 'NOT in snapshots of Proxmox',
   rollback: 'NOT rolled back',
   backup: 'NOT backed up',
@@ -16,39 +16,41 @@ const OUTSIDE = {
   recovery: 'NOT in replicas or backups of Proxmox',
 } as const;
 
-export type Subject = keyof typeof OUTSIDE;
+export type Subject = keyof typeof WARNINGS;
 
-/** On a card about this one guest. */
-export function outsideOf(guest: GuestDetail, subject: Subject): readonly string[] {
+/** Gives the line for a card about one guest, or none if it has no bind mount. */
+export function outsideOf(guest: GuestDetail, topic: Subject): readonly string[] {
   const mounts = bindMounts(guest).map(({ key, mountpoint }) => `${key} ${mountpoint}`);
   if (mounts.length === 0) return [];
-  return [`${OUTSIDE[subject]}: ${someOf(mounts)} (${mounts.length === 1 ? 'a bind mount' : 'bind mounts'}).`];
+  const kind = mounts.length === 1 ? 'a bind mount' : 'bind mounts';
+  return [`${WARNINGS[topic]}: ${shortList(mounts)} (${kind}).`];
 }
 
-/** On a card about several. */
-export function outsideOfAll(guests: readonly GuestDetail[], subject: Subject): readonly string[] {
+/** Gives the line for a card about several guests. */
+export function outsideOfAll(guests: readonly GuestDetail[], topic: Subject): readonly string[] {
   const names = guests.filter((guest) => bindMounts(guest).length > 0).map(({ vmid, name }) => `${vmid} ${name}`);
-  return names.length > 0 ? [`${OUTSIDE[subject]}: the bind mounts of ${someOf(names)}.`] : [];
+  if (names.length === 0) return [];
+  return [`${WARNINGS[topic]}: the bind mounts of ${shortList(names)}.`];
 }
 
-/** Each configuration takes a question. */
-const MOST_READ = 200;
+/** Each configuration costs one call of the API. */
+const MAX_CONFIGS_READ = 200;
 
-/** The same where their configurations are not read yet. */
+/** Gives the line for several guests whose configurations have not been read yet. */
 export async function readOutside(
   guests: readonly Guest[],
-  subject: Subject,
+  topic: Subject,
   reader: ClusterReader,
 ): Promise<readonly string[]> {
   const vmids = new Set(guests.filter(({ type }) => type === 'lxc').map(({ vmid }) => vmid));
-  if (vmids.size > MOST_READ) return [`${OUTSIDE[subject]}: bind mounts, where a container has any.`];
+  if (vmids.size > MAX_CONFIGS_READ) return [`${WARNINGS[topic]}: bind mounts, where a container has any.`];
   const details = [...(await readGuests(vmids, reader)).values()].flatMap(({ detail }) => detail ?? []);
-  return outsideOfAll(details, subject);
+  return outsideOfAll(details, topic);
 }
 
-const NAMED = 4;
+const MAX_NAMED = 4;
 
-function someOf(names: readonly string[]): string {
-  if (names.length <= NAMED + 1) return names.join(', ');
-  return `${names.slice(0, NAMED).join(', ')} and ${names.length - NAMED} more`;
+function shortList(names: readonly string[]): string {
+  if (names.length <= MAX_NAMED + 1) return names.join(', ');
+  return `${names.slice(0, MAX_NAMED).join(', ')} and ${names.length - MAX_NAMED} more`;
 }

@@ -3,11 +3,13 @@ import type { FilePath } from '../../src/core/nodes.ts';
 import { zfsVolumeOf } from '../../src/core/pve/zfs-volumes.ts';
 import { visible } from '../../src/core/text/untrusted.ts';
 
-/** Paths inside containers. Names are bytes: a path that is not UTF-8 travels as base64. */
+/** This file handles paths inside containers. Names are bytes, so a path that is not UTF-8 travels as base64. */
 
-/** The node's own limits (adapters/ssh/agent). */
-const LONGEST = 4000;
-const LONGEST_PART = 255;
+/** The node program has the same limits, in bytes (adapters/ssh/agent). */
+const MAX_PATH_BYTES = 4000;
+const MAX_NAME_BYTES = 255;
+
+const SLASH = 0x2f;
 
 export function bytesOf(path: FilePath): Buffer {
   return 'path' in path ? Buffer.from(path.path) : Buffer.from(path.pathBase64, 'base64');
@@ -18,23 +20,25 @@ export function pathOf(bytes: Buffer): FilePath {
   return Buffer.from(text).equals(bytes) ? { path: text } : { pathBase64: bytes.toString('base64') };
 }
 
-/** As a plan's argument: a name with braces must not be taken for one with holes. */
+/** A path with braces goes into a plan as base64, so that they are not taken for a placeholder. */
 export function asked(path: FilePath): FilePath {
   if ('path' in path && !path.path.includes('{')) return { path: path.path };
   return { pathBase64: bytesOf(path).toString('base64') };
 }
 
-/** As it is typed after `path:`, in quotes where it needs them. */
+/** Writes a path as it is typed after `path:`. */
 export function typedPath(path: FilePath): string {
   return quoted('path' in path ? path.path : `base64:${path.pathBase64}`);
 }
 
-/** In quotes where it needs them, so that it can be pasted. */
+/** Puts a word in quotes where it needs them, so that it can be pasted. */
 export function quoted(word: string): string {
-  return /^[^\s"'“”„‘’«»\\]+$/.test(word) ? word : `"${word.replace(/["”\\]/g, '\\$&')}"`;
+  const isPlain = /^[^\s"'“”„‘’«»\\]+$/.test(word);
+  if (isPlain) return word;
+  return `"${word.replace(/["”\\]/g, '\\$&')}"`;
 }
 
-/** For people: nothing hidden; bytes that are not UTF-8 as `\xNN`. */
+/** Writes a path for people: hidden characters become visible, and bytes that are not UTF-8 become `\xNN`. */
 export function shownPath(path: FilePath): string {
   if ('path' in path) return visible(path.path);
   return visible(
@@ -46,76 +50,78 @@ export function shownPath(path: FilePath): string {
 
 /** Reads what somebody typed. */
 export function readPath(text: string): { readonly value: FilePath } | { readonly problem: string } {
-  const coded = /^base64:(.*)$/s.exec(text)?.[1];
-  const bytes = coded === undefined ? Buffer.from(text) : Buffer.from(coded, 'base64');
-  if (coded !== undefined && bytes.toString('base64').replace(/=+$/, '') !== coded.replace(/=+$/, ''))
+  const base64 = /^base64:(.*)$/s.exec(text)?.[1];
+  const bytes = base64 === undefined ? Buffer.from(text) : Buffer.from(base64, 'base64');
+  if (base64 !== undefined && bytes.toString('base64').replace(/=+$/, '') !== base64.replace(/=+$/, ''))
     return { problem: 'what stands after base64: is not base64' };
-  const trimmed = bytes.length > 1 && bytes.at(-1) === 0x2f ? bytes.subarray(0, -1) : bytes;
-  const problem = trouble(trimmed.toString('latin1'));
+  const endsWithSlash = bytes.length > 1 && bytes.at(-1) === SLASH;
+  const trimmed = endsWithSlash ? bytes.subarray(0, -1) : bytes;
+  const problem = findProblem(trimmed.toString('latin1'));
   return problem === undefined ? { value: pathOf(trimmed) } : { problem };
 }
 
-/** `bytes` as latin1, one letter each. */
-function trouble(bytes: string): string | undefined {
+/** `bytes` is the path as latin1, so that each letter is one byte. */
+function findProblem(bytes: string): string | undefined {
   if (!bytes.startsWith('/')) return 'the path must begin with /, as inside the container';
-  if (bytes.length > LONGEST) return `the path has ${bytes.length} bytes, ${LONGEST} are allowed`;
+  if (bytes.length > MAX_PATH_BYTES) return `the path has ${bytes.length} bytes, ${MAX_PATH_BYTES} are allowed`;
   if (/[\0\n\r]/.test(bytes)) return 'the path has a NUL or a line break in it';
   if (bytes === '/') return undefined;
   const parts = bytes.slice(1).split('/');
   if (parts.some((part) => part === '..' || part === '.'))
     return 'the path has . or .. in it: write where it really leads';
   if (parts.includes('')) return 'the path has // in it';
-  if (parts.some((part) => part.length > LONGEST_PART))
-    return `a name in the path is longer than ${LONGEST_PART} bytes`;
+  if (parts.some((part) => part.length > MAX_NAME_BYTES))
+    return `a name in the path is longer than ${MAX_NAME_BYTES} bytes`;
   if (parts.includes('.zfs'))
     return 'the path goes into .zfs: write the path as it is now, and name the snapshot in from:';
   return undefined;
 }
 
-/** The folder it is in, and its name in there; undefined for `/`. */
+/** Returns the folder of a path and its name in there, or undefined for `/`. */
 export function split(path: FilePath): { readonly folder: FilePath; readonly name: Buffer } | undefined {
   const bytes = bytesOf(path);
-  const at = bytes.lastIndexOf(0x2f);
   if (bytes.length === 1) return undefined;
-  return { folder: pathOf(at === 0 ? bytes.subarray(0, 1) : bytes.subarray(0, at)), name: bytes.subarray(at + 1) };
+  const lastSlash = bytes.lastIndexOf(SLASH);
+  const folderEnd = lastSlash === 0 ? 1 : lastSlash;
+  return { folder: pathOf(bytes.subarray(0, folderEnd)), name: bytes.subarray(lastSlash + 1) };
 }
 
 export interface OnVolume {
   readonly volume: Volume;
-  /** With its storage, since another one may have a volume of that name: `local-zfs:subvol-103-disk-0`. */
+  /** The name includes the storage, since another one may have a volume of that name: `local-zfs:subvol-103-disk-0`. */
   readonly name: string;
-  /** Counted from the volume's own root. */
+  /** The path starts at the volume's own root. */
   readonly path: FilePath;
 }
 
-/** What holds a path: the longest mount point that begins it. */
+/** A path lies on the volume with the longest mount point that begins it. */
 export function mountOf<V extends Pick<Volume, 'mountpoint'>>(volumes: readonly V[], path: FilePath) {
   const bytes = bytesOf(path);
-  const within = (point: Buffer): boolean =>
+  const isBelow = (point: Buffer): boolean =>
     point.length === 1 ||
-    (bytes.subarray(0, point.length).equals(point) && [undefined, 0x2f].includes(bytes[point.length]));
-  return volumes
-    .filter((volume) => volume.mountpoint !== undefined)
-    .map((volume) => ({ volume, point: Buffer.from(volume.mountpoint!.replace(/(?<=.)\/+$/, '')) }))
-    .filter(({ point }) => within(point))
-    .sort((a, b) => b.point.length - a.point.length)[0];
+    (bytes.subarray(0, point.length).equals(point) && [undefined, SLASH].includes(bytes[point.length]));
+  const mounts = volumes.flatMap((volume) => {
+    if (volume.mountpoint === undefined) return [];
+    return [{ volume, point: Buffer.from(volume.mountpoint.replace(/(?<=.)\/+$/, '')) }];
+  });
+  return mounts.filter(({ point }) => isBelow(point)).sort((a, b) => b.point.length - a.point.length)[0];
 }
 
-/** Where a path lies on its ZFS volume. Undefined for bind mounts and the like. */
+/** Says where a path lies on its ZFS volume. It returns undefined for bind mounts and the like. */
 export function onVolume(volumes: readonly Volume[], path: FilePath): OnVolume | undefined {
   const bytes = bytesOf(path);
   const mounted = mountOf(volumes, path);
-  const named = zfsVolumeOf(mounted?.volume.volid ?? '');
-  if (!mounted || !named || !/^(?:subvol|basevol)-/.test(named.volume)) return undefined;
-  const name = `${named.storage}:${named.volume}`;
+  const zfsVolume = zfsVolumeOf(mounted?.volume.volid ?? '');
+  if (!mounted || !zfsVolume || !/^(?:subvol|basevol)-/.test(zfsVolume.volume)) return undefined;
+  const name = `${zfsVolume.storage}:${zfsVolume.volume}`;
   const rest = mounted.point.length === 1 ? bytes : bytes.subarray(mounted.point.length);
   return { volume: mounted.volume, name, path: pathOf(rest.length === 0 ? Buffer.from('/') : rest) };
 }
 
-/** What restores and editors append; such a copy is as secret as its original. */
-const COPY =
+/** Restores and editors append these to a name. Such a copy is as secret as its original. */
+const COPY_SUFFIX =
   /(?:\.(?:restored|before-restore|undone)-\d{8}T\d{6}Z|~|-|\.(?:bak|old|orig|save|new|dpkg-\w+|ucf-\w+|rpm\w+|swp|\d{1,3}))$/;
-const SECRET: readonly RegExp[] = [
+const SECRET_PATHS: readonly RegExp[] = [
   /^\/etc\/(?:shadow|gshadow|sudo-ldap\.conf|ldap\.secret|krb5\.keytab|machine-key|corosync\/authkey|wireguard\/.+\.conf)$/,
   /^\/etc\/(?:ssl|pki|pve|letsencrypt|openvpn|ipsec\.d)\/(?:.*\/)?(?:private|priv|keys?)(?:\/.+)?$/,
   /\/(?:id_(?:rsa|dsa|ecdsa|ed25519|ecdsa_sk|ed25519_sk)|ssh_host_\w+_key|identity)$/,
@@ -130,9 +136,9 @@ const SECRET: readonly RegExp[] = [
 /** Whether the path alone says that it holds passwords or keys. Its contents are never shown. */
 export function isProtected(path: FilePath): boolean {
   let text = bytesOf(path).toString('latin1');
-  for (let shorter = text.replace(COPY, ''); shorter !== text; shorter = text.replace(COPY, '')) {
-    if (SECRET.some((pattern) => pattern.test(text))) return true;
+  for (let shorter = text.replace(COPY_SUFFIX, ''); shorter !== text; shorter = text.replace(COPY_SUFFIX, '')) {
+    if (SECRET_PATHS.some((pattern) => pattern.test(text))) return true;
     text = shorter;
   }
-  return SECRET.some((pattern) => pattern.test(text));
+  return SECRET_PATHS.some((pattern) => pattern.test(text));
 }

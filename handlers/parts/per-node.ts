@@ -1,11 +1,15 @@
 import { allInSlices } from '../../src/core/slices.ts';
-import { attempt } from './guests.ts';
+import { attempt } from './attempt.ts';
 
-/** The same question to several nodes: their answers by name. One that does not answer is missing. */
+/** Asks several nodes the same question, and returns the answers by node. A node that does not answer is left out. */
 export async function perNode<T>(
   nodes: readonly string[],
-  look: (node: string) => Promise<T>,
+  ask: (node: string) => Promise<T>,
 ): Promise<ReadonlyMap<string, T>> {
-  const answers = await allInSlices(nodes, async (node) => [node, await attempt(() => look(node))] as const);
-  return new Map(answers.flatMap(([node, answer]) => ('value' in answer ? [[node, answer.value] as const] : [])));
+  const answers = await allInSlices(nodes, async (node) => [node, await attempt(() => ask(node))] as const);
+  const byNode = new Map<string, T>();
+  for (const [node, answer] of answers) {
+    if ('value' in answer) byNode.set(node, answer.value);
+  }
+  return byNode;
 }

@@ -7,25 +7,26 @@ import { haIsMoving, haIsStarting } from '../../src/core/ha.ts';
 import type { GuestType, Plan, PlannedStep } from '../../src/core/plan.ts';
 import { guestLabel, rebootStep, shutdownStep, startStep, stopStep } from '../../src/core/pve/operations.ts';
 import { span } from '../../src/core/text/format.ts';
+import { attempt } from './attempt.ts';
 import { guestTarget, previewCard, resultCard } from './cards.ts';
 import { reachable } from './checks.ts';
-import { attempt } from './guests.ts';
+import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from './guest-words.ts';
 import { ct, optional, timeout, vm } from './options.ts';
 import { power } from './privileges.ts';
 import { haServiceOf } from './risks.ts';
 
-/** Power of containers and VMs: eight commands that differ in one row of the table below. */
+/** Start, shutdown, stop and reboot of containers and VMs are eight commands that differ in one row of a table. */
 
 export type Verb = 'start' | 'shutdown' | 'stop' | 'reboot';
 
 interface VerbRow {
   readonly risk: 'routine' | 'disruptive';
-  /** Begins the title: `Shut down CT 103 robotoff`. */
+  /** It begins the title: `Shut down CT 103 robotoff`. */
   readonly order: string;
-  /** Completes `103 robotoff was not …`. */
+  /** It completes the refusal `103 robotoff was not …`. */
   readonly done: string;
   readonly summary: string | Readonly<Record<GuestType, string>>;
-  /** Whether the guest must run for this. */
+  /** The state that the guest must be in. */
   readonly needs: 'running' | 'stopped';
   /** What will happen, for the preview. */
   readonly effect: (seconds: number, type: GuestType, managed: boolean) => string;
@@ -33,7 +34,8 @@ interface VerbRow {
   readonly step: (guest: Guest, seconds: number) => PlannedStep;
 }
 
-const GIVEN_UP = 'If that takes longer, it runs on, but HA gives up on it (state "error").';
+const NOT_FORCED = 'It is not forced off.';
+const HA_GIVES_UP = 'If that takes longer, it runs on, but HA gives up on it (state "error").';
 const FORCED = 'If that takes longer, it is FORCED OFF: unsaved data is lost.';
 
 const VERBS: Readonly<Record<Verb, VerbRow>> = {
@@ -56,9 +58,12 @@ const VERBS: Readonly<Record<Verb, VerbRow>> = {
       qemu: 'cleanly; only where HA manages it, it may be forced off',
     },
     needs: 'running',
-    // HA passes its own wish on: a VM with forceStop, a container without (pve-ha-manager 5, source).
-    effect: (seconds, type, managed) =>
-      `Asks it to shut down and waits ${span(seconds)}. ${managed ? { qemu: FORCED, lxc: GIVEN_UP }[type] : 'It is not forced off.'}`,
+    // HA shuts a VM down with forceStop, and a container without (pve-ha-manager 5, source).
+    effect: (seconds, type, managed) => {
+      const asks = `Asks it to shut down and waits ${span(seconds)}.`;
+      if (!managed) return `${asks} ${NOT_FORCED}`;
+      return type === 'qemu' ? `${asks} ${FORCED}` : `${asks} ${HA_GIVES_UP}`;
+    },
     result: 'is shut down',
     step: shutdownStep,
   },
@@ -82,51 +87,58 @@ const VERBS: Readonly<Record<Verb, VerbRow>> = {
     },
     needs: 'running',
     // lxc-stop kills what is left after the time, QEMU gives up (pve-container 6.1, qemu-server 9.1, source).
-    effect: (seconds, type) =>
-      type === 'lxc'
-        ? `Asks it to shut down, waits up to ${span(seconds)}, then starts it again. ${FORCED}`
-        : `Asks it to shut down, waits up to ${span(seconds)}, then starts it again. It is not forced off.`,
+    effect: (seconds, type) => {
+      const afterTimeout = type === 'lxc' ? FORCED : NOT_FORCED;
+      return `Asks it to shut down, waits up to ${span(seconds)}, then starts it again. ${afterTimeout}`;
+    },
     result: 'was rebooted and runs',
     step: rebootStep,
   },
 };
 
-const DEFAULT_SECONDS = { lxc: 60, qemu: 180 } as const;
-const NOUN = { lxc: 'ct', qemu: 'vm' } as const;
+const DEFAULT_TIMEOUT = { lxc: 60, qemu: 180 } as const;
+
+/** The other verbs act at once, and so take no `timeout:`. */
+const waitsForShutdown = (verb: Verb): boolean => verb === 'shutdown' || verb === 'reboot';
 
 type PowerIntent = {
   readonly node: string;
   /** How long it may take to shut down. */
   readonly seconds: number | null;
-  /** Of a start that HA carries out. For the other verbs that is a danger, which may go away without a new approval. */
+  /**
+   * HA carries out this start. For the other verbs HA is listed as a risk, which may go away without a new approval.
+   */
   readonly managed?: true;
 };
 
 type PowerOptions = { readonly vmid: Option<string>; readonly timeout: Option<number | undefined> };
 type PlainOptions = { readonly vmid: Option<string> };
 
-/** `shutdown` and `reboot` take `timeout:`, the others act at once. */
 export function powerCommand(type: GuestType, verb: Verb): ChangeCommand<PlainOptions, PowerIntent> {
   const row = VERBS[verb];
-  const noun = NOUN[type];
-  const patient = verb === 'shutdown' || verb === 'reboot';
-  const vmid = type === 'lxc' ? ct : vm;
-  const options: PlainOptions | PowerOptions = patient ? { vmid, timeout: optional(timeout) } : { vmid };
-  const example = type === 'lxc' ? '103' : '200';
+  const noun = GUEST_NOUN[type];
+  const [vmid, exampleVmid] = type === 'lxc' ? [ct, '103'] : [vm, '200'];
+  const summary = typeof row.summary === 'string' ? row.summary : row.summary[type];
+  const examples = [`${noun} ${verb} ${exampleVmid}`];
+  let options: PlainOptions | PowerOptions = { vmid };
+  if (waitsForShutdown(verb)) {
+    options = { vmid, timeout: optional(timeout) };
+    examples.push(`${noun} ${verb} ${exampleVmid} timeout:2m`);
+  }
   return defineCommand<PlainOptions, PowerIntent>({
     name: `${noun} ${verb}`,
-    summary: `${row.order} a ${type === 'lxc' ? 'container' : 'VM'} ${typeof row.summary === 'string' ? row.summary : row.summary[type]}`,
-    examples: [`${noun} ${verb} ${example}`, ...(patient ? [`${noun} ${verb} ${example} timeout:2m`] : [])],
+    summary: `${row.order} a ${GUEST_WORD[type]} ${summary}`,
+    examples,
     options,
     positional: ['vmid'],
-    aliases: [`${type === 'lxc' ? 'pct' : 'qm'} ${verb} {vmid}`],
+    aliases: [`${GUEST_TOOL[type]} ${verb} {vmid}`],
     action: `${noun}.${verb}`,
     privileges: power,
     risk: row.risk,
     version: 1,
     plan(values, context) {
-      const given = (values as { readonly timeout?: number }).timeout;
-      return planPower(type, verb, values.vmid, given ?? DEFAULT_SECONDS[type], context);
+      const timeoutSeconds = (values as { readonly timeout?: number }).timeout;
+      return planPower(type, verb, values.vmid, timeoutSeconds ?? DEFAULT_TIMEOUT[type], context);
     },
     preview: (plan) => preview(plan, type, verb),
     result: (plan, run) => resultCard(`${label(type, plan)} ${row.result} on ${plan.target.node ?? 'its node'}`, run),
@@ -145,25 +157,25 @@ async function planPower(
   const found = await reader.findGuest(wanted, type);
   const what = `${guestLabel(found)} was not ${row.done}`;
   const [guest, service] = await Promise.all([
-    asItIs(found, context),
+    withCurrentStatus(found, context),
     haServiceOf(context, found),
     reachable(found, context, what),
   ]);
   // A container that HA moves is stopped only in passing, and the check of HA's state says so.
   if (!haIsMoving(service)) refuseWrongState(guest, verb, service, what);
+  let intent: PowerIntent = { node: guest.node, seconds: waitsForShutdown(verb) ? seconds : null };
+  if (service && verb === 'start') intent = { ...intent, managed: true };
+  const state = guest.uptime ? `${guest.status} for ${span(guest.uptime)}` : guest.status;
+  const haState = service ? (service.state ?? service.crmState ?? 'queued') : 'no';
   return {
     refusal: what,
     target: guestTarget(guest),
     title: `${row.order} ${guestLabel(guest)} on ${guest.node}`,
-    intent: {
-      node: guest.node,
-      seconds: verb === 'shutdown' || verb === 'reboot' ? seconds : null,
-      ...(service && verb === 'start' ? { managed: true } : {}),
-    },
+    intent,
     guards: [{ code: `guest:${row.needs}`, says: `it is ${row.needs}` }],
     observations: [
-      { label: 'State', value: `${guest.status}${guest.uptime ? ` for ${span(guest.uptime)}` : ''}` },
-      { label: 'HA', value: service ? `${service.state ?? service.crmState ?? 'queued'}` : 'no' },
+      { label: 'State', value: state },
+      { label: 'HA', value: haState },
     ],
     risks: [],
     steps: [row.step(guest, seconds)],
@@ -173,7 +185,7 @@ async function planPower(
 }
 
 /** The list is up to ten seconds old, and says nothing while a node's statistics hang. Its own node knows now. */
-async function asItIs(guest: Guest, { reader }: PlanContext): Promise<Guest> {
+async function withCurrentStatus(guest: Guest, { reader }: PlanContext): Promise<Guest> {
   const detail = await attempt(() => reader.guestDetail(guest));
   if ('failed' in detail) return guest;
   const { status, uptime, lock } = detail.value;
@@ -193,12 +205,12 @@ function refuseWrongState(guest: Guest, verb: Verb, service: HaService | undefin
       next: paused ? 'resume it in Proxmox' : 'nothing to do',
     });
   }
-  // Proxmox refuses both: it could not hear the order (qemu-server 9.2, source).
-  if (paused && (verb === 'shutdown' || verb === 'reboot')) {
+  // Proxmox refuses both: a paused guest could not react (qemu-server 9.2, source).
+  if (paused && waitsForShutdown(verb)) {
     fail('conflict', {
       what,
       why: 'It is paused, and cannot shut down by itself',
-      next: `resume it in Proxmox first, or force it off: {root}${NOUN[guest.type]} stop vmid:${guest.vmid}`,
+      next: `resume it in Proxmox first, or force it off: {root}${GUEST_NOUN[guest.type]} stop vmid:${guest.vmid}`,
     });
   }
   if (VERBS[verb].needs === 'stopped' || running) return;
@@ -216,12 +228,11 @@ function refuseWrongState(guest: Guest, verb: Verb, service: HaService | undefin
 }
 
 function preview(plan: Plan<PowerIntent>, type: GuestType, verb: Verb): Card {
-  // Plans of earlier versions say it only by their danger.
+  // Plans of earlier versions say it only by their risk.
   const managed = plan.intent.managed ?? plan.risks.some(({ code }) => code === 'ha-managed');
-  return previewCard(plan, [
-    VERBS[verb].effect(plan.intent.seconds ?? 0, type, managed),
-    ...(verb === 'start' && managed ? ['HA starts it: its wanted state becomes "started".'] : []),
-  ]);
+  const lines = [VERBS[verb].effect(plan.intent.seconds ?? 0, type, managed)];
+  if (verb === 'start' && managed) lines.push('HA starts it: its wanted state becomes "started".');
+  return previewCard(plan, lines);
 }
 
 function label(type: GuestType, plan: Plan): string {

@@ -1,6 +1,6 @@
 import type { Privileges } from '../../src/core/command.ts';
 
-/** What several commands need in Proxmox, beyond looking. */
+/** Several commands need these privileges in Proxmox, beyond those for reading. */
 
 export const onGuests = (...privileges: string[]): Privileges => ({ path: '/vms', privileges });
 
@@ -8,7 +8,7 @@ export const diskSpace: Privileges = { path: '/storage', privileges: ['Datastore
 
 export const power = [onGuests('VM.PowerMgmt')];
 
-/** For a copy of a guest out of its backup, and to start that. */
+/** These are needed to restore a copy of a guest from its backup, and to start it. */
 export const restoreCopy: readonly Privileges[] = [
   onGuests('VM.Allocate', 'VM.Backup', 'VM.Config.Disk', 'VM.Config.Network', 'VM.Config.Options'),
   ...power,
@@ -24,7 +24,7 @@ export const replicate: readonly Privileges[] = [
   { path: '/storage', privileges: ['Datastore.Allocate'], only: 8 },
 ];
 
-export const replicateIfReplicated = replicate.map((each) => ({ ...each, replicated: true }) as const);
+export const replicateIfReplicated = replicate.map((privilege) => ({ ...privilege, replicated: true }) as const);
 
-/** Proxmox shows backups only to who may also make some: both rights are needed (PVE 8.4 and 9.2, source). */
+/** Proxmox shows backups only to a user who may also make some, which takes both rights (PVE 8.4 and 9.2, source). */
 export const seeBackups = [onGuests('VM.Backup'), diskSpace];

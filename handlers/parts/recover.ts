@@ -4,11 +4,12 @@ import { type ChangeCommand, defineCommand, type Option } from '../../src/core/c
 import type { Plan } from '../../src/core/plan.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { previewCard, resultCard } from './cards.ts';
+import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from './guest-words.ts';
 import { ct, optional, seen, target, vm } from './options.ts';
 import { power, replicateIfReplicated } from './privileges.ts';
 import { planRecovery, type RecoverIntent } from './recovery/plan.ts';
 
-/** Starting a guest of a node that is off on another one; containers and VMs differ in names only. */
+/** `ct recover` and `vm recover` start a guest elsewhere while its node is off. They differ in names only. */
 
 type RecoverOptions = {
   readonly vmid: Option<string>;
@@ -17,13 +18,14 @@ type RecoverOptions = {
 };
 
 export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, RecoverIntent> {
-  const [noun, example] = type === 'lxc' ? (['ct', '104'] as const) : (['vm', '200'] as const);
+  const noun = GUEST_NOUN[type];
+  const [vmid, example] = type === 'lxc' ? [ct, '104'] : [vm, '200'];
   return defineCommand<RecoverOptions, RecoverIntent>({
     name: `${noun} recover`,
-    summary: `Start a ${type === 'lxc' ? 'container' : 'VM'} on another node, from its replica, while its own node is off`,
+    summary: `Start a ${GUEST_WORD[type]} on another node, from its replica, while its own node is off`,
     examples: [`${noun} recover ${example} ${seen.example ?? ''}`, `${noun} recover ${example}`],
     options: {
-      vmid: type === 'lxc' ? ct : vm,
+      vmid,
       seen: optional(seen),
       target: optional({ ...target, summary: 'Node to start it on; default: the one with the newest copy' }),
     },
@@ -38,36 +40,39 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
   });
 }
 
-const many = (jobs: readonly string[]): string => (jobs.length === 1 ? 'stays' : 'stay');
+function staysDisabled(jobs: readonly string[]): string {
+  const stay = jobs.length === 1 ? 'stays' : 'stay';
+  return `Replication ${jobs.join(', ')} ${stay} disabled`;
+}
 
 function preview(plan: Plan<RecoverIntent>): Card {
   const { from, to, lock, replication: jobs } = plan.intent;
-  return previewCard(plan, [
-    `${from} must be OFF: if it still runs, the guest runs twice and its data is damaged.`,
-    ...(lock === null
-      ? []
-      : [`It is not started: a backup held it when ${from} failed, and only somebody on ${to} can unlock it.`]),
-    ...(jobs.length > 0
-      ? [
-          `Replication ${jobs.join(', ')} ${many(jobs)} disabled until somebody enables ${jobs.length === 1 ? 'it' : 'them'}, so that ${from} keeps its newer data.`,
-        ]
-      : []),
-  ]);
+  const lines = [`${from} must be OFF: if it still runs, the guest runs twice and its data is damaged.`];
+  if (lock !== null) {
+    lines.push(`It is not started: a backup held it when ${from} failed, and only somebody on ${to} can unlock it.`);
+  }
+  if (jobs.length > 0) {
+    const them = jobs.length === 1 ? 'it' : 'them';
+    lines.push(`${staysDisabled(jobs)} until somebody enables ${them}, so that ${from} keeps its newer data.`);
+  }
+  return previewCard(plan, lines);
 }
 
 function result(type: GuestType, plan: Plan<RecoverIntent>, run: RunRecord): Card {
   const { from, to, lock, replication: jobs } = plan.intent;
   const { id, name } = plan.target;
-  const label = `${type === 'lxc' ? 'CT' : 'VM'} ${id} ${name}`.trim();
-  const locked = lock !== null;
-  const unlock = `on ${to}: ${type === 'lxc' ? 'pct' : 'qm'} unlock ${id}, then {root}${type === 'lxc' ? 'ct' : 'vm'} start vmid:${id}`;
-  const missing = plan.risks.filter(({ code }) => code === 'older-copy').map(({ says }) => says);
-  return resultCard(locked ? `NOT started yet: ${label} belongs to ${to} now` : `${label} runs on ${to}`, run, [
-    ...missing,
-    ...(jobs.length > 0 ? [`Replication ${jobs.join(', ')} ${many(jobs)} disabled, so that ${from} keeps it.`] : []),
-    ...(locked ? [`Next: ${unlock}`] : []),
-    ...(!locked && jobs.length > 0
-      ? [`Next: when ${from} is back, copy what you need from there, then {root}replication enable job:${jobs[0]!}`]
-      : []),
-  ]);
+  const label = `${GUEST_NOUN[type].toUpperCase()} ${id} ${name}`.trim();
+  const lines = plan.risks.filter(({ code }) => code === 'older-copy').map(({ says }) => says);
+  const [firstJob] = jobs;
+  if (firstJob !== undefined) lines.push(`${staysDisabled(jobs)}, so that ${from} keeps it.`);
+  if (lock !== null) {
+    lines.push(`Next: on ${to}: ${GUEST_TOOL[type]} unlock ${id}, then {root}${GUEST_NOUN[type]} start vmid:${id}`);
+    return resultCard(`NOT started yet: ${label} belongs to ${to} now`, run, lines);
+  }
+  if (firstJob !== undefined) {
+    lines.push(
+      `Next: when ${from} is back, copy what you need from there, then {root}replication enable job:${firstJob}`,
+    );
+  }
+  return resultCard(`${label} runs on ${to}`, run, lines);
 }

@@ -1,8 +1,7 @@
 import type { Node, ReplicationJob, ReplicationState } from '../../src/core/cluster.ts';
 import type { ReadContext } from '../../src/core/command.ts';
 import { replicationHealth } from '../../src/core/pve/replication.ts';
-import { allInSlices } from '../../src/core/slices.ts';
-import { attempt } from './guests.ts';
+import { perNode } from './per-node.ts';
 
 export interface States {
   readonly byJob: ReadonlyMap<string, ReplicationState>;
@@ -12,16 +11,18 @@ export interface States {
 
 /** Only the node a guest is on now knows the state of its jobs (Proxmox VE 9.1). */
 export async function replicationStates(nodes: readonly Node[], { reader }: ReadContext): Promise<States> {
-  const up = nodes.filter((node) => node.online);
-  const answers = await allInSlices(up, (node) => attempt(() => reader.replicationState(node.name)));
-  const states = answers.flatMap((answer) => ('value' in answer ? answer.value : []));
+  const online = nodes.filter((node) => node.online).map(({ name }) => name);
+  const answers = await perNode(online, (node) => reader.replicationState(node));
+  const states = [...answers.values()].flat();
   return {
     byJob: new Map(states.map((state) => [state.id, state])),
-    silent: up.filter((_node, index) => 'failed' in answers[index]!).map((node) => node.name),
+    silent: online.filter((node) => !answers.has(node)),
   };
 }
 
-/** How a job stands, in the words of a table. `now`: epoch seconds. */
+/**
+ * Says how a job stands, in the words of a table. `well` means that it needs no attention. `now` is in epoch seconds.
+ */
 export function jobState(
   job: ReplicationJob,
   state: ReplicationState | undefined,
@@ -30,21 +31,19 @@ export function jobState(
   if (!state && !job.removing) return { text: 'unknown: its node does not answer', well: false };
   const { failCount = 0, error, nextSync = 0, lastSync = 0, running = false, duration = 0 } = state ?? {};
   const { disabled, removing } = job;
-  const failed = `FAILED ${failCount === 1 ? 'once' : `${failCount} times`}`;
+  const failed = failCount === 1 ? 'FAILED once' : `FAILED ${failCount} times`;
   switch (replicationHealth({ removing, disabled, running, failCount, lastSync, nextSync, duration }, now)) {
     case 'being-removed':
       return { text: 'being removed', well: true };
     case 'disabled':
       return { text: 'DISABLED', well: false };
     case 'running':
-      return failCount > 0
-        ? { text: `running now, ${failed} before`, well: false }
-        : { text: 'running now', well: true };
-    case 'failing':
-      return {
-        text: `${failed}${nextSync === 0 ? ', target offline' : ''}: ${error ?? 'no reason given'}`,
-        well: false,
-      };
+      if (failCount > 0) return { text: `running now, ${failed} before`, well: false };
+      return { text: 'running now', well: true };
+    case 'failing': {
+      const offline = nextSync === 0 ? ', target offline' : '';
+      return { text: `${failed}${offline}: ${error ?? 'no reason given'}`, well: false };
+    }
     case 'never-synced':
       return { text: 'never run, or the guest has just moved', well: false };
     case 'overdue':

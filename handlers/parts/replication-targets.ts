@@ -4,9 +4,9 @@ import type { Guard } from '../../src/core/plan.ts';
 import { isMedium } from '../../src/core/pve/volumes.ts';
 import { knownNode, online } from './checks.ts';
 
-/** What a replication job needs: another node, and the same ZFS storage id on both sides. */
+/** A replication job needs another node, and the same ZFS storage id on both sides. */
 
-/** The target as Proxmox spells it, and the guards that it is another node and up. */
+/** Returns the target as Proxmox spells it, and the guard that it is up. It must be another node than the source. */
 export function targetNode(
   nodes: readonly Node[],
   wanted: string,
@@ -51,16 +51,13 @@ export function replicates(
     }
     if (!found.active) return fail('unavailable', { what, why: `Storage ${storage} is not active on ${node}`, next });
   }
-  const names = sides.map(({ node }) => node).join('+');
-  return {
-    code: `replicates:${names}/${storage}`,
-    says: `${storage} is ZFS on ${sides.map(({ node }) => node).join(' and ')}`,
-  };
+  const names = sides.map(({ node }) => node);
+  return { code: `replicates:${names.join('+')}/${storage}`, says: `${storage} is ZFS on ${names.join(' and ')}` };
 }
 
-/** Storages of the guest's volumes that a job would copy; refuses what makes Proxmox refuse the whole job. */
+/** Returns the storages of the volumes that a job would copy. It refuses what makes Proxmox refuse the whole job. */
 export function storagesToCopy(detail: GuestDetail, storages: readonly Storage[], what: string): readonly string[] {
-  const wanted = new Set<string>();
+  const toReplicate = new Set<string>();
   for (const volume of detail.volumes) {
     if (!volume.replicate || isMedium(volume.volid)) continue;
     if (volume.storage === undefined) {
@@ -72,10 +69,11 @@ export function storagesToCopy(detail: GuestDetail, storages: readonly Storage[]
       });
     }
     const storage = storages.find((candidate) => candidate.id === volume.storage);
-    if (storage?.shared) continue; // every node sees it already; Proxmox skips it silently
-    wanted.add(volume.storage);
+    // Every node sees a shared storage already, and Proxmox skips it silently.
+    if (storage?.shared) continue;
+    toReplicate.add(volume.storage);
   }
-  if (wanted.size > 0) return [...wanted].sort();
+  if (toReplicate.size > 0) return [...toReplicate].sort();
   return fail('conflict', {
     what,
     why: 'None of its disks needs a copy: all are on shared storage or excluded',

@@ -7,14 +7,15 @@ import {
   type StepRecord,
 } from '../../src/core/request.ts';
 import { dateTime, span } from '../../src/core/text/format.ts';
+import { toSeconds } from '../../src/core/time-units.ts';
 import { quoted } from './paths.ts';
 
-/** How requests and runs are shown. */
+/** This file puts requests and runs into words. */
 
-/** States in which something may still happen. */
+/** In these states something may still happen. */
 export const OPEN: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
 
-const STATES: Readonly<Record<RequestState, string>> = {
+const REQUEST_STATES: Readonly<Record<RequestState, string>> = {
   waiting: 'waiting for approval',
   approved: 'approved, about to run',
   running: 'running',
@@ -29,10 +30,10 @@ const STATES: Readonly<Record<RequestState, string>> = {
 };
 
 export function stateText(state: RequestState): string {
-  return STATES[state];
+  return REQUEST_STATES[state];
 }
 
-/** Who said what to this plan; votes on an older plan do not count and say so. */
+/** Lists who voted how. Votes on an older plan do not count, and their lines say so. */
 export function voteLines(request: RequestRecord, zone: string): readonly string[] {
   const verbs = {
     approve: 'approved',
@@ -42,32 +43,39 @@ export function voteLines(request: RequestRecord, zone: string): readonly string
     'break-glass': 'used the EMERGENCY OVERRIDE',
   } as const;
   return request.votes.map((vote) => {
-    const old = vote.fingerprint === request.fingerprint ? '' : ' (an older plan: does not count)';
+    const outdated = vote.fingerprint === request.fingerprint ? '' : ' (an older plan: does not count)';
     const reason = vote.reason ? `: ${vote.reason}` : '';
-    return `${dateTime(vote.at, zone)} ${vote.person} ${verbs[vote.kind]}${old}${reason}`;
+    return `${dateTime(vote.at, zone)} ${vote.person} ${verbs[vote.kind]}${outdated}${reason}`;
   });
 }
 
 export function requestFacts(request: RequestRecord, zone: string, now: number): readonly Fact[] {
-  const left = request.expiresAt - now;
-  return [
-    { label: 'State', value: `${stateText(request.state)}${request.note ? `: ${inLine(request.note)}` : ''}` },
+  let state = stateText(request.state);
+  if (request.note) state += `: ${inLine(request.note)}`;
+  const facts: Fact[] = [
+    { label: 'State', value: state },
     {
       label: 'Asked by',
       value: `${request.requester} on ${request.actor.platform}, ${dateTime(request.createdAt, zone)}`,
     },
-    ...(reasonOf(request) === '' ? [] : [{ label: 'Reason', value: inLine(reasonOf(request)) }]),
-    { label: 'Risk', value: [request.risk, ...request.plan.risks.map((risk) => risk.code)].join(', ') },
-    { label: 'Typed', value: typedAgain(request) },
-    ...(request.state === 'waiting' && left > 0 ? [{ label: 'Expires', value: `in ${span(left / 1000)}` }] : []),
-    ...(request.endedAt === undefined ? [] : [{ label: 'Ended', value: dateTime(request.endedAt, zone) }]),
   ];
+  const reason = reasonOf(request);
+  if (reason !== '') facts.push({ label: 'Reason', value: inLine(reason) });
+  facts.push(
+    { label: 'Risk', value: [request.risk, ...request.plan.risks.map((risk) => risk.code)].join(', ') },
+    { label: 'Typed', value: commandLineOf(request) },
+  );
+  const secondsLeft = toSeconds(request.expiresAt - now);
+  if (request.state === 'waiting' && secondsLeft > 0)
+    facts.push({ label: 'Expires', value: `in ${span(secondsLeft)}` });
+  if (request.endedAt !== undefined) facts.push({ label: 'Ended', value: dateTime(request.endedAt, zone) });
+  return facts;
 }
 
 /** A card's cells and facts are of one line each. */
 export const inLine = (text: string): string => text.trim().replaceAll(/\s*\n\s*/g, '; ');
 
-function typedAgain({ command, options }: RequestRecord): string {
+function commandLineOf({ command, options }: RequestRecord): string {
   return [command, ...Object.entries(options).map(([name, value]) => `${name}:${quoted(value)}`)].join(' ');
 }
 
@@ -82,10 +90,10 @@ const STEP_STATES: Readonly<Record<StepRecord['state'], string>> = {
 };
 
 export function stepRows(run: RunRecord): readonly (readonly string[])[] {
-  return run.steps.map((step) => [
-    step.says,
-    STEP_STATES[step.state],
-    step.startedAt !== undefined && step.endedAt !== undefined ? span((step.endedAt - step.startedAt) / 1000) : '',
-    inLine(step.note),
-  ]);
+  return run.steps.map((step) => [step.says, STEP_STATES[step.state], timeTaken(step), inLine(step.note)]);
+}
+
+function timeTaken({ startedAt, endedAt }: StepRecord): string {
+  if (startedAt === undefined || endedAt === undefined) return '';
+  return span(toSeconds(endedAt - startedAt));
 }

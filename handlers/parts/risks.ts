@@ -2,10 +2,14 @@ import type { Guest, HaService } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { haServiceFor } from '../../src/core/ha.ts';
 import type { GuestType, Risk } from '../../src/core/plan.ts';
+import { GUEST_NOUN } from './guest-words.ts';
 
-/** Dangers that several commands look for. */
+/** Several commands ask whether HA manages a guest, and whether it is tagged as production. */
 
-/** The HA service of a guest, if HA manages it. What it is told to ignore behaves as if it did not (pve-ha-manager 5.2, source). */
+/**
+ * Reads the HA service of a guest, if HA manages it. A guest that HA is set to ignore behaves as if it had none
+ * (pve-ha-manager 5.2, source).
+ */
 export async function haServiceOf(
   { reader }: Pick<PlanContext, 'reader'>,
   guest: Pick<Guest, 'type' | 'vmid'>,
@@ -13,16 +17,18 @@ export async function haServiceOf(
   return serviceOf(guest, await reader.haServices());
 }
 
-/** The same where the services have been read. */
+/** Finds the HA service of a guest among services that have been read already. */
 export const serviceOf = haServiceFor;
 
+/** HA knows a guest by this id: `ct:103`. */
 export function haSid(guest: { readonly type: GuestType; readonly vmid: number }): string {
-  return `${guest.type === 'lxc' ? 'ct' : 'vm'}:${guest.vmid}`;
+  return `${GUEST_NOUN[guest.type]}:${guest.vmid}`;
 }
 
-const PROD = new Set(['prod', 'production']);
+const PRODUCTION_TAGS = new Set(['prod', 'production']);
 
 export function prodTag(guest: Pick<Guest, 'tags'>): readonly Risk[] {
-  const tag = guest.tags.find((candidate) => PROD.has(candidate.toLowerCase()));
-  return tag === undefined ? [] : [{ code: 'prod-tag', says: `Tagged ${tag}: people depend on it.` }];
+  const tag = guest.tags.find((candidate) => PRODUCTION_TAGS.has(candidate.toLowerCase()));
+  if (tag === undefined) return [];
+  return [{ code: 'prod-tag', says: `Tagged ${tag}: people depend on it.` }];
 }

@@ -1,3 +1,5 @@
-/** For a line that people paste into a shell: names of data sets and snapshots may hold blanks. */
-export const shellWord = (word: string): string =>
-  /^[\w./:@=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+/** Quotes a word of a line that people paste into a shell, since names of data sets and snapshots may hold blanks. */
+export function shellWord(word: string): string {
+  if (/^[\w./:@=-]+$/.test(word)) return word;
+  return `'${word.replaceAll("'", "'\\''")}'`;
+}

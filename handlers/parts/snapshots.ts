@@ -10,66 +10,63 @@ import type { PlanContext, ReadContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Guard, Risk } from '../../src/core/plan.ts';
 import { count, size, span } from '../../src/core/text/format.ts';
-import { attempt } from './guests.ts';
+import { toSeconds } from '../../src/core/time-units.ts';
+import { answerOf, attempt } from './attempt.ts';
+import { GUEST_TOOL } from './guest-words.ts';
 
-/** What Proxmox knows of snapshots, and the traps of ZFS beneath them. */
+/** This file reads and describes a guest's snapshots, and the storages and replication jobs that they affect. */
 
-type Reader = Pick<ReadContext | PlanContext, 'reader' | 'clock' | 'root'>;
+type Context = Pick<ReadContext | PlanContext, 'reader' | 'clock' | 'root'>;
 
-/** `bascule`: carries the mark of a run. `auto …`: named as proxmox-autosnap does. */
+/** A snapshot is by `bascule` if it carries the marker of a run, and `auto …` if it is named as by proxmox-autosnap. */
 export function madeBy({ name, description }: Snapshot): 'bascule' | 'hand' | `auto ${string}` {
   const auto = AUTO.exec(name)?.[1];
   if (auto) return `auto ${auto}`;
   return MARK.test(description) ? 'bascule' : 'hand';
 }
 
-/** `autodaily261112020001` */
+/** proxmox-autosnap names its snapshots like `autodaily261112020001`. */
 export const AUTO = /^auto(hourly|daily|weekly|monthly|yearly)\d{12}$/;
 /** The marker of any run, as MARKER leaves it. */
 export const MARK = /(?<![\w-])bascule:[\w-]+/;
 
-/** What people wrote, without our mark. */
+/** Returns the first line of what people wrote, without our marker. */
 export function remark({ description }: Snapshot): string {
   return description.replaceAll(new RegExp(MARK, 'g'), '').trim().split('\n')[0] ?? '';
 }
 
-export function ageOf(snapshot: Snapshot, { clock }: Pick<Reader, 'clock'>): string {
-  return snapshot.at > 0 ? `${span(clock.now() / 1000 - snapshot.at)} old` : 'of unknown age';
+export function ageOf(snapshot: Snapshot, { clock }: Pick<Context, 'clock'>): string {
+  if (snapshot.at > 0) return `${span(toSeconds(clock.now()) - snapshot.at)} old`;
+  return 'of unknown age';
 }
 
-export function overview({ all }: Snapshots, context: Pick<Reader, 'clock'>): string {
+export function overview({ all }: Snapshots, context: Pick<Context, 'clock'>): string {
   const newest = all.at(-1);
-  return newest ? `${count(all.length, 'snapshot')}, newest ${newest.name}, ${ageOf(newest, context)}` : 'none';
+  if (!newest) return 'none';
+  return `${count(all.length, 'snapshot')}, newest ${newest.name}, ${ageOf(newest, context)}`;
 }
 
-/** The snapshot of that name, whole, and the guard that it is this one. */
+/** Finds the snapshot of that name, which must be complete. The guard notices if another one takes its name. */
 export function findSnapshot(
   list: Snapshots,
   wanted: string,
   guest: Guest,
   what: string,
-  { root }: Pick<Reader, 'root'>,
+  { root }: Pick<Context, 'root'>,
 ): { readonly snapshot: Snapshot; readonly guard: Guard } {
-  const snapshot = list.all.find((each) => each.name === wanted);
+  const snapshot = list.all.find((candidate) => candidate.name === wanted);
   if (!snapshot) {
-    const alike = list.all.filter((each) => each.name.toLowerCase().startsWith(wanted.toLowerCase().slice(0, 3)));
-    return fail('not-found', {
-      what,
-      why: `It has no snapshot ${wanted}`,
-      next:
-        alike.length > 0
-          ? `did you mean ${alike
-              .slice(-3)
-              .map((each) => each.name)
-              .join(' or ')}?`
-          : `${root}snapshot list vmid:${guest.vmid} shows them`,
-    });
+    const prefix = wanted.toLowerCase().slice(0, 3);
+    const similar = list.all.map(({ name }) => name).filter((name) => name.toLowerCase().startsWith(prefix));
+    let next = `${root}snapshot list vmid:${guest.vmid} shows them`;
+    if (similar.length > 0) next = `did you mean ${similar.slice(-3).join(' or ')}?`;
+    return fail('not-found', { what, why: `It has no snapshot ${wanted}`, next });
   }
   if (!snapshot.usable) {
     return fail('conflict', {
       what,
       why: `Snapshot ${wanted} is incomplete: creating or deleting it was interrupted`,
-      next: `if no task still uses it, on ${guest.node}: ${guest.type === 'lxc' ? 'pct' : 'qm'} delsnapshot ${guest.vmid} ${wanted} --force 1`,
+      next: `if no task still uses it, on ${guest.node}: ${GUEST_TOOL[guest.type]} delsnapshot ${guest.vmid} ${wanted} --force 1`,
     });
   }
   return {
@@ -78,55 +75,60 @@ export function findSnapshot(
   };
 }
 
-/** Storages of the guest's disks, and whether one is ZFS; `unknown` when our token may not see storages. */
+/** The storages that hold a guest's disks. */
 export interface Ground {
+  /** Whether one of them is ZFS. It is `unknown` when our token may not see storages. */
   readonly zfs: boolean | 'unknown';
-  /** `local-zfs 412 GiB`, for people. */
+  /** The free space as a card shows it: `local-zfs 412 GiB`. */
   readonly free: string;
   /** Storages with less than a tenth free. */
   readonly tight: readonly string[];
 }
 
-export async function groundOf(detail: GuestDetail, { reader }: Pick<Reader, 'reader'>): Promise<Ground> {
+export async function groundOf(detail: GuestDetail, { reader }: Pick<Context, 'reader'>): Promise<Ground> {
   const storages = await attempt(() => reader.storages(detail.node));
   if ('failed' in storages) return { zfs: 'unknown', free: `cannot be read: ${storages.failed}`, tight: [] };
   const ids = new Set(detail.volumes.map((volume) => volume.storage));
-  const own = storages.value.filter((storage) => ids.has(storage.id));
-  const known = own.filter((storage) => storage.free !== undefined);
+  const used = storages.value.filter((storage) => ids.has(storage.id));
+  const free: string[] = [];
+  const tight: string[] = [];
+  for (const { id, free: bytes, total = 0 } of used) {
+    if (bytes === undefined) continue;
+    free.push(`${id} ${size(bytes)}`);
+    if (total > 0 && bytes < total / 10) tight.push(id);
+  }
   return {
-    zfs: own.length === 0 ? 'unknown' : own.some((storage) => storage.type === 'zfspool'),
-    free: known.map((storage) => `${storage.id} ${size(storage.free ?? 0)}`).join(', ') || 'unknown',
-    tight: known
-      .filter((storage) => (storage.total ?? 0) > 0 && storage.free! < storage.total! / 10)
-      .map(({ id }) => id),
+    zfs: used.length === 0 ? 'unknown' : used.some((storage) => storage.type === 'zfspool'),
+    free: free.join(', ') || 'unknown',
+    tight,
   };
 }
 
 export interface Copy {
   readonly job: ReplicationJob;
-  /** Undefined when the node does not tell. */
+  /** It is undefined when the node does not report it. */
   readonly state?: ReplicationState;
 }
 
 /** The replication jobs of a guest, with what its node says of their last runs. */
-export async function copiesOf(guest: Guest, { reader }: Pick<Reader, 'reader'>): Promise<readonly Copy[]> {
+export async function copiesOf(guest: Guest, { reader }: Pick<Context, 'reader'>): Promise<readonly Copy[]> {
   const jobs = (await reader.replicationJobs()).filter((job) => job.guest === guest.vmid && !job.removing);
   if (jobs.length === 0) return [];
   const states = await attempt(() => reader.replicationState(guest.node));
-  return jobs.map((job) => {
-    const state = 'value' in states ? states.value.find((each) => each.id === job.id) : undefined;
-    return { job, ...(state ? { state } : {}) };
-  });
+  return jobs.map((job) => ({ job, state: answerOf(states)?.find(({ id }) => id === job.id) }));
 }
 
-/** A job that is disabled takes a snapshot nowhere. */
-export const targetsOf = (copies: readonly Copy[]): string =>
-  copies.flatMap(({ job }) => (job.disabled ? [] : [`${job.id} to ${job.target}`])).join(', ');
+/** A disabled job is left out, since it copies a snapshot nowhere. */
+export function targetsOf(jobs: readonly Copy[]): string {
+  const enabled = jobs.filter(({ job }) => !job.disabled);
+  return enabled.map(({ job }) => `${job.id} to ${job.target}`).join(', ');
+}
 
-/** For people: Proxmox itself waits ten seconds for a run to end before it gives up. */
-export function busyText(copies: readonly Copy[]): string | undefined {
-  const running = copies.filter(({ state }) => state?.running).map(({ job }) => job.id);
-  return running.length > 0 ? `${running.join(', ')} runs now; Proxmox waits 10 s for it` : undefined;
+/** Proxmox itself waits ten seconds for a replication to end before it gives up. */
+export function busyText(jobs: readonly Copy[]): string | undefined {
+  const running = jobs.filter(({ state }) => state?.running).map(({ job }) => job.id);
+  if (running.length === 0) return undefined;
+  return `${running.join(', ')} runs now; Proxmox waits 10 s for it`;
 }
 
 /** ZFS keeps what is deleted as long as a snapshot holds it. */

@@ -4,10 +4,11 @@ import { fail } from '../../src/core/failure.ts';
 import { stampTime } from '../../src/core/plan.ts';
 import type { Grant } from '../../src/core/records-kept.ts';
 import { dateTimeWithZone, span, weekday } from '../../src/core/text/format.ts';
+import { DAY, HOUR, MINUTE } from '../../src/core/time-units.ts';
 
-/** How long access lasts, and how that is shown. */
+/** This file says how long access lasts, and how its end is shown. */
 
-/** Seconds; by default what the config says. Throws bad-input when it is more than the config allows. */
+/** Returns seconds; by default those of the config. It throws bad-input when they are more than the config allows. */
 export function timeLimitOf(expires: number | undefined, { ssh }: Pick<Defaults, 'ssh'>, what: string): number {
   const seconds = expires ?? ssh.lease;
   if (seconds <= ssh.longest) return seconds;
@@ -18,23 +19,28 @@ export function timeLimitOf(expires: number | undefined, { ssh }: Pick<Defaults,
   });
 }
 
-/** Seconds as an option takes them: `30d`, `90m`. */
+/** Writes seconds as an option takes them: `30d`, `90m`. */
 export function compact(seconds: number): string {
-  if (seconds % 86_400 === 0) return `${seconds / 86_400}d`;
-  if (seconds % 3600 === 0) return `${seconds / 3600}h`;
-  return seconds % 60 === 0 ? `${seconds / 60}m` : `${seconds}s`;
+  if (seconds % DAY === 0) return `${seconds / DAY}d`;
+  if (seconds % HOUR === 0) return `${seconds / HOUR}h`;
+  if (seconds % MINUTE === 0) return `${seconds / MINUTE}m`;
+  return `${seconds}s`;
 }
 
-/** `Sat 2026-11-21 18:30 CET`; with year and zone, since access lasts for days and people are in other zones. */
+/**
+ * Writes `Sat 2026-11-21 18:30 CET`. Year and zone are named, since access lasts for days and people are in other
+ * zones.
+ */
 export const moment = (at: number, zone: string): string => `${weekday(at, zone)} ${dateTimeWithZone(at, zone)}`;
 
-/** The same in a line of a card, where each reader sees it in their own zone. */
+/** Gives that time for a line of a card, where each reader sees it in their own zone. */
 export const endsAt = (at: number, zone: string): Moment => ({ at, text: moment(at, zone) });
 
 export const stampText = (stamp: string, zone: string): string => moment(stampTime(stamp), zone);
 
-/** `until Sat …`, `ENDED Sat …` or `with no end`. */
+/** Writes `until Sat …`, `ENDED Sat …` or `with no end`. */
 export function untilText({ until }: Pick<Grant, 'until'>, now: number, zone: string): string {
   if (until === undefined) return 'with no end';
-  return `${stampTime(until) > now ? 'until' : 'ENDED'} ${stampText(until, zone)}`;
+  const end = stampText(until, zone);
+  return stampTime(until) > now ? `until ${end}` : `ENDED ${end}`;
 }

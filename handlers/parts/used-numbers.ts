@@ -1,12 +1,12 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import type { ClusterReader, Storage } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
+import { answerOf, attempt } from './attempt.ts';
 import { takesBackups } from './backups.ts';
-import { attempt } from './guests.ts';
 import { perNode } from './per-node.ts';
 
 /**
- * What outlives a destroyed guest under its number. A new guest with that number inherits all of it: its backups push the
+ * A trace outlives a destroyed guest under its vmid. A new guest with that number inherits all of it: its backups push the
  * old ones out, and its replication deletes old disks on the target (pve-manager 9.2, source).
  */
 export type Trace =
@@ -18,32 +18,32 @@ export type Trace =
 const FEW_NODES = 16;
 
 /**
- * By number, with those of living guests among them. `near` are the nodes that the new guest uses. What cannot be read
- * keeps nobody from a new guest; the checks name that where a job would delete something.
+ * Returns the traces by vmid, those of existing guests included. `relevantNodes` are the nodes that the new guest uses.
+ * What cannot be read does not prevent a new guest; the checks name it where a job would delete something.
  */
 export async function tracesOfNumbers(
   { everything }: Pick<PlanContext, 'everything'>,
-  near: readonly string[],
+  relevantNodes: readonly string[],
 ): Promise<ReadonlyMap<number, readonly Trace[]>> {
-  const traces = await Promise.all([onStorages(everything, near), inJobs(everything)]);
+  const traces = await Promise.all([tracesOnStorages(everything, relevantNodes), tracesInJobs(everything)]);
   return Map.groupBy(traces.flat(), ({ vmid }) => vmid);
 }
 
-/** What a command avoids when it chooses a number. */
+/** A command avoids these when it chooses a vmid. */
 export const usedNumbers = async (
   context: Pick<PlanContext, 'everything'>,
-  near: readonly string[] = [],
-): Promise<ReadonlySet<number>> => new Set((await tracesOfNumbers(context, near)).keys());
+  relevantNodes: readonly string[] = [],
+): Promise<ReadonlySet<number>> => new Set((await tracesOfNumbers(context, relevantNodes)).keys());
 
-async function onStorages(reader: ClusterReader, near: readonly string[]): Promise<readonly Trace[]> {
+async function tracesOnStorages(reader: ClusterReader, relevantNodes: readonly string[]): Promise<readonly Trace[]> {
   const up = (await reader.nodes()).filter(({ online }) => online).map(({ name }) => name);
-  const nodes = up.length <= FEW_NODES ? up : up.filter((name) => near.includes(name));
+  const nodes = up.length <= FEW_NODES ? up : up.filter((name) => relevantNodes.includes(name));
   const places = [...(await perNode(nodes, (node) => reader.storages(node)))].flatMap(([node, storages]) =>
     storages.filter(({ active }) => active).map((storage) => ({ node, storage })),
   );
   const distinct = Map.groupBy(places, ({ node, storage }) => (storage.shared ? storage.id : `${node}/${storage.id}`));
-  const lists = [...distinct.values()].flatMap((same) => {
-    const { node, storage } = same[0]!;
+  const lists = [...distinct.values()].flatMap((group) => {
+    const { node, storage } = group[0]!;
     return [backupsOn(node, storage, reader), disksOn(node, storage, reader)];
   });
   return (await Promise.all(lists)).flat();
@@ -51,7 +51,7 @@ async function onStorages(reader: ClusterReader, near: readonly string[]): Promi
 
 async function backupsOn(node: string, storage: Storage, reader: ClusterReader): Promise<readonly Trace[]> {
   if (!takesBackups(storage)) return [];
-  const backups = await orNone(() => reader.storedBackups(node, storage.id));
+  const backups = await emptyIfUnreadable(() => reader.storedBackups(node, storage.id));
   return backups.map(({ vmid, at }) => ({ kind: 'backup', vmid, storage: storage.id, at }));
 }
 
@@ -59,17 +59,18 @@ const isDisk = (content: string): boolean => content === 'rootdir' || content ==
 
 async function disksOn(node: string, storage: Storage, reader: ClusterReader): Promise<readonly Trace[]> {
   if (!storage.content.some(isDisk)) return [];
-  const volumes = await orNone(() => reader.contents(node, storage.id));
-  return volumes.flatMap(({ vmid, content }) =>
-    vmid !== undefined && isDisk(content) ? [{ kind: 'disk' as const, vmid, storage: storage.id, node }] : [],
-  );
+  const volumes = await emptyIfUnreadable(() => reader.contents(node, storage.id));
+  return volumes.flatMap(({ vmid, content }): Trace[] => {
+    if (vmid === undefined || !isDisk(content)) return [];
+    return [{ kind: 'disk', vmid, storage: storage.id, node }];
+  });
 }
 
-async function inJobs(reader: ClusterReader): Promise<readonly Trace[]> {
+async function tracesInJobs(reader: ClusterReader): Promise<readonly Trace[]> {
   const [backups, replications, services] = await Promise.all([
-    orNone(() => reader.backupJobs()),
-    orNone(() => reader.replicationJobs()),
-    orNone(() => reader.haServices()),
+    emptyIfUnreadable(() => reader.backupJobs()),
+    emptyIfUnreadable(() => reader.replicationJobs()),
+    emptyIfUnreadable(() => reader.haServices()),
   ]);
   return [
     ...backups.flatMap(({ id, vmids }) => vmids.map((vmid) => ({ kind: 'backup-job' as const, vmid, id }))),
@@ -79,9 +80,8 @@ async function inJobs(reader: ClusterReader): Promise<readonly Trace[]> {
   ];
 }
 
-async function orNone<T>(look: () => Promise<readonly T[]>): Promise<readonly T[]> {
-  const found = await attempt(look);
-  return 'value' in found ? found.value : [];
+async function emptyIfUnreadable<T>(read: () => Promise<readonly T[]>): Promise<readonly T[]> {
+  return answerOf(await attempt(read)) ?? [];
 }
 
 /** A destroyed guest is restored from its own backup under its own number, so all that the number has is its own. */

@@ -9,12 +9,12 @@ import { byStorages } from './storages.ts';
 import { together, type Verdict } from './verdict.ts';
 
 /**
- * The one answer to "can it run there?", however the guest gets there. Proxmox looks at hardly any of this before it
- * moves or restores a guest: it finds out when the start fails. Nothing is read here (equipment.ts does that), so a
- * caller may reckon with guests that are on their way.
+ * This is the one answer to "can it run there?", however the guest gets there. Proxmox checks hardly any of this before
+ * it moves or restores a guest: it finds out when the start fails. Nothing is read here (equipment.ts does that), so a
+ * caller may count in guests that are on their way.
  *
- * How its disks get there is another question, which has one answer for a move (../migration) and one for a guest whose
- * node has failed (../failover.ts).
+ * How the disks get there is another question. It has one answer for a move (../migration), and one for a guest whose
+ * node has failed (handlers/failover/ha-forecast.ts).
  */
 export function canRunOn(guest: Arrival, node: Node, equipment: Equipment): Verdict {
   return together([

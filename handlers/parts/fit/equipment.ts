@@ -1,6 +1,6 @@
 import type { ClusterReader, Node, Storage } from '../../../src/core/cluster.ts';
 import type { Rights } from '../../../src/core/pve/rights.ts';
-import { attempt } from '../guests.ts';
+import { answerOf, attempt } from '../attempt.ts';
 import { perNode } from '../per-node.ts';
 
 /** What nodes have to offer a guest. A node that is off, or does not answer, is missing in the maps. */
@@ -9,9 +9,9 @@ export interface Equipment {
   readonly storages: ReadonlyMap<string, readonly Storage[]>;
   /** Bridges and vnets, as far as our token may see them. */
   readonly bridges: ReadonlyMap<string, readonly string[]>;
-  /** Snippets and ISO images by `node/storage`, of the storages that `withFiles` of files.ts was asked about. */
+  /** Snippets and ISO images by `node/storage`. It is empty until `addStoredFiles` has read them. */
   readonly files: ReadonlyMap<string, ReadonlySet<string>>;
-  /** Empty where they cannot be read. */
+  /** The rights of our token. They are empty where they cannot be read. */
   readonly rights: Rights;
 }
 
@@ -24,5 +24,5 @@ export async function readEquipment(reader: ClusterReader, only?: readonly strin
     perNode(up, (name) => reader.bridges(name)),
     attempt(() => reader.permissions()),
   ]);
-  return { nodes, storages, bridges, files: new Map(), rights: 'value' in rights ? rights.value : new Map() };
+  return { nodes, storages, bridges, files: new Map(), rights: answerOf(rights) ?? new Map() };
 }

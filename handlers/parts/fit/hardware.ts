@@ -3,9 +3,9 @@ import { size } from '../../../src/core/text/format.ts';
 import type { Arrival } from './arrival.ts';
 import { doubt, FINE, obstacle, type Verdict } from './verdict.ts';
 
-/** Devices, cores and memory (qemu-server 9.2 and pve-container 6.1, source). */
+/** These checks cover devices, cores and memory (qemu-server 9.2 and pve-container 6.1, source). */
 
-/** They are settings of the processor, and no devices of one node. */
+/** These two are settings of the processor, and not devices of one node. */
 export const isEncryption = ({ key }: Device): boolean => key === 'amd-sev' || key === 'intel-tdx';
 
 export const isOfItsNode = ({ key }: Device, from: string): Verdict =>
@@ -33,7 +33,7 @@ export function byDevices({ type, setup, from, mappedOn }: Arrival, node: string
   });
 }
 
-/** A container just gets fewer. */
+/** A container just gets fewer cores, so only a VM can be refused. */
 export function byCores({ type, processors = 0 }: Arrival, { name, cores }: Node): Verdict {
   if (type === 'lxc' || !cores || processors <= cores) return FINE;
   const why = `It has ${processors} cores, and ${name} has only ${cores}: Proxmox does not start it there`;
@@ -43,10 +43,10 @@ export function byCores({ type, processors = 0 }: Arrival, { name, cores }: Node
 export const freeMemory = ({ memoryTotal = 0, memoryUsed = 0 }: Node): number => Math.max(0, memoryTotal - memoryUsed);
 
 export function byMemory({ type, memoryTotal = 0, memoryNow }: Arrival, node: Node): Verdict {
-  const { name, memoryTotal: all } = node;
-  if (!all) return FINE;
-  if (type === 'qemu' && memoryTotal > all)
-    return obstacle('memory', `It needs ${size(memoryTotal)} of memory, and ${name} has only ${size(all)}`);
+  const { name, memoryTotal: nodeMemory } = node;
+  if (!nodeMemory) return FINE;
+  if (type === 'qemu' && memoryTotal > nodeMemory)
+    return obstacle('memory', `It needs ${size(memoryTotal)} of memory, and ${name} has only ${size(nodeMemory)}`);
   if (memoryNow === undefined) return FINE;
   const free = freeMemory(node);
   if (memoryNow > free) {

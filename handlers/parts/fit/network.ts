@@ -5,19 +5,21 @@ import type { Arrival } from './arrival.ts';
 import type { Equipment } from './equipment.ts';
 import { doubt, FINE, obstacle, type Verdict } from './verdict.ts';
 
-/** Bridges and vnets of SDN. A guest does not start without its own, even if the link is down. */
+/**
+ * These checks cover bridges and the vnets of SDN. A guest does not start without its own, even if the link is down.
+ */
 
-const LOCAL = 'localnetwork';
+const LOCAL_ZONE = 'localnetwork';
 
 export function byBridges({ setup, from }: Arrival, node: string, equipment: Equipment): readonly Verdict[] {
-  const there = equipment.bridges.get(node);
+  const nodeBridges = equipment.bridges.get(node);
   return setup.networks.map(({ name, bridge }) => {
-    if (bridge === undefined || there?.includes(bridge)) return FINE;
-    if (there && wouldBeListed(bridge, from, equipment)) {
+    if (bridge === undefined || nodeBridges?.includes(bridge)) return FINE;
+    if (nodeBridges && wouldBeListed(bridge, from, equipment)) {
       const next = `add ${bridge} on ${node} in Proxmox, under Network or SDN`;
       return obstacle(`bridge:${bridge}`, `${node} has no bridge ${bridge}, which the guest's ${name} needs`, next);
     }
-    const reason = there ? 'the bot cannot see it on any node' : `${node} does not tell`;
+    const reason = nodeBridges ? 'the bot cannot see it on any node' : `${node} does not tell`;
     return doubt('bridge-unknown', `Without the bridge ${bridge} on ${node} it does not start, and ${reason}.`);
   });
 }
@@ -31,8 +33,8 @@ const listedAnywhere = perObject((bridges: Equipment['bridges']) => new Set([...
 function wouldBeListed(bridge: string, from: string | undefined, { bridges, rights }: Equipment): boolean {
   if (listedAnywhere(bridges).has(bridge)) return true;
   if (from !== undefined && bridges.has(from)) return false;
-  const sees = (path: string) => hasRight(rights, path, 'SDN.Audit') || hasRight(rights, path, 'SDN.Use');
-  return sees('/sdn/zones') && sees(`/sdn/zones/${LOCAL}/${bridge}`);
+  const maySee = (path: string) => hasRight(rights, path, 'SDN.Audit') || hasRight(rights, path, 'SDN.Use');
+  return maySee('/sdn/zones') && maySee(`/sdn/zones/${LOCAL_ZONE}/${bridge}`);
 }
 
 /** What is known of our token's rights on networks. */
@@ -46,33 +48,35 @@ export interface NetworkRights {
 }
 
 /** Making or restoring a guest takes SDN.Use on each bridge, or on each VLAN of it that a card names. A move does not. */
-export function byRightToUse(cards: readonly NetworkCard[], known: NetworkRights): readonly Verdict[] {
-  const { rights, zones, listed } = known;
+export function byRightToUse(cards: readonly NetworkCard[], networkRights: NetworkRights): readonly Verdict[] {
+  const { rights, zones, listed } = networkRights;
   if (rights.size === 0) return [];
   return cards.flatMap(({ bridge, tag, trunks }) => {
     if (bridge === undefined) return [];
-    const zone = `/sdn/zones/${zones.get(bridge) ?? LOCAL}`;
-    const whole = `${zone}/${bridge}`;
+    const zone = `/sdn/zones/${zones.get(bridge) ?? LOCAL_ZONE}`;
+    const bridgePath = `${zone}/${bridge}`;
     // What is listed without the right to audit it is listed for the right to use it, in a zone that we cannot see.
-    if (listed.includes(bridge) && !hasRight(rights, whole, 'SDN.Audit')) return [];
-    const vlans = [...(tag === undefined ? [] : [tag]), ...vlansOf(trunks)];
-    const paths = vlans.length > 0 ? vlans.map((vlan) => `${whole}/${vlan}`) : [whole];
+    if (listed.includes(bridge) && !hasRight(rights, bridgePath, 'SDN.Audit')) return [];
+    const vlans = [...vlansOf(trunks)];
+    if (tag !== undefined) vlans.unshift(tag);
+    const paths = vlans.map((vlan) => `${bridgePath}/${vlan}`);
+    if (paths.length === 0) paths.push(bridgePath);
     const lacking = paths.find((path) => !hasRight(rights, path, 'SDN.Use'));
     if (lacking === undefined) return [];
     return obstacle(
       `right:${bridge}`,
       `The bot's token may not connect guests to ${bridge}: it lacks SDN.Use on ${lacking}`,
-      `an admin runs on a node: pveum acl modify ${whole} --roles PVESDNUser ${grantedTo(known.tokenId)}`,
+      `an admin runs on a node: pveum acl modify ${bridgePath} --roles PVESDNUser ${grantedTo(networkRights.tokenId)}`,
     );
   });
 }
 
 const LAST_VLAN = 4094;
 
-/** `10;20-29` */
+/** Trunks are written as `10;20-29`. */
 function vlansOf(trunks: string | undefined): readonly number[] {
   return (trunks?.split(';') ?? []).flatMap((range) => {
     const [first = 0, last = first] = range.split('-').map(Number);
-    return Array.from({ length: Math.min(last, LAST_VLAN) - first + 1 }, (_, at) => first + at);
+    return Array.from({ length: Math.min(last, LAST_VLAN) - first + 1 }, (_, offset) => first + offset);
   });
 }

@@ -2,25 +2,33 @@ import type { RawLine } from '../../../src/core/cluster.ts';
 import type { Arrival } from './arrival.ts';
 import { doubt, type Verdict } from './verdict.ts';
 
-/** What the raw `lxc.*` lines of a container take from its node. No call of Proxmox tells whether another has the same. */
+/**
+ * The raw `lxc.*` lines of a container may use things of its node. No call of Proxmox says whether another has them.
+ */
 
 export function byRawLines({ setup, from }: Arrival, node: string): readonly Verdict[] {
   const lines = setup.rawLines;
   if (from === undefined || lines === undefined) return [];
-  const ties = lines.flatMap((line) => tieOf(line) ?? []);
-  const named = (isOptional: boolean) => [
-    ...new Set(ties.filter(({ optional = false }) => optional === isOptional).map(({ name }) => name)),
+  const dependencies = lines.flatMap((line) => dependencyOf(line) ?? []);
+  const namesOf = (isOptional: boolean) => [
+    ...new Set(dependencies.filter(({ optional = false }) => optional === isOptional).map(({ name }) => name)),
   ];
-  const [needed, optional] = [named(false), named(true)];
-  const sentences = [
-    needed.length > 0 && `It uses ${needed.join(', ')} of ${from}: without the same on ${node} it does not start.`,
-    optional.length > 0 && `It uses ${optional.join(', ')} of ${from}: on ${node} it may have to run without.`,
-    lines.some(mapsOwnIds) && `It has its own id map: it starts only if /etc/subuid and subgid of ${node} allow that.`,
-  ];
-  return sentences.flatMap((says) => (says ? [doubt('tied-to-node', says)] : []));
+  const required = namesOf(false);
+  const optional = namesOf(true);
+  const warnings: string[] = [];
+  if (required.length > 0) {
+    warnings.push(`It uses ${required.join(', ')} of ${from}: without the same on ${node} it does not start.`);
+  }
+  if (optional.length > 0) {
+    warnings.push(`It uses ${optional.join(', ')} of ${from}: on ${node} it may have to run without.`);
+  }
+  if (lines.some(mapsOwnIds)) {
+    warnings.push(`It has its own id map: it starts only if /etc/subuid and subgid of ${node} allow that.`);
+  }
+  return warnings.map((says) => doubt('tied-to-node', says));
 }
 
-interface Tie {
+interface NodeDependency {
   readonly name: string;
   /** The container also starts without it. */
   readonly optional?: boolean;
@@ -30,21 +38,23 @@ interface Tie {
 const ON_EVERY_NODE =
   /^\/(dev\/(net(\/tun)?|fuse|kmsg|null|zero|u?random)$|(proc|sys|lib\/modules|usr\/share\/lxc)(\/|$))/;
 
-function tieOf({ key, value }: RawLine): Tie | undefined {
-  const [first = '', , , options = ''] = value.split(/\s+/);
-  if (/^lxc\.net\.\d+\.link$/.test(key)) return { name: `the interface ${first}` };
-  if (key === 'lxc.apparmor.profile' && !/^(unconfined|unchanged|generated|lxc-container-default)/.test(first))
-    return { name: `the AppArmor profile ${first}` };
-  if (!first.startsWith('/') || ON_EVERY_NODE.test(first)) return undefined;
-  if (key === 'lxc.mount.entry') return { name: first, optional: options.split(',').includes('optional') };
-  return /^lxc\.(hook\.|include$|mount\.fstab$|seccomp\.profile$)/.test(key) ? { name: first } : undefined;
+function dependencyOf({ key, value }: RawLine): NodeDependency | undefined {
+  const [firstWord = '', , , options = ''] = value.split(/\s+/);
+  if (/^lxc\.net\.\d+\.link$/.test(key)) return { name: `the interface ${firstWord}` };
+  if (key === 'lxc.apparmor.profile' && !/^(unconfined|unchanged|generated|lxc-container-default)/.test(firstWord))
+    return { name: `the AppArmor profile ${firstWord}` };
+  if (!firstWord.startsWith('/') || ON_EVERY_NODE.test(firstWord)) return undefined;
+  if (key === 'lxc.mount.entry') return { name: firstWord, optional: options.split(',').includes('optional') };
+  if (/^lxc\.(hook\.|include$|mount\.fstab$|seccomp\.profile$)/.test(key)) return { name: firstWord };
+  return undefined;
 }
 
 /** Every node lets root hand out these ids. */
-const [FIRST_ID, IDS] = [100_000, 65_536];
+const FIRST_ID = 100_000;
+const ID_COUNT = 65_536;
 
-/** `u 2000 2000 1`: its kind, the first id inside, the first id on the node, how many. */
+/** A map such as `u 2000 2000 1` gives its kind, the first id inside, the first id on the node, and how many. */
 function mapsOwnIds({ key, value }: RawLine): boolean {
-  const [, , first = 0, many = 0] = value.split(/\s+/).map(Number);
-  return key === 'lxc.idmap' && (first < FIRST_ID || first + many > FIRST_ID + IDS);
+  const [, , firstOnNode = 0, count = 0] = value.split(/\s+/).map(Number);
+  return key === 'lxc.idmap' && (firstOnNode < FIRST_ID || firstOnNode + count > FIRST_ID + ID_COUNT);
 }

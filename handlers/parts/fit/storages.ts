@@ -4,7 +4,7 @@ import type { Arrival } from './arrival.ts';
 import type { Equipment } from './equipment.ts';
 import { FINE, obstacle, type Verdict } from './verdict.ts';
 
-/** Whether a node has the storages of a guest's disks, and what else the guest mounts. */
+/** These checks say whether a node has the storages of a guest's disks, and what else the guest mounts. */
 
 export function byStorages(guest: Arrival, node: string, equipment: Equipment): readonly Verdict[] {
   const attached = guest.setup.volumes.filter(({ key }) => !key.startsWith('unused'));
@@ -18,20 +18,21 @@ export function byVolume(
   { storages }: Pick<Equipment, 'storages'>,
 ): Verdict {
   const { key, storage, volid } = volume;
-  if (storage === undefined) return from === undefined ? FINE : ofNode(volume, from);
-  const there = storages.get(node);
+  if (storage === undefined) return from === undefined ? FINE : checkNodePath(volume, from);
+  const nodeStorages = storages.get(node);
   // A node that is off now has the storages that it had.
-  if (!there) return FINE;
-  const found = there.find(({ id }) => id === storage);
+  if (!nodeStorages) return FINE;
+  const found = nodeStorages.find(({ id }) => id === storage);
   const code = `storage:${storage}`;
   if (!found) return obstacle(code, `${node} has no storage ${storage}, where its ${key} is`);
   if (!found.active) return obstacle(code, `Storage ${storage} is not active on ${node}`);
   if (volid.includes(':iso/') || found.content.includes(diskContent(type))) return FINE;
-  return obstacle(code, `Storage ${storage} takes no ${type === 'lxc' ? 'containers' : 'disks of VMs'}`);
+  const content = type === 'lxc' ? 'containers' : 'disks of VMs';
+  return obstacle(code, `Storage ${storage} takes no ${content}`);
 }
 
-/** A folder, disk or drive that only its node has. */
-function ofNode({ key, volid, everywhere }: Volume, from: string): Verdict {
+/** A volume without a storage may be a folder, disk or drive that only its node has. */
+function checkNodePath({ key, volid, everywhere }: Volume, from: string): Verdict {
   if (volid === 'cdrom')
     return obstacle(`medium:${key}`, `${key} is the CD drive of ${from}`, `set ${key} to "no media" in Proxmox`);
   if (everywhere || !volid.startsWith('/')) return FINE;

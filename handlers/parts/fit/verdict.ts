@@ -2,18 +2,18 @@ import type { Risk } from '../../../src/core/plan.ts';
 
 /** What speaks against a guest on a node. */
 export interface Verdict {
-  /** Empty: it can go there. */
+  /** The guest can go there if this is empty. */
   readonly against: readonly Obstacle[];
   /** What may go wrong there, and what cannot be checked. */
   readonly risks: readonly Risk[];
 }
 
 export interface Obstacle {
-  /** Its kind, and behind a colon what it is about: `offline`, `storage:tank`, `bridge:vmbr1` … */
+  /** The code is the kind, and after a colon what it is about: `offline`, `storage:tank`, `bridge:vmbr1` … */
   readonly code: string;
-  /** A sentence without its full stop. */
+  /** This is a sentence without its full stop. */
   readonly why: string;
-  /** What would help, beside another node. */
+  /** What would help, apart from choosing another node. */
   readonly next?: string;
 }
 
@@ -44,8 +44,9 @@ export function together(verdicts: readonly Verdict[]): Verdict {
   };
 }
 
-/** Where a guest is put on a node in spite of them. */
-export const asDangers = (against: readonly Obstacle[], node: string): Verdict =>
-  against.length === 0
-    ? FINE
-    : doubt('may-not-start', `It may NOT start on ${node}. ${against.map(({ why }) => `${why}.`).join(' ')}`);
+/** Obstacles become one risk where a guest is put on a node in spite of them. */
+export function asDangers(against: readonly Obstacle[], node: string): Verdict {
+  if (against.length === 0) return FINE;
+  const reasons = against.map(({ why }) => `${why}.`).join(' ');
+  return doubt('may-not-start', `It may NOT start on ${node}. ${reasons}`);
+}

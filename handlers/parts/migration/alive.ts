@@ -3,9 +3,9 @@ import { isEncryption, isOfItsNode } from '../fit/hardware.ts';
 import { doubt, FINE, obstacle, type Verdict } from '../fit/verdict.ts';
 import type { Surroundings } from './parts.ts';
 
-/** What keeps a VM from moving, above all while it runs (qemu-server 9.2, source). */
+/** These checks find what keeps a VM from moving, above all while it runs (qemu-server 9.2, source). */
 
-/** It goes on running, and so keeps the settings that it has now. */
+/** Such a guest goes on running, and so keeps the settings that it has now. */
 export const movesAlive = ({ type, status }: GuestDetail): boolean => type === 'qemu' && status !== 'stopped';
 
 const shutDownFirst = ({ vmid }: GuestDetail): string => `shut it down first: {root}vm shutdown vmid:${vmid}`;
@@ -13,21 +13,22 @@ const shutDownFirst = ({ vmid }: GuestDetail): string => `shut it down first: {r
 export function byMachineDevices(guest: GuestDetail, { objections }: Surroundings): readonly Verdict[] {
   const { type, node, devices = [] } = guest;
   if (type === 'lxc') return [];
-  const own = devices.filter((device) => device.mapping === undefined && !isEncryption(device));
-  const ofNode = own.map((device) => isOfItsNode(device, node));
-  if (!movesAlive(guest)) return ofNode;
+  const localDevices = devices.filter((device) => device.mapping === undefined && !isEncryption(device));
+  const localObstacles = localDevices.map((device) => isOfItsNode(device, node));
+  if (!movesAlive(guest)) return localObstacles;
   // Only Proxmox knows the rare mapped device that can move with a running VM.
-  const held = devices.map(({ key }) => key).filter((key) => !objections?.alive.includes(key));
-  const notAlive = [...held, ...(objections?.notAlive ?? [])].map((key) =>
+  const blocking = devices.map(({ key }) => key).filter((key) => !objections?.alive.includes(key));
+  const liveObstacles = [...blocking, ...(objections?.notAlive ?? [])].map((key) =>
     obstacle(`device:${key}`, `With ${key} it cannot move while it runs`, shutDownFirst(guest)),
   );
-  return [...ofNode, ...notAlive];
+  return [...localObstacles, ...liveObstacles];
 }
 
-/** With these a VM sees the processor as it is, and may crash on another one. */
-const AS_IT_IS = new Set(['host', 'max']);
+/** With these CPU types a VM sees the processor as it is, and may crash on another one. */
+const HOST_CPU_TYPES = new Set(['host', 'max']);
 
-export const needsProcessor = (guest: GuestDetail): boolean => movesAlive(guest) && AS_IT_IS.has(guest.cpuType ?? '');
+export const needsProcessor = (guest: GuestDetail): boolean =>
+  movesAlive(guest) && HOST_CPU_TYPES.has(guest.cpuType ?? '');
 
 export function byProcessor(guest: GuestDetail, node: string, { processors }: Surroundings): Verdict {
   if (!needsProcessor(guest)) return FINE;
@@ -37,6 +38,7 @@ export function byProcessor(guest: GuestDetail, node: string, { processors }: Su
     return doubt('processor-unknown', `${type}. If ${node} has another processor than ${guest.node}, it may crash.`);
   if (here === there) return FINE;
   const why = `${type}, and ${node} has another processor (${there}, not ${here}): running, it may crash there`;
-  if (!guest.next || AS_IT_IS.has(guest.next.cpuType ?? '')) return obstacle('processor', why, shutDownFirst(guest));
+  if (!guest.next || HOST_CPU_TYPES.has(guest.next.cpuType ?? ''))
+    return obstacle('processor', why, shutDownFirst(guest));
   return obstacle('processor', why, `restart it, so that its new CPU type counts: {root}vm reboot vmid:${guest.vmid}`);
 }

@@ -4,84 +4,92 @@ import { size } from '../../../src/core/text/format.ts';
 import { byVolume } from '../fit/storages.ts';
 import { doubt, FINE, type Obstacle, obstacle, together, type Verdict } from '../fit/verdict.ts';
 import { commandToCopy } from '../replication-state.ts';
-import type { Surroundings as Around, Place } from './parts.ts';
+import type { Place, Surroundings } from './parts.ts';
 
-/** What becomes of the disks when a guest moves (pve-container 6.1 and qemu-server 9.2, source). */
+/** This file works out what becomes of the disks when a guest moves (pve-container 6.1 and qemu-server 9.2, source). */
 
-type Disks = Omit<Place, 'node' | 'free' | 'backupHarm'>;
+type DiskMove = Omit<Place, 'node' | 'free' | 'backupHarm'>;
 
-export const NO_DISKS: Disks = { ...FINE, copies: 0, into: new Map(), isOpenEnded: false, untold: [] };
+export const NO_DISKS: DiskMove = { ...FINE, copies: 0, into: new Map(), isOpenEnded: false, untold: [] };
 
-/** Storages whose disks can be copied to another node. */
-const COPIED = new Set(['dir', 'btrfs', 'zfspool', 'lvm', 'lvmthin']);
+/** Disks on these types of storage can be copied to another node. */
+const COPYABLE_TYPES = new Set(['dir', 'btrfs', 'zfspool', 'lvm', 'lvmthin']);
 
-export function disksToMove(guest: GuestDetail, node: string, around: Around): Disks {
-  const [here, there] = [around.storages.get(guest.node), around.storages.get(node)];
-  if (!here || !there) {
+export function disksToMove(guest: GuestDetail, node: string, facts: Surroundings): DiskMove {
+  const [sourceStorages, targetStorages] = [facts.storages.get(guest.node), facts.storages.get(node)];
+  if (!sourceStorages || !targetStorages) {
     const next = "try again; if it stays so, the bot's token needs Datastore.Audit there";
-    const why = `The storages of ${here ? node : guest.node} cannot be read now`;
+    const unread = sourceStorages ? node : guest.node;
+    const why = `The storages of ${unread} cannot be read now`;
     return { ...NO_DISKS, ...obstacle('unread', why, next) };
   }
-  const replica = around.jobs.find((job) => job.guest === guest.vmid && job.target === node && !job.removing);
-  const synced = around.states?.some(({ id, lastSync }) => id === replica?.id && lastSync > 0);
-  const isLocal = ({ storage }: Volume) => storage !== undefined && !here.find(({ id }) => id === storage)?.shared;
+  const replica = facts.jobs.find((job) => job.guest === guest.vmid && job.target === node && !job.removing);
+  const synced = facts.states?.some(({ id, lastSync }) => id === replica?.id && lastSync > 0);
+  const isLocal = ({ storage }: Volume) =>
+    storage !== undefined && !sourceStorages.find(({ id }) => id === storage)?.shared;
   const volumes = volumesOf(guest);
   const local = volumes.filter(isLocal);
   const disks = local.filter(({ volid }) => !isMedium(volid));
   const isReplicated = ({ replicate, storage }: Volume) =>
-    replica !== undefined && replicate && here.find(({ id }) => id === storage)?.type === 'zfspool';
+    replica !== undefined && replicate && sourceStorages.find(({ id }) => id === storage)?.type === 'zfspool';
   const unreplicated = disks.filter((disk) => !isReplicated(disk));
-  const copied = (synced ? unreplicated : disks).map((disk) => ({ ...disk, holds: bytesIn(disk, guest, around) }));
-  const into = new Map([...Map.groupBy(copied, ({ storage }) => storage ?? '')].map(([id, some]) => [id, sum(some)]));
-  const untold = copied.filter(({ holds }) => holds === undefined).map(({ key }) => key);
-  const inSnapshots = around.inSnapshots.filter((disk) => isLocal(disk) && !isMedium(disk.volid));
-  const against = [
-    ...byReplication(guest, node, around),
-    ...(replica && !synced ? byNewerData(guest, replica, around) : []),
-    ...bySnapshots(guest, unreplicated, here, around),
-  ];
-  return {
+  const toCopy = synced ? unreplicated : disks;
+  const copied = toCopy.map((disk) => ({ ...disk, holds: bytesIn(disk, guest, facts) }));
+  const bytesByStorage = new Map(
+    [...Map.groupBy(copied, ({ storage }) => storage ?? '')].map(([id, group]) => [id, totalBytes(group)]),
+  );
+  const unknownSizes = copied.filter(({ holds }) => holds === undefined).map(({ key }) => key);
+  const inSnapshots = facts.inSnapshots.filter((disk) => isLocal(disk) && !isMedium(disk.volid));
+  const against = [...replicationObstacles(guest, node, facts)];
+  if (replica && !synced) against.push(...newerDataObstacles(guest, replica, facts));
+  against.push(...snapshotObstacles(guest, unreplicated, sourceStorages, facts));
+  const move: DiskMove = {
     ...together([
-      ...volumes.map((volume) => byVolume(volume, { type: guest.type, from: guest.node }, node, around)),
-      ...local.map(byMedium),
-      ...[...disks, ...inSnapshots].map((disk) => byKind(disk, guest, here)),
+      ...volumes.map((volume) => byVolume(volume, { type: guest.type, from: guest.node }, node, facts)),
+      ...local.map(checkMedium),
+      ...[...disks, ...inSnapshots].map((disk) => checkCopyable(disk, guest, sourceStorages)),
       { against, risks: [] },
-      ...byRoom(into, there, node),
-      byUntoldSizes(untold, node),
+      ...checkFreeSpace(bytesByStorage, targetStorages, node),
+      checkUnknownSizes(unknownSizes, node),
     ]),
-    ...(replica && synced ? { replica } : {}),
-    copies: sum(copied),
-    into,
-    isOpenEnded: copied.some(({ bytes, unlimited, volid }) => unlimited || !(bytes ?? around.listedSizes.get(volid))),
-    untold,
+    copies: totalBytes(copied),
+    into: bytesByStorage,
+    isOpenEnded: copied.some(({ bytes, unlimited, volid }) => unlimited || !(bytes ?? facts.listedSizes.get(volid))),
+    untold: unknownSizes,
   };
+  return replica && synced ? { ...move, replica } : move;
 }
 
 /** Pending disks move along. One that is only asked for yet (`local-zfs:8`) belongs to nobody, and is made at the start. */
 function volumesOf({ volumes, next }: GuestDetail): readonly Volume[] {
-  const isNew = ({ volid, owner }: Volume) => owner !== undefined && !volumes.some((now) => now.volid === volid);
+  const isNew = ({ volid, owner }: Volume) =>
+    owner !== undefined && !volumes.some((current) => current.volid === volid);
   return [...volumes, ...(next?.volumes.filter(isNew) ?? [])];
 }
 
-/** Its size; without one what its storage lists, or what a running container reports as used of its first disk. */
-function bytesIn({ bytes, key, volid }: Volume, guest: GuestDetail, { listedSizes }: Around): number | undefined {
+/** A disk without a size counts as what its storage lists, or as what a running container uses of its root disk. */
+function bytesIn({ bytes, key, volid }: Volume, guest: GuestDetail, { listedSizes }: Surroundings): number | undefined {
   const used = key === 'rootfs' && guest.status === 'running' ? guest.disk : undefined;
   return bytes ?? (Math.max(listedSizes.get(volid) ?? 0, used ?? 0) || undefined);
 }
 
-const sum = (disks: readonly { readonly holds: number | undefined }[]): number =>
+const totalBytes = (disks: readonly { readonly holds: number | undefined }[]): number =>
   disks.reduce((total, { holds = 0 }) => total + holds, 0);
 
-/** Proxmox does not look whether the other node has the same image. */
-const byMedium = ({ key, volid }: Volume): Verdict =>
-  volid.includes(':iso/')
-    ? obstacle(`medium:${volid}`, `${volid} is in its drive ${key}`, `set ${key} to "no media" in Proxmox`)
-    : FINE;
+/** Proxmox does not check whether the other node has the same image. */
+function checkMedium({ key, volid }: Volume): Verdict {
+  if (!volid.includes(':iso/')) return FINE;
+  return obstacle(`medium:${volid}`, `${volid} is in its drive ${key}`, `set ${key} to "no media" in Proxmox`);
+}
 
 /** Proxmox finds all of this out only after it has shut a container down. */
-function byKind({ key, storage, volid, base, owner }: Volume, guest: GuestDetail, here: readonly Storage[]): Verdict {
-  const type = here.find(({ id }) => id === storage)?.type;
-  if (type !== undefined && !COPIED.has(type)) {
+function checkCopyable(
+  { key, storage, volid, base, owner }: Volume,
+  guest: GuestDetail,
+  sourceStorages: readonly Storage[],
+): Verdict {
+  const type = sourceStorages.find(({ id }) => id === storage)?.type;
+  if (type !== undefined && !COPYABLE_TYPES.has(type)) {
     const why = `Disks on ${storage ?? 'its storage'} (${type}) cannot be copied to another node`;
     return obstacle(`kind:${storage ?? 'its storage'}`, why, 'move the disk to another storage first, in Proxmox');
   }
@@ -98,25 +106,29 @@ function byKind({ key, storage, volid, base, owner }: Volume, guest: GuestDetail
  * A move to the target of a job runs that job, even a disabled one. Where it has not run from here yet, the target can have
  * changes that are nowhere else: after a failover those of the last minutes before it (Proxmox VE 9.2).
  */
-function byNewerData({ node }: GuestDetail, job: ReplicationJob, { states }: Around): readonly Obstacle[] {
+function newerDataObstacles({ node }: GuestDetail, job: ReplicationJob, { states }: Surroundings): readonly Obstacle[] {
   const { id, target } = job;
-  const why =
-    states === undefined
-      ? `${node} does not tell whether ${id} has run from there, so ${target} may have data that is nowhere else`
-      : `${id} has not run from ${node} yet, so moving it there deletes what only ${target} has`;
+  let why = `${id} has not run from ${node} yet, so moving it there deletes what only ${target} has`;
+  if (states === undefined) {
+    why = `${node} does not tell whether ${id} has run from there, so ${target} may have data that is nowhere else`;
+  }
   return [{ code: 'newer-data', why, next: `if nobody needs that, replicate it first: ${commandToCopy(job)}` }];
 }
 
 /** Proxmox moves a running VM that is replicated only to a replica, since its replication would fail from then on. */
-function byReplication({ type, status, vmid }: GuestDetail, node: string, { jobs }: Around): readonly Obstacle[] {
-  const own = jobs.filter(({ guest }) => guest === vmid);
-  if (type === 'lxc' || own.length === 0) return [];
-  if (own.some(({ target, removing }) => target === node && removing)) {
+function replicationObstacles(
+  { type, status, vmid }: GuestDetail,
+  node: string,
+  { jobs }: Surroundings,
+): readonly Obstacle[] {
+  const ownJobs = jobs.filter(({ guest }) => guest === vmid);
+  if (type === 'lxc' || ownJobs.length === 0) return [];
+  if (ownJobs.some(({ target, removing }) => target === node && removing)) {
     const why = `Its replication to ${node} is being removed`;
     return [{ code: 'replica-going', why, next: 'try again in a few minutes' }];
   }
-  if (status === 'stopped' || own.some(({ target }) => target === node)) return [];
-  const replicas = own.map(({ target }) => target);
+  if (status === 'stopped' || ownJobs.some(({ target }) => target === node)) return [];
+  const replicas = ownJobs.map(({ target }) => target);
   return [
     {
       code: 'replicated-elsewhere',
@@ -126,40 +138,48 @@ function byReplication({ type, status, vmid }: GuestDetail, node: string, { jobs
   ];
 }
 
-/** `disks`: those that no replica holds. */
-function bySnapshots(
+/** `disks` are those that no replica holds. */
+function snapshotObstacles(
   { type, status, vmid }: GuestDetail,
   disks: readonly Volume[],
-  here: readonly Storage[],
-  { inSnapshots }: Around,
+  sourceStorages: readonly Storage[],
+  { inSnapshots }: Surroundings,
 ): readonly Obstacle[] {
-  const held = disks.filter(({ volid }) => inSnapshots.some((kept) => kept.volid === volid));
-  if (held.length === 0) return [];
+  const withSnapshots = disks.filter(({ volid }) => inSnapshots.some((kept) => kept.volid === volid));
+  if (withSnapshots.length === 0) return [];
   const next = `delete its snapshots first: {root}snapshot list vmid:${vmid}`;
   if (type === 'qemu' && status !== 'stopped') {
     const why = 'It has snapshots. While it runs, it can take them along only to a replica';
     return [{ code: 'snapshots', why, next: `${next}, or shut it down` }];
   }
-  const stuck = held.find(({ storage, volid }) => {
-    const kind = here.find(({ id }) => id === storage)?.type ?? '';
+  const unmovable = withSnapshots.find(({ storage, volid }) => {
+    const kind = sourceStorages.find(({ id }) => id === storage)?.type ?? '';
     return !['zfspool', 'btrfs'].includes(kind) && !(type === 'qemu' && volid.endsWith('.qcow2'));
   });
-  if (!stuck) return [];
+  if (!unmovable) return [];
   return [
-    { code: 'snapshots', why: `It has snapshots on ${stuck.storage ?? 'its storage'}, which cannot be moved`, next },
+    {
+      code: 'snapshots',
+      why: `It has snapshots on ${unmovable.storage ?? 'its storage'}, which cannot be moved`,
+      next,
+    },
   ];
 }
 
-function byRoom(into: Place['into'], there: readonly Storage[], node: string): readonly Verdict[] {
-  return [...into].map(([storage, needs]) => {
-    const free = there.find(({ id }) => id === storage)?.free;
+function checkFreeSpace(
+  bytesByStorage: Place['into'],
+  targetStorages: readonly Storage[],
+  node: string,
+): readonly Verdict[] {
+  return [...bytesByStorage].map(([storage, needs]) => {
+    const free = targetStorages.find(({ id }) => id === storage)?.free;
     if (free === undefined || needs <= free) return FINE;
     const why = `Its disks need ${size(needs)}, and ${storage} of ${node} has ${size(free)} free`;
     return obstacle(`room:${storage}`, why, `free space on ${node}`);
   });
 }
 
-function byUntoldSizes(keys: readonly string[], node: string): Verdict {
+function checkUnknownSizes(keys: readonly string[], node: string): Verdict {
   if (keys.length === 0) return FINE;
   const says = `The size of ${keys.join(' and ')} is UNKNOWN: the copy may take hours, or fill the storage of ${node}.`;
   return doubt('size-unknown', says);

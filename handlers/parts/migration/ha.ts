@@ -6,23 +6,24 @@ import { haSid, serviceOf } from '../risks.ts';
 import type { Surroundings } from './parts.ts';
 
 /**
- * What HA has to say of a move. Proxmox does not look at node rules when it is asked to move a guest: it moves it, and
- * then HA carries it back, which is two interruptions (Proxmox VE 9.2).
+ * These checks say what HA makes of a move. Proxmox ignores node rules when it is asked to move a guest: it moves it,
+ * and then HA carries it back, which is two interruptions (Proxmox VE 9.2).
  */
 
-type Around = Pick<Surroundings, 'nodes' | 'homes' | 'services' | 'seen' | 'objections'>;
+type HaFacts = Pick<Surroundings, 'nodes' | 'homes' | 'services' | 'seen' | 'objections'>;
 
-const homeOf = (guest: GuestDetail, around: Around): HaHome | undefined =>
-  serviceOf(guest, around.services) && around.homes.find(({ sid }) => sid === haSid(guest));
+const haRulesOf = (guest: GuestDetail, facts: HaFacts): HaHome | undefined =>
+  serviceOf(guest, facts.services) && facts.homes.find(({ sid }) => sid === haSid(guest));
 
-/** How much HA likes a node for this guest; the same for all without a rule. */
-export function preference(guest: GuestDetail, node: string, around: Around): number {
-  const home = homeOf(guest, around);
-  return home && home.nodes.length > 0 ? priorityOn(home, node) : 0;
+/** Says how much HA prefers a node for this guest. Without a rule all nodes are equal. */
+export function preference(guest: GuestDetail, node: string, facts: HaFacts): number {
+  const home = haRulesOf(guest, facts);
+  if (!home || home.nodes.length === 0) return 0;
+  return priorityOn(home, node);
 }
 
-export function byHa(guest: GuestDetail, node: Node, around: Around): readonly Obstacle[] {
-  const service = serviceOf(guest, around.services);
+export function byHa(guest: GuestDetail, node: Node, facts: HaFacts): readonly Obstacle[] {
+  const service = serviceOf(guest, facts.services);
   if (!service) return [];
   const { sid } = service;
   if (service.crmState === 'error' || service.state === 'error') {
@@ -35,21 +36,28 @@ export function byHa(guest: GuestDetail, node: Node, around: Around): readonly O
     const next = isEmptied ? `end its maintenance: {root}node return node:${node.name}` : 'wait until that has ended';
     return [{ code: 'ha-node', why, next }];
   }
-  const home = homeOf(guest, around);
-  const known = home ? [...byRule(home, node.name, around), ...byNeighbours(home, node.name, around)] : [];
-  return known.length > 0 ? known : byProxmox(guest, node.name, around);
+  const home = haRulesOf(guest, facts);
+  if (home) {
+    const obstacles = [...nodeRuleObstacles(home, node.name, facts), ...keepApartObstacles(home, node.name, facts)];
+    if (obstacles.length > 0) return obstacles;
+  }
+  return reportedObstacles(guest, node.name, facts);
 }
 
 /** Proxmox answers for the cluster as it is, and not for a maintenance that is about to begin. */
-function byProxmox({ node: from }: GuestDetail, node: string, { nodes, objections }: Around): readonly Obstacle[] {
-  const isEmptied = nodes.some((each) => each.name === from && !takesGuests(each));
+function reportedObstacles(
+  { node: from }: GuestDetail,
+  node: string,
+  { nodes, objections }: HaFacts,
+): readonly Obstacle[] {
+  const isEmptied = nodes.some((candidate) => candidate.name === from && !takesGuests(candidate));
   if (isEmptied || !objections?.nodes.get(node)?.ha) return [];
   return [{ code: 'ha-rule', why: `Proxmox says that an HA rule keeps it from ${node}`, next: CHANGE_RULE }];
 }
 
 const CHANGE_RULE = 'change that rule first, in Proxmox: Datacenter → HA';
 
-function byRule(home: HaHome, node: string, { nodes }: Around): readonly Obstacle[] {
+function nodeRuleObstacles(home: HaHome, node: string, { nodes }: HaFacts): readonly Obstacle[] {
   const { rule, strict, failback } = home;
   if (rule === undefined) return [];
   const allowed = home.nodes.map(({ name }) => name);
@@ -59,38 +67,45 @@ function byRule(home: HaHome, node: string, { nodes }: Around): readonly Obstacl
   }
   const up = nodes.filter(takesGuests).map(({ name }) => name);
   const best = up.toSorted((a, b) => priorityOn(home, b) - priorityOn(home, a))[0];
-  const stays = priorityOn(home, node) >= (best === undefined ? 0 : priorityOn(home, best));
+  if (best === undefined || priorityOn(home, node) >= priorityOn(home, best)) return [];
   // Without failback it stays wherever the rule lets it be.
-  if (stays || best === undefined || (!failback && (!strict || allowed.includes(node)))) return [];
+  if (!failback) return [];
   const why = `HA rule ${rule} prefers ${best}: HA would carry it back there at once, two interruptions`;
   return [{ code: 'ha-rule', why, next: CHANGE_RULE }];
 }
 
-const told = (sids: readonly string[], { seen }: Around): string =>
-  [...new Set(sids.map((sid) => (seen.has(sid) ? sid : 'another guest')))].join(' and ');
+/** A guest that the asker may not see is not named. */
+function nameVisible(sids: readonly string[], { seen }: HaFacts): string {
+  const names = sids.map((sid) => (seen.has(sid) ? sid : 'another guest'));
+  return [...new Set(names)].join(' and ');
+}
 
-function byNeighbours({ apart }: HaHome, node: string, around: Around): readonly Obstacle[] {
-  const { services } = around;
-  const there = apart.filter((sid) => services.some((service) => service.sid === sid && service.node === node));
-  if (there.length === 0) return [];
-  const why = `An HA rule keeps it apart from ${told(there, around)}, which ${there.length === 1 ? 'is' : 'are'} on ${node}`;
+function keepApartObstacles({ apart }: HaHome, node: string, facts: HaFacts): readonly Obstacle[] {
+  const { services } = facts;
+  const conflicting = apart.filter((sid) => services.some((service) => service.sid === sid && service.node === node));
+  if (conflicting.length === 0) return [];
+  const are = conflicting.length === 1 ? 'is' : 'are';
+  const why = `An HA rule keeps it apart from ${nameVisible(conflicting, facts)}, which ${are} on ${node}`;
   return [{ code: 'ha-apart', why }];
 }
 
-/** What HA does of its own accord with such a move. */
-export function comesAlong(guest: GuestDetail, node: Node, around: Around): readonly Risk[] {
-  const home = homeOf(guest, around);
+/** Names what HA does of its own accord after such a move. */
+export function comesAlong(guest: GuestDetail, node: Node, facts: HaFacts): readonly Risk[] {
+  const home = haRulesOf(guest, facts);
   if (!home) return [];
   const others = home.together.filter((sid) =>
-    around.services.some((service) => service.sid === sid && service.node !== node.name),
+    facts.services.some((service) => service.sid === sid && service.node !== node.name),
   );
-  const better = home.nodes.filter(({ name, priority }) => {
-    const known = around.nodes.find((each) => each.name === name);
-    return known !== undefined && !takesGuests(known) && priority > priorityOn(home, node.name);
+  const preferredButDown = home.nodes.filter(({ name, priority }) => {
+    const listed = facts.nodes.find((candidate) => candidate.name === name);
+    return listed !== undefined && !takesGuests(listed) && priority > priorityOn(home, node.name);
   });
-  const back = better.map(({ name }) => name).join(' or ');
-  return [
-    ...(others.length > 0 ? [{ code: 'ha-together', says: `HA moves ${told(others, around)} along with it.` }] : []),
-    ...(home.failback && back ? [{ code: 'ha-failback', says: `When ${back} is back, HA moves it there again.` }] : []),
-  ];
+  const returning = preferredButDown.map(({ name }) => name).join(' or ');
+  const risks: Risk[] = [];
+  if (others.length > 0) {
+    risks.push({ code: 'ha-together', says: `HA moves ${nameVisible(others, facts)} along with it.` });
+  }
+  if (home.failback && returning)
+    risks.push({ code: 'ha-failback', says: `When ${returning} is back, HA moves it there again.` });
+  return risks;
 }

@@ -11,16 +11,16 @@ import type { EmptiedNode } from '../emptied-nodes.ts';
 import type { Equipment } from '../fit/equipment.ts';
 import type { Verdict } from '../fit/verdict.ts';
 
-/** What is read of a cluster before a guest moves, and what comes of it. */
+/** These types hold what is read of a cluster before a guest moves, and what that means for each node. */
 
 export interface Surroundings extends Equipment {
   readonly emptied: ReadonlyMap<string, EmptiedNode>;
   readonly jobs: readonly ReplicationJob[];
-  /** Of the jobs on the guest's node; undefined when it did not tell. */
+  /** The states of the jobs on the guest's node, or undefined when that node did not answer. */
   readonly states: readonly ReplicationState[] | undefined;
   readonly services: readonly HaService[];
   readonly homes: readonly HaHome[];
-  /** Guests that the asker may see, as HA calls them; others are not named. */
+  /** The HA ids of the guests that the asker may see. Other guests are not named. */
   readonly seen: ReadonlySet<string>;
   /** Models of processors by node, where they were asked for. */
   readonly processors: ReadonlyMap<string, string>;
@@ -28,7 +28,7 @@ export interface Surroundings extends Equipment {
   readonly inSnapshots: readonly Volume[];
   /** Bytes by volume id, as the storages list the disks that have no size in the configuration. */
   readonly listedSizes: ReadonlyMap<string, number>;
-  /** Undefined when Proxmox did not tell. */
+  /** What Proxmox itself has against a move, or undefined when it did not answer. */
   readonly objections: MoveObjections | undefined;
   /** It is read only where a node is to be chosen. */
   readonly backupHarm?: BackupHarm;
@@ -38,9 +38,9 @@ export interface Place extends Verdict {
   readonly node: string;
   /** The replication job whose copy is there. */
   readonly replica?: ReplicationJob;
-  /** Bytes that have to be copied, beyond what the replica has, and without the disks in `untold`. */
+  /** Bytes that have to be copied, beyond what the replica has, and without the disks in `unknownSizes`. */
   readonly copies: number;
-  /** The same by storage. */
+  /** The bytes to copy, by storage. */
   readonly into: ReadonlyMap<string, number>;
   /** A disk that is copied has no fixed size, so `copies` is no upper limit. */
   readonly isOpenEnded: boolean;

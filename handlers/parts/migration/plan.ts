@@ -6,9 +6,9 @@ import { migrateStep } from '../../../src/core/pve/migration.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { size, span } from '../../../src/core/text/format.ts';
 import { backupHarm } from '../../backup/parts/harm.ts';
+import { attempt } from '../attempt.ts';
 import { guestTarget } from '../cards.ts';
 import { knownNode, reachable } from '../checks.ts';
-import { attempt } from '../guests.ts';
 import { reasons } from '../reasons.ts';
 import { serviceOf } from '../risks.ts';
 import type { Place, Surroundings } from './parts.ts';
@@ -16,7 +16,7 @@ import { surroundingsOf } from './read.ts';
 import { migrationTargets, sparesBackups } from './targets.ts';
 import { awayText, secondsToMove, speedBetween, toCopy } from './time.ts';
 
-/** Moving one guest to another node, in the way that interrupts it least. */
+/** This file plans the move of one guest to another node, in the way that interrupts it least. */
 
 export interface Wanted {
   readonly vmid: string;
@@ -27,8 +27,9 @@ export type MoveIntent = {
   readonly from: string;
   readonly to: string;
   readonly running: boolean;
+  /** HA manages the guest. */
   readonly managed: boolean;
-  /** The replication job that turns round. */
+  /** The replication job whose direction is reversed by the move. */
   readonly replica: string | null;
   /** That job is disabled, and stays so. */
   readonly paused?: boolean;
@@ -50,65 +51,60 @@ export async function planMigration(
     surroundingsOf(found, context),
     wanted.target === undefined ? backupHarm([found], context) : undefined,
   ]);
-  const around = { ...surroundings, backupHarm: harm?.get(found.vmid) };
+  const facts = { ...surroundings, backupHarm: harm?.get(found.vmid) };
   if (guest.status === 'unknown') {
     fail('unavailable', { what, why: `${guest.node} does not report whether it runs`, next: 'try again in a minute' });
   }
-  notCopying(guest, around, what);
-  const place = await choose(wanted.target, guest, around, context, what);
-  const target = place.node;
+  assertNotReplicating(guest, facts, what);
+  const destination = await chooseTarget(wanted.target, guest, facts, context, what);
+  const target = destination.node;
   const speed = await speedBetween(guest.node, target, context);
   const running = guest.status !== 'stopped';
-  const managed = serviceOf(guest, around.services) !== undefined;
+  const managed = serviceOf(guest, facts.services) !== undefined;
+
+  let intent: MoveIntent = { from: guest.node, to: target, running, managed, replica: destination.replica?.id ?? null };
+  if (destination.replica?.disabled) intent = { ...intent, paused: true };
+
+  const observations: Fact[] = [{ label: 'While it moves', value: awayText(guest, destination, speed) }];
+  if (wanted.target === undefined) {
+    observations.push({ label: `Why ${target}`, value: explainChoice(destination, migrationTargets(guest, facts)) });
+  }
+  observations.push(
+    ...suggestReplication(guest, destination, facts),
+    ...replicationAndHaFacts(guest, destination, managed, facts.jobs),
+  );
+
+  const connections = type === 'qemu' && running && (await keepsConnections([guest.node, target], context));
+  const seconds = secondsToMove(destination, managed);
   return {
     refusal: what,
-    target: guestTarget(guest, { ...(guest.mac ? { identity: guest.mac } : {}) }),
+    target: guestTarget(guest, { identity: guest.mac }),
     title: `Move ${label} from ${guest.node} to ${target}`,
-    intent: {
-      from: guest.node,
-      to: target,
-      running,
-      managed,
-      replica: place.replica?.id ?? null,
-      ...(place.replica?.disabled ? { paused: true } : {}),
-    },
+    intent,
     guards: [
       { code: `node-online:${target}`, says: `${target} is online` },
       { code: `takes:${target}`, says: `${target} has the storages, the room and the memory for it` },
     ],
-    observations: [
-      { label: 'While it moves', value: awayText(guest, place, speed) },
-      ...(wanted.target === undefined
-        ? [{ label: `Why ${target}`, value: whyThere(place, migrationTargets(guest, around)) }]
-        : []),
-      ...shorterWay(guest, place, around),
-      ...afterwards(guest, place, managed, around.jobs),
-    ],
+    observations,
     risks: [],
-    steps: [
-      migrateStep(guest, {
-        ...{ target, running, managed },
-        connections: type === 'qemu' && running && (await keepsConnections([guest.node, target], context)),
-        seconds: secondsToMove(place, managed),
-      }),
-    ],
+    steps: [migrateStep(guest, { target, running, managed, connections, seconds })],
     reserves: [],
     locks: [`guest/${reader.name}/${guest.vmid}`],
   };
 }
 
-/** Where that cannot be known they may be cut, as they were before Proxmox VE 9. */
+/** Whether a VM's open connections move along. Where that is unknown they may be cut, as before Proxmox VE 9. */
 export async function keepsConnections(nodes: readonly string[], { everything }: PlanContext): Promise<boolean> {
-  const able = await Promise.all(nodes.map((node) => attempt(() => everything.movesConnections(node))));
-  return able.every((answer) => 'value' in answer && answer.value);
+  const answers = await Promise.all(nodes.map((node) => attempt(() => everything.movesConnections(node))));
+  return answers.every((answer) => 'value' in answer && answer.value);
 }
 
 /** Proxmox waits 10 s for a replication of the same guest, and then gives up (VE 9.2). */
-const PATIENCE = 10;
+const REPLICATION_WAIT = 10;
 
-function notCopying({ vmid }: GuestDetail, { states }: Surroundings, what: string): void {
+function assertNotReplicating({ vmid }: GuestDetail, { states }: Surroundings, what: string): void {
   const busy = states?.find(({ guest, running }) => guest === vmid && running);
-  if (!busy || (busy.lastSync > 0 && (busy.duration ?? 0) < PATIENCE)) return;
+  if (!busy || (busy.lastSync > 0 && (busy.duration ?? 0) < REPLICATION_WAIT)) return;
   const last = busy.duration ? `; last time it took ${span(busy.duration)}` : '';
   fail('conflict', {
     what,
@@ -117,91 +113,96 @@ function notCopying({ vmid }: GuestDetail, { states }: Surroundings, what: strin
   });
 }
 
-/** The node asked for; else the one planned before while it can still take it; else the best. */
-async function choose(
+const NO_OTHER_NODE = 'no other node can take it now';
+
+/** Takes the node that was asked for; else the one planned before, while it can still take the guest; else the best. */
+async function chooseTarget(
   wanted: string | undefined,
   guest: GuestDetail,
-  around: Surroundings,
+  facts: Surroundings,
   { previous, reader }: PlanContext<MoveIntent>,
   what: string,
 ): Promise<Place> {
   const nodes = await reader.nodes();
-  const places = migrationTargets(guest, around).filter(({ node }) => nodes.some(({ name }) => name === node));
-  const possible = places.filter(({ against }) => against.length === 0);
+  const destinations = migrationTargets(guest, facts).filter(({ node }) => nodes.some(({ name }) => name === node));
+  const possible = destinations.filter(({ against }) => against.length === 0);
   const others = possible.map(({ node }) => `target:${node}`);
   if (wanted === undefined) {
-    const place = possible.find(({ node }) => node === previous?.intent.to) ?? possible[0];
-    return place ?? nowhere(places, what);
+    const destination = possible.find(({ node }) => node === previous?.intent.to) ?? possible[0];
+    return destination ?? refuseAllTargets(destinations, what);
   }
   const { name } = knownNode(nodes, wanted, what, 'target');
-  const place = places.find(({ node }) => node === name);
-  if (!place) {
-    const next = others.length > 0 ? `choose ${others.join(' or ')}` : 'no other node can take it now';
-    return fail('bad-input', { what, why: `It is on ${name} already`, next });
-  }
-  const [first] = place.against;
-  if (!first) return place;
-  const next = [...(others.length > 0 ? [`choose ${others.join(' or ')}`] : []), ...(first.next ? [first.next] : [])];
+  const destination = destinations.find(({ node }) => node === name);
+  const remedies: string[] = [];
+  if (others.length > 0) remedies.push(`choose ${others.join(' or ')}`);
+  if (!destination)
+    return fail('bad-input', { what, why: `It is on ${name} already`, next: remedies[0] ?? NO_OTHER_NODE });
+  const [first] = destination.against;
+  if (!first) return destination;
+  if (first.next) remedies.push(first.next);
   return fail('conflict', {
     what,
-    why: place.against.map(({ why }) => why).join('\n'),
-    next: next.join(', or ') || 'no other node can take it now',
+    why: destination.against.map(({ why }) => why).join('\n'),
+    next: remedies.join(', or ') || NO_OTHER_NODE,
   });
 }
 
-function nowhere(places: readonly Place[], what: string): never {
-  const refusals = places.map(({ node, against }) => ({ node, why: against[0]!.why }));
-  return fail('conflict', {
-    what,
-    why: places.length > 0 ? `No node can take it:\n${reasons(refusals).join('\n')}` : 'There is no other node',
-    next: places.find(({ against }) => against[0]?.next)?.against[0]?.next ?? 'add a node that can take it',
-  });
+function refuseAllTargets(destinations: readonly Place[], what: string): never {
+  const obstacles = destinations.flatMap(({ node, against }) =>
+    against.slice(0, 1).map((first) => ({ ...first, node })),
+  );
+  const next = obstacles.find((obstacle) => obstacle.next)?.next ?? 'add a node that can take it';
+  if (destinations.length === 0) return fail('conflict', { what, why: 'There is no other node', next });
+  return fail('conflict', { what, why: `No node can take it:\n${reasons(obstacles).join('\n')}`, next });
 }
 
-function whyThere(place: Place, places: readonly Place[]): string {
-  const { replica, copies, free } = place;
+function explainChoice(destination: Place, destinations: readonly Place[]): string {
+  const { replica, copies, free } = destination;
   if (replica) return `its replica is there (${replica.id})`;
-  if (sparesBackups(place, places)) return `other nodes are worse for its backups; ${size(free)} of memory free`;
-  return `${copies > 0 ? 'no node has a replica, and this one' : 'of those that see its disks, this one'} has the most memory free: ${size(free)}`;
+  if (sparesBackups(destination, destinations))
+    return `other nodes are worse for its backups; ${size(free)} of memory free`;
+  const thisOne = copies > 0 ? 'no node has a replica, and this one' : 'of those that see its disks, this one';
+  return `${thisOne} has the most memory free: ${size(free)}`;
 }
 
-/** Less is copied sooner than a first replication begins. */
-const WORTH_IT = 2 * 1024 ** 3;
+/** Fewer bytes than this are copied before a first replication would even begin. */
+const WORTH_REPLICATING_BYTES = 2 * 1024 ** 3;
 
 /** A container is down while its disks are copied, unless replication has done it while it ran. */
-function shorterWay(guest: GuestDetail, place: Place, { storages }: Surroundings): readonly Fact[] {
+function suggestReplication(guest: GuestDetail, destination: Place, { storages }: Surroundings): readonly Fact[] {
   const { node, status, type, vmid, volumes } = guest;
   const here = storages.get(node) ?? [];
-  const replicates = volumes.every(({ storage, replicate }) => {
+  const canReplicate = volumes.every(({ storage, replicate }) => {
     const found = here.find(({ id }) => id === storage);
     return found?.shared || (replicate && found?.type === 'zfspool');
   });
-  if (type === 'qemu' || status === 'stopped' || toCopy(guest, place) < WORTH_IT || !replicates) return [];
-  const add = `{root}replication add vmid:${vmid} target:${place.node}`;
+  if (type === 'qemu' || status === 'stopped' || toCopy(guest, destination) < WORTH_REPLICATING_BYTES || !canReplicate)
+    return [];
+  const add = `{root}replication add vmid:${vmid} target:${destination.node}`;
   return [{ label: 'Shorter', value: `replicate it first, and it is down for seconds: ${add}` }];
 }
 
-/** What becomes of replication and HA. */
-function afterwards(
+/** Says what becomes of replication and HA. */
+function replicationAndHaFacts(
   guest: GuestDetail,
   { node }: Place,
   managed: boolean,
   jobs: readonly ReplicationJob[],
 ): readonly Fact[] {
-  const own = jobs.filter((job) => job.guest === guest.vmid && !job.removing);
-  const turned = own.filter(({ target }) => target === node);
-  const kept = own.filter(({ target }) => target !== node);
-  const replication = [
-    ...turned.map(
-      ({ id, disabled }) =>
-        `${id} turns round, and ${disabled ? 'stays disabled' : `then copies from ${node} to ${guest.node}`}`,
-    ),
-    ...kept.map(({ id, target, disabled }) =>
-      disabled ? `${id} stays disabled` : `${id} goes on copying to ${target}`,
-    ),
-  ];
-  return [
-    ...(replication.length > 0 ? [{ label: 'Replication', value: replication.join('; ') }] : []),
-    ...(managed ? [{ label: 'HA', value: 'moves it, and begins within about 20 s' }] : []),
-  ];
+  const ownJobs = jobs.filter((job) => job.guest === guest.vmid && !job.removing);
+  const reversed = ownJobs.filter(({ target }) => target === node);
+  const kept = ownJobs.filter(({ target }) => target !== node);
+  const replication: string[] = [];
+  for (const { id, disabled } of reversed) {
+    if (disabled) replication.push(`${id} turns round, and stays disabled`);
+    else replication.push(`${id} turns round, and then copies from ${node} to ${guest.node}`);
+  }
+  for (const { id, target, disabled } of kept) {
+    if (disabled) replication.push(`${id} stays disabled`);
+    else replication.push(`${id} goes on copying to ${target}`);
+  }
+  const facts: Fact[] = [];
+  if (replication.length > 0) facts.push({ label: 'Replication', value: replication.join('; ') });
+  if (managed) facts.push({ label: 'HA', value: 'moves it, and begins within about 20 s' });
+  return facts;
 }

@@ -10,83 +10,87 @@ import { byHa, comesAlong, preference } from './ha.ts';
 import type { Place, Surroundings } from './parts.ts';
 
 /**
- * Where a guest can go, what speaks against each node, and what it means there. Pure: who asks has read the cluster
- * (read.ts), and may change what was read, to reckon with guests that are on their way.
+ * This file says where a guest can go, what speaks against each node, and what a move there means. It reads nothing:
+ * the caller has read the cluster (read-facts.ts), and may change the facts to count in guests that are on their way.
  */
 
 /**
- * Every other node, the best first: where it can go, what HA prefers, the replica, where its backups are
- * safe, where it surely starts, the least to copy, the most memory.
+ * Returns every other node, the best first. In this order count: that the guest can go there, what HA prefers, a
+ * replica, safe backups, a sure start, the least to copy, the most free memory.
  */
-export function migrationTargets(guest: GuestDetail, around: Surroundings): readonly Place[] {
-  const rank = (place: Place) => [
-    place.against.length === 0 ? 0 : 1,
-    -preference(guest, place.node, around),
-    place.replica ? 0 : 1,
-    place.backupHarm,
-    place.risks.filter(({ code }) => START_IN_DOUBT.has(code)).length,
-    place.copies,
-    -place.free,
+export function migrationTargets(guest: GuestDetail, facts: Surroundings): readonly Place[] {
+  const rank = (target: Place) => [
+    target.against.length === 0 ? 0 : 1,
+    -preference(guest, target.node, facts),
+    target.replica ? 0 : 1,
+    target.backupHarm,
+    target.risks.filter(({ code }) => UNSURE_START_CODES.has(code)).length,
+    target.copies,
+    -target.free,
   ];
-  return around.nodes
+  return facts.nodes
     .filter(({ name }) => name !== guest.node)
-    .map((node) => placeOn(node, guest, around))
-    .map((place) => ({ place, ranks: rank(place) }))
-    .toSorted((a, b) => compare(a.ranks, b.ranks) || naturalOrder(a.place.node, b.place.node))
-    .map(({ place }) => place);
+    .map((node) => placeOn(node, guest, facts))
+    .map((target) => ({ place: target, ranks: rank(target) }))
+    .toSorted((a, b) => compareRanks(a.ranks, b.ranks) || naturalOrder(a.place.node, b.place.node))
+    .map(({ place: target }) => target);
 }
 
 /** Whether another node that could take the guest is worse for its backups. */
-export const sparesBackups = ({ backupHarm }: Place, places: readonly Place[]): boolean =>
-  places.some((other) => other.against.length === 0 && other.backupHarm > backupHarm);
+export const sparesBackups = ({ backupHarm }: Place, targets: readonly Place[]): boolean =>
+  targets.some((other) => other.against.length === 0 && other.backupHarm > backupHarm);
 
-const START_IN_DOUBT = new Set(['bridge-unknown', 'snippet', 'next-start', 'processor-unknown']);
+const UNSURE_START_CODES = new Set(['bridge-unknown', 'snippet', 'next-start', 'processor-unknown']);
 
-function compare(one: readonly number[], other: readonly number[]): number {
-  const at = one.findIndex((value, index) => value !== other[index]);
-  return at < 0 ? 0 : one[at]! - other[at]!;
+/** The first rank that differs decides. */
+function compareRanks(ranks: readonly number[], others: readonly number[]): number {
+  for (const [index, rank] of ranks.entries()) {
+    const other = others[index];
+    if (other !== undefined && rank !== other) return rank - other;
+  }
+  return 0;
 }
 
-export function placeOn(node: Node, guest: GuestDetail, around: Surroundings): Place {
+export function placeOn(node: Node, guest: GuestDetail, facts: Surroundings): Place {
   const { name } = node;
-  const where = { node: name, free: freeMemory(node), backupHarm: around.backupHarm?.get(name) ?? 0 };
+  const base = { node: name, free: freeMemory(node), backupHarm: facts.backupHarm?.get(name) ?? 0 };
   if (!node.online)
-    return { ...where, ...NO_DISKS, ...obstacle('offline', `${name} is offline`, 'wait until it is back') };
-  const disks = disksToMove(guest, name, around);
-  const ha = { against: byHa(guest, node, around), risks: comesAlong(guest, node, around) };
+    return { ...base, ...NO_DISKS, ...obstacle('offline', `${name} is offline`, 'wait until it is back') };
+  const disks = disksToMove(guest, name, facts);
+  const ha = { against: byHa(guest, node, facts), risks: comesAlong(guest, node, facts) };
   const verdict = together([
     ha,
-    ha.against.length > 0 ? FINE : byEmptied(name, around),
+    ha.against.length > 0 ? FINE : checkNotEmptied(name, facts),
     disks,
-    ...byMachineDevices(guest, around),
-    byProcessor(guest, name, around),
-    runsThere(guest, node, around),
-    ...byProxmox(name, around),
+    ...byMachineDevices(guest, facts),
+    byProcessor(guest, name, facts),
+    checkStartThere(guest, node, facts),
+    ...reportedObstacles(name, facts),
   ]);
-  return { ...where, ...disks, ...verdict };
+  return { ...base, ...disks, ...verdict };
 }
 
 /** Without HA nothing would keep a guest from a node that is about to go off. */
-function byEmptied(node: string, { emptied }: Surroundings): Verdict {
+function checkNotEmptied(node: string, { emptied }: Surroundings): Verdict {
   const found = emptied.get(node);
   return found ? obstacle('maintenance', found.why, found.next) : FINE;
 }
 
 /** A container is started anew there, with what is pending. A running VM takes that up only at some later start. */
-function runsThere(guest: GuestDetail, node: Node, around: Surroundings): Verdict {
-  const mappedOn = mappedBy(guest, around.objections);
-  if (!movesAlive(guest)) return canRunOn({ ...restarted(guest, guest.status !== 'stopped'), mappedOn }, node, around);
-  const now = canRunOn({ ...asItIs(guest, true), mappedOn }, node, around);
+function checkStartThere(guest: GuestDetail, node: Node, facts: Surroundings): Verdict {
+  const mappedOn = mappedBy(guest, facts.objections);
+  if (!movesAlive(guest)) return canRunOn({ ...restarted(guest, guest.status !== 'stopped'), mappedOn }, node, facts);
+  const now = canRunOn({ ...asItIs(guest, true), mappedOn }, node, facts);
   if (!guest.next) return now;
-  const later = canRunOn({ ...restarted(guest, false), mappedOn }, node, around);
-  const fails = later.against.map(({ why }) =>
+  const later = canRunOn({ ...restarted(guest, false), mappedOn }, node, facts);
+  const nextStartRisks = later.against.map(({ why }) =>
     doubt('next-start', `With its pending settings, its next start there FAILS: ${why}.`),
   );
-  return together([now, { against: [], risks: later.risks }, ...fails]);
+  return together([now, { against: [], risks: later.risks }, ...nextStartRisks]);
 }
 
 /** Proxmox also knows the storages that only a snapshot or a saved state of the VM lies on. */
-function byProxmox(node: string, { objections }: Surroundings): readonly Verdict[] {
+function reportedObstacles(node: string, { objections }: Surroundings): readonly Verdict[] {
   const { storages = [], devices = [] } = objections?.nodes.get(node) ?? {};
   return [
     ...storages.map((id) => obstacle(`storage:${id}`, `${node} has no storage ${id}, which it needs`)),

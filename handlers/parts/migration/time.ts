@@ -3,51 +3,53 @@ import type { PlanContext } from '../../../src/core/command.ts';
 import type { Beside, Plan } from '../../../src/core/plan.ts';
 import { migrationResult } from '../../../src/core/pve/migration.ts';
 import { duration, size } from '../../../src/core/text/format.ts';
+import { DAY, MINUTE } from '../../../src/core/time-units.ts';
 import type { Place } from './parts.ts';
 
-/** How long a guest is away while it moves, and why. */
+/** This file estimates how long a guest is down while it moves, and says why. */
 
 const MIB = 1024 ** 2;
-/** What a link of 1 Gbit/s carries. */
-const GIGABIT = 112 * MIB;
+/** A link of 1 Gbit/s carries this many bytes a second. */
+const GIGABIT_SPEED = 112 * MIB;
 /** A copy that was over at once says nothing about the speed. */
-const TELLING = 256 * MIB;
-/** Shutting down, starting, and what Proxmox needs between: 8 to 10 s for a small idle container (VE 9.2). */
-const RESTART = 15;
-const DAY = 86_400;
+const MIN_BYTES_FOR_SPEED = 256 * MIB;
+/** A shutdown, a start and what Proxmox does between take 8 to 10 s for a small idle container (VE 9.2). */
+const RESTART_SECONDS = 15;
 
-/** Bytes a second between two nodes, as our last migration between them copied them. */
+/** Returns the bytes a second that our last migration between the two nodes reached. */
 export async function speedBetween(
-  one: string,
-  other: string,
+  node: string,
+  otherNode: string,
   { reader, records }: Pick<PlanContext, 'reader' | 'records'>,
 ): Promise<number | undefined> {
   const done = await records.requests({ states: ['done'], limit: 200 });
-  const moves = done.flatMap(({ id, cluster, plan }) =>
-    plan.steps.flatMap(({ probe }, at) =>
-      cluster === reader.name && probe.kind === 'guest-moved' && isPair([probe.node, probe.target], one, other)
-        ? [{ id, at }]
-        : [],
-    ),
-  );
-  for (const { id, at } of moves.slice(0, 5)) {
-    const { copied } = migrationResult((await records.run(id)).steps[at]?.result);
-    if (copied && copied.bytes >= TELLING) return copied.bytes / copied.seconds;
+  const moves: { id: string; stepIndex: number }[] = [];
+  for (const { id, cluster, plan } of done) {
+    if (cluster !== reader.name) continue;
+    for (const [stepIndex, { probe }] of plan.steps.entries()) {
+      if (probe.kind === 'guest-moved' && isPair([probe.node, probe.target], node, otherNode))
+        moves.push({ id, stepIndex });
+    }
+  }
+  for (const { id, stepIndex } of moves.slice(0, 5)) {
+    const { copied } = migrationResult((await records.run(id)).steps[stepIndex]?.result);
+    if (copied && copied.bytes >= MIN_BYTES_FOR_SPEED) return copied.bytes / copied.seconds;
   }
   return undefined;
 }
 
-const isPair = (nodes: readonly string[], one: string, other: string): boolean =>
-  nodes.includes(one) && nodes.includes(other);
+const isPair = (nodes: readonly string[], node: string, otherNode: string): boolean =>
+  nodes.includes(node) && nodes.includes(otherNode);
 
-/** What really has to travel: of a container with one disk Proxmox knows how full it is. */
+/** Of a container with one disk Proxmox knows how full it is, and only that much is copied. */
 export function toCopy({ type, volumes, disk = 0 }: GuestDetail, { copies }: Place): number {
   const disks = volumes.filter(({ storage }) => storage !== undefined);
-  return type === 'lxc' && disks.length === 1 && disk > 0 ? Math.min(disk, copies) : copies;
+  if (type === 'lxc' && disks.length === 1 && disk > 0) return Math.min(disk, copies);
+  return copies;
 }
 
 /** Seconds that copying takes, at the speed that is known, or at a careful guess. */
-export const copySeconds = (bytes: number, speed = GIGABIT): number => bytes / speed;
+export const copySeconds = (bytes: number, speed = GIGABIT_SPEED): number => bytes / speed;
 
 /**
  * How long to wait for a guest to arrive. HA begins within 10 s and gives a container time to shut down; a copy may be far
@@ -57,66 +59,73 @@ export function secondsToMove(
   { copies, isOpenEnded }: Pick<Place, 'copies' | 'isOpenEnded'>,
   managed: boolean,
 ): number {
-  if (!managed) return 60;
-  return isOpenEnded ? DAY : 300 + Math.ceil(5 * copySeconds(copies));
+  if (!managed) return MINUTE;
+  if (isOpenEnded) return DAY;
+  return 5 * MINUTE + Math.ceil(5 * copySeconds(copies));
 }
 
 /** Longer copies share the network, and each guest would be down for as long as all of them take. */
-const SHORT = 10;
+const SHORT_COPY_SECONDS = 10;
 
 /** A VM that runs takes its memory along. */
-export function besideOthers(guest: GuestDetail, place: Place, most: number): Beside {
+export function besideOthers(guest: GuestDetail, target: Place, most: number): Beside {
   const memory = guest.type === 'qemu' && guest.status !== 'stopped' ? (guest.memoryTotal ?? 0) : 0;
-  return { most, heavy: place.untold.length > 0 || copySeconds(toCopy(guest, place) + memory) > SHORT };
+  return { most, heavy: target.untold.length > 0 || copySeconds(toCopy(guest, target) + memory) > SHORT_COPY_SECONDS };
 }
 
-/** How many of these guests move at once, and why no more. */
-export function paceOf({ steps }: Plan, guests: string): readonly string[] {
-  const together = steps.flatMap(({ beside }) => beside ?? []);
-  const most = together[0]?.most ?? 1;
-  const long = together.filter(({ heavy }) => heavy).length;
-  const possible = together.length - Math.max(0, long - 1);
-  if (together.length < 2) return [`${guests}.`];
-  if (Math.min(most, possible) === 1) return [`${guests}, one after the other.`];
-  const atOnce = possible > most ? `up to ${most} at once (max_workers in Proxmox)` : `up to ${possible} at once`;
-  return [
-    `${guests}, ${possible === together.length && possible <= most ? 'all at once' : atOnce}.`,
-    ...(long > 1 ? ['Those with much to copy go one after the other, since they share the network.'] : []),
-  ];
+/** Says how many guests move at once, and why no more. `opening` begins the sentence: `Moves 3 guests`. */
+export function paceOf({ steps }: Plan, opening: string): readonly string[] {
+  const concurrent = steps.flatMap(({ beside }) => beside ?? []);
+  const most = concurrent[0]?.most ?? 1;
+  const heavyCount = concurrent.filter(({ heavy }) => heavy).length;
+  const possible = concurrent.length - Math.max(0, heavyCount - 1);
+  if (concurrent.length < 2) return [`${opening}.`];
+  if (Math.min(most, possible) === 1) return [`${opening}, one after the other.`];
+  let pace = `up to ${possible} at once`;
+  if (possible > most) pace = `up to ${most} at once (max_workers in Proxmox)`;
+  else if (possible === concurrent.length) pace = 'all at once';
+  const lines = [`${opening}, ${pace}.`];
+  if (heavyCount > 1) lines.push('Those with much to copy go one after the other, since they share the network.');
+  return lines;
 }
 
-/** In a few words, for lists. */
-export function meanwhile(guest: GuestDetail, place: Place): string {
+/** Lists have room for a few words only. */
+export function meanwhile(guest: GuestDetail, target: Place): string {
   if (guest.status === 'stopped') return 'stays off';
   if (guest.type === 'qemu') return 'goes on running';
-  if (place.untold.length > 0) return 'down for an UNKNOWN time';
-  return `down for about ${duration(roughly(copySeconds(toCopy(guest, place)) + RESTART))}`;
+  if (target.untold.length > 0) return 'down for an UNKNOWN time';
+  return `down for about ${duration(roundUp(copySeconds(toCopy(guest, target)) + RESTART_SECONDS))}`;
 }
 
-export function awayText(guest: GuestDetail, place: Place, speed: number | undefined): string {
-  if (place.untold.length > 0) return awayForUnknownTime(guest);
-  const bytes = toCopy(guest, place);
-  const takes = (more = 0) => `about ${duration(roughly(copySeconds(bytes, speed) + more))}`;
-  const amount = `${bytes < place.copies || place.isOpenEnded ? '' : 'up to '}${size(bytes)}`;
+export function awayText(guest: GuestDetail, target: Place, speed: number | undefined): string {
+  if (target.untold.length > 0) return describeUnknownDowntime(guest);
+  const bytes = toCopy(guest, target);
+  const takes = (extraSeconds = 0) => `about ${duration(roundUp(copySeconds(bytes, speed) + extraSeconds))}`;
+  const isUpperLimit = bytes >= target.copies && !target.isOpenEnded;
+  const amount = isUpperLimit ? `up to ${size(bytes)}` : size(bytes);
   const guess = speed === undefined ? 'if the nodes are linked with 1 Gbit/s' : 'as fast as last time';
   if (guest.status === 'stopped') {
-    return `It is off, and stays off.${bytes > 0 ? ` Copying its disks (${amount}) takes ${takes()}, ${guess}.` : ''}`;
+    if (bytes > 0) return `It is off, and stays off. Copying its disks (${amount}) takes ${takes()}, ${guess}.`;
+    return 'It is off, and stays off.';
   }
   if (guest.type === 'qemu') {
     const disks = bytes > 0 ? ` First its disks are copied (${amount}): ${takes()}, ${guess}.` : '';
     return `It goes on running.${disks} At the end it pauses for a moment.`;
   }
-  if (bytes > 0) return `It is DOWN for ${takes(RESTART)} while its disks are copied (${amount}), ${guess}.`;
-  return `It is down for ${takes(RESTART)}${place.replica ? ': only its last changes are copied' : ''}.`;
+  if (bytes > 0) return `It is DOWN for ${takes(RESTART_SECONDS)} while its disks are copied (${amount}), ${guess}.`;
+  if (target.replica) return `It is down for ${takes(RESTART_SECONDS)}: only its last changes are copied.`;
+  return `It is down for ${takes(RESTART_SECONDS)}.`;
 }
 
-function awayForUnknownTime({ status, type }: GuestDetail): string {
+function describeUnknownDowntime({ status, type }: GuestDetail): string {
   const how = 'How long that takes cannot be told.';
   if (status === 'stopped') return `It is off, and stays off. Its disks are copied. ${how}`;
   if (type === 'qemu') return `It goes on running. First its disks are copied. ${how}`;
   return `It is DOWN while its disks are copied. ${how}`;
 }
 
-/** No finer than a guess can be. */
-const roughly = (seconds: number): number =>
-  seconds < 60 ? Math.max(10, Math.ceil(seconds / 10) * 10) : Math.ceil(seconds / 60) * 60;
+/** A guess is not shown finer than it can be. */
+function roundUp(seconds: number): number {
+  if (seconds < MINUTE) return Math.max(10, Math.ceil(seconds / 10) * 10);
+  return Math.ceil(seconds / MINUTE) * MINUTE;
+}

@@ -6,60 +6,62 @@ import { readSize } from '../../../src/core/text/read-size.ts';
 import { readTime } from '../../../src/core/text/read-time.ts';
 import { cut, visible } from '../../../src/core/text/untrusted.ts';
 
-/** How options are made: each schema reads the text a person typed, and says what was wrong and how it is written. */
+/** These functions define options. Each schema reads what a person typed, or says what is wrong and how to write it. */
 
 export type Reading<T> = { readonly value: T } | { readonly problem: string };
 
 interface Spec<T> {
   readonly summary: string;
-  /** Shown in messages: `node:ovh1`. Of what exists it names none (`vmid:…`): who copies it must not hit a guest. */
+  /**
+   * Messages show this: `node:ovh1`. It names nothing that may exist (`vmid:…`), so a copy of it cannot hit a guest.
+   */
   readonly example: string;
   readonly read: (text: string) => Reading<T>;
-  /** Characters; 500 unless told. */
+  /** The most characters that it takes; by default 500. */
   readonly longest?: number;
   readonly completes?: CompletionSource;
   readonly choices?: readonly string[];
   readonly takes?: Option['takes'];
 }
 
-/** A required option. */
+/** Defines a required option. */
 export function option<T>(spec: Spec<T>): Option<T> {
-  const name = spec.example.split(':')[0]!;
-  const such = spec.example.endsWith('…') ? '' : `, for example ${spec.example}`;
-  const schema = z.string({ error: `${name} is missing${such}` }).transform((text, context) => {
-    const trimmed = spec.takes === 'line' ? text.trim() : plain(text);
-    const reading: Reading<T> =
-      trimmed === ''
-        ? { problem: `${name} is empty` }
-        : trimmed.length > (spec.longest ?? LONGEST)
-          ? { problem: `${name} is longer than ${spec.longest ?? LONGEST} characters` }
-          : spec.read(trimmed);
+  const { summary, completes, choices, takes, example } = spec;
+  const hint = example.endsWith('…') ? '' : `, for example ${example}`;
+  const schema = z.string({ error: `${optionName(spec)} is missing${hint}` }).transform((text, context) => {
+    const reading = readTyped(text, spec);
     if ('value' in reading) return reading.value;
-    context.issues.push({ code: 'custom', message: `${reading.problem}${such}`, input: text });
+    context.issues.push({ code: 'custom', message: `${reading.problem}${hint}`, input: text });
     return z.NEVER;
   });
-  return {
-    schema: schema as z.ZodType<T, string | undefined>,
-    summary: spec.summary,
-    ...(spec.completes ? { completes: spec.completes } : {}),
-    ...(spec.choices ? { choices: spec.choices } : {}),
-    ...(spec.takes ? { takes: spec.takes } : {}),
-    example: spec.example,
-  };
+  return { schema: schema as z.ZodType<T, string | undefined>, summary, completes, choices, takes, example };
 }
 
-const LONGEST = 500;
+const optionName = ({ example }: { readonly example: string }): string => example.split(':')[0]!;
 
-/** Without what phones add: long dashes for hyphens, code marks. What nobody sees stays, and is refused: a number with it is not the one that was read. */
-const plain = (text: string): string =>
+function readTyped<T>(text: string, spec: Spec<T>): Reading<T> {
+  const trimmed = spec.takes === 'line' ? text.trim() : undoPhoneTypography(text);
+  if (trimmed === '') return { problem: `${optionName(spec)} is empty` };
+  const longest = spec.longest ?? DEFAULT_LONGEST;
+  if (trimmed.length > longest) return { problem: `${optionName(spec)} is longer than ${longest} characters` };
+  return spec.read(trimmed);
+}
+
+const DEFAULT_LONGEST = 500;
+
+/**
+ * Undoes what phones add: long dashes for hyphens, and code marks. Invisible characters stay and are refused, since a
+ * number with one is not the number that people read.
+ */
+const undoPhoneTypography = (text: string): string =>
   text
     .replace(/[\u2010-\u2015\u2212]/g, '-')
     .trim()
     .replace(/^`([^`]+)`$/, '$1');
 
 /** The same option, but it may be left out. */
-export function optional<T>(from: Option<T>, summary = from.summary): Option<T | undefined> {
-  return { ...from, summary, schema: from.schema.optional() as z.ZodType<T | undefined, string | undefined> };
+export function optional<T>(required: Option<T>, summary = required.summary): Option<T | undefined> {
+  return { ...required, summary, schema: required.schema.optional() as z.ZodType<T | undefined, string | undefined> };
 }
 
 /** Shows what was typed inside a message, bounded and on one line. */
@@ -67,24 +69,33 @@ export function shown(text: string): string {
   return `"${cut(visible(text), 40)}"`;
 }
 
-/** DNS label, lower case; also what Proxmox accepts as a node's name. */
+/** Proxmox also accepts a DNS label as a node's name. */
 export const LABEL = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/i;
 
-export function readLabel(what: string): (text: string) => Reading<string> {
-  return (text) =>
-    LABEL.test(text) ? { value: text } : { problem: `${shown(text)} is not ${what}: letters, digits and hyphens only` };
+/** `expected` completes "is not …" in the message. */
+export function readLabel(expected: string): (text: string) => Reading<string> {
+  return patternReader(LABEL, `${expected}: letters, digits and hyphens only`);
 }
 
-/** One of a few words, in any case. */
+/** Takes a text as it is if it matches the pattern. `expected` completes "is not …" in the message. */
+export function patternReader(pattern: RegExp, expected: string): (text: string) => Reading<string> {
+  return (text) => {
+    if (pattern.test(text)) return { value: text };
+    return { problem: `${shown(text)} is not ${expected}` };
+  };
+}
+
+/** Defines an option that takes one of a few words, in upper or lower case. */
 export function oneOf<const T extends string>(
   choices: readonly T[],
   spec: Pick<Spec<T>, 'summary' | 'example'>,
 ): Option<T> {
-  const name = spec.example.split(':')[0]!;
+  const name = optionName(spec);
   const words = () => new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(choices);
   const read = (text: string): Reading<T> => {
     const value = choices.find((choice) => choice === text.toLowerCase());
-    return value === undefined ? { problem: `${name} is ${words()}, not ${shown(text)}` } : { value };
+    if (value !== undefined) return { value };
+    return { problem: `${name} is ${words()}, not ${shown(text)}` };
   };
   return option({ ...spec, choices, read });
 }
@@ -104,42 +115,43 @@ function readYesNo(text: string, name: string): Reading<boolean> {
   return { problem: `${name} is yes or no, not ${shown(text)}` };
 }
 
-/** Reads `90s`, `2h`, `1h30`, `2 hours`, `7d` into seconds. `bareUnit`: a number alone is seconds, as Proxmox takes it. */
-export function duration(least: number, most: number, bareUnit?: 's'): (text: string) => Reading<number> {
+/**
+ * Reads `90s`, `2h`, `1h30`, `2 hours` or `7d` into seconds. With `bareUnit` a number alone is seconds, as in Proxmox.
+ */
+export function duration(min: number, max: number, bareUnit?: 's'): (text: string) => Reading<number> {
   return (text) => {
     const seconds = readDuration(text, bareUnit);
     if (seconds === undefined)
       return { problem: `${shown(text)} is not a duration: write a number with s, min, h, d or w` };
-    if (seconds < least) return { problem: `${shown(text)} is shorter than ${span(least)}` };
-    if (seconds > most) return { problem: `${shown(text)} is longer than ${span(most)}` };
+    if (seconds < min) return { problem: `${shown(text)} is shorter than ${span(min)}` };
+    if (seconds > max) return { problem: `${shown(text)} is longer than ${span(max)}` };
     return { value: seconds };
   };
 }
 
 /** Only checks that it is a time: which one depends on the cluster's zone and on when it is asked. */
 export function timeText(text: string, side: 'past' | 'future'): Reading<string> {
-  const read = readTime(text, { zone: 'utc', now: Date.now(), side });
-  return 'problem' in read && !read.problem.startsWith('names another')
-    ? { problem: `${shown(text)} ${read.problem}` }
-    : { value: text };
+  const reading = readTime(text, { zone: 'utc', now: Date.now(), side });
+  if ('problem' in reading && !reading.problem.startsWith('names another')) {
+    return { problem: `${shown(text)} ${reading.problem}` };
+  }
+  return { value: text };
 }
 
-export function whole(what: string, least: number, most: number): (text: string) => Reading<number> {
+export function whole(expected: string, min: number, max: number): (text: string) => Reading<number> {
   return (text) => {
-    if (!/^\d{1,12}$/.test(text)) return { problem: `${shown(text)} is not ${what}` };
+    if (!/^\d{1,12}$/.test(text)) return { problem: `${shown(text)} is not ${expected}` };
     const value = Number(text);
-    return value >= least && value <= most
-      ? { value }
-      : { problem: `${shown(text)} is not ${what}: it must be ${least} to ${most}` };
+    if (value >= min && value <= max) return { value };
+    return { problem: `${shown(text)} is not ${expected}: it must be ${min} to ${max}` };
   };
 }
 
-export function sized(unit: 'GiB' | 'MiB', least: number, most: number) {
+export function sized(unit: 'GiB' | 'MiB', min: number, max: number) {
   return (text: string): Reading<number> => {
     const size = readSize(text, unit);
     if ('problem' in size) return { problem: `${shown(text)} ${size.problem}` };
-    return size.value >= least && size.value <= most
-      ? size
-      : { problem: `${shown(text)} does not fit: it must be ${least} to ${most} ${unit}` };
+    if (size.value >= min && size.value <= max) return size;
+    return { problem: `${shown(text)} does not fit: it must be ${min} to ${max} ${unit}` };
   };
 }

@@ -11,7 +11,7 @@ export const path = option<FilePath>({
   read: readPath,
 });
 
-/** As typed; askedMoment reads it, which takes a zone and a clock. Here only that it can be read at all. */
+/** The value stays as typed. `requirePastTime` reads it later, since that takes a zone and a clock. */
 export const moment = (name: string, summary: string) =>
   option<string>({
     summary,
@@ -20,15 +20,16 @@ export const moment = (name: string, summary: string) =>
     read: (text) => timeText(text, 'past'),
   });
 
-/** Where a version of a file is. */
 export const from = option<string>({
   summary: 'Which version: current, a snapshot, node:snapshot or pbs:time, as file versions lists them',
   example: 'from:autodaily261114020001',
   completes: 'version',
-  read: (text) =>
-    /^(?:[\w.:/ -]{1,320}|(?:[\w-]+:)?@live)$/.test(text) && !/^(?:\.\.?$|[.-]*\/)/.test(text)
-      ? { value: text }
-      : { problem: `${shown(text)} is not a version as {root}file versions lists them` },
+  read: (text) => {
+    const isVersion = /^(?:[\w.:/ -]{1,320}|(?:[\w-]+:)?@live)$/.test(text);
+    const isPath = /^(?:\.\.?$|[.-]*\/)/.test(text);
+    if (isVersion && !isPath) return { value: text };
+    return { problem: `${shown(text)} is not a version as {root}file versions lists them` };
+  },
 });
 
 export const overwrite = yesNo(

@@ -1,33 +1,36 @@
 import { type Keep, readKeep } from '../../../src/core/pve/retention.ts';
 import { readTypedSchedule } from '../../../src/core/text/read-schedule.ts';
-import { duration, NO, option, optional, type Reading, readLabel, shown } from './define.ts';
+import { MINUTE } from '../../../src/core/time-units.ts';
+import { duration, NO, option, optional, patternReader, type Reading, readLabel, shown } from './define.ts';
 import { reason } from './people.ts';
 
-/** What is there: clusters, nodes, guests, their storages and replication jobs. */
+/** These options name what exists: clusters, nodes, guests, their storages and their jobs. */
 
 /**
- * As people, cards and pages write one: `102`, `CT 102`, `#102`, `off-query`, `102 off-query`. The last stays whole, and so
- * does `vm101`, which may be a name: who looks it up knows what there is.
+ * Reads a guest as people, cards and pages write it: `102`, `CT 102`, `#102`, `off-query`, `102 off-query`. The last
+ * stays whole, and so does `vm101`, which may be a name: only the lookup knows which guests exist.
  */
 function readGuest(text: string): Reading<string> {
   const typed = text.replace(/[.,;:!?]+$/, '');
-  const [, number, name] = NUMBERED.exec(typed) ?? [];
+  const [, number, name] = GUEST_BY_VMID.exec(typed) ?? [];
   if (number !== undefined) {
     const vmid = Number(number);
     if (vmid < 100 || vmid > 999_999_999)
       return { problem: `${shown(text)} is not a vmid: those go from 100 to 999999999` };
-    return { value: name === undefined ? String(vmid) : `${vmid} ${name}` };
+    if (name === undefined) return { value: String(vmid) };
+    return { value: `${vmid} ${name}` };
   }
-  if (NAME.test(typed)) return { value: typed };
-  const several = typed.split(/[\s,;]+/);
-  return several.length > 1 && several.every((word) => NAME.test(word))
-    ? { problem: `${shown(text)} names several guests: name one at a time` }
-    : { problem: `${shown(text)} is neither a vmid nor a guest's name` };
+  if (GUEST_NAME.test(typed)) return { value: typed };
+  const words = typed.split(/[\s,;]+/);
+  if (words.length > 1 && words.every((word) => GUEST_NAME.test(word))) {
+    return { problem: `${shown(text)} names several guests: name one at a time` };
+  }
+  return { problem: `${shown(text)} is neither a vmid nor a guest's name` };
 }
 
-const NUMBERED =
+const GUEST_BY_VMID =
   /^(?:(?:ct|vm|lxc|qemu|guest|container)[\s:/#]+|#)?(\d+)(?:\s+\(?([a-z](?:[a-z0-9.-]{0,252}[a-z0-9])?)\)?)?$/i;
-const NAME = /^[a-z0-9]([a-z0-9.-]{0,252}[a-z0-9])?$/i;
+const GUEST_NAME = /^[a-z0-9]([a-z0-9.-]{0,252}[a-z0-9])?$/i;
 
 export const guest = option({
   summary: 'Number or name of the guest',
@@ -36,20 +39,21 @@ export const guest = option({
   read: readGuest,
 });
 
-/** Several, with commas between them. */
 export const guests = option<readonly string[]>({
   summary: 'Numbers or names of guests, with commas between them',
   example: 'vmid:…',
   completes: 'guest',
   longest: 4000,
   read: (text) => {
-    const read = text
-      .split(',')
-      .map((part) => part.trim())
-      .filter((part) => part !== '')
-      .map(readGuest);
-    const wrong = read.find((each) => 'problem' in each);
-    return wrong ?? { value: read.flatMap((each) => ('value' in each ? [each.value] : [])) };
+    const names: string[] = [];
+    for (const part of text.split(',')) {
+      const typed = part.trim();
+      if (typed === '') continue;
+      const reading = readGuest(typed);
+      if ('problem' in reading) return reading;
+      names.push(reading.value);
+    }
+    return { value: names };
   },
 });
 
@@ -90,7 +94,7 @@ export const cluster = optional(
   }),
 );
 
-/** By itself the cluster of the channel, or the only one, or all. */
+/** The default is the cluster of the channel, or the only one, or all. */
 export const switchedCluster = option<string>({
   summary: 'Which cluster, or all; default: that of this channel',
   example: 'cluster:all',
@@ -108,56 +112,53 @@ export const storage = option<string>({
   summary: 'Storage of the root disk',
   example: 'storage:local-zfs',
   completes: 'storage',
-  read: (text) =>
-    /^[a-z]([a-z0-9._-]{0,98}[a-z0-9])?$/i.test(text)
-      ? { value: text }
-      : { problem: `${shown(text)} is not a storage id` },
+  read: patternReader(/^[a-z]([a-z0-9._-]{0,98}[a-z0-9])?$/i, 'a storage id'),
 });
 
-/** A replication job, or a guest that has only one: findJob knows which. */
+/** The value names a replication job, or a guest that has only one. The command finds out which. */
 export const job = option<string>({
   summary: 'Replication job, or the guest if it has only one',
   example: 'job:…',
   completes: 'replication',
   read: (text) => {
-    const guest = /^[1-9][0-9]{2,8}-\d{1,9}$/.test(text) ? { value: text } : readGuest(text);
-    return 'value' in guest
-      ? guest
-      : { problem: `${shown(text)} is not a replication job: guest number, hyphen, job number` };
+    if (/^[1-9][0-9]{2,8}-\d{1,9}$/.test(text)) return { value: text };
+    const reading = readGuest(text);
+    if ('value' in reading) return reading;
+    return { problem: `${shown(text)} is not a replication job: guest number, hyphen, job number` };
   },
 });
+
+const readBackupJob = patternReader(/^[a-z0-9][a-z0-9_.:-]{0,49}$/i, 'a backup job');
 
 export const backupJob = option<string>({
   summary: 'Name of the backup job',
   example: 'job:…',
-  read: (text) =>
-    /^[a-z0-9][a-z0-9_.:-]{0,49}$/i.test(text) ? { value: text } : { problem: `${shown(text)} is not a backup job` },
+  read: readBackupJob,
 });
 
-/** For a new guest: a job, or false for none. */
+/** The value is the backup job of a new guest, or false for none. */
 export const backupOrNone = option<string | false>({
   summary: 'Backup job, or no; default: the only one there is',
   example: 'backup:nightly',
   read: (text) => {
     if (NO.has(text.toLowerCase())) return { value: false };
-    return /^[a-z0-9][a-z0-9_.:-]{0,49}$/i.test(text)
-      ? { value: text }
-      : { problem: `${shown(text)} is not a backup job` };
+    return readBackupJob(text);
   },
 });
 
-/** `7 daily, 4 weekly`, or as Proxmox writes it: `keep-daily=7,keep-weekly=4`. */
+/** People type `7 daily, 4 weekly`, or as Proxmox writes it: `keep-daily=7,keep-weekly=4`. */
 export const retention = option<Keep>({
   summary: 'How many of each guest: "7 daily, 4 weekly", "last 3", all',
   example: 'keep:"7 daily, 4 weekly"',
   takes: 'line',
   read: (text) => {
     const keep = readKeep(text);
-    return keep === undefined ? { problem: `${shown(text)} does not say how many backups are kept` } : { value: keep };
+    if (keep !== undefined) return { value: keep };
+    return { problem: `${shown(text)} does not say how many backups are kept` };
   },
 });
 
-/** A Proxmox calendar event, as it is sent. */
+/** The value is a calendar event, as it is sent to Proxmox. */
 export const schedule = option({
   summary: 'When it runs: */5, 22:00, mon..fri 8..18:00, daily',
   example: 'schedule:*/5',
@@ -165,13 +166,13 @@ export const schedule = option({
   read: readTypedSchedule,
 });
 
-/** Seconds the guest may take to power off. */
+/** The value is the seconds that the guest may take to power off. */
 export const timeout = option({
   summary: 'How long to wait for it, 5 s to 15 min',
   example: 'timeout:90s',
   takes: 'words',
-  read: duration(5, 900, 's'),
+  read: duration(5, 15 * MINUTE, 's'),
 });
 
-/** What commands have beside their own options. */
+/** Commands have these beside their own options. */
 export const sharedOptions = { cluster, reason: optional(reason, 'Why, for those who approve it') };

@@ -1,8 +1,8 @@
 import { LABEL, oneOf, option, optional, shown, yesNo } from './define.ts';
 
-/** Where HA may run a guest, and what it does with it. */
+/** These options say where HA may run a guest, and what it does with it. */
 
-/** Ranks of nodes, the best first; the nodes of one rank are equal. Empty: any. */
+/** The value lists ranks of nodes, the best first; the nodes of one rank are equal. An empty list means any node. */
 export const homeNodes = option<readonly (readonly string[])[]>({
   summary: 'Nodes that may run it, the preferred one first: ovh1,ovh3; equal ones: ovh1+ovh3; any: all nodes',
   example: 'nodes:ovh1,ovh3',
@@ -14,7 +14,8 @@ export const homeNodes = option<readonly (readonly string[])[]>({
       .filter(Boolean)
       .map((rank) => rank.split(/[+=]/));
     const isList = ranks.length > 0 && ranks.flat().every((name) => LABEL.test(name));
-    return isList ? { value: ranks } : { problem: `${shown(text)} is not a list of nodes` };
+    if (isList) return { value: ranks };
+    return { problem: `${shown(text)} is not a list of nodes` };
   },
 });
 

@@ -1,8 +1,8 @@
-import { LABEL, NO, option, type Reading, readLabel, shown, sized, whole, YES } from './define.ts';
+import { LABEL, NO, option, patternReader, type Reading, readLabel, shown, sized, whole, YES } from './define.ts';
 
-/** What a new container is to be. */
+/** These options describe a new container. */
 
-/** One DNS label, lower-cased. Digits alone are refused: `vmid:` takes numbers and names, and they must not be mixed up. */
+/** A hostname is one DNS label in lower case. Digits alone are refused, since `vmid:` takes both numbers and names. */
 export const hostname = option({
   summary: 'Name of the new container: letters, digits, hyphens',
   example: 'hostname:robotoff',
@@ -24,7 +24,7 @@ export const newVmid = option({
   read: whole('a vmid', 100, 999_999_999),
 });
 
-/** The vmid once more, for who wants to be stopped before there is a plan. */
+/** A person who types the vmid once more is stopped at a mistake before there is a plan. */
 export const confirm = option({
   summary: 'The number again, to be sure; the card asks for it anyway',
   example: 'confirm:…',
@@ -36,14 +36,15 @@ export const template = option<string>({
   example: 'template:debian-13',
   completes: 'template',
   takes: 'words',
-  // `Debian 12` is `debian-12`.
-  read: (text) =>
-    /^[A-Za-z0-9][A-Za-z0-9._+~:/-]{0,250}(?: \d[\d.]{0,9})?$/.test(text) && !text.includes('..')
-      ? { value: text.replace(' ', '-') }
-      : { problem: `${shown(text)} is not the name of a template` },
+  read: (text) => {
+    const isName = /^[A-Za-z0-9][A-Za-z0-9._+~:/-]{0,250}(?: \d[\d.]{0,9})?$/.test(text) && !text.includes('..');
+    if (!isName) return { problem: `${shown(text)} is not the name of a template` };
+    // People type `Debian 12` for `debian-12`.
+    return { value: text.replace(' ', '-') };
+  },
 });
 
-/** GiB. */
+/** The value is in GiB. */
 export const disk = option({
   summary: 'Size of the root disk in GiB',
   example: 'disk:20',
@@ -51,7 +52,7 @@ export const disk = option({
   read: sized('GiB', 1, 16_384),
 });
 
-/** MiB. */
+/** The value is in MiB. */
 export const memory = option({
   summary: 'Memory in MiB, or with G for GiB',
   example: 'memory:2048',
@@ -65,7 +66,7 @@ export const cores = option({
   read: whole('a number of cores', 1, 512),
 });
 
-/** Whether to replicate: no, yes (the configured target) or the name of the target. */
+/** The value is false for no replication, true for the configured target, or the name of a target. */
 export const replicate = option<boolean | string>({
   summary: 'Replicate it: name of a node, yes for the configured one, or no',
   example: 'replicate:ovh3',
@@ -78,7 +79,7 @@ export const replicate = option<boolean | string>({
   },
 });
 
-/** Lower case, unique, in the order given. */
+/** The tags are in lower case, each once, and in the order given. */
 export const tags = option<readonly string[]>({
   summary: 'More tags than the default ones, separated by commas',
   example: 'tags:web,team-a',
@@ -90,16 +91,14 @@ export const tags = option<readonly string[]>({
       .filter((word) => word !== '');
     const wrong = words.find((word) => !/^[a-z0-9_][a-z0-9_+.-]{0,62}$/.test(word));
     if (wrong !== undefined) return { problem: `${shown(wrong)} cannot be a tag: letters, digits and _ + . - only` };
-    return words.length === 0 ? { problem: 'there is no tag in it' } : { value: [...new Set(words)] };
+    if (words.length === 0) return { problem: 'there is no tag in it' };
+    return { value: [...new Set(words)] };
   },
 });
 
-/** A script of the config, by its name there. */
+/** The value is the name of a script in the config. */
 export const setup = option<string>({
   summary: 'Script of the config to run in it once it has started',
   example: 'setup:base',
-  read: (text) =>
-    /^[a-z0-9][a-z0-9_-]{0,39}$/i.test(text)
-      ? { value: text }
-      : { problem: `${shown(text)} is not the name of a script: letters, digits, - and _` },
+  read: patternReader(/^[a-z0-9][a-z0-9_-]{0,39}$/i, 'the name of a script: letters, digits, - and _'),
 });

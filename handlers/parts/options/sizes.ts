@@ -1,7 +1,7 @@
 import { readSize } from '../../../src/core/text/read-size.ts';
 import { option, shown, sized, whole } from './define.ts';
 
-/** New sizes of a guest that exists. */
+/** These options give new sizes to a guest that exists. */
 
 export const newCores = option({
   summary: 'Processor cores; of a VM with several sockets, for each of them',
@@ -9,7 +9,7 @@ export const newCores = option({
   read: whole('a number of cores', 1, 512),
 });
 
-/** MiB. */
+/** The value is in MiB. */
 export const swap = option({
   summary: 'Swap in MiB, or with G for GiB; 0 for none',
   example: 'swap:512',
@@ -19,7 +19,7 @@ export const swap = option({
 
 export interface DiskSize {
   readonly mib: number;
-  /** To be added to what it has. */
+  /** The size is added to what the disk has. */
   readonly more: boolean;
 }
 
@@ -30,19 +30,23 @@ export const diskSize = option<DiskSize>({
   takes: 'words',
   read: (text) => {
     const more = text.startsWith('+');
-    const plain = text.replace(/^\+\s*/, '');
-    const size = readSize(/\d$/.test(plain) ? `${plain}G` : plain, 'MiB');
+    const amount = text.replace(/^\+\s*/, '');
+    const withUnit = /\d$/.test(amount) ? `${amount}G` : amount;
+    const size = readSize(withUnit, 'MiB');
     if ('problem' in size) return { problem: `${shown(text)} ${size.problem.replace('in MiB', 'of a disk')}` };
     const fits = size.value > 0 && size.value <= 64 * 1024 ** 2;
-    return fits ? { value: { mib: size.value, more } } : { problem: `${shown(text)} is no size for a disk` };
+    if (!fits) return { problem: `${shown(text)} is no size for a disk` };
+    return { value: { mib: size.value, more } };
   },
 });
 
 export const volume = option<string>({
   summary: 'Which disk, if it has several: rootfs, mp0, scsi0, or its path, /srv/data',
   example: 'volume:rootfs',
-  read: (text) =>
-    /^(\/\S{0,200}|[a-z]{2,8}\d{0,3})$/i.test(text)
-      ? { value: text.startsWith('/') ? text : text.toLowerCase() }
-      : { problem: `${shown(text)} is not the name of a disk` },
+  read: (text) => {
+    if (!/^(\/\S{0,200}|[a-z]{2,8}\d{0,3})$/i.test(text))
+      return { problem: `${shown(text)} is not the name of a disk` };
+    const isPath = text.startsWith('/');
+    return { value: isPath ? text : text.toLowerCase() };
+  },
 });

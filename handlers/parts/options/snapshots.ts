@@ -2,12 +2,11 @@ import { SCHEDULED } from '../../../src/core/defaults.ts';
 import { AUTO } from '../snapshots.ts';
 import { option, type Reading, shown } from './define.ts';
 
-/** As Proxmox reads it (pve-configid); the letters' case counts. */
+/** Proxmox reads the name as a pve-configid, in which upper and lower case differ. */
 function readSnapshot(text: string): Reading<string> {
   if (text.length > 40) return { problem: `the snapshot's name has ${text.length} characters, 40 are allowed` };
-  return /^[a-z][a-z0-9_-]+$/i.test(text)
-    ? { value: text }
-    : { problem: `${shown(text)} is not a snapshot's name: a letter, then at least one letter, digit, - or _` };
+  if (/^[a-z][a-z0-9_-]+$/i.test(text)) return { value: text };
+  return { problem: `${shown(text)} is not a snapshot's name: a letter, then at least one letter, digit, - or _` };
 }
 
 export const snapshot = option<string>({
@@ -17,7 +16,7 @@ export const snapshot = option<string>({
   read: readSnapshot,
 });
 
-/** Names that Proxmox uses itself, or that a schedule on the node would take for its own and delete. */
+/** It refuses names that Proxmox uses itself, or that a schedule would take for its own and delete. */
 export const newSnapshot = option<string>({
   summary: 'Name of the new snapshot: 2 to 40 letters, digits, - and _, a letter first',
   example: 'snapshot:before-upgrade',

@@ -1,11 +1,11 @@
 import { domainToASCII } from 'node:url';
 import { option, type Reading, shown, whole } from './define.ts';
 
-/** A web site behind the reverse proxy. */
+/** These options describe a web site behind the reverse proxy. */
 
 const DOMAIN = /^(?=.{4,253}$)([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+(?=[a-z])[a-z0-9-]{0,62}[a-z0-9]$/;
 
-/** As DNS has it: lower case, `münchen.example.org` as `xn--mnchen-3ya.example.org`. */
+/** The value is as DNS has it: in lower case, and `münchen.example.org` as `xn--mnchen-3ya.example.org`. */
 function readDomain(text: string): Reading<string> {
   const typed = text.replace(/^https?:\/\//i, '').replace(/\.?\/?$/, '');
   if (typed.includes('*')) return { problem: `${shown(text)} has a wildcard: name one domain` };
@@ -13,7 +13,8 @@ function readDomain(text: string): Reading<string> {
   if (/:\d*$/.test(typed)) return { problem: `${shown(text)} has a port: give the domain alone` };
   if (/^[\d.]+$/.test(typed)) return { problem: `${shown(text)} is an address, not a domain` };
   const ascii = /[\s@:%]/.test(typed) ? '' : domainToASCII(typed);
-  return DOMAIN.test(ascii) ? { value: ascii } : { problem: `${shown(text)} is not a domain` };
+  if (DOMAIN.test(ascii)) return { value: ascii };
+  return { problem: `${shown(text)} is not a domain` };
 }
 
 export const domain = option({

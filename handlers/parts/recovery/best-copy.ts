@@ -7,9 +7,9 @@ import type { Copy } from './copies.ts';
 import { canBeRecoveredOn } from './lost-guest.ts';
 
 /**
- * Of the `candidates`, one where the guest can run and may stay, and of those the newest; of equal copies, the one where
- * its backups are safest. What speaks against a node
- * refuses it only where another one has the same data, or newer, and can run the guest. `copies`: all that were read.
+ * Chooses among the `candidates`: first a node where the guest can run and may stay, then the newest copy, then the
+ * node where its backups are safest. An obstacle refuses that node only if another one has the same data, or newer, and
+ * can run the guest. `copies` are all that were read.
  */
 export async function bestCopy(
   guest: Guest,
@@ -19,31 +19,32 @@ export async function bestCopy(
   context: PlanContext,
 ): Promise<Copy | undefined> {
   const { everything, nodes } = context;
-  if (!candidates[0]) return undefined;
+  const [first] = candidates;
+  if (!first) return undefined;
   const up = (await everything.nodes()).filter(({ name, online }) => online && nodes.has(name)).map(({ name }) => name);
   const [verdicts, emptied, harm] = await Promise.all([
-    canBeRecoveredOn(up, guest, candidates[0].guest, everything),
+    canBeRecoveredOn(up, guest, first.guest, everything),
     emptiedNodes(context),
     candidates.length > 1 ? backupHarm([guest], context) : undefined,
   ]);
   const harmOn = (node: string) => harm?.get(guest.vmid)?.get(node) ?? 0;
-  const against = (node: string) => verdicts.get(node)?.against ?? [];
-  const best = candidates.toSorted(
+  const obstaclesOn = (node: string) => verdicts.get(node)?.against ?? [];
+  const [best = first] = candidates.toSorted(
     (a, b) =>
-      against(a.node).length - against(b.node).length ||
+      obstaclesOn(a.node).length - obstaclesOn(b.node).length ||
       Number(emptied.has(a.node)) - Number(emptied.has(b.node)) ||
       (b.taken ?? 0) - (a.taken ?? 0) ||
       harmOn(a.node) - harmOn(b.node),
-  )[0]!;
+  );
   const { taken } = best;
   const hasSameData = (node: string) =>
     taken === undefined ||
     copies.some((copy) => copy.node === node && copy.missing.length === 0 && (copy.taken ?? 0) >= taken);
-  const better = up.filter((node) => hasSameData(node) && against(node).length === 0 && !emptied.has(node));
-  if (against(best.node).length === 0 || better.length === 0) return best;
+  const better = up.filter((node) => hasSameData(node) && obstaclesOn(node).length === 0 && !emptied.has(node));
+  if (obstaclesOn(best.node).length === 0 || better.length === 0) return best;
   return fail('conflict', {
     what,
-    why: against(best.node)
+    why: obstaclesOn(best.node)
       .map(({ why }) => why)
       .join('\n'),
     next: `choose ${better.map((node) => `target:${node}`).join(' or ')}`,

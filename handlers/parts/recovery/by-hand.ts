@@ -1,6 +1,9 @@
 import type { GuestType } from '../../../src/core/plan.ts';
+import { GUEST_NOUN, GUEST_TOOL } from '../guest-words.ts';
 
-/** What people type as root on a node to start the guest of a node that is off. One source for refusals and the recovery plan. */
+/**
+ * People type these lines as root to start the guest of a node that is off. Refusals and the recovery plan share them.
+ */
 
 export interface Moved {
   readonly vmid: number;
@@ -13,17 +16,19 @@ export interface Moved {
   readonly jobs: readonly string[];
 }
 
-export const folderOf = (node: string, type: GuestType): string =>
-  `/etc/pve/nodes/${node}/${type === 'lxc' ? 'lxc' : 'qemu-server'}`;
+export function folderOf(node: string, type: GuestType): string {
+  const folder = type === 'lxc' ? 'lxc' : 'qemu-server';
+  return `/etc/pve/nodes/${node}/${folder}`;
+}
 
-export const toolOf = (type: GuestType): string => (type === 'lxc' ? 'pct' : 'qm');
+export const toolOf = (type: GuestType): string => GUEST_TOOL[type];
 
-/** Prints the node and ends the line when it is a member again: then its guests run there. */
+/** This line prints the node and stops the chain if it is a member again, since its guests then run there. */
 export const notAMember = (node: string): string => `! pvecm nodes | grep ' ${node}$'`;
 
 /**
- * Each only when the one before it worked. Replication is disabled first: the job turns round with the guest and would
- * overwrite the newer disks of the old node about a minute after that returns (run on PVE 9.2).
+ * Each line must run only if the one before it worked. Replication is disabled first: the job turns round with the
+ * guest, and would overwrite the newer disks of the old node about a minute after that returns (run on PVE 9.2).
  */
 export function linesToStart({ vmid, type, from, to, jobs }: Moved): readonly string[] {
   return [
@@ -34,9 +39,11 @@ export function linesToStart({ vmid, type, from, to, jobs }: Moved): readonly st
   ];
 }
 
-/** HA moves only the configuration: it goes to where the disks are. HA looks every 10 s whether it is disabled. */
+/**
+ * HA moves only the configuration, so these lines move it to where the disks are. HA notices `disabled` within 10 s.
+ */
 export function moveInHa({ type, vmid }: Pick<Moved, 'type' | 'vmid'>, to: string): readonly string[] {
-  const set = `ha-manager set ${type === 'lxc' ? 'ct' : 'vm'}:${vmid} --state`;
+  const set = `ha-manager set ${GUEST_NOUN[type]}:${vmid} --state`;
   return [
     `${set} disabled`,
     'sleep 30',
@@ -46,26 +53,32 @@ export function moveInHa({ type, vmid }: Pick<Moved, 'type' | 'vmid'>, to: strin
 }
 
 export interface Restored extends Moved {
-  /** Storage of its backups, and the one for its disks. */
+  /** The storage of its backups. */
   readonly backups: string;
+  /** The storage for its disks. */
   readonly storage: string;
 }
 
 /**
- * As a new guest, so that it can be tried again. Only then its old configuration is taken from the node that is off, which
- * therefore does not start it a second time when it returns.
+ * The backup is restored as a new guest, so that this can be tried again. Only then is the old configuration taken from
+ * the node that is off, which therefore does not start the guest a second time when it returns.
  */
 export function linesToRestore({ vmid, type, from, to, jobs, backups, storage }: Restored): readonly string[] {
+  const restore = type === 'lxc' ? 'pct restore $NEW $FILE' : 'qmrestore $FILE $NEW';
   return [
     notAMember(from),
     `NEW=$(pvesh get /cluster/nextid)`,
     `FILE=$(pvesm list ${backups} --vmid ${vmid} | tail -n 1 | cut -d ' ' -f 1)`,
-    `${type === 'lxc' ? 'pct restore $NEW $FILE' : 'qmrestore $FILE $NEW'} --storage ${storage}`,
+    `${restore} --storage ${storage}`,
     ...linesToStart({ vmid, type, from, to, jobs }).slice(1, -1),
     `${toolOf(type)} start $NEW`,
   ];
 }
 
-/** As they are typed: a shell waits for the rest after `&&`, and goes on only when what stands before it worked. */
-export const asTyped = (lines: readonly string[]): readonly string[] =>
-  lines.map((line, n) => `${n === 0 ? '' : '  '}${line}${n === lines.length - 1 ? '' : ' &&'}`);
+/** After `&&` a shell waits for the next line, and runs it only if the one before it worked. */
+export function asTyped(lines: readonly string[]): readonly string[] {
+  return lines.map((line, index) => {
+    const indented = index === 0 ? line : `  ${line}`;
+    return index === lines.length - 1 ? indented : `${indented} &&`;
+  });
+}

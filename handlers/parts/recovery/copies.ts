@@ -4,12 +4,14 @@ import type { LostGuest, LostGuestArgs, ZfsSnapshot } from '../../../src/core/no
 import { isMedium } from '../../../src/core/pve/volumes.ts';
 import { setupOf } from './lost-guest.ts';
 
-/** What other nodes have of a guest whose node is off. */
+/** This file reads what other nodes have of a guest whose node is off. */
 
 export interface Copy {
   readonly node: string;
   readonly guest: LostGuest;
-  /** When its disks were replicated there, the oldest of them; epoch seconds. Undefined: all are on shared storage. */
+  /**
+   * When the oldest of its disks was replicated there, in epoch seconds. It is undefined if all are on shared storage.
+   */
   readonly taken?: number;
   /** The last replication ended half way: its disks are of different times. */
   readonly uneven: boolean;
@@ -25,34 +27,40 @@ export async function copyOn(node: string, lost: LostGuestArgs, context: PlanCon
     everything.storages(node),
   ]);
   const disks = disksOf(guest).filter(({ storage }) => !isShared(storages, storage));
-  // Each storage numbers its disks by itself. Where the node tells no storages, each disk of a name needs a copy.
-  const tellsStorages = zfs.snapshots.every(({ storage }) => storage !== undefined);
-  const nameOf = ({ storage, volume }: Named) => (tellsStorages ? `${storage ?? ''}:${volume}` : volume);
-  const named = [...Map.groupBy(disks, nameOf)].map(([name, same]) => ({
+  // Each storage numbers its disks by itself. Where the node reports no storages, each disk of a name needs a copy.
+  const reportsStorages = zfs.snapshots.every(({ storage }) => storage !== undefined);
+  const nameOf = ({ storage, volume }: VolumeName) => (reportsStorages ? `${storage ?? ''}:${volume}` : volume);
+  const groups = [...Map.groupBy(disks, nameOf)].map(([name, same]) => ({
     keys: same.map(({ key }) => key),
-    copies: lastReplications(zfs.snapshots.filter((one) => nameOf(one) === name)),
+    copies: lastReplications(zfs.snapshots.filter((snapshot) => nameOf(snapshot) === name)),
   }));
-  const last = named.flatMap(({ copies }) => copies);
+  const last = groups.flatMap(({ copies }) => copies);
+  const times = last.map(({ taken }) => taken);
   return {
     node,
     guest,
-    ...(last.length > 0 ? { taken: Math.min(...last.map(({ taken }) => taken)) } : {}),
+    taken: times.length > 0 ? Math.min(...times) : undefined,
     uneven: new Set(last.map(({ name }) => name)).size > 1,
-    missing: named.flatMap(({ keys, copies }) =>
-      copies.length >= keys.length ? [] : copies.length === 0 ? keys : [keys.join(' or ')],
-    ),
+    missing: groups.flatMap(({ keys, copies }) => missingDisks(keys, copies.length)),
   };
+}
+
+/** Where only some disks of one name have a copy, nobody can tell which of them lacks it. */
+function missingDisks(keys: readonly string[], copyCount: number): readonly string[] {
+  if (copyCount >= keys.length) return [];
+  if (copyCount === 0) return keys;
+  return [keys.join(' or ')];
 }
 
 const isShared = (storages: readonly Storage[], id: string): boolean =>
   storages.some((storage) => storage.id === id && storage.shared && storage.active);
 
-type Named = Pick<ZfsSnapshot, 'storage' | 'volume'>;
+type VolumeName = Pick<ZfsSnapshot, 'storage' | 'volume'>;
 
-/** One for each data set. Without any replication it is somebody's leftover, and no copy. */
+/** Returns the last replication of each data set. A data set without any is somebody's leftover, and not a copy. */
 function lastReplications(snapshots: readonly ZfsSnapshot[]): readonly ZfsSnapshot[] {
-  const all = snapshots.filter((one) => one.class === 'replication');
-  return [...Map.groupBy(all, ({ dataset }) => dataset).values()].map((own) => own.at(-1)!);
+  const replications = snapshots.filter((snapshot) => snapshot.class === 'replication');
+  return [...Map.groupBy(replications, ({ dataset }) => dataset).values()].map((group) => group.at(-1)!);
 }
 
 /** Media in a drive are no disks, and a folder of the node has no storage. `volume` is the name that ZFS has. */

@@ -7,7 +7,7 @@ import { readEquipment } from '../fit/equipment.ts';
 import { withFiles } from '../fit/files.ts';
 import type { Verdict } from '../fit/verdict.ts';
 
-/** The guest of a node that is off, as the program on another node reads it. */
+/** The node program on another node reads the configuration of a guest whose own node is off. */
 
 /** Raw lines come one by one, as `lxc0`, `lxc1` … */
 export function setupOf({ config }: LostGuest): GuestSetup {
@@ -15,7 +15,10 @@ export function setupOf({ config }: LostGuest): GuestSetup {
   return fromConfig({ ...config, lxc: raw.map(([, line]) => line).join('\n') });
 }
 
-/** By node. A program of an earlier release does not tell cores and memory; then the last that the cluster listed counts. */
+/**
+ * Returns a verdict by node. A node program of an earlier release does not report cores and memory; then the last that
+ * the cluster listed counts.
+ */
 export async function canBeRecoveredOn(
   nodes: readonly string[],
   guest: Guest,
@@ -24,6 +27,6 @@ export async function canBeRecoveredOn(
 ): Promise<ReadonlyMap<string, Verdict>> {
   const starting = arrival(guest, setupOf(lost), true);
   const equipment = await withFiles(await readEquipment(reader, nodes), [starting.setup], reader);
-  const asked = equipment.nodes.filter(({ name }) => nodes.includes(name));
-  return new Map(asked.map((node) => [node.name, canRunOn(starting, node, equipment)]));
+  const candidates = equipment.nodes.filter(({ name }) => nodes.includes(name));
+  return new Map(candidates.map((node) => [node.name, canRunOn(starting, node, equipment)]));
 }

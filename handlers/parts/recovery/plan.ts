@@ -6,6 +6,7 @@ import type { GuestType, NodeCall, PlannedStep, Risk } from '../../../src/core/p
 import { nodeStep, nodeUndo } from '../../../src/core/pve/node-operations.ts';
 import { guestLabel, startStep, switchReplicationStep } from '../../../src/core/pve/operations.ts';
 import { clock, span } from '../../../src/core/text/format.ts';
+import { toSeconds } from '../../../src/core/time-units.ts';
 import { guestTarget } from '../cards.ts';
 import { knownNode, online } from '../checks.ts';
 import { bestCopy } from './best-copy.ts';
@@ -14,7 +15,7 @@ import { type Copy, copyOn } from './copies.ts';
 import { setupOf } from './lost-guest.ts';
 import { hasQuorum, isSilent, notInHa, proofThatOff, type Sighting } from './proof.ts';
 
-/** Starting the guest of a node that is off on another node, from what was replicated there. */
+/** This file plans to start the guest of a node that is off on another node, from what was replicated there. */
 
 export interface Wanted {
   readonly vmid: string;
@@ -24,11 +25,13 @@ export interface Wanted {
 
 export type RecoverIntent = Sighting & {
   readonly to: string;
+  /** The line of the card that says why the old node is surely off. */
   readonly proof: string;
-  /** When its disks were replicated there, epoch seconds; null: they are shared. */
+  /** When its disks were replicated there, in epoch seconds. It is null when they are on shared storage. */
   readonly copy: number | null;
-  /** Its jobs, all of which are disabled afterwards. */
+  /** The ids of its replication jobs, all of which are disabled afterwards. */
   readonly replication: readonly string[];
+  /** The lock that the guest had when its node failed. A locked guest is not started. */
   readonly lock: string | null;
 };
 
@@ -49,16 +52,18 @@ export async function planRecovery(
     await notInHa(guest, what, context),
   ];
   const jobs = (await everything.replicationJobs()).filter((job) => job.guest === vmid);
-  noneBeingRemoved(jobs, from, what);
+  assertNoJobBeingRemoved(jobs, from, what);
   const { copy, newer } = await chooseCopy(guest, wanted.target, jobs, nodes, what, context);
   const to = copy.node;
-  const lock = lockOf(copy, guest, what);
+  const lock = requireHarmlessLock(copy, guest, what);
   const { since, ...proven } = await proofThatOff(guest, wanted.seen, what, context);
   const whileOff = { node: from, since };
-  const take = takeStep(guest, to, context);
-  // The node itself looks once more: it asks the old one and the guest's own address.
-  await context.nodes.dryRun(take.call as NodeCall);
-  const paused = jobs.filter(({ disabled }) => !disabled);
+  const takeOver = takeOverStep(guest, to, context);
+  // The node itself checks once more: it asks the old one and the guest's own address.
+  await context.nodes.dryRun(takeOver.call as NodeCall);
+  const steps = jobs.filter(({ disabled }) => !disabled).map((job) => pauseStep(job, from));
+  steps.push({ ...takeOver, whileOff });
+  if (lock === null) steps.push({ ...startStep({ ...guest, node: to }), whileOff });
   return {
     refusal: what,
     target: guestTarget(guest, { identity: setupOf(copy.guest).mac }),
@@ -67,14 +72,10 @@ export async function planRecovery(
     guards: [...guards, { code: `copy:${to}`, says: `${to} has all its disks` }],
     observations: [
       { label: `Why ${from} is off`, value: proven.proof },
-      { label: `Disks on ${to}`, value: ageOf(copy, context) },
+      { label: `Disks on ${to}`, value: describeCopyAge(copy, context) },
     ],
-    risks: [...lost(copy, from, zone), ...newer],
-    steps: [
-      ...paused.map((job) => pauseStep(job, from)),
-      { ...take, whileOff },
-      ...(lock === null ? [{ ...startStep({ ...guest, node: to }), whileOff }] : []),
-    ],
+    risks: [...lostChangesRisks(copy, from, zone), ...newer],
+    steps,
     reserves: [],
     locks: [`guest/${reader.name}/${vmid}`],
   };
@@ -84,7 +85,7 @@ export async function planRecovery(
  * Such a job turns round with the guest as well, runs even if disabled, and deletes the disks of its target: those with the
  * newest data, as soon as their node is back (pve-guest-common 6.0, source).
  */
-function noneBeingRemoved(jobs: readonly ReplicationJob[], from: string, what: string): void {
+function assertNoJobBeingRemoved(jobs: readonly ReplicationJob[], from: string, what: string): void {
   const job = jobs.find(({ removing }) => removing);
   if (!job) return;
   fail('conflict', {
@@ -94,7 +95,7 @@ function noneBeingRemoved(jobs: readonly ReplicationJob[], from: string, what: s
   });
 }
 
-/** The copy to start from, and the danger that another one is newer. Of shared disks there is one state. */
+/** Returns the copy to start from, and the risk that another one is newer. */
 async function chooseCopy(
   guest: Guest,
   wanted: string | undefined,
@@ -108,19 +109,20 @@ async function chooseCopy(
   if (named) online(named, nodes, what, 'target');
   const up = nodes.filter((node) => node.online).map(({ name }) => name);
   const replicas = jobs.map(({ target }) => target).filter((name) => up.includes(name));
-  const asked = named ? [named.name] : [...new Set(replicas.length > 0 ? replicas : up)].sort();
-  if (!asked.some((name) => context.nodes.has(name))) noAccess(guest, jobs, asked, what);
-  const copies = await copiesOn([...new Set([...asked, ...replicas])], asked, guest, context);
-  const possible = copies.filter(({ node }) => asked.includes(node));
-  const whole = possible.filter(({ missing }) => missing.length === 0);
-  const best = await bestCopy(guest, whole, copies, what, context);
-  if (best) return { copy: best, newer: newerThan(best, copies, jobs, from) };
+  const usual = replicas.length > 0 ? replicas : up;
+  const candidates = named ? [named.name] : [...new Set(usual)].sort();
+  if (!candidates.some((name) => context.nodes.has(name))) refuseWithoutSsh(guest, jobs, candidates, what);
+  const copies = await readCopies([...new Set([...candidates, ...replicas])], candidates, guest, context);
+  const possible = copies.filter(({ node }) => candidates.includes(node));
+  const complete = possible.filter(({ missing }) => missing.length === 0);
+  const best = await bestCopy(guest, complete, copies, what, context);
+  if (best) return { copy: best, newer: newerCopyRisks(best, copies, jobs, from) };
   const lacks = possible.map(({ node, missing }) => `${node} lacks ${missing.join(', ')}`);
-  const sent = standingOf(copiedDisks(guest, context.copies), context.clock.now() / 1000);
-  if (sent)
+  const zfsCopy = standingOf(copiedDisks(guest, context.copies), toSeconds(context.clock.now()));
+  if (zfsCopy)
     return fail('conflict', {
       what,
-      why: `The bot starts only replicas of Proxmox, and it has none. By zfs send: ${sent.says}`,
+      why: `The bot starts only replicas of Proxmox, and it has none. By zfs send: ${zfsCopy.says}`,
       next: `bring ${from} back; if that is impossible, {root}recovery plan says what to type`,
     });
   return fail('conflict', {
@@ -130,10 +132,12 @@ async function chooseCopy(
   });
 }
 
-/** Those that can be read: a node that cannot tell keeps nobody from another one's. Throws without any of `needed`. */
-async function copiesOn(
+/**
+ * A node that cannot be read does not prevent a start from another one. It throws if none of `required` can be read.
+ */
+async function readCopies(
   nodes: readonly string[],
-  needed: readonly string[],
+  required: readonly string[],
   { node: from, vmid, type }: Guest,
   context: PlanContext,
 ): Promise<readonly Copy[]> {
@@ -146,16 +150,16 @@ async function copiesOn(
         copies.push(await copyOn(name, { vmid, type, from }, context));
       } catch (error) {
         if (!(error instanceof Failed)) throw error;
-        if (needed.includes(name)) failures.push(error);
+        if (required.includes(name)) failures.push(error);
       }
     }),
   );
-  if (failures[0] && !copies.some(({ node }) => needed.includes(node))) throw failures[0];
+  if (failures[0] && !copies.some(({ node }) => required.includes(node))) throw failures[0];
   return copies.sort((a, b) => a.node.localeCompare(b.node, 'en'));
 }
 
-/** Of shared disks there is one state; of replicas another node may have a newer one, and be off or unread. */
-function newerThan(
+/** Shared disks have one state. Of replicas, another node may have a newer one, and may be off or unread. */
+function newerCopyRisks(
   { node, taken }: Copy,
   copies: readonly Copy[],
   jobs: readonly ReplicationJob[],
@@ -166,28 +170,32 @@ function newerThan(
   const says = others.flatMap((name) => {
     const other = copies.find((copy) => copy.node === name);
     if (!other) return [`${name} may have a newer copy: it cannot be checked now.`];
-    return other.missing.length === 0 && (other.taken ?? 0) > taken ? [`${name} has a NEWER copy.`] : [];
+    const isNewer = other.missing.length === 0 && (other.taken ?? 0) > taken;
+    return isNewer ? [`${name} has a NEWER copy.`] : [];
   });
-  return says.length > 0 ? [{ code: 'newer-copy', says: says.join(' ') }] : [];
+  if (says.length === 0) return [];
+  return [{ code: 'newer-copy', says: says.join(' ') }];
 }
 
-function noAccess(
+function refuseWithoutSsh(
   { node, vmid, type }: Guest,
   jobs: readonly ReplicationJob[],
-  asked: readonly string[],
+  candidates: readonly string[],
   what: string,
 ): never {
-  const to = asked[0] ?? 'the other node';
+  const to = candidates[0] ?? 'the other node';
   const lines = linesToStart({ vmid, type, from: node, to, jobs: jobs.map(({ id }) => id) });
   return fail('unavailable', {
     what,
-    why: `The bot has no SSH access to ${asked.join(' or ') || 'any node that is up'}, and Proxmox has no API call for this`,
+    why: `The bot has no SSH access to ${candidates.join(' or ') || 'any node that is up'}, and Proxmox has no API call for this`,
     next: `if you have SEEN that ${node} is off, on ${to}: ${lines.join(' && ')}`,
   });
 }
 
-/** Whatever held it died with its node. A backup leaves the disks whole; after anything else a person must look first. */
-function lockOf({ guest }: Copy, { node: from }: Guest, what: string): string | null {
+/**
+ * The task that held the lock ended with its node. A backup leaves the disks whole; other locks need a person's check.
+ */
+function requireHarmlessLock({ guest }: Copy, { node: from }: Guest, what: string): string | null {
   const { lock } = guest.config;
   if (lock === undefined || lock === 'backup') return lock ?? null;
   return fail('conflict', {
@@ -197,7 +205,10 @@ function lockOf({ guest }: Copy, { node: from }: Guest, what: string): string | 
   });
 }
 
-/** First of all: the job turns round, and would overwrite the newer disks about a minute after their node returns (PVE 9.2). */
+/**
+ * This step comes first: the job turns round, and would overwrite the newer disks about a minute after their node
+ * returns (PVE 9.2).
+ */
 function pauseStep({ id }: ReplicationJob, from: string): PlannedStep {
   return {
     ...switchReplicationStep(id, true),
@@ -206,28 +217,36 @@ function pauseStep({ id }: ReplicationJob, from: string): PlannedStep {
   };
 }
 
-function takeStep({ vmid, type, name, node: from }: Guest, to: string, { reader }: PlanContext): PlannedStep {
+function takeOverStep({ vmid, type, name, node: from }: Guest, to: string, { reader }: PlanContext): PlannedStep {
   const call = (verb: string, args: NodeCall['args']): NodeCall => ({
-    ...{ cluster: reader.name, node: to, verb },
+    cluster: reader.name,
+    node: to,
+    verb,
     args: { vmid, type, ...args },
   });
   const label = guestLabel({ type, vmid, name });
   return nodeStep(call('guest.adopt', { from }), {
     name: 'take',
     says: `Moving the configuration of ${label} from ${from} to ${to}`,
-    // Refused by the node once anything was written there: then two states exist, and a person decides.
+    // The node refuses this once anything was written there: then two states exist, and a person decides.
     undo: [nodeUndo(call('guest.return', { to: from }), `Giving ${label} back to ${from}`)],
   });
 }
 
-function ageOf({ taken }: Copy, { clock: { now }, zone }: PlanContext): string {
+function describeCopyAge({ taken }: Copy, { clock: { now }, zone }: PlanContext): string {
   if (taken === undefined) return 'on shared storage, nothing is missing';
-  return `replicated at ${clock(taken, zone, now())}, ${span(Math.max(0, now() / 1000 - taken))} ago`;
+  return `replicated at ${clock(taken, zone, now())}, ${span(Math.max(0, toSeconds(now()) - taken))} ago`;
 }
 
-function lost({ taken, node, uneven }: Copy, from: string, zone: string): readonly Risk[] {
+function lostChangesRisks({ taken, node, uneven }: Copy, from: string, zone: string): readonly Risk[] {
   if (taken === undefined) return [];
   const says = `What it wrote after ${clock(taken, zone)} is MISSING on ${node}. Only ${from} may still have it.`;
-  const apart = `Its disks on ${node} were copied at different times: a database that uses several of them may be damaged.`;
-  return [{ code: 'older-copy', says }, ...(uneven ? [{ code: 'uneven-copy', says: apart }] : [])];
+  const risks: Risk[] = [{ code: 'older-copy', says }];
+  if (uneven) {
+    risks.push({
+      code: 'uneven-copy',
+      says: `Its disks on ${node} were copied at different times: a database that uses several of them may be damaged.`,
+    });
+  }
+  return risks;
 }

@@ -5,12 +5,15 @@ import type { Guard } from '../../../src/core/plan.ts';
 import { signOf } from '../../../src/core/pve/node-silence.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { clock } from '../../../src/core/text/format.ts';
+import { toSeconds } from '../../../src/core/time-units.ts';
+import { GUEST_NOUN } from '../guest-words.ts';
 import { isSeenExample } from '../options.ts';
 import { haServiceOf } from '../risks.ts';
 
 /**
- * Whether the node of a guest is surely off. Silence proves nothing: a node that is cut off runs on with its guests, and a
- * second copy of them would damage what both write to, or answer at the same address (run on PVE 9.2).
+ * These checks make sure that the node of a guest is off. Silence proves nothing: a node that is cut off runs on with
+ * its guests, and a second copy of them would damage what both write to, or answer at the same address (run on PVE
+ * 9.2).
  */
 
 export function hasQuorum(membership: Membership, what: string): Guard {
@@ -28,13 +31,13 @@ export function hasQuorum(membership: Membership, what: string): Guard {
   });
 }
 
-/** Its node is away, and answers nobody in any way there is. */
+/** The guest's node must have left the cluster, and must not answer in any other way either. */
 export async function isSilent(guest: Guest, what: string, context: PlanContext): Promise<Guard> {
   const { node } = guest;
   const { everything, nodes, root } = context;
   const sign = await signOf(node, everything, nodes);
   if (sign === 'member') {
-    const noun = guest.type === 'lxc' ? 'ct' : 'vm';
+    const noun = GUEST_NOUN[guest.type];
     fail('conflict', {
       what,
       why: `Its node ${node} is online`,
@@ -51,7 +54,7 @@ export async function isSilent(guest: Guest, what: string, context: PlanContext)
   return { code: `silent:${node}`, says: `${node} answers neither the cluster nor the bot` };
 }
 
-/** HA takes its own guests, and two that move one guest would meet. */
+/** HA recovers its own guests, and the bot would get in its way. */
 export async function notInHa(guest: Guest, what: string, context: PlanContext): Promise<Guard> {
   if (!(await haServiceOf(context, guest))) return { code: 'not-in-ha', says: 'HA does not manage it' };
   return fail('conflict', {
@@ -61,19 +64,19 @@ export async function notInHa(guest: Guest, what: string, context: PlanContext):
   });
 }
 
-/** What a plan keeps of somebody's word that a node is off: which node, and when, in epoch seconds. */
+/** A plan keeps this of somebody's word that a node is off: which node, and when, in epoch seconds. */
 export type Sighting = { readonly from: string; readonly seenAt?: number };
 
 interface Proof {
-  /** In one line of the card: a completed fencing, or what somebody saw. */
+  /** This line of the card names a completed fencing, or what somebody saw. */
   readonly proof: string;
   /** When somebody typed what they saw, epoch seconds. */
   readonly seenAt?: number;
-  /** Since when it is off by that, epoch seconds. */
+  /** Since when the node is off according to this proof, in epoch seconds. */
   readonly since: number;
 }
 
-/** Why people may rely on it that the node is off. */
+/** Says why people may rely on the node being off, and refuses when nothing proves it. */
 export async function proofThatOff(
   guest: Guest,
   seen: string | undefined,
@@ -82,22 +85,22 @@ export async function proofThatOff(
 ): Promise<Proof> {
   const { node, type, vmid } = guest;
   const { asker, root, zone, outage } = context;
-  const known = await outage(node);
-  const again = `${root}${type === 'lxc' ? 'ct' : 'vm'} recover vmid:${vmid} seen:"…"`;
-  const next = `look whether ${node} is off, at the machine or in your provider's panel, and type what you saw: ${again}`;
+  const knownOutage = await outage(node);
+  const retryCommand = `${root}${GUEST_NOUN[type]} recover vmid:${vmid} seen:"…"`;
+  const next = `look whether ${node} is off, at the machine or in your provider's panel, and type what you saw: ${retryCommand}`;
   if (seen !== undefined) {
     if (isSeenExample(seen)) fail('bad-input', { what, why: 'These are the words of the example, not yours', next });
-    const seenAt = stillHolds(node, known?.aliveAt, what, next, context);
+    const seenAt = requireSightingStillHolds(node, knownOutage?.aliveAt, what, next, context);
     return { proof: `${asker.name} saw: ${seen}`, seenAt, since: seenAt };
   }
-  const since = known?.fencedAt;
+  const since = knownOutage?.fencedAt;
   if (since !== undefined) return { proof: `HA fenced it at ${clock(since, zone)}`, since };
   const why = `Nothing proves that ${node} is off. If it still runs, ${guestLabel(guest)} would run twice`;
   return fail('bad-input', { what, why, next });
 }
 
-/** An approval may take an hour: what was seen is of one node, and of the time before it was typed. */
-function stillHolds(
+/** An approval may take an hour, and what somebody saw holds only for that node and that time. It returns that time. */
+function requireSightingStillHolds(
   node: string,
   aliveAt: number | undefined,
   what: string,
@@ -105,7 +108,7 @@ function stillHolds(
   { asker, clock: { now }, previous, zone }: PlanContext<Sighting>,
 ): number {
   const from = previous?.intent.from ?? node;
-  const seenAt = previous?.intent.seenAt ?? Math.floor(now() / 1000);
+  const seenAt = previous?.intent.seenAt ?? Math.floor(toSeconds(now()));
   if (from !== node)
     fail('changed', { what, why: `It is on ${node} now, and what ${asker.name} saw was of ${from}`, next });
   if (aliveAt !== undefined && aliveAt > seenAt) {

@@ -11,68 +11,76 @@ import type { NewDisk, PresentSize } from './disk.ts';
 import type { ResizeIntent } from './intent.ts';
 import { keysOf, type SizeKey, type SizeWish } from './sizes.ts';
 
-/** What people read of new sizes before and after. */
+/** These are the cards of a resize, before and after the run. */
 
-function shown(key: SizeKey, value = 0): string {
+function formatSize(key: SizeKey, value = 0): string {
   if (key === 'cores') return count(value, 'core');
   return value === 0 ? 'none' : mebibytes(value);
 }
 
-/** `4 cores`, `memory 8 GiB` */
-const inWords = (sizes: SizeWish, keys: readonly SizeKey[]): readonly string[] =>
-  keys.map((key) => `${key === 'cores' ? '' : `${key} `}${shown(key, sizes[key])}`);
+/** Gives words such as `4 cores` and `memory 8 GiB`. */
+function describeSizes(sizes: SizeWish, keys: readonly SizeKey[]): readonly string[] {
+  return keys.map((key) => {
+    const amount = formatSize(key, sizes[key]);
+    return key === 'cores' ? amount : `${key} ${amount}`;
+  });
+}
 
-/** What holds where nothing was ever set (pve-container 6.1, qemu-server 9.2, source). */
-function unset({ type }: GuestDetail, key: SizeKey): string {
+/** A guest has these sizes where none was ever set (pve-container 6.1, qemu-server 9.2, source). */
+function describeDefault({ type }: GuestDetail, key: SizeKey): string {
   if (key !== 'cores') return mebibytes(512);
   return type === 'lxc' ? 'all cores of the node' : count(1, 'core');
 }
 
-export const sizeWords = (sizes: SizeWish, disk: NewDisk | undefined): readonly string[] => [
-  ...inWords(sizes, keysOf(sizes)),
-  ...(disk ? [`${disk.disk.key} ${size(disk.to)}`] : []),
-];
-
-export function facts(guest: GuestDetail, sizes: SizeWish, before: Sizes, disk: NewDisk | undefined): readonly Fact[] {
-  const used = guest.status === 'stopped' || !guest.memoryUsed ? '' : `, ${size(guest.memoryUsed)} in use`;
-  const old = (key: SizeKey) => (typeof before[key] === 'number' ? shown(key, before[key]) : unset(guest, key));
-  return [
-    { label: 'State', value: guest.status },
-    ...keysOf(sizes).map((key) => ({
-      label: sentence(key),
-      value: `${old(key)} → ${shown(key, sizes[key])}${key === 'memory' ? used : ''}`,
-    })),
-    ...(disk ? [diskFact(disk)] : []),
-  ];
+export function sizeWords(sizes: SizeWish, disk: NewDisk | undefined): readonly string[] {
+  const words = [...describeSizes(sizes, keysOf(sizes))];
+  if (disk) words.push(`${disk.disk.key} ${size(disk.to)}`);
+  return words;
 }
 
-const diskFact = ({ disk, from, storage, to }: NewDisk): Fact => ({
-  label: `Disk ${disk.key}${disk.mountpoint ? ` (${disk.mountpoint})` : ''}`,
-  value: `${sizeBefore(from)} → ${size(to)} on ${storage.id}`,
-});
+export function facts(guest: GuestDetail, sizes: SizeWish, before: Sizes, disk: NewDisk | undefined): readonly Fact[] {
+  const rows: Fact[] = [{ label: 'State', value: guest.status }];
+  for (const key of keysOf(sizes)) {
+    const old = typeof before[key] === 'number' ? formatSize(key, before[key]) : describeDefault(guest, key);
+    let value = `${old} → ${formatSize(key, sizes[key])}`;
+    if (key === 'memory' && guest.status !== 'stopped' && guest.memoryUsed)
+      value += `, ${size(guest.memoryUsed)} in use`;
+    rows.push({ label: sentence(key), value });
+  }
+  if (disk) rows.push(diskFact(disk));
+  return rows;
+}
+
+function diskFact({ disk, from, storage, to }: NewDisk): Fact {
+  let label = `Disk ${disk.key}`;
+  if (disk.mountpoint) label += ` (${disk.mountpoint})`;
+  return { label, value: `${sizeBefore(from)} → ${size(to)} on ${storage.id}` };
+}
 
 function sizeBefore(from: PresentSize): string {
   if (from === 'unlimited') return 'no limit';
   return from === 'unknown' ? 'size unknown' : size(from);
 }
 
-const isMachine = ({ command }: Plan<ResizeIntent>): boolean => command.startsWith('vm ');
+const isVm = ({ command }: Plan<ResizeIntent>): boolean => command.startsWith('vm ');
 
 export const preview = (plan: Plan<ResizeIntent>): Card =>
-  previewCard(plan, [...whenLines(plan), ...roundedLines(plan.intent), ...diskLines(plan.intent), ...partition(plan)]);
+  previewCard(plan, [
+    ...timingLines(plan),
+    ...roundedLines(plan.intent),
+    ...diskLines(plan.intent),
+    ...partitionLines(plan),
+  ]);
 
-function whenLines({ intent: { running, waits }, target }: Plan<ResizeIntent>): readonly string[] {
+function timingLines({ intent: { running, waits }, target }: Plan<ResizeIntent>): readonly string[] {
   if (waits.length > 0)
     return [
       `It goes on running. It gets the new ${waits.join(' and ')} only with a full stop and start.`,
       `For that, run {root}vm reboot vmid:${target.id} afterwards. A reboot from inside the VM is not enough.`,
     ];
   if (running === undefined) return [];
-  return [
-    running
-      ? 'It goes on running, and has the new sizes at once.'
-      : 'It stays off, and has the new sizes when it starts.',
-  ];
+  if (running) return ['It goes on running, and has the new sizes at once.'];
+  return ['It stays off, and has the new sizes when it starts.'];
 }
 
 function roundedLines({ memory, roundedFrom }: ResizeIntent): readonly string[] {
@@ -83,37 +91,46 @@ function roundedLines({ memory, roundedFrom }: ResizeIntent): readonly string[] 
 function diskLines({ capped, disk, smaller }: ResizeIntent): readonly string[] {
   if (disk === undefined) return [];
   if (capped) return [`Only root can take the limit from ${disk} again, on its node.`];
-  return [smaller ? `A smaller ${disk} deletes nothing, and can grow again.` : `A larger ${disk} CANNOT be undone.`];
+  if (smaller) return [`A smaller ${disk} deletes nothing, and can grow again.`];
+  return [`A larger ${disk} CANNOT be undone.`];
 }
 
-const partition = (plan: Plan<ResizeIntent>): readonly string[] =>
-  plan.intent.disk && isMachine(plan)
-    ? ['Inside the VM, somebody must then grow the partition and its file system.']
-    : [];
+function partitionLines(plan: Plan<ResizeIntent>): readonly string[] {
+  if (!plan.intent.disk || !isVm(plan)) return [];
+  return ['Inside the VM, somebody must then grow the partition and its file system.'];
+}
 
-/** What waits is what Proxmox said after the change, not what the plan expected. */
-function waiting({ intent, steps }: Plan<ResizeIntent>, run: RunRecord): readonly SizeKey[] {
+/** The pending sizes are those that Proxmox reported after the change, not those that the plan expected. */
+function pendingKeys({ intent, steps }: Plan<ResizeIntent>, run: RunRecord): readonly SizeKey[] {
   const step = steps.find(({ probe }) => probe.kind === 'guest-settings');
-  const told = run.steps.find(({ name }) => name === step?.name)?.result;
-  const keys = told && typeof told === 'object' && 'waiting' in told ? told['waiting'] : undefined;
-  return Array.isArray(keys) ? keysOf(intent).filter((key) => keys.includes(key)) : intent.waits;
+  const reported = run.steps.find(({ name }) => name === step?.name)?.result;
+  if (!reported || typeof reported !== 'object' || !('waiting' in reported)) return intent.waits;
+  const keys = reported['waiting'];
+  if (!Array.isArray(keys)) return intent.waits;
+  return keysOf(intent).filter((key) => keys.includes(key));
 }
 
 export function result(plan: Plan<ResizeIntent>, run: RunRecord): Answered {
   const { intent, target } = plan;
-  const waits = waiting(plan, run);
+  const waits = pendingKeys(plan, run);
   const atOnce = keysOf(intent).filter((key) => !waits.includes(key));
-  const disk = intent.bytes === undefined ? [] : [`${intent.disk ?? 'disk'} ${size(intent.bytes)}`];
-  const done = [...inWords(intent, atOnce), ...disk].join(', ');
-  const label = guestLabel({ type: isMachine(plan) ? 'qemu' : 'lxc', vmid: Number(target.id), name: target.name });
-  if (waits.length === 0) return resultCard(`Resized: ${label} has ${done}`, run, partition(plan));
+  const applied = [...describeSizes(intent, atOnce)];
+  if (intent.bytes !== undefined) applied.push(`${intent.disk ?? 'disk'} ${size(intent.bytes)}`);
+  const done = applied.join(', ');
+  const label = guestLabel({ type: isVm(plan) ? 'qemu' : 'lxc', vmid: Number(target.id), name: target.name });
+  if (waits.length === 0) return resultCard(`Resized: ${label} has ${done}`, run, partitionLines(plan));
+  const lines = [
+    'Until then it runs as before. A reboot from inside the VM is not enough.',
+    `Next: {root}vm reboot vmid:${target.id}`,
+    ...partitionLines(plan),
+  ];
+  if (done) lines.unshift(`It has ${done} already.`);
   return {
-    ...resultCard(`Restart needed: ${label} gets ${inWords(intent, waits).join(', ')} at its next start`, run, [
-      ...(done ? [`It has ${done} already.`] : []),
-      'Until then it runs as before. A reboot from inside the VM is not enough.',
-      `Next: {root}vm reboot vmid:${target.id}`,
-      ...partition(plan),
-    ]),
+    ...resultCard(
+      `Restart needed: ${label} gets ${describeSizes(intent, waits).join(', ')} at its next start`,
+      run,
+      lines,
+    ),
     tone: 'warning',
     offers: [{ label: `Restart ${target.id}`, command: 'vm reboot', options: { vmid: target.id } }],
   };

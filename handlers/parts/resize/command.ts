@@ -2,11 +2,12 @@ import type { GuestDetail } from '../../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Settings } from '../../../src/core/guest-settings.ts';
-import type { GuestType } from '../../../src/core/plan.ts';
+import type { GuestType, PlannedStep } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { growDiskStep, sizesStep } from '../../../src/core/pve/size-operations.ts';
 import { guestTarget } from '../cards.ts';
 import { reachable } from '../checks.ts';
+import { GUEST_NOUN } from '../guest-words.ts';
 import { ct, type DiskSize, diskSize, memory, newCores, optional, swap, vm, volume } from '../options.ts';
 import { diskSpace, onGuests } from '../privileges.ts';
 import { facts, preview, result, sizeWords } from './cards.ts';
@@ -15,9 +16,9 @@ import type { ResizeIntent } from './intent.ts';
 import { shrinkStep } from './shrink.ts';
 import { keysOf, newSizes, type SizeWish } from './sizes.ts';
 
-/** `ct resize` and `vm resize`. */
+/** This file defines `ct resize` and `vm resize`. */
 
-interface Wish extends SizeWish {
+interface ResizeRequest extends SizeWish {
   readonly vmid: string;
   readonly disk?: DiskSize;
   readonly volume?: string;
@@ -30,7 +31,7 @@ const OPTIONS = {
   volume: optional(volume),
 };
 
-const set = (tool: string, keys: readonly string[]): readonly string[] =>
+const setAliases = (tool: string, keys: readonly string[]): readonly string[] =>
   keys.flatMap((key) => [`${tool} set {vmid} --${key} {${key}}`, `${tool} set {vmid} -${key} {${key}}`]);
 
 const SHARED = {
@@ -48,9 +49,9 @@ export const resizeContainer = defineCommand({
   summary: 'Change cores, memory, swap or the size of a disk of a container, while it runs',
   examples: ['ct resize 103 memory:4096', 'ct resize 103 cores:4 disk:+10G'],
   options: { vmid: ct, ...OPTIONS, swap: optional(swap) },
-  aliases: ['pct resize {vmid} {volume} "{disk}"', ...set('pct', ['cores', 'memory', 'swap'])],
+  aliases: ['pct resize {vmid} {volume} "{disk}"', ...setAliases('pct', ['cores', 'memory', 'swap'])],
   action: 'ct.resize',
-  plan: (wish, context) => plan('lxc', wish, context),
+  plan: (request, context) => planResize('lxc', request, context),
 });
 
 export const resizeMachine = defineCommand({
@@ -62,48 +63,51 @@ export const resizeMachine = defineCommand({
   aliases: [
     'qm resize {vmid} {volume} "{disk}"',
     'qm disk resize {vmid} {volume} "{disk}"',
-    ...set('qm', ['cores', 'memory']),
+    ...setAliases('qm', ['cores', 'memory']),
   ],
   action: 'vm.resize',
-  plan: (wish, context) => plan('qemu', wish, context),
+  plan: (request, context) => planResize('qemu', request, context),
 });
 
-async function plan(type: GuestType, wish: Wish, context: PlanContext<ResizeIntent>): Promise<PlanBody<ResizeIntent>> {
+async function planResize(
+  type: GuestType,
+  request: ResizeRequest,
+  context: PlanContext<ResizeIntent>,
+): Promise<PlanBody<ResizeIntent>> {
   const { reader } = context;
-  const found = await reader.findGuest(wish.vmid, type);
+  const found = await reader.findGuest(request.vmid, type);
   const what = `${guestLabel(found)} was not resized`;
-  namesSomething(found.vmid, type, wish, what);
+  assertSizeGiven(found.vmid, type, request, what);
   await reachable(found, context, what);
   const [guest, settings] = await Promise.all([reader.guestDetail(found), reader.settings(found)]);
-  const { sizes, before, waits, roundedFrom } = newSizes(guest, wish, settings);
+  const { sizes, before, waits, roundedFrom } = newSizes(guest, request, settings);
   const changesSizes = keysOf(sizes).length > 0;
-  const asked = wish.disk && (await newDisk(guest, chooseDisk(guest, wish.volume, what), wish.disk, context, what));
-  const disk = asked && asked.to !== asked.from ? asked : undefined;
-  if (!changesSizes && !disk) nothingChanges(guest, wish, settings, what);
-  const ofDisk = disk && (await diskPlan(guest, disk, context, what));
+  const requestedDisk =
+    request.disk && (await newDisk(guest, chooseDisk(guest, request.volume, what), request.disk, context, what));
+  const disk = requestedDisk && requestedDisk.to !== requestedDisk.from ? requestedDisk : undefined;
+  if (!changesSizes && !disk) refuseUnchangedSizes(guest, request, settings, what);
+  const diskPlan = disk && (await planDiskChange(guest, disk, context, what));
+  let intent: Omit<ResizeIntent, 'waits'> = { node: guest.node, running: guest.status !== 'stopped', ...sizes };
+  if (roundedFrom !== undefined) intent = { ...intent, roundedFrom };
+  const steps: PlannedStep[] = [];
+  if (changesSizes) steps.push(sizesStep(guest, sizes, before));
+  // The disk comes last, since a larger one cannot be undone.
+  if (diskPlan) steps.push(diskPlan.step);
   return {
-    target: guestTarget(guest, { ...(guest.mac ? { identity: guest.mac } : {}), protected: guest.protection }),
+    target: guestTarget(guest, { identity: guest.mac, protected: guest.protection }),
     refusal: what,
     title: `Resize ${guestLabel(guest)}: ${sizeWords(sizes, disk).join(', ')}`,
-    intent: {
-      node: guest.node,
-      running: guest.status !== 'stopped',
-      ...sizes,
-      ...(roundedFrom === undefined ? {} : { roundedFrom }),
-      waits,
-      ...ofDisk?.intent,
-    },
-    guards: ofDisk?.guards ?? [],
+    intent: { ...intent, waits, ...diskPlan?.intent },
+    guards: diskPlan?.guards ?? [],
     observations: facts(guest, sizes, before, disk),
     risks: [],
-    // The disk comes last, since nothing takes back a larger one.
-    steps: [...(changesSizes ? [sizesStep(guest, sizes, before)] : []), ...(ofDisk ? [ofDisk.step] : [])],
+    steps,
     reserves: [],
     locks: [`guest/${reader.name}/${guest.vmid}`],
   };
 }
 
-async function diskPlan(guest: GuestDetail, change: NewDisk, context: PlanContext, what: string) {
+async function planDiskChange(guest: GuestDetail, change: NewDisk, context: PlanContext, what: string) {
   const { disk, from, to } = change;
   const intent = { disk: disk.key, volume: disk.volid, bytes: to, smaller: false };
   const step = growDiskStep(guest, disk.key, disk.volid, to);
@@ -119,8 +123,13 @@ async function diskPlan(guest: GuestDetail, change: NewDisk, context: PlanContex
   };
 }
 
-function nothingChanges({ type, vmid }: GuestDetail, wish: Wish, settings: Settings, what: string): never {
-  if (type === 'qemu' && keysOf(wish).some((key) => settings.get(key)?.next !== undefined))
+function refuseUnchangedSizes(
+  { type, vmid }: GuestDetail,
+  request: ResizeRequest,
+  settings: Settings,
+  what: string,
+): never {
+  if (type === 'qemu' && keysOf(request).some((key) => settings.get(key)?.next !== undefined))
     return fail('conflict', {
       what,
       why: 'These sizes are set already, and wait for its next start',
@@ -129,11 +138,11 @@ function nothingChanges({ type, vmid }: GuestDetail, wish: Wish, settings: Setti
   return fail('conflict', { what, why: 'It has these sizes already', next: 'nothing to do' });
 }
 
-function namesSomething(vmid: number, type: GuestType, wish: Wish, what: string): void {
-  if (keysOf(wish).length > 0 || wish.disk) return;
+function assertSizeGiven(vmid: number, type: GuestType, request: ResizeRequest, what: string): void {
+  if (keysOf(request).length > 0 || request.disk) return;
   fail('bad-input', {
     what,
     why: 'No new size was given',
-    next: `for example: {root}${type === 'lxc' ? 'ct' : 'vm'} resize vmid:${vmid} memory:4096, or disk:+10G`,
+    next: `for example: {root}${GUEST_NOUN[type]} resize vmid:${vmid} memory:4096, or disk:+10G`,
   });
 }

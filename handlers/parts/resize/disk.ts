@@ -4,34 +4,36 @@ import { fail } from '../../../src/core/failure.ts';
 import type { Guard } from '../../../src/core/plan.ts';
 import { isMedium, nodePathKind } from '../../../src/core/pve/volumes.ts';
 import { size } from '../../../src/core/text/format.ts';
-import { attempt } from '../guests.ts';
+import { answerOf, attempt } from '../attempt.ts';
 import type { DiskSize } from '../options.ts';
 import type { ResizeIntent } from './intent.ts';
 
-/** One disk of a guest and its new size. */
+/** This file finds the disk that is meant, and works out its new size. */
 
 export interface NewDisk {
   readonly disk: Volume;
   readonly storage: Storage;
   readonly from: PresentSize;
-  /** Bytes. */
+  /** The new size in bytes. */
   readonly to: number;
 }
 
-/** Bytes, where it has a limit that is known. */
+/** The size is in bytes, where the disk has a limit that is known. */
 export type PresentSize = number | 'unlimited' | 'unknown';
 
-/** What can have a size at all: no bind mount, no medium, no disk that is not attached. */
-const isDisk = ({ key, storage, volid }: Volume): boolean =>
+/** Bind mounts, media and disks that are not attached cannot be resized. */
+const isResizable = ({ key, storage, volid }: Volume): boolean =>
   storage !== undefined && !/^(unused|efidisk|tpmstate)/.test(key) && !isMedium(volid);
 
-/** `mp0, 100 GiB, /srv/data` */
-const described = ({ key, mountpoint, size: text }: Volume): string =>
-  [`volume:${key}`, [text && `${text}`, mountpoint].filter(Boolean).join(', ')].filter(Boolean).join(' ');
+/** Writes a disk as people can choose it: `volume:mp0 100G, /srv/data`. */
+function describeChoice({ key, mountpoint, size: sizeText }: Volume): string {
+  const details = [sizeText, mountpoint].filter(Boolean).join(', ');
+  return details ? `volume:${key} ${details}` : `volume:${key}`;
+}
 
 export function chooseDisk({ node, type, volumes }: GuestDetail, wanted: string | undefined, what: string): Volume {
   const isWanted = ({ key, mountpoint }: Volume) => wanted === undefined || key === wanted || mountpoint === wanted;
-  const disks = volumes.filter(isDisk);
+  const disks = volumes.filter(isResizable);
   const found = disks.filter(isWanted);
   const path = volumes.find((volume) => isWanted(volume) && volume.volid.startsWith('/'));
   if (found.length === 0 && path)
@@ -47,14 +49,14 @@ export function chooseDisk({ node, type, volumes }: GuestDetail, wanted: string 
   return fail('bad-input', {
     what,
     why: disk ? `It has ${disks.length} disks` : `It has no disk ${wanted ?? 'that can be resized'}`,
-    next: `say which one: ${disks.map(described).join('; ')}`,
+    next: `say which one: ${disks.map(describeChoice).join('; ')}`,
   });
 }
 
 export async function newDisk(
   guest: GuestDetail,
   disk: Volume,
-  wish: DiskSize,
+  requested: DiskSize,
   { reader, previous }: PlanContext<ResizeIntent>,
   what: string,
 ): Promise<NewDisk> {
@@ -72,8 +74,8 @@ export async function newDisk(
       why: `Its storage ${disk.storage ?? disk.key} is not active on ${guest.node}`,
       next: 'check the storage in Proxmox',
     });
-  const bytes = wish.mib * 1024 ** 2;
-  if (!wish.more) return { disk, storage, from, to: bytes };
+  const bytes = requested.mib * 1024 ** 2;
+  if (!requested.more) return { disk, storage, from, to: bytes };
   if (from === 'unlimited')
     return fail('bad-input', {
       what,
@@ -86,27 +88,27 @@ export async function newDisk(
       why: `The size of its ${disk.key} cannot be read, and it may have no limit`,
       next: 'name the whole size without +',
     });
-  // Planned again before it runs, `+10G` means what people approved, not ten more than there are by then.
+  // When the plan is made again before the run, `+10G` means what people approved, not ten more than there are by then.
   return { disk, storage, from, to: previous?.intent.bytes ?? from + bytes };
 }
 
-/** As the storage has it, where our token may see that: the size in the configuration is only a note. */
+/** The size comes from the storage, where our token may see that, since the one in the configuration is only a note. */
 export async function sizeOf({ node }: Guest, disk: Volume, reader: ClusterReader): Promise<PresentSize> {
   const { storage } = disk;
   if (storage === undefined) return 'unknown';
-  const seen = await attempt(() => reader.contents(node, storage));
-  const listed = 'value' in seen ? seen.value.find(({ volid }) => volid === disk.volid)?.size : undefined;
+  const contents = await attempt(() => reader.contents(node, storage));
+  const listed = answerOf(contents)?.find(({ volid }) => volid === disk.volid)?.size;
   if (listed) return listed;
   // Only a subvolume can be without a limit.
   if (listed === 0 && /[:/](subvol|basevol)-/.test(disk.volid)) return 'unlimited';
   return disk.unlimited ? 'unlimited' : (disk.bytes ?? 'unknown');
 }
 
-/** What it may grow by must fit, also where it is replicated to: a full storage there ends the replication. */
+/** The growth must also fit where the disk is replicated to, since a full storage there ends the replication. */
 export async function roomToGrow(
   guest: GuestDetail,
   { disk, storage }: NewDisk,
-  more: number,
+  growth: number,
   { everything }: PlanContext,
   what: string,
 ): Promise<readonly Guard[]> {
@@ -118,17 +120,16 @@ export async function roomToGrow(
   const lists = await Promise.all(up.map(async (node) => ({ node, storages: await everything.storages(node) })));
   const guards: Guard[] = [];
   for (const { node, storages } of lists) {
-    const there = storages.find(({ id }) => id === storage.id);
-    if (there?.free === undefined) continue;
-    if (there.free < more)
-      fail('conflict', {
-        what,
-        why: `${size(more)} more do not fit: ${size(there.free)} free on ${there.id} of ${node}${node === guest.node ? '' : ', where it is replicated to'}`,
-        next: `free space there: {root}storage space node:${node} storage:${there.id}`,
-      });
+    const onNode = storages.find(({ id }) => id === storage.id);
+    if (onNode?.free === undefined) continue;
+    if (onNode.free < growth) {
+      let why = `${size(growth)} more do not fit: ${size(onNode.free)} free on ${onNode.id} of ${node}`;
+      if (node !== guest.node) why += ', where it is replicated to';
+      fail('conflict', { what, why, next: `free space there: {root}storage space node:${node} storage:${onNode.id}` });
+    }
     guards.push({
-      code: `free:${node}/${there.id}>=${more}`,
-      says: `${size(more)} are free on ${there.id} of ${node}`,
+      code: `free:${node}/${onNode.id}>=${growth}`,
+      says: `${size(growth)} are free on ${onNode.id} of ${node}`,
     });
   }
   return guards;

@@ -6,7 +6,7 @@ import { nodeStep } from '../../../src/core/pve/node-operations.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { growDiskStep } from '../../../src/core/pve/size-operations.ts';
 import { size } from '../../../src/core/text/format.ts';
-import { refusedAs } from '../guests.ts';
+import { refusedAs } from '../attempt.ts';
 import type { NewDisk } from './disk.ts';
 
 /**
@@ -34,17 +34,14 @@ export async function shrinkStep(
       why: `Its ${disk.key} has ${size(from)}. To make it smaller, the bot needs SSH access to ${node}`,
       next: 'give the bot access: bascule setup node prints how',
     });
-  const call: NodeCall = {
-    cluster: reader.name,
-    node,
-    verb: 'ct.quota',
-    args: { vmid, disk: disk.key, mib: to / 1024 ** 2, ...(mac ? { mac } : {}) },
-  };
+  let args: NodeCall['args'] = { vmid, disk: disk.key, mib: to / 1024 ** 2 };
+  if (mac) args = { ...args, mac };
+  const call: NodeCall = { cluster: reader.name, node, verb: 'ct.quota', args };
   await refusedAs(what, () => nodes.dryRun(call));
-  const back = growDiskStep(guest, disk.key, disk.volid, from);
+  const growBack = growDiskStep(guest, disk.key, disk.volid, from);
   return nodeStep(call, {
     name: 'disk',
     says: `Making ${disk.key} of ${guestLabel(guest)} smaller`,
-    undo: [{ says: `Giving ${disk.key} its old size`, call: back.call, probe: back.probe, needsMarker: false }],
+    undo: [{ says: `Giving ${disk.key} its old size`, call: growBack.call, probe: growBack.probe, needsMarker: false }],
   });
 }

@@ -3,7 +3,7 @@ import { type Settings, settingOf } from '../../../src/core/guest-settings.ts';
 import type { Sizes } from '../../../src/core/pve/size-operations.ts';
 import { builtIn, inModules, layoutsFor, presentLayout } from './vm-layout.ts';
 
-/** Cores, memory and swap of a guest: what changes, and when it takes effect. */
+/** This file works out which of a guest's cores, memory and swap change, and when that takes effect. */
 
 export const SIZE_KEYS = ['cores', 'memory', 'swap'] as const;
 export type SizeKey = (typeof SIZE_KEYS)[number];
@@ -20,28 +20,34 @@ export interface NewSizes {
 
 export const keysOf = (sizes: SizeWish): readonly SizeKey[] => SIZE_KEYS.filter((key) => sizes[key] !== undefined);
 
-/** What a guest has that was never set (pve-container 6.1, qemu-server 9.2, source). A container then has all cores. */
+/**
+ * A guest has these where none was ever set (pve-container 6.1, qemu-server 9.2, source). A container has all cores.
+ */
 const DEFAULTS = {
   lxc: { cores: undefined, memory: '512', swap: '512' },
   qemu: { cores: '1', memory: '512', swap: undefined },
 } as const;
 
-export function newSizes(guest: GuestDetail, wish: SizeWish, settings: Settings): NewSizes {
+export function newSizes(guest: GuestDetail, requested: SizeWish, settings: Settings): NewSizes {
   const defaults = DEFAULTS[guest.type];
-  const wanted = { cores: wish.cores, swap: wish.swap, memory: rounded(guest, wish.memory, settings) };
+  const wanted = {
+    cores: requested.cores,
+    swap: requested.swap,
+    memory: roundMemory(guest, requested.memory, settings),
+  };
   const differs = (key: SizeKey, value: string | undefined) => String(wanted[key]) !== (value ?? defaults[key]);
   const keys = keysOf(wanted).filter((key) => differs(key, settingOf(settings, key)));
-  const old = (key: SizeKey) => {
+  const oldValue = (key: SizeKey) => {
     const value = settingOf(settings, key);
     return value === undefined ? null : Number(value);
   };
-  const atOnce = (key: SizeKey) =>
+  const appliesAtOnce = (key: SizeKey) =>
     guest.type === 'lxc' || guest.status === 'stopped' || (key === 'memory' && presentLayout(settings).hotplug);
   return {
     sizes: Object.fromEntries(keys.map((key) => [key, wanted[key]])),
-    before: Object.fromEntries(keys.map((key) => [key, old(key)])),
-    waits: keys.filter((key) => !atOnce(key) && differs(key, settings.get(key)?.now)),
-    ...(wanted.memory === wish.memory ? {} : { roundedFrom: wish.memory }),
+    before: Object.fromEntries(keys.map((key) => [key, oldValue(key)])),
+    waits: keys.filter((key) => !appliesAtOnce(key) && differs(key, settings.get(key)?.now)),
+    roundedFrom: wanted.memory === requested.memory ? undefined : requested.memory,
   };
 }
 
@@ -49,7 +55,7 @@ export function newSizes(guest: GuestDetail, wish: SizeWish, settings: Settings)
  * Proxmox rounds the memory of a running VM with hotplug by itself. Of a stopped one it takes any number, and then the VM
  * does not start. So the rounded size is what is asked for and approved.
  */
-function rounded({ type, status }: GuestDetail, mib: number | undefined, settings: Settings): number | undefined {
+function roundMemory({ type, status }: GuestDetail, mib: number | undefined, settings: Settings): number | undefined {
   if (mib === undefined || type === 'lxc') return mib;
   return layoutsFor(status !== 'stopped', settings)
     .filter((layout) => layout.hotplug && mib > builtIn(layout))

@@ -1,35 +1,35 @@
 import { type Settings, settingOf } from '../../../src/core/guest-settings.ts';
 import { parts } from '../../../src/core/pve/guest-config.ts';
 
-/** How Proxmox lays out the processors and the memory of a VM, which decides the sizes it can have (qemu-server 9.2, source). */
+/** The layout of a VM's processors and memory decides which sizes it can have (qemu-server 9.2, source). */
 
 export interface Layout {
   readonly sockets: number;
-  /** Of each socket. */
+  /** The cores of each socket. */
   readonly cores: number;
-  /** How many cores are plugged in at the start; 0: all. */
+  /** How many cores are plugged in at the start; 0 means all. */
   readonly vcpus: number;
-  /** MiB. */
+  /** The memory is in MiB. */
   readonly memory: number;
   readonly hotplug: boolean;
-  /** MiB that it can have at most with hotplug. */
+  /** The MiB that it can have at most with hotplug. */
   readonly most: number;
   readonly numa: boolean;
   /** The NUMA nodes that somebody has set by hand. */
   readonly numaNodes: readonly NumaNode[];
-  /** MiB of a huge page; 1 without them. */
+  /** The MiB of a huge page, or 1 without huge pages. */
   readonly page: number;
 }
 
 interface NumaNode {
   readonly key: string;
   readonly memory: number;
-  /** Counted from 0. */
+  /** CPUs are counted from 0. */
   readonly lastCpu: number;
 }
 
-const NUMA_KEYS = Array.from({ length: 8 }, (_, n) => `numa${n}`);
-const PAGES: Readonly<Record<string, number>> = { any: 2, 2: 2, 1024: 1024 };
+const NUMA_KEYS = Array.from({ length: 8 }, (_, index) => `numa${index}`);
+const HUGE_PAGE_MIB: Readonly<Record<string, number>> = { any: 2, 2: 2, 1024: 1024 };
 
 function layoutOf(setting: (key: string) => string | undefined): Layout {
   return {
@@ -38,44 +38,52 @@ function layoutOf(setting: (key: string) => string | undefined): Layout {
     vcpus: Number(setting('vcpus') ?? 0),
     memory: Number(setting('memory') ?? 512),
     hotplug: /\bmemory\b/.test(setting('hotplug') ?? ''),
-    most: mostMemory(setting('cpu') ?? ''),
+    most: maxMemoryFor(setting('cpu') ?? ''),
     numa: /^(1|on|yes|true)$/i.test(setting('numa') ?? ''),
-    numaNodes: NUMA_KEYS.flatMap((key) => numaNode(key, setting(key))),
-    page: PAGES[setting('hugepages') ?? ''] ?? 1,
+    numaNodes: NUMA_KEYS.flatMap((key) => readNumaNode(key, setting(key))),
+    page: HUGE_PAGE_MIB[setting('hugepages') ?? ''] ?? 1,
   };
 }
 
-/** Half of what its processor can address, and never more than 4 TiB. The bits of the node's own are not known here. */
-function mostMemory(cpu: string): number {
+/**
+ * A VM gets half of what its processor can address, and at most 4 TiB. The bits of the node's own are not known here.
+ */
+function maxMemoryFor(cpu: string): number {
   const options = parts(cpu);
-  const [type, given] = [options['cputype'] ?? options[''], options['phys-bits']];
-  const isOfNode = given === 'host' || type === 'host' || type === 'max';
-  const bits = Number(given) || (isOfNode ? 64 : 40);
+  const type = options['cputype'] ?? options[''];
+  const givenBits = options['phys-bits'];
+  const usesNodeBits = givenBits === 'host' || type === 'host' || type === 'max';
+  const defaultBits = usesNodeBits ? 64 : 40;
+  const bits = Number(givenBits) || defaultBits;
   return Math.min(2 ** (bits - (bits % 2) - 21), 4 * 1024 ** 2);
 }
 
-/** `cpus=0-3;8-11,memory=4096` */
-function numaNode(key: string, text: string | undefined): readonly NumaNode[] {
+/** A NUMA node is written as `cpus=0-3;8-11,memory=4096`. */
+function readNumaNode(key: string, text: string | undefined): readonly NumaNode[] {
   if (text === undefined) return [];
   const cpus = /\bcpus=([\d;-]+)/.exec(text)?.[1]?.split(/[;-]/) ?? [];
   return [{ key, memory: Number(/\bmemory=([\d.]+)/.exec(text)?.[1] ?? 0), lastCpu: Math.max(0, ...cpus.map(Number)) }];
 }
 
-/** What it runs with now. */
+/** The VM runs with this layout now. */
 export const presentLayout = (settings: Settings): Layout => layoutOf((key) => settings.get(key)?.now);
 
-/** What it starts with next, once these values are set too. An empty one is the default. */
-export const nextLayout = (settings: Settings, values: Readonly<Record<string, string>> = {}): Layout =>
-  layoutOf((key) => (key in values ? values[key] || undefined : settingOf(settings, key)));
+/** The VM starts with this layout next, once `values` are set too. An empty value stands for the default. */
+export function nextLayout(settings: Settings, values: Readonly<Record<string, string>> = {}): Layout {
+  return layoutOf((key) => {
+    if (key in values) return values[key] || undefined;
+    return settingOf(settings, key);
+  });
+}
 
 /** With memory hotplug, this much is built in and the rest comes in modules. */
 export const builtIn = ({ page, sockets }: Layout): number => (page === 1024 ? 1024 * sockets : 1024);
 
 /** The smallest size from `mib` on that whole modules give. After each 32 modules they are twice as large. */
 export function inModules(layout: Layout, mib: number): number {
-  const first = layout.page === 1024 ? 1024 : 512;
+  const firstModule = layout.page === 1024 ? 1024 : 512;
   let total = builtIn(layout);
-  for (let modules = 0; total < mib; modules += 1) total += first * 2 ** Math.floor(modules / 32);
+  for (let modules = 0; total < mib; modules += 1) total += firstModule * 2 ** Math.floor(modules / 32);
   return total;
 }
 

@@ -2,10 +2,11 @@ import type { ArchivedGuest } from '../../../src/core/backups.ts';
 import type { Backup, Guest, GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
+import { toMs } from '../../../src/core/time-units.ts';
 
-/** What a backup holds, and whether it may be restored for somebody who may see the guest. */
+/** This file reads what a backup holds, and says whether it may be restored for somebody who may see the guest. */
 
-/** What the backup holds; a node without its key cannot read an encrypted one. */
+/** A node cannot read an encrypted backup without its key. */
 export async function readArchive(
   guest: Guest,
   { volid }: Backup,
@@ -19,30 +20,31 @@ export async function readArchive(
     if (!(error instanceof Failed)) throw error;
     const { kind, why, next } = error.failure;
     if (/missing key|encrypt/i.test(why)) {
+      const storage = volid.split(':')[0]!;
       return fail(
         'conflict',
         {
           what,
           why: `The backup is encrypted, and ${node} does not have its key`,
-          next: `an admin puts the key on ${node}: Datacenter → Storage → ${volid.split(':')[0]!} → Encryption; or choose a node that has it`,
+          next: `an admin puts the key on ${node}: Datacenter → Storage → ${storage} → Encryption; or choose a node that has it`,
         },
         error,
       );
     }
-    const seen = `{root}backup list vmid:${guest.vmid}`;
+    const listCommand = `{root}backup list vmid:${guest.vmid}`;
     return fail(
       kind,
       {
         what,
         why: `${node} cannot read the backup: ${why}`,
-        next: kind === 'no-privilege' ? next : `choose another backup: ${seen}`,
+        next: kind === 'no-privilege' ? next : `choose another backup: ${listCommand}`,
       },
       error,
     );
   }
 }
 
-/** Numbers are given again: a backup of that number may be somebody else's guest, with their data. */
+/** A vmid can be reused, so a backup with that number may be somebody else's guest, with their data. */
 export function mustBeIts(
   guest: Guest,
   detail: GuestDetail | undefined,
@@ -51,7 +53,7 @@ export function mustBeIts(
   what: string,
 ): void {
   if (archived.name === guest.name || (archived.mac !== undefined && archived.mac === detail?.mac)) return;
-  const day = new Date(at * 1000).toISOString().slice(0, 10);
+  const day = new Date(toMs(at)).toISOString().slice(0, 10);
   fail('changed', {
     what,
     why: `The backup of ${day} is of another guest, ${archived.name ?? 'without a name'}, which had the number ${guest.vmid} then`,

@@ -1,4 +1,5 @@
 import type { ArchivedGuest } from '../../../src/core/backups.ts';
+import type { Fact } from '../../../src/core/card.ts';
 import type { Backup, Guest, GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
@@ -7,12 +8,14 @@ import { guestLabel, startStep } from '../../../src/core/pve/operations.ts';
 import { restoreStep } from '../../../src/core/pve/restore-operations.ts';
 import { begun } from '../../../src/core/slices.ts';
 import { date, dateTimeWithZone, dayNear, size, span } from '../../../src/core/text/format.ts';
+import { toMs, toSeconds } from '../../../src/core/time-units.ts';
 import { chooseNumber, freeHostname, takenAddresses } from '../../ct/parts/create-names.ts';
+import { answerOf, attempt } from '../attempt.ts';
 import { isGood } from '../backups.ts';
 import { guestTarget } from '../cards.ts';
 import { knownNode, online } from '../checks.ts';
 import { lookAheadAt } from '../fit/made.ts';
-import { attempt } from '../guests.ts';
+import { GUEST_NOUN } from '../guest-words.ts';
 import { holds } from '../token-rights.ts';
 import { usedNumbers } from '../used-numbers.ts';
 import { mustBeIts, readArchive } from './archive.ts';
@@ -27,7 +30,7 @@ import { nodeWithBackup, pickBackup } from './pick-backup.ts';
 import { nodeForCopy } from './pick-node.ts';
 import { roomFor } from './room.ts';
 
-/** The plan of a restore beside the guest: it touches nothing that is there. */
+/** This file plans a restore as a copy beside the guest, which touches nothing that exists. */
 
 export interface Wanted {
   readonly vmid: string;
@@ -39,54 +42,62 @@ export interface Wanted {
   readonly network?: boolean | undefined;
   /** The guest itself was destroyed. */
   readonly gone?: boolean;
-  /** It is removed again at once: nobody needs to find it in the pool of its original. */
+  /** The copy is removed again at once, so nobody needs to find it in the pool of its original. */
   readonly brief?: boolean;
 }
 
-/** All that was asked for or follows from it, each found free and possible. */
+/** Settles the backup, node, storage, vmid and name of the copy, and makes sure that each is free and possible. */
 export async function chooseCopy(guest: Guest, wanted: Wanted, context: PlanContext<Restored>, what: string) {
   const { reader, everything } = context;
   const nodes = await reader.nodes();
   const original = begun(attempt(() => reader.guestDetail(guest)));
-  const number = begun(numberFor(guest, wanted, context, what));
-  const asked = knownNode(nodes, wanted.node ?? (await nodeWithBackup(guest, nodes, context)), what);
-  online(asked, nodes, what);
-  lookAheadAt(asked.name, everything);
-  const backup = await pickBackup(guest, asked.name, wanted.from, what, context);
-  const archived = await readArchive(guest, backup, asked.name, what, context);
+  const pendingVmid = begun(chooseVmid(guest, wanted, context, what));
+  const preferredNode = knownNode(nodes, wanted.node ?? (await nodeWithBackup(guest, nodes, context)), what);
+  online(preferredNode, nodes, what);
+  lookAheadAt(preferredNode.name, everything);
+  const backup = await pickBackup(guest, preferredNode.name, wanted.from, what, context);
+  const archived = await readArchive(guest, backup, preferredNode.name, what, context);
   const source = { backup, archived, starts: wanted.start ?? false };
-  const node = wanted.node === undefined ? await nodeForCopy(asked, guest, source, context) : asked;
-  const up = online(node, nodes, what);
-  const read = await original;
-  const detail = 'value' in read ? read.value : undefined;
+  const node = wanted.node === undefined ? await nodeForCopy(preferredNode, guest, source, context) : preferredNode;
+  const onlineGuard = online(node, nodes, what);
+  const detail = answerOf(await original);
   mustBeIts(guest, detail, archived, backup, what);
   const usual = usualStorages(detail, archived, context);
   const place = { type: guest.type, node: node.name, storage: wanted.storage, usual };
   const room = roomFor(place, await everything.storages(node.name), backup, archived, detail, what);
-  const numbered = await number;
-  const name = await nameFor(guest, backup, wanted.hostname, what, context);
+  const numbered = await pendingVmid;
+  const name = await chooseName(guest, backup, wanted.hostname, what, context);
   const copy = { node: node.name, type: guest.type, vmid: numbered.vmid, name };
   const tied = tiedToNode(archived);
   const detach = tied.length > 0 ? await detachStep(copy, tied, context) : undefined;
-  if (wanted.start && detach && 'why' in detach) mayStart(tied, detach.why, guest, wanted.gone, what);
+  if (wanted.start && detach && 'why' in detach) refuseStart(tied, detach.why, guest, wanted.gone, what);
   if (wanted.start && wanted.network && guest.type === 'qemu' && !wanted.gone)
     fail('conflict', {
       what,
       why: 'Inside, the copy may have the address of the original, and then both would answer there',
       next: 'leave network:yes out, change the address in its console, then connect it in Proxmox',
     });
-  const alone = wanted.brief && (await holds(context, 'VM.Allocate', `/vms/${copy.vmid}`));
-  const pool = alone ? undefined : guest.pool;
+  const skipsPool = wanted.brief && (await holds(context, 'VM.Allocate', `/vms/${copy.vmid}`));
+  const pool = skipsPool ? undefined : guest.pool;
   const jobs = await jobsFor({ ...copy, pool }, context);
   return {
-    ...{ archived, backup, copy, detach, detail, jobs, tied, pool, room, address: numbered.address },
+    archived,
+    backup,
+    copy,
+    detach,
+    detail,
+    jobs,
+    tied,
+    pool,
+    room,
+    address: numbered.address,
     start: wanted.start ?? false,
     network: (wanted.network ?? false) && archived.cards.length > 0,
-    guards: [up, ...room.guards],
+    guards: [onlineGuard, ...room.guards],
   };
 }
 
-async function numberFor(guest: Guest, { brief, node }: Wanted, context: PlanContext<Restored>, what: string) {
+async function chooseVmid(guest: Guest, { brief, node }: Wanted, context: PlanContext<Restored>, what: string) {
   const used = begun(usedNumbers(context, [node ?? guest.node]));
   if (brief) return briefNumber(await used, context, what);
   return chooseNumber(undefined, await takenAddresses(context), context, what, await used);
@@ -94,18 +105,28 @@ async function numberFor(guest: Guest, { brief, node }: Wanted, context: PlanCon
 
 export type Chosen = Awaited<ReturnType<typeof chooseCopy>>;
 
-/** What makes the copy; its description tells whoever finds it what it is. */
+/** These steps make the copy. Its description says what it is, for anybody who finds it later. */
 export function copySteps(guest: Guest, chosen: Chosen, { asker, zone }: PlanContext): readonly PlannedStep[] {
   const { address, archived, backup, copy, detach, network, pool, room } = chosen;
   const params = copyParameters(archived, {
-    ...{ type: guest.type, name: copy.name, storage: room.storage.id, network, address, pool },
-    description: copyDescription(guest, dateTimeWithZone(backup.at * 1000, zone), asker.id),
+    type: guest.type,
+    name: copy.name,
+    storage: room.storage.id,
+    network,
+    address,
+    pool,
+    description: copyDescription(guest, dateTimeWithZone(toMs(backup.at), zone), asker.id),
   });
-  return [restoreStep(copy, backup.volid, params), ...(detach && 'step' in detach ? [detach.step] : [])];
+  const steps: PlannedStep[] = [restoreStep(copy, backup.volid, params)];
+  if (detach && 'step' in detach) steps.push(detach.step);
+  return steps;
 }
 
-/** What must hold, and what nobody else may take meanwhile. */
+/** Returns what must hold, and what no other request may take meanwhile. */
 export function heldFor({ address, backup, copy: { name, vmid }, guards }: Chosen, cluster: string) {
+  const reserves = [`vmid/${cluster}/${vmid}`];
+  if (address) reserves.push(`address/${cluster}/${address.ip}`);
+  reserves.push(`hostname/${cluster}/${name}`);
   return {
     guards: [
       ...guards,
@@ -113,11 +134,7 @@ export function heldFor({ address, backup, copy: { name, vmid }, guards }: Chose
       { code: `vmid-free:${vmid}`, says: `the number ${vmid} is free` },
       { code: `hostname-free:${name}`, says: `the name ${name} is free` },
     ],
-    reserves: [
-      `vmid/${cluster}/${vmid}`,
-      ...(address ? [`address/${cluster}/${address.ip}`] : []),
-      `hostname/${cluster}/${name}`,
-    ],
+    reserves,
     locks: [`guest/${cluster}/${vmid}`],
   };
 }
@@ -131,18 +148,20 @@ export async function planBeside(
   const what = `${label} was not restored`;
   const chosen = await chooseCopy(guest, wanted, context, what);
   const { archived, backup, copy, detail, jobs, room, start } = chosen;
+  const restored = wanted.gone ? label : `a copy of ${label}`;
+  let intent = intentOf(label, chosen);
+  if (jobs.length > 0) intent = { ...intent, jobs: jobs.map(({ id }) => id) };
+  if (wanted.gone) intent = { ...intent, gone: true };
+  const steps = [...copySteps(guest, chosen, context)];
+  if (start) steps.push(startStep(copy, { undo: true }));
   return {
     refusal: what,
     target: guestTarget(guest, { identity: detail?.mac ?? archived.mac ?? '' }),
-    title: `Restore ${wanted.gone ? '' : 'a copy of '}${label} on ${copy.node}, as ${copy.vmid} ${copy.name}`,
-    intent: {
-      ...intentOf(label, chosen),
-      ...(jobs.length > 0 ? { jobs: jobs.map(({ id }) => id) } : {}),
-      ...(wanted.gone ? { gone: true } : {}),
-    },
+    title: `Restore ${restored} on ${copy.node}, as ${copy.vmid} ${copy.name}`,
+    intent,
     observations: observations(chosen, context),
-    risks: [...room.risks, ...damaged(backup), ...connected(chosen)],
-    steps: [...copySteps(guest, chosen, context), ...(start ? [startStep(copy, { undo: true })] : [])],
+    risks: [...room.risks, ...damaged(backup), ...networkRisks(chosen)],
+    steps,
     ...heldFor(chosen, context.reader.name),
   };
 }
@@ -151,42 +170,52 @@ export function intentOf(
   guest: string,
   { address, archived, backup, copy, detach, network, room, start, tied }: Chosen,
 ): CopyIntent {
-  const isDetached = detach !== undefined && 'step' in detach;
   const { node, type, vmid, name } = copy;
   const [card] = archived.cards;
-  const ip = card && type === 'lxc' ? /^ip=([^,]+)/.exec(newAddress(card, { address }, true))?.[1] : undefined;
-  const rawLines = shownLines(droppedLines(archived.setup));
-  return {
-    ...{ guest, node, vmid, name, backup: backup.volid, at: backup.at, storage: room.storage.id, start, network },
+  let ip: string | undefined;
+  if (card && type === 'lxc') ip = /^ip=([^,]+)/.exec(newAddress(card, { address }, true))?.[1];
+  let intent: CopyIntent = {
+    guest,
+    node,
+    vmid,
+    name,
+    backup: backup.volid,
+    at: backup.at,
+    storage: room.storage.id,
+    start,
+    network,
     empty: emptyDisks(archived),
     folders: lackingPaths(type, archived),
-    tied: isDetached ? [] : tied,
+    tied,
     address: ip ?? null,
-    ...(isDetached ? { removed: tied } : {}),
-    ...(rawLines.length > 0 ? { rawLines } : {}),
   };
+  if (detach && 'step' in detach) intent = { ...intent, tied: [], removed: tied };
+  const rawLines = shownLines(droppedLines(archived.setup));
+  if (rawLines.length > 0) intent = { ...intent, rawLines };
+  return intent;
 }
 
 export function observations({ backup, copy, jobs, room }: Chosen, { clock, zone }: PlanContext): Plan['observations'] {
   const { id, free } = room.storage;
-  const at = backup.at * 1000;
-  const age = span((clock.now() - at) / 1000);
-  return [
+  const at = toMs(backup.at);
+  const age = span(toSeconds(clock.now() - at));
+  const facts: Fact[] = [
     {
       label: 'Backup',
       value: `${dayNear(at, clock.now(), zone)}, ${age} ago, ${size(backup.size)} on ${backup.storage}`,
     },
     { label: 'Free', value: free === undefined ? 'unknown' : `${size(free)} on ${id} of ${copy.node}` },
-    ...(jobs.length > 0 ? [{ label: 'Also backed up by', value: jobs.map((job) => job.id).join(', ') }] : []),
   ];
+  if (jobs.length > 0) facts.push({ label: 'Also backed up by', value: jobs.map((job) => job.id).join(', ') });
+  return facts;
 }
 
 function usualStorages(detail: GuestDetail | undefined, { disks }: ArchivedGuest, { defaults }: PlanContext) {
   return [...(detail?.volumes ?? []), ...disks].map(({ storage }) => storage).concat(defaults.ct.storage);
 }
 
-/** `nutrition-backup-22dec`, and with a number behind it when there is one already. */
-async function nameFor(
+/** The default name is like `nutrition-backup-22dec`, with a number behind it when that is taken. */
+async function chooseName(
   guest: Guest,
   { at }: Backup,
   wanted: string | undefined,
@@ -198,49 +227,45 @@ async function nameFor(
     return wanted;
   }
   const { everything, previous, reserved, reader, zone } = context;
-  const [, day, month] = date(at * 1000, zone)
-    .toLowerCase()
-    .split(' ');
-  const base = `${guest.name.toLowerCase().replaceAll('.', '-').slice(0, 45)}-backup-${day!}${month!}`;
+  const [, ...dayAndMonth] = date(toMs(at), zone).toLowerCase().split(' ');
+  const base = `${guest.name.toLowerCase().replaceAll('.', '-').slice(0, 45)}-backup-${dayAndMonth.join('')}`;
   const names = new Set((await everything.guests()).map(({ name }) => name.toLowerCase()));
   const isFree = (name: string) => !names.has(name) && !reserved.has(`hostname/${reader.name}/${name}`);
-  const before = previous?.intent.name;
-  if (before !== undefined && isFree(before)) return before;
-  for (let n = 1; ; n += 1) {
-    const name = n === 1 ? base : `${base}-${n}`;
+  const plannedName = previous?.intent.name;
+  if (plannedName !== undefined && isFree(plannedName)) return plannedName;
+  for (let suffix = 1; ; suffix += 1) {
+    const name = suffix === 1 ? base : `${base}-${suffix}`;
     if (isFree(name)) return name;
   }
 }
 
-/** Where the node does not take these away, the card of the copy says how. */
-function mayStart(
+/** A copy must not start while it is tied to its node. The card of a stopped copy says how to untie it. */
+function refuseStart(
   tied: readonly string[],
   reason: string,
   { type, vmid }: Guest,
   gone: boolean | undefined,
   what: string,
 ): void {
-  const does = gone
-    ? `It would use ${tied.join(', ')} of its node once it runs`
-    : `The copy would share ${tied.join(', ')} with the original once it runs`;
+  const settings = tied.join(', ');
+  let consequence = `The copy would share ${settings} with the original once it runs`;
+  if (gone) consequence = `It would use ${settings} of its node once it runs`;
   fail('conflict', {
     what,
-    why: `${does}, and the bot cannot take that away: ${reason}`,
-    next: `restore it without start:yes, then read there what to type: {root}${type === 'lxc' ? 'ct' : 'vm'} restore vmid:${vmid}`,
+    why: `${consequence}, and the bot cannot take that away: ${reason}`,
+    next: `restore it without start:yes, then read there what to type: {root}${GUEST_NOUN[type]} restore vmid:${vmid}`,
   });
 }
 
-export const damaged = ({ verified, ...backup }: Backup): readonly Risk[] =>
-  isGood({ ...backup, ...(verified ? { verified } : {}) })
-    ? []
-    : [{ code: 'damaged-backup', says: 'The backup server found this backup DAMAGED: data may be missing.' }];
+export function damaged(backup: Backup): readonly Risk[] {
+  if (isGood(backup)) return [];
+  return [{ code: 'damaged-backup', says: 'The backup server found this backup DAMAGED: data may be missing.' }];
+}
 
-const connected = ({ copy, network, start }: Chosen): readonly Risk[] =>
-  network
-    ? [
-        {
-          code: 'network',
-          says: `It is connected to the network${start ? ' and starts' : ''}: what runs in it may send mail or change data elsewhere a second time.${copy.type === 'qemu' ? ' Inside, it may have the address of the original.' : ''}`,
-        },
-      ]
-    : [];
+function networkRisks({ copy, network, start }: Chosen): readonly Risk[] {
+  if (!network) return [];
+  const andStarts = start ? ' and starts' : '';
+  let says = `It is connected to the network${andStarts}: what runs in it may send mail or change data elsewhere a second time.`;
+  if (copy.type === 'qemu') says += ' Inside, it may have the address of the original.';
+  return [{ code: 'network', says }];
+}

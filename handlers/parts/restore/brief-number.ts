@@ -5,8 +5,8 @@ import type { Address } from '../address.ts';
 import type { Restored } from './intent.ts';
 
 /**
- * For a copy that is never connected and is removed again. So no guest is asked for its address, and where the numbers
- * that give an address are all taken, any other will do, unless the config names a range.
+ * Chooses the vmid of a copy that is never connected and is removed again. So no guest is asked for its address, and
+ * where all vmids that give an address are taken, any other will do, unless the config names a range.
  */
 export async function briefNumber(
   avoid: ReadonlySet<number>,
@@ -20,7 +20,7 @@ export async function briefNumber(
     if (!(error instanceof Failed) || error.failure.kind !== 'conflict' || defaults.ct.range) throw error;
   }
   const reserved = reservedNumbers(context);
-  const before = previous?.intent.vmid;
-  if (before !== undefined && !reserved.has(before) && (await everything.vmidFree(before))) return { vmid: before };
+  const planned = previous?.intent.vmid;
+  if (planned !== undefined && !reserved.has(planned) && (await everything.vmidFree(planned))) return { vmid: planned };
   return { vmid: await everything.nextVmid(reserved.union(avoid)) };
 }

@@ -2,11 +2,12 @@ import type { Card } from '../../../src/core/card.ts';
 import type { GuestType, Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { previewCard, resultCard } from '../cards.ts';
+import { GUEST_TOOL, GUEST_WORD } from '../guest-words.ts';
 import { putBackLine } from './as-root.ts';
 import type { CopyIntent } from './intent.ts';
 import { emptyDisksLines, ID_MAP, keysOf, lackingPathsLines } from './left-out.ts';
 
-/** What people see of a restored copy, before and after. */
+/** These are the cards of a restore as a copy, before and after the run. */
 
 type CopyPlan = Plan<CopyIntent>;
 
@@ -17,21 +18,18 @@ export function restoredType({ steps }: Pick<Plan, 'steps'>): GuestType {
 
 const isVm = (plan: CopyPlan): boolean => restoredType(plan) === 'qemu';
 
-/** The raw lines themselves, below the danger that names their keys. */
-export const linesBlock = (lines: readonly string[] = []): Pick<Card, 'code'> =>
-  lines.length > 0 ? { code: [lines.join('\n')] } : {};
+/** Shows the raw lines themselves, below the risk that names their keys. */
+export function linesBlock(lines: readonly string[] = []): Pick<Card, 'code'> {
+  if (lines.length === 0) return {};
+  return { code: [lines.join('\n')] };
+}
 
 export function besidePreview(plan: CopyPlan): Card {
   const { backup, gone, guest, network, rawLines, start, storage } = plan.intent;
+  let origin = `The copy is made from its backup. ${guest} itself is not touched.`;
+  if (gone) origin = `This cluster has no ${guest} now. Its backup becomes a new ${GUEST_WORD[restoredType(plan)]}.`;
   return {
-    ...previewCard(plan, [
-      gone
-        ? `This cluster has no ${guest} now. Its backup becomes a new ${isVm(plan) ? 'VM' : 'container'}.`
-        : `The copy is made from its backup. ${guest} itself is not touched.`,
-      startLine(start, network),
-      ...lacks(plan),
-      ...tiedLines(plan),
-    ]),
+    ...previewCard(plan, [origin, startLine(start, network), ...lacks(plan), ...tiedLines(plan)]),
     ...linesBlock(rawLines),
     details: [
       `Backup ${backup}`,
@@ -41,36 +39,34 @@ export function besidePreview(plan: CopyPlan): Card {
   };
 }
 
-/** That it is connected stands among the dangers. */
+/** A connected copy has a risk that says so, and this line does not repeat it. */
 function startLine(start: boolean, network: boolean | undefined): string {
-  if (network) return `The copy is ${start ? 'started' : 'not started'}.`;
+  if (network) return start ? 'The copy is started.' : 'The copy is not started.';
   return start ? 'The copy is started, without network.' : 'The copy is not started and has no network.';
 }
 
-/** What the backup does not hold, and what the run takes away. */
+/** Names what the backup does not hold, and what the run takes away. */
 export function lacks(plan: CopyPlan): readonly string[] {
   const { empty, folders, removed = [] } = plan.intent;
   const type = restoredType(plan);
   const names = removed.map((key) => (key === 'hookscript' ? 'its hook script' : key));
-  return [
-    ...emptyDisksLines(type, empty),
-    ...lackingPathsLines(type, folders),
-    ...(names.length > 0 ? [`Left out, since it belongs to the node: ${names.join(', ')}`] : []),
-  ];
+  const lines = [...emptyDisksLines(type, empty), ...lackingPathsLines(type, folders)];
+  if (names.length > 0) lines.push(`Left out, since it belongs to the node: ${names.join(', ')}`);
+  return lines;
 }
 
 /** Hook scripts and devices come along where no program on the node takes them away. */
 function tiedLines(plan: CopyPlan): readonly string[] {
   const { gone, node, tied, vmid } = plan.intent;
   if (tied.length === 0) return [];
-  const line = `${isVm(plan) ? 'qm' : 'pct'} set ${vmid} --delete ${tied.join(',')}`;
+  const line = `${GUEST_TOOL[restoredType(plan)]} set ${vmid} --delete ${tied.join(',')}`;
   const otherwise = gone ? `uses them on ${node}` : 'shares them with the original';
   return [`Before you start it, on ${node}: ${line}. Else it ${otherwise}.`];
 }
 
 function addressLine(plan: CopyPlan): string {
   const { address, gone, network } = plan.intent;
-  const before = `before you ${network ? 'start' : 'connect'} it`;
+  const before = network ? 'before you start it' : 'before you connect it';
   if (isVm(plan) && gone) return `Inside, it has its old address: check that nothing else uses that ${before}`;
   if (isVm(plan)) return `Inside, it may still have the address of the original: change that ${before}`;
   if (address) return `Its address is ${address}, with a new MAC`;
@@ -79,36 +75,40 @@ function addressLine(plan: CopyPlan): string {
 
 export function besideResult(plan: CopyPlan, run: RunRecord): Card {
   const { backup, gone, guest, jobs = [], name, network, node, rawLines = [], start, vmid } = plan.intent;
-  const others = rawLines.filter((line) => !ID_MAP.test(line));
-  const butIdMap = others.length < rawLines.length;
-  const shared = gone ? '' : ' The copy then shares what they name with the original.';
-  return {
-    ...resultCard(`Restored: ${vmid} ${name} ${start ? 'runs' : 'is stopped'} on ${node}`, run, [
-      gone
-        ? `It was made from a backup of ${guest}, which this cluster no longer has.`
-        : `It is a copy of ${guest}, which was not touched.`,
-      ...lacks(plan),
-      ...(others.length > 0 ? [`NOT restored: ${keysOf(others)}. The line below puts them back.${shared}`] : []),
-      ...(butIdMap
-        ? ['NOT restored: lxc.idmap. Do not add it: files would get wrong owners. Only pct restore as root keeps it.']
-        : []),
-      ...tiedLines(plan),
-      network
-        ? 'It is CONNECTED to the network.'
-        : 'It has no network. To connect it, in Proxmox: Network → edit → untick Disconnect.',
-      `Next: ${others.length > 0 ? `if it needs them, type that line as root on ${node}. Then: ` : ''}${nextStep(plan)}`,
-    ]),
-    ...(others.length > 0 ? { code: [putBackLine(vmid, backup, { butIdMap })] } : {}),
-    details: [
-      `Backup ${backup}`,
-      addressLine(plan),
-      ...(jobs.length > 0
-        ? [
-            `Backup job ${jobs.join(', ')} backs up the copy as well, as long as it exists. To prevent that, exclude it in Proxmox`,
-          ]
-        : []),
-    ],
-  };
+  const toPutBack = rawLines.filter((line) => !ID_MAP.test(line));
+  const hasIdMap = toPutBack.length < rawLines.length;
+
+  const lines: string[] = [];
+  if (gone) lines.push(`It was made from a backup of ${guest}, which this cluster no longer has.`);
+  else lines.push(`It is a copy of ${guest}, which was not touched.`);
+  lines.push(...lacks(plan));
+  let next = nextStep(plan);
+  if (toPutBack.length > 0) {
+    const shared = gone ? '' : ' The copy then shares what they name with the original.';
+    lines.push(`NOT restored: ${keysOf(toPutBack)}. The line below puts them back.${shared}`);
+    next = `if it needs them, type that line as root on ${node}. Then: ${next}`;
+  }
+  if (hasIdMap) {
+    lines.push(
+      'NOT restored: lxc.idmap. Do not add it: files would get wrong owners. Only pct restore as root keeps it.',
+    );
+  }
+  lines.push(...tiedLines(plan));
+  if (network) lines.push('It is CONNECTED to the network.');
+  else lines.push('It has no network. To connect it, in Proxmox: Network → edit → untick Disconnect.');
+  lines.push(`Next: ${next}`);
+
+  const details = [`Backup ${backup}`, addressLine(plan)];
+  if (jobs.length > 0) {
+    details.push(
+      `Backup job ${jobs.join(', ')} backs up the copy as well, as long as it exists. To prevent that, exclude it in Proxmox`,
+    );
+  }
+
+  const state = start ? 'runs' : 'is stopped';
+  const card = { ...resultCard(`Restored: ${vmid} ${name} ${state} on ${node}`, run, lines), details };
+  if (toPutBack.length === 0) return card;
+  return { ...card, code: [putBackLine(vmid, backup, { butIdMap: hasIdMap })] };
 }
 
 function nextStep(plan: CopyPlan): string {

@@ -11,9 +11,9 @@ import { isCopy, type RestoreIntent } from './intent.ts';
 import { planReplace } from './replace.ts';
 import { replacePreview, replaceResult } from './replace-cards.ts';
 
-/** `ct restore` and `vm restore`, which differ in little. */
+/** This file defines `ct restore` and `vm restore`, which differ in little. */
 
-const takes = {
+const RESTORE_OPTIONS = {
   from: options.optional(options.backup),
   hostname: options.optional(options.hostname, 'Name of the copy; default: the old one and the day of the backup'),
   node: options.optional(options.node, 'Node to restore it on; default: where the guest is'),
@@ -26,7 +26,7 @@ const takes = {
   confirm: options.optional(options.confirm),
 };
 
-const KINDS = {
+const BY_TYPE = {
   lxc: { noun: 'ct', label: 'container', vmid: options.ct, example: '103' },
   qemu: { noun: 'vm', label: 'VM', vmid: options.vm, example: '200' },
 } as const;
@@ -35,7 +35,7 @@ const KINDS = {
 const SKIPPED_LINES = /^(?:skipping custom lxc options|lxc\.)/;
 
 export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeCommand['aliases']>) {
-  const { noun, label, vmid, example } = KINDS[type];
+  const { noun, label, vmid, example } = BY_TYPE[type];
   return defineCommand({
     name: `${noun} restore`,
     summary: `Restore a ${label} from a backup as a copy beside it, stopped and without network`,
@@ -45,7 +45,7 @@ export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeComma
       `${noun} restore vmid:${example} from:"2026-12-01 02:30" start:yes`,
       `${noun} restore vmid:${example} from:yesterday replace:yes`,
     ],
-    options: { vmid, ...takes },
+    options: { vmid, ...RESTORE_OPTIONS },
     positional: ['vmid', 'from'],
     aliases,
     action: `${noun}.restore`,
@@ -61,12 +61,17 @@ export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeComma
           why: `confirm:${confirm} is not its number`,
           next: `type its number again: confirm:${guest.vmid}`,
         });
-      return (replace ? planReplace : planBeside)(guest, { ...wanted, gone }, context);
+      if (replace) return planReplace(guest, { ...wanted, gone }, context);
+      return planBeside(guest, { ...wanted, gone }, context);
     },
-    preview: ({ intent, ...plan }) =>
-      isCopy(intent) ? besidePreview({ ...plan, intent }) : replacePreview({ ...plan, intent }),
-    result: ({ intent, ...plan }, run) =>
-      isCopy(intent) ? besideResult({ ...plan, intent }, run) : replaceResult({ ...plan, intent }, run),
+    preview: ({ intent, ...plan }) => {
+      if (isCopy(intent)) return besidePreview({ ...plan, intent });
+      return replacePreview({ ...plan, intent });
+    },
+    result: ({ intent, ...plan }, run) => {
+      if (isCopy(intent)) return besideResult({ ...plan, intent }, run);
+      return replaceResult({ ...plan, intent }, run);
+    },
     tellsItself: ({ intent }, warning) => intent.rawLines !== undefined && SKIPPED_LINES.test(warning),
   });
 }

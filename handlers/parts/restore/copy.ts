@@ -3,8 +3,9 @@ import type { Call, GuestType } from '../../../src/core/plan.ts';
 import { type Address, inside } from '../address.ts';
 
 /**
- * A copy that does no harm beside its original: other addresses, no network, no start with its node, none of the node's
- * folders and devices. What Proxmox makes of the parameters: pve-container 6.1 and qemu-server 9.1, source.
+ * A copy must do no harm beside its original. It gets other addresses, no network, no start with its node, and none of
+ * the node's folders and devices. What Proxmox makes of the parameters is from the source of pve-container 6.1 and
+ * qemu-server 9.1.
  */
 
 export interface Copy {
@@ -13,7 +14,7 @@ export interface Copy {
   readonly storage: string;
   /** Whether its network cards are connected. */
   readonly network: boolean;
-  /** By the house rules; undefined: its number has none. */
+  /** The address that the config's pattern gives its vmid, if it gives one. */
   readonly address: Address | undefined;
   readonly pool: string | undefined;
   readonly description: string;
@@ -24,23 +25,26 @@ const GIB = 1024 ** 3;
 /** `unique=1` would give a container the old addresses back, so each network card is sent. */
 export function copyParameters(archived: ArchivedGuest, copy: Copy): Call['params'] {
   const { type, name, storage, pool, description } = copy;
-  return {
-    storage,
-    ...(type === 'lxc' ? { hostname: name } : { name, unique: 1 }),
-    ...Object.fromEntries(archived.cards.map((card, index) => [card.key, cardText(card, index, archived, copy)])),
+  const params: Record<string, string | number> = { storage };
+  if (type === 'lxc') {
+    params['hostname'] = name;
+  } else {
+    params['name'] = name;
+    params['unique'] = 1;
+  }
+  for (const [index, card] of archived.cards.entries())
+    params[card.key] = networkCardSetting(card, index, archived, copy);
+  if (type === 'lxc') {
     // With disks of our own choice Proxmox leaves out folders of the node, which only root may restore.
-    ...(type === 'lxc'
-      ? Object.fromEntries(ownDisks(archived).map((disk) => [disk.key, diskText(disk, storage)]))
-      : {}),
-    onboot: 0,
-    protection: 0,
-    ...(pool ? { pool } : {}),
-    description,
-    start: 0,
-  };
+    for (const disk of ownDisks(archived)) params[disk.key] = diskText(disk, storage);
+  }
+  params['onboot'] = 0;
+  params['protection'] = 0;
+  if (pool) params['pool'] = pool;
+  return { ...params, description, start: 0 };
 }
 
-/** The address by the house rules, where the old one was of that network; DHCP stays, and every other has none. */
+/** The first card gets the copy's address if its old one was of that network. DHCP stays, and other cards get none. */
 export function newAddress(
   { ip, gateway }: ArchivedCard,
   { address }: Pick<Copy, 'address'>,
@@ -49,26 +53,40 @@ export function newAddress(
   if (ip === 'dhcp') return 'ip=dhcp';
   const old = ip?.split('/')[0];
   if (!address || !isFirst || old === undefined || !inside(address, old)) return '';
-  return `ip=${address.cidr}${gateway ? `,gw=${gateway}` : ''}`;
+  if (gateway) return `ip=${address.cidr},gw=${gateway}`;
+  return `ip=${address.cidr}`;
 }
 
-function cardText(card: ArchivedCard, index: number, { setup: { networks } }: ArchivedGuest, copy: Copy): string {
+function networkCardSetting(
+  card: ArchivedCard,
+  index: number,
+  { setup: { networks } }: ArchivedGuest,
+  copy: Copy,
+): string {
   const address = copy.type === 'lxc' ? newAddress(card, copy, index === 0) : '';
   // A card that was disconnected beside others that were not is so on purpose.
   const staysDown = networks[index]?.linkDown && networks.some(({ linkDown }) => !linkDown);
-  return [card.rest, address, copy.network && !staysDown ? '' : 'link_down=1'].filter((part) => part !== '').join(',');
+  const settings = [card.rest, address].filter((setting) => setting !== '');
+  if (!copy.network || staysDown) settings.push('link_down=1');
+  return settings.join(',');
 }
 
 export const ownDisks = ({ disks }: ArchivedGuest): readonly ArchivedDisk[] =>
   disks.filter(({ storage }) => storage !== undefined);
 
-export const diskText = ({ size, rest }: ArchivedDisk, storage: string): string =>
-  `${storage}:${size / GIB}${rest === '' ? '' : `,${rest}`}`;
+export function diskText({ size, rest }: ArchivedDisk, storage: string): string {
+  const newDisk = `${storage}:${size / GIB}`;
+  return rest === '' ? newDisk : `${newDisk},${rest}`;
+}
 
-/** What Proxmox restores too, lets only root take away, and must not be there twice while the guest runs. */
-export const tiedToNode = ({ argsUseNode, setup }: ArchivedGuest): readonly string[] => [
-  ...(setup.snippets?.some(({ key }) => key === 'hookscript') ? ['hookscript'] : []),
-  ...(argsUseNode ? ['args'] : []),
-  // With the others no token can restore a VM at all.
-  ...(setup.devices ?? []).filter(({ key, mapping }) => mapping || !/^(hostpci|usb)\d/.test(key)).map(({ key }) => key),
-];
+/** Proxmox restores these settings too, and lets only root remove them. Two running guests must not share them. */
+export function tiedToNode({ argsUseNode, setup }: ArchivedGuest): readonly string[] {
+  const keys: string[] = [];
+  if (setup.snippets?.some(({ key }) => key === 'hookscript')) keys.push('hookscript');
+  if (argsUseNode) keys.push('args');
+  for (const { key, mapping } of setup.devices ?? []) {
+    // With a PCI or USB device that is not mapped, no token can restore a VM at all.
+    if (mapping || !/^(hostpci|usb)\d/.test(key)) keys.push(key);
+  }
+  return keys;
+}

@@ -1,9 +1,9 @@
-/** What people rely on when they approve a restore. Keys that plans of earlier versions lack are optional. */
+/** People rely on these values when they approve a restore. Keys that plans of earlier versions lack are optional. */
 
 export type Restored = {
   /** The guest in the backup: `CT 103 robotoff`. */
   readonly guest: string;
-  /** Place, number and name of what the run makes of it. */
+  /** The node, vmid and name of the guest that the run makes of it. */
   readonly node: string;
   readonly vmid: number;
   readonly name: string;
@@ -35,7 +35,7 @@ export type CopyIntent = Restored & {
 
 export type InPlaceIntent = Restored &
   OldCopiesIntent & {
-    /** It is restored over the guest, or `back` under the number of one that is gone. */
+    /** With `replaces` it is restored over the guest, and with `back` under the vmid of one that was destroyed. */
     readonly replaces?: boolean;
     readonly back?: boolean;
     /** The storage of the backup that is made first; null where there are no disks to back up. */
@@ -47,7 +47,7 @@ export type InPlaceIntent = Restored &
 export type OldCopiesIntent = {
   /** Replication jobs that must be made anew. */
   readonly renew?: readonly { readonly id: string; readonly target: string }[];
-  /** Copies that no job looks after. */
+  /** Old disks on other nodes that no replication job maintains. */
   readonly copies?: readonly { readonly node: string; readonly storage: string }[];
   /** No other node has a copy, though it could. */
   readonly alone?: boolean;

@@ -4,14 +4,16 @@ import { covers } from '../../../src/core/pve/backup-jobs.ts';
 import type { GuestRef } from '../../../src/core/pve/operations.ts';
 import { jobsIfSeen } from '../backups.ts';
 
-/** What backup jobs mean for a copy. A job takes the guests that are there when it begins (Proxmox VE 9.2, source). */
-
-/** Enabled jobs that would back the copy up. */
+/**
+ * Returns the enabled jobs that would back the copy up. A job takes the guests that exist when it begins (Proxmox VE
+ * 9.2, source).
+ */
 export async function jobsFor(
   copy: Pick<GuestRef, 'vmid' | 'node'> & { readonly pool?: string | undefined },
   { everything }: PlanContext,
 ): Promise<readonly BackupJob[]> {
   const { vmid, node, pool } = copy;
   const jobs = await jobsIfSeen(() => everything.backupJobs());
-  return (jobs ?? []).filter((job) => job.enabled && covers(job, { vmid, node, ...(pool ? { pool } : {}) }));
+  const guest = pool ? { vmid, node, pool } : { vmid, node };
+  return (jobs ?? []).filter((job) => job.enabled && covers(job, guest));
 }

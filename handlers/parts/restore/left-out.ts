@@ -2,23 +2,24 @@ import type { ArchivedDisk, ArchivedGuest } from '../../../src/core/backups.ts';
 import type { GuestSetup, GuestType, RawLine } from '../../../src/core/guests.ts';
 import { shownLine } from '../../../src/core/pve/raw-lines.ts';
 
-/** What a restore by a token does not bring back. Checks warn of it before, and the result says it again. */
+/** A restore by a token does not bring everything back. Checks warn of that before, and the result says it again. */
 
 /** Proxmox reads `lxc.environment.runtime` as the setting `env`, which it does restore (pve-container 6.1, source). */
 export const droppedLines = (setup: GuestSetup | undefined): readonly RawLine[] =>
   (setup?.rawLines ?? []).filter(({ key }) => key !== 'lxc.environment.runtime');
 
-/** Those that a guest has now, and its backup has not. */
-export function newerLines(now: GuestSetup | undefined, then: GuestSetup): readonly RawLine[] {
-  const isOld = ({ key, value }: RawLine) => then.rawLines?.some((line) => line.key === key && line.value === value);
-  return droppedLines(now).filter((line) => !isOld(line));
+/** Returns the raw lines that a guest has now, and its backup lacks. */
+export function newerLines(current: GuestSetup | undefined, archived: GuestSetup): readonly RawLine[] {
+  const isInBackup = ({ key, value }: RawLine) =>
+    archived.rawLines?.some((line) => line.key === key && line.value === value);
+  return droppedLines(current).filter((line) => !isInBackup(line));
 }
 
 export const ID_MAP = /^lxc\.id_?map\b/;
 
 export const shownLines = (lines: readonly RawLine[]): readonly string[] => lines.map(shownLine);
 
-/** `lxc.idmap (4 lines), lxc.mount.entry` */
+/** Gives a text such as `lxc.idmap (4 lines), lxc.mount.entry`. */
 export function keysOf(shown: readonly string[]): string {
   const byKey = Map.groupBy(shown, (line) => line.slice(0, line.indexOf(':')));
   return [...byKey].map(([key, { length }]) => (length > 1 ? `${key} (${length} lines)` : key)).join(', ');
@@ -37,10 +38,12 @@ export const lackingPaths = (type: GuestType, { disks }: ArchivedGuest): readonl
 
 export function emptyDisksLines(type: GuestType, empty: readonly string[] = []): readonly string[] {
   if (empty.length === 0) return [];
-  return [`NOT in the backup, so ${type === 'lxc' ? 'empty' : 'missing'} after the restore: ${empty.join(', ')}`];
+  const state = type === 'lxc' ? 'empty' : 'missing';
+  return [`NOT in the backup, so ${state} after the restore: ${empty.join(', ')}`];
 }
 
 export function lackingPathsLines(type: GuestType, paths: readonly string[]): readonly string[] {
   if (paths.length === 0) return [];
-  return [`${type === 'lxc' ? 'Bind mounts' : 'Disks of the node'} that the copy LACKS: ${paths.join(', ')}`];
+  const kind = type === 'lxc' ? 'Bind mounts' : 'Disks of the node';
+  return [`${kind} that the copy LACKS: ${paths.join(', ')}`];
 }

@@ -4,36 +4,36 @@ import type { Guest, ReplicationJob, Storage } from '../../../src/core/cluster.t
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { Plan, PlannedStep } from '../../../src/core/plan.ts';
 import { switchReplicationStep } from '../../../src/core/pve/operations.ts';
-import { attempt } from '../guests.ts';
+import { attempt } from '../attempt.ts';
 import type { InPlaceIntent, OldCopiesIntent } from './intent.ts';
 
 /**
- * What other nodes have of the guest that a restore brings back: perhaps the newest data there is. Its replication would
- * delete that within a minute, or cannot go on from it (PVE 9.2, source).
+ * Other nodes may have copies of the guest that a restore brings back, perhaps with the newest data there is. Its
+ * replication would delete them within a minute, or cannot go on from them (PVE 9.2, source).
  */
 export interface OldCopies {
   /** Jobs that must be made anew. */
   readonly jobs: readonly Pick<ReplicationJob, 'id' | 'target'>[];
-  /** Copies that no job looks after. */
+  /** Old disks on other nodes that no replication job maintains. */
   readonly left: readonly { readonly node: string; readonly storage: string }[];
   /** No other node has a copy, though it could. */
   readonly isAlone: boolean;
 }
 
-const jobsFor = async ({ vmid }: Guest, { everything }: PlanContext): Promise<readonly ReplicationJob[]> =>
+const readReplicationJobs = async ({ vmid }: Guest, { everything }: PlanContext): Promise<readonly ReplicationJob[]> =>
   (await everything.replicationJobs())
     .filter(({ guest, removing }) => guest === vmid && !removing)
     .toSorted((a, b) => a.id.localeCompare(b.id, 'en'));
 
-const brief = ({ id, target }: ReplicationJob) => ({ id, target });
+const idAndTarget = ({ id, target }: ReplicationJob) => ({ id, target });
 
-/** Nothing else has what the guest wrote last, so its jobs wait until somebody has looked. */
+/** Nothing else has what the guest wrote last, so its jobs wait until somebody has checked. */
 export async function keepOldCopies(
   guest: Guest,
   { node, storage }: { readonly node: string; readonly storage: Pick<Storage, 'type'> },
   context: PlanContext,
 ): Promise<OldCopies & { readonly steps: readonly PlannedStep[] }> {
-  const jobs = await jobsFor(guest, context);
+  const jobs = await readReplicationJobs(guest, context);
   const nodes = (await context.everything.nodes()).filter(({ name, online }) => online && name !== node);
   const found = await Promise.all(
     nodes.map(async ({ name }) => {
@@ -43,10 +43,10 @@ export async function keepOldCopies(
         attempt(() => context.everything.storages(name)),
       ]);
       if ('failed' in disks || 'failed' in storages) return [];
-      const own = storages.value.filter(
+      const withOldDisks = storages.value.filter(
         ({ id, shared }) => !shared && disks.value.some((disk) => disk.startsWith(`${id}:`)),
       );
-      return own.slice(0, 1).map(({ id }) => ({ node: name, storage: id }));
+      return withOldDisks.slice(0, 1).map(({ id }) => ({ node: name, storage: id }));
     }),
   );
   const steps = jobs
@@ -58,36 +58,42 @@ export async function keepOldCopies(
     }));
   const left = found.flat();
   // Where nothing else is replicated either, nobody misses it.
-  const isUsual = storage.type === 'zfspool' && (await context.everything.replicationJobs()).length > 0;
-  return { jobs: jobs.map(brief), left, isAlone: isUsual && jobs.length + left.length === 0, steps };
+  const othersAreReplicated = storage.type === 'zfspool' && (await context.everything.replicationJobs()).length > 0;
+  return { jobs: jobs.map(idAndTarget), left, isAlone: othersAreReplicated && jobs.length + left.length === 0, steps };
 }
 
 /** The new disks of a VM have the names of the old ones, which a container’s have not (PVE 9.2, source). */
 export async function stoppedJobs(guest: Guest, context: PlanContext): Promise<OldCopies> {
-  return { jobs: guest.type === 'qemu' ? (await jobsFor(guest, context)).map(brief) : [], left: [], isAlone: false };
+  return {
+    jobs: guest.type === 'qemu' ? (await readReplicationJobs(guest, context)).map(idAndTarget) : [],
+    left: [],
+    isAlone: false,
+  };
 }
 
-/** For the intent of the plan, which the result is made of. */
-export const copiesIntent = ({ jobs, left, isAlone }: OldCopies): OldCopiesIntent => ({
-  ...(jobs.length > 0 ? { renew: jobs.map(({ id, target }) => ({ id, target })) } : {}),
-  ...(left.length > 0 ? { copies: left.map(({ node, storage }) => ({ node, storage })) } : {}),
-  ...(isAlone ? { alone: true } : {}),
-});
+/** The intent keeps this, since the result card is made from it. */
+export function copiesIntent({ jobs, left, isAlone }: OldCopies): OldCopiesIntent {
+  let intent: OldCopiesIntent = {};
+  if (jobs.length > 0) intent = { ...intent, renew: jobs.map(({ id, target }) => ({ id, target })) };
+  if (left.length > 0) intent = { ...intent, copies: left.map(({ node, storage }) => ({ node, storage })) };
+  if (isAlone) intent = { ...intent, alone: true };
+  return intent;
+}
 
-/** What the preview and the result say of it. */
+/** The preview and the result both show these lines. */
 export function copyLines(plan: Plan<InPlaceIntent>): readonly string[] {
   const { alone, copies = [] } = plan.intent;
-  const [one] = copies;
-  return [
-    ...jobLines(plan),
-    ...(one
-      ? [
-          `It is NOT replicated. ${copies.map(({ node }) => node).join(' and ')} still has disks of the old guest, perhaps with newer data than the backup.`,
-          `To check them: {root}storage space node:${one.node} storage:${one.storage}`,
-        ]
-      : []),
-    ...(alone ? ['It is not replicated: no other node has a copy.'] : []),
-  ];
+  const lines = [...jobLines(plan)];
+  const [first] = copies;
+  if (first) {
+    const nodes = copies.map(({ node }) => node).join(' and ');
+    lines.push(
+      `It is NOT replicated. ${nodes} still has disks of the old guest, perhaps with newer data than the backup.`,
+      `To check them: {root}storage space node:${first.node} storage:${first.storage}`,
+    );
+  }
+  if (alone) lines.push('It is not replicated: no other node has a copy.');
+  return lines;
 }
 
 function jobLines(plan: Plan<InPlaceIntent>): readonly string[] {
@@ -106,17 +112,13 @@ function jobLines(plan: Plan<InPlaceIntent>): readonly string[] {
 export function copyOffers({ intent, target }: Plan<InPlaceIntent>): readonly Offer[] {
   const { alone, copies = [], renew = [] } = intent;
   const vmid = target.id;
-  return [
-    ...(alone ? [{ label: `Replicate ${vmid}…`, command: 'replication add', options: { vmid, target: '' } }] : []),
-    ...renew.map(({ id }) => ({
-      label: `Renew replication ${id}`,
-      command: 'replication renew',
-      options: { job: id },
-    })),
-    ...copies.map(({ node, storage }) => ({
-      label: `Show old disks on ${node}`,
-      command: 'storage space',
-      options: { node, storage },
-    })),
-  ].slice(0, 3);
+  const offers: Offer[] = [];
+  if (alone) offers.push({ label: `Replicate ${vmid}…`, command: 'replication add', options: { vmid, target: '' } });
+  for (const { id } of renew) {
+    offers.push({ label: `Renew replication ${id}`, command: 'replication renew', options: { job: id } });
+  }
+  for (const { node, storage } of copies) {
+    offers.push({ label: `Show old disks on ${node}`, command: 'storage space', options: { node, storage } });
+  }
+  return offers.slice(0, 3);
 }

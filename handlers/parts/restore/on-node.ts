@@ -4,11 +4,11 @@ import { MARKER, type NodeCall, type PlannedStep } from '../../../src/core/plan.
 import { nodeStep } from '../../../src/core/pve/node-operations.ts';
 import { type GuestRef, guestLabel } from '../../../src/core/pve/operations.ts';
 
-/** What the program on a node does to a copy that is not there yet. */
+/** This file plans what the node program does to a copy that does not exist yet. */
 
 export type Doable = { readonly step: PlannedStep } | { readonly why: string };
 
-/** Why the node would refuse. That the copy is not there yet is no reason. */
+/** Says why the node would refuse the call. That the copy does not exist yet is no reason. */
 export async function refusalOf(call: NodeCall, { nodes }: PlanContext): Promise<string | undefined> {
   if (!nodes.has(call.node)) return `the bot has no SSH access to ${call.node}`;
   try {

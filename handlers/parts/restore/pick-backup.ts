@@ -5,47 +5,47 @@ import type { GuestType } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { fewAtOnce } from '../../../src/core/slices.ts';
 import { dateTime } from '../../../src/core/text/format.ts';
+import { DAY, MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
+import { attempt } from '../attempt.ts';
 import { isGood, newestGood, takesBackups } from '../backups.ts';
 import { emptiedNodes } from '../emptied-nodes.ts';
-import { attempt } from '../guests.ts';
 import { askedMoment } from '../moment.ts';
 import { perNode } from '../per-node.ts';
 import type { Restored } from './intent.ts';
 
-/** Which backup somebody means with `from:`, among those that a node can read. */
+/** This file finds the backup that somebody means with `from:`, among those that a node can read. */
 
-const KINDS = { lxc: /vzdump-lxc-|:backup\/ct\//, qemu: /vzdump-qemu-|:backup\/vm\// } as const;
+const VOLID_PATTERNS = { lxc: /vzdump-lxc-|:backup\/ct\//, qemu: /vzdump-qemu-|:backup\/vm\// } as const;
 
 /** The same number may have been a VM's before it was a container's. */
-export const isOf = (type: GuestType, { volid }: Backup): boolean => KINDS[type].test(volid);
+export const isOf = (type: GuestType, { volid }: Backup): boolean => VOLID_PATTERNS[type].test(volid);
 
 /**
- * Where a copy is made when nobody says: beside the guest, but where that node is emptied or has no backup of it, on
- * one that has. Backups on a local storage stay behind when a guest moves.
+ * By default a copy is made on the guest's node. Where that is emptied or has no backup of it, it is made on a node
+ * that has one: backups on a local storage stay behind when a guest moves.
  */
 export async function nodeWithBackup(guest: Guest, nodes: readonly Node[], context: PlanContext): Promise<string> {
   const { reader } = context;
   const emptied = await emptiedNodes(context);
   const up = nodes.filter(({ online }) => online).map(({ name }) => name);
   if (!up.includes(guest.node)) return guest.node;
-  const holds = async (list: () => Promise<readonly Backup[]>) => {
+  const hasBackupIn = async (list: () => Promise<readonly Backup[]>) => {
     const found = await attempt(list);
     return 'value' in found && found.value.some((backup) => backup.vmid === guest.vmid && isOf(guest.type, backup));
   };
-  if (!emptied.has(guest.node) && (await holds(() => reader.backups(guest)))) return guest.node;
+  if (!emptied.has(guest.node) && (await hasBackupIn(() => reader.backups(guest)))) return guest.node;
   const others = up.filter((name) => name !== guest.node && !emptied.has(name));
   const places = [...(await perNode(others, (node) => reader.storages(node)))].flatMap(([node, storages]) =>
-    storages.filter((one) => one.active && takesBackups(one)).map(({ id, shared }) => ({ node, id, shared })),
+    storages
+      .filter((storage) => storage.active && takesBackups(storage))
+      .map(({ id, shared }) => ({ node, id, shared })),
   );
   // A shared storage shows the same to every node.
-  const same = Map.groupBy(places, ({ node, id, shared }) => (shared ? id : `${node}/${id}`));
-  const asked = [...same.values()].map(([first]) => first!);
-  const found = await fewAtOnce(asked, ({ node, id }) => holds(() => reader.storedBackups(node, id)));
+  const groups = Map.groupBy(places, ({ node, id, shared }) => (shared ? id : `${node}/${id}`));
+  const asked = [...groups.values()].map(([first]) => first!);
+  const found = await fewAtOnce(asked, ({ node, id }) => hasBackupIn(() => reader.storedBackups(node, id)));
   return asked[found.indexOf(true)]?.node ?? guest.node;
 }
-
-const MINUTE = 60;
-const DAY = 86_400;
 
 export async function pickBackup(
   guest: Guest,
@@ -55,34 +55,36 @@ export async function pickBackup(
   context: PlanContext<Restored>,
 ): Promise<Backup> {
   const all = await context.reader.backups({ vmid: guest.vmid, node });
-  const mine = all.filter((backup) => isOf(guest.type, backup));
-  if (wanted?.includes(':backup/')) return named(wanted, guest, node, all, what, context);
-  if (mine.length === 0) return none(guest, node, what);
+  const ofType = all.filter((backup) => isOf(guest.type, backup));
+  if (wanted?.includes(':backup/')) return requireBackupByVolid(wanted, guest, node, all, what, context);
+  const [first] = ofType;
+  if (!first) return refuseWithoutBackup(guest, node, what);
   // What was approved stays, though there may be a newer one by now.
-  const before = mine.find(({ volid }) => volid === context.previous?.intent.backup);
-  if (before) return before;
+  const approved = ofType.find(({ volid }) => volid === context.previous?.intent.backup);
+  if (approved) return approved;
   if (wanted === undefined || wanted === 'latest') {
     return (
-      newestGood(mine) ??
+      newestGood(ofType) ??
       fail('conflict', {
         what,
         why: 'All its backups are damaged: their verification failed',
-        next: `if one must do, name it: from:${mine[0]!.volid}`,
+        next: `if one must do, name it: from:${first.volid}`,
       })
     );
   }
-  const until = lastSecond(wanted, what, context);
-  return newestGood(mine.filter(({ at }) => at >= until.from && at <= until.to)) ?? notThen(mine, what, context);
+  const range = timeRangeOf(wanted, what, context);
+  return newestGood(ofType.filter(({ at }) => at >= range.from && at <= range.to)) ?? refuseTime(ofType, what, context);
 }
 
 /** A day means its last backup; a time means the guest as it was then, so the last backup begun by that minute. */
-function lastSecond(wanted: string, what: string, context: PlanContext) {
-  const at = askedMoment('from', wanted, what, context) / 1000;
-  const isDay = dateTime(at * 1000, context.zone).endsWith(' 00:00:00') && !/\d:\d\d|midnight|[ap]\.?m\b/i.test(wanted);
-  return isDay ? { from: at, to: at + DAY - 1 } : { from: 0, to: at + MINUTE - 1 };
+function timeRangeOf(wanted: string, what: string, context: PlanContext) {
+  const at = toSeconds(askedMoment('from', wanted, what, context));
+  const isDay = dateTime(toMs(at), context.zone).endsWith(' 00:00:00') && !/\d:\d\d|midnight|[ap]\.?m\b/i.test(wanted);
+  if (isDay) return { from: at, to: at + DAY - 1 };
+  return { from: 0, to: at + MINUTE - 1 };
 }
 
-function named(
+function requireBackupByVolid(
   volid: string,
   guest: Guest,
   node: string,
@@ -99,15 +101,15 @@ function named(
     });
   }
   if (isOf(guest.type, found)) return found;
-  const [is, isNot] = guest.type === 'lxc' ? ['VM', 'container'] : ['container', 'VM'];
+  const [foundType, guestType] = guest.type === 'lxc' ? ['VM', 'container'] : ['container', 'VM'];
   return fail('bad-input', {
     what,
-    why: `${volid} is the backup of a ${is} that had the number ${guest.vmid} before, not of this ${isNot}`,
+    why: `${volid} is the backup of a ${foundType} that had the number ${guest.vmid} before, not of this ${guestType}`,
     next: `leave from: out, or see which there are: ${context.root}backup list vmid:${guest.vmid}`,
   });
 }
 
-function none(guest: Guest, node: string, what: string): never {
+function refuseWithoutBackup(guest: Guest, node: string, what: string): never {
   return fail('not-found', {
     what,
     why: `${node} has no backup of ${guestLabel(guest)} that the bot may read`,
@@ -115,13 +117,13 @@ function none(guest: Guest, node: string, what: string): never {
   });
 }
 
-const SHOWN = 3;
+const MAX_SUGGESTIONS = 3;
 
-function notThen(all: readonly Backup[], what: string, { zone }: PlanContext): never {
+function refuseTime(all: readonly Backup[], what: string, { zone }: PlanContext): never {
   const times = all
     .filter(isGood)
-    .slice(0, SHOWN)
-    .map(({ at }) => `"${dateTime(at * 1000, zone).slice(0, 16)}"`);
+    .slice(0, MAX_SUGGESTIONS)
+    .map(({ at }) => `"${dateTime(toMs(at), zone).slice(0, 16)}"`);
   return fail('not-found', {
     what,
     why: 'There is no backup of that time',

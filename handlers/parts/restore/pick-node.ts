@@ -14,8 +14,8 @@ interface Source {
 }
 
 /**
- * Where a copy goes when nobody says: to the `usual` node, unless that is emptied or could not run it. Then it goes to
- * another one that sees the same backup. If there is none, the checks say what is wrong with the usual one.
+ * By default a copy goes to the `usual` node. If that is emptied or could not run it, the copy goes to another node
+ * that sees the same backup. If there is none, the checks say what is wrong with the usual one.
  */
 export async function nodeForCopy(
   usual: Node,
@@ -25,24 +25,24 @@ export async function nodeForCopy(
 ): Promise<Node> {
   const { everything, reader, previous } = context;
   const setup = withoutHookScript(archived.setup);
-  const making = { type, given: {}, archived: setup, starts };
+  const creation = { type, given: {}, archived: setup, starts };
   // On the usual node its disks go to any storage that takes them.
-  const [emptied, there] = await Promise.all([
+  const [emptied, usualVerdicts] = await Promise.all([
     emptiedNodes(context),
-    canBeMadeOn([usual.name], { ...making, archived: { ...setup, volumes: [] } }, everything),
+    canBeMadeOn([usual.name], { ...creation, archived: { ...setup, volumes: [] } }, everything),
   ]);
-  if (!emptied.has(usual.name) && there.get(usual.name)?.against.length === 0) return usual;
+  if (!emptied.has(usual.name) && usualVerdicts.get(usual.name)?.against.length === 0) return usual;
   const others = (await reader.nodes()).filter(
     ({ name, online }) => online && !emptied.has(name) && name !== usual.name,
   );
   const names = others.map(({ name }) => name);
   const [verdicts, storages] = await Promise.all([
-    canBeMadeOn(names, making, everything),
+    canBeMadeOn(names, creation, everything),
     perNode(names, (name) => everything.storages(name)),
   ]);
   const seesBackup = (name: string) =>
     storages.get(name)?.some(({ id, shared, active }) => id === backup.storage && shared && active);
-  const able = others.filter(({ name }) => seesBackup(name) && verdicts.get(name)?.against.length === 0);
-  const planned = able.find(({ name }) => name === previous?.intent.node);
-  return planned ?? able.toSorted((a, b) => freeMemory(b) - freeMemory(a))[0] ?? usual;
+  const suitable = others.filter(({ name }) => seesBackup(name) && verdicts.get(name)?.against.length === 0);
+  const planned = suitable.find(({ name }) => name === previous?.intent.node);
+  return planned ?? suitable.toSorted((a, b) => freeMemory(b) - freeMemory(a))[0] ?? usual;
 }

@@ -3,62 +3,64 @@ import type { Answered } from '../../../src/core/command.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { previewCard, resultCard } from '../cards.ts';
+import { GUEST_NOUN } from '../guest-words.ts';
 import { putBackLine } from './as-root.ts';
 import { linesBlock, restoredType } from './cards.ts';
 import type { InPlaceIntent } from './intent.ts';
 import { emptyDisksLines, keysOf } from './left-out.ts';
 import { copyLines, copyOffers } from './old-copies.ts';
 
-/** What people see of a restore under the old number, before and after. */
+/** These are the cards of a restore under the old vmid, before and after the run. */
 
 export function replacePreview(plan: Plan<InPlaceIntent>): Card {
-  const { back, backup, guest, newerLines = [], rawLines = [], safety, start } = plan.intent;
-  const begins = start ? 'It is started at the end.' : 'It is not started.';
-  const first = safety
-    ? `First all its disks are backed up to ${safety}. Without that backup nothing is replaced.`
-    : 'It has no disks now, so there is nothing to back up first.';
-  const lines = back
-    ? [`This cluster has no ${guest} now. It gets its old number, name and address back.`, begins]
-    : [
-        first,
-        begins,
-        ...(safety ? ['If the restore fails, the card says how to bring it back from the new backup.'] : []),
-      ];
+  const { backup, newerLines = [], rawLines = [] } = plan.intent;
   const settings =
     rawLines.length > 0 ? 'Its other settings and its firewall rules are' : 'Settings and firewall rules are also';
   return {
-    ...previewCard(plan, [...lines, ...copyLines(plan)]),
+    ...previewCard(plan, [...procedureLines(plan.intent), ...copyLines(plan)]),
     ...linesBlock([...rawLines, ...newerLines]),
     details: [`Backup ${backup}`, `${settings} those of the backup; HA and pool stay`],
   };
 }
 
+function procedureLines({ back, guest, safety, start }: InPlaceIntent): readonly string[] {
+  const startLine = start ? 'It is started at the end.' : 'It is not started.';
+  if (back) return [`This cluster has no ${guest} now. It gets its old number, name and address back.`, startLine];
+  if (!safety) return ['It has no disks now, so there is nothing to back up first.', startLine];
+  return [
+    `First all its disks are backed up to ${safety}. Without that backup nothing is replaced.`,
+    startLine,
+    'If the restore fails, the card says how to bring it back from the new backup.',
+  ];
+}
+
 export function replaceResult(plan: Plan<InPlaceIntent>, run: RunRecord): Answered {
   const { back, backup, empty, name, node, start, vmid } = plan.intent;
   const type = restoredType(plan);
-  const offers = copyOffers(plan);
   const safety = safetyBackupOf(plan, run);
-  const { lines, code } = putBack(plan.intent, safety);
-  const lacks = [...lines, ...emptyDisksLines(type, empty)];
-  const noun = type === 'lxc' ? 'ct' : 'vm';
-  return {
-    ...resultCard(`Restored: ${vmid} ${name} ${start ? 'runs' : 'is stopped'} on ${node}`, run, [
-      back ? 'It has its old number, name and address.' : 'It has the data of that backup.',
-      ...lacks,
-      ...(safety
-        ? [`Its state before is in ${safety}, which is kept until you remove its protection in Proxmox.`]
-        : []),
-      ...copyLines(plan),
-      ...(code
-        ? [`Next: type the line below as root on ${node}, then {root}ct ${start ? 'reboot' : 'start'} vmid:${vmid}`]
-        : []),
-      ...(code || start ? [] : [`Next: {root}${noun} start vmid:${vmid}`]),
-    ]),
-    ...(lacks.length > 0 ? { tone: 'warning' } : {}),
-    ...(code ? { code: [code] } : {}),
+  const { lines: rawLineWarnings, code } = howToPutBackRawLines(plan.intent, safety);
+  const warnings = [...rawLineWarnings, ...emptyDisksLines(type, empty)];
+
+  const lines = [back ? 'It has its old number, name and address.' : 'It has the data of that backup.', ...warnings];
+  if (safety) lines.push(`Its state before is in ${safety}, which is kept until you remove its protection in Proxmox.`);
+  lines.push(...copyLines(plan));
+  if (code) {
+    const verb = start ? 'reboot' : 'start';
+    lines.push(`Next: type the line below as root on ${node}, then {root}ct ${verb} vmid:${vmid}`);
+  } else if (!start) {
+    lines.push(`Next: {root}${GUEST_NOUN[type]} start vmid:${vmid}`);
+  }
+
+  const state = start ? 'runs' : 'is stopped';
+  let card: Answered = {
+    ...resultCard(`Restored: ${vmid} ${name} ${state} on ${node}`, run, lines),
     details: [`Backup ${backup}`],
-    ...(offers.length > 0 ? { offers } : {}),
   };
+  if (warnings.length > 0) card = { ...card, tone: 'warning' };
+  if (code) card = { ...card, code: [code] };
+  const offers = copyOffers(plan);
+  if (offers.length > 0) card = { ...card, offers };
+  return card;
 }
 
 function safetyBackupOf({ steps }: Plan<InPlaceIntent>, run: RunRecord): string | undefined {
@@ -68,12 +70,20 @@ function safetyBackupOf({ steps }: Plan<InPlaceIntent>, run: RunRecord): string 
 }
 
 /** The lines of one backup are put back, since those of two may contradict each other. */
-function putBack({ backup, newerLines = [], rawLines = [], vmid }: InPlaceIntent, safety: string | undefined) {
-  const lines = rawLines.length > 0 ? [`NOT restored: ${keysOf(rawLines)}. The line below puts them back.`] : [];
+function howToPutBackRawLines(
+  { backup, newerLines = [], rawLines = [], vmid }: InPlaceIntent,
+  safety: string | undefined,
+) {
+  const backupHasLines = rawLines.length > 0;
+  const lines: string[] = [];
+  if (backupHasLines) lines.push(`NOT restored: ${keysOf(rawLines)}. The line below puts them back.`);
   if (newerLines.length > 0) {
-    const way = rawLines.length > 0 ? 'For them, name the new backup in that line' : 'The line below puts them back';
-    lines.push(`LOST, since they were added after that backup: ${keysOf(newerLines)}.${safety ? ` ${way}.` : ''}`);
+    const lost = `LOST, since they were added after that backup: ${keysOf(newerLines)}.`;
+    if (!safety) lines.push(lost);
+    else if (backupHasLines) lines.push(`${lost} For them, name the new backup in that line.`);
+    else lines.push(`${lost} The line below puts them back.`);
   }
-  const source = rawLines.length > 0 ? backup : safety;
-  return { lines, code: lines.length > 0 && source ? putBackLine(vmid, source) : undefined };
+  const source = backupHasLines ? backup : safety;
+  if (lines.length === 0 || !source) return { lines, code: undefined };
+  return { lines, code: putBackLine(vmid, source) };
 }

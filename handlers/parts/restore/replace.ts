@@ -2,18 +2,20 @@ import type { ArchivedGuest } from '../../../src/core/backups.ts';
 import type { Backup, Guest, GuestDetail, Storage } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { type Guard, MARKER, type Risk } from '../../../src/core/plan.ts';
+import { type Guard, MARKER, type PlannedStep, type Risk } from '../../../src/core/plan.ts';
 import { guestLabel, startStep } from '../../../src/core/pve/operations.ts';
 import { replaceStep, restoreStep } from '../../../src/core/pve/restore-operations.ts';
 import { diskContent } from '../../../src/core/pve/volumes.ts';
 import { begun } from '../../../src/core/slices.ts';
 import { count, dayNear } from '../../../src/core/text/format.ts';
+import { toMs } from '../../../src/core/time-units.ts';
 import { freeHostname, type TakenAddresses, takenAddresses } from '../../ct/parts/create-names.ts';
 import { bareIp } from '../address.ts';
 import { guestTarget } from '../cards.ts';
 import { knownNode, notReserved, online, reachable } from '../checks.ts';
 import { lookAheadAt } from '../fit/made.ts';
-import { haServiceOf } from '../risks.ts';
+import { GUEST_NOUN, GUEST_TOOL } from '../guest-words.ts';
+import { haServiceOf, haSid } from '../risks.ts';
 import { mustBeIts, readArchive } from './archive.ts';
 import { damaged, type Wanted } from './beside.ts';
 import { diskText, ownDisks } from './copy.ts';
@@ -24,7 +26,7 @@ import { nodeWithBackup, pickBackup } from './pick-backup.ts';
 import { roomFor } from './room.ts';
 import { readAheadForSafety, safetyBackup } from './safety-backup.ts';
 
-/** The plans of a restore under the old number: over the guest that has it, or back where that is gone. */
+/** This file plans a restore under the old vmid: over the guest that has it, or anew where that was destroyed. */
 
 type Context = PlanContext<RestoreIntent>;
 
@@ -39,18 +41,19 @@ interface Source {
 }
 
 export function planReplace(guest: Guest, wanted: Wanted, context: Context): Promise<PlanBody<InPlaceIntent>> {
-  const other = (['hostname', 'network'] as const).find((name) => wanted[name] !== undefined);
+  const copyOption = (['hostname', 'network'] as const).find((name) => wanted[name] !== undefined);
   const what = `${guestLabel(guest)} was not restored`;
-  if (other)
+  if (copyOption)
     fail('bad-input', {
       what,
-      why: `${other}: is for a copy, and replace:yes keeps name and network as the backup has them`,
-      next: `leave ${other}: out`,
+      why: `${copyOption}: is for a copy, and replace:yes keeps name and network as the backup has them`,
+      next: `leave ${copyOption}: out`,
     });
-  return wanted.gone ? planBack(guest, wanted, context, what) : planOver(guest, wanted, context, what);
+  if (wanted.gone) return planForDestroyedGuest(guest, wanted, context, what);
+  return planOverGuest(guest, wanted, context, what);
 }
 
-async function planOver(
+async function planOverGuest(
   guest: Guest,
   wanted: Wanted,
   context: Context,
@@ -60,14 +63,14 @@ async function planOver(
   if (wanted.node !== undefined && wanted.node !== guest.node)
     fail('bad-input', { what, why: `It is on ${guest.node}`, next: 'leave node: out, and move it afterwards' });
   await reachable(guest, context, what);
-  const present = reader.guestDetail(guest);
-  const chosen = begun(chooseSource(guest, guest.node, present, wanted, context, what));
+  const pendingDetail = reader.guestDetail(guest);
+  const pendingSource = begun(chooseSource(guest, guest.node, pendingDetail, wanted, context, what));
   readAheadForSafety(guest, context);
-  // For the list of losses and for the checks, while the backup is being found.
+  // The list of losses and the checks need these answers, so they are fetched while the backup is being found.
   void Promise.allSettled([reader.snapshots(guest), context.everything.disksOf(guest)]);
-  const detail = await present;
-  const guards = await mayBeReplaced(detail, context, what);
-  const source = await chosen;
+  const detail = await pendingDetail;
+  const guards = await requireReplaceable(detail, context, what);
+  const source = await pendingSource;
   const safety = await safetyBackup(detail, source.backup.storage, context, what);
   const identity = detail.mac ?? '';
   const { archived, backup } = source;
@@ -76,34 +79,32 @@ async function planOver(
   const copies = safety.storage
     ? { ...(await stoppedJobs(guest, context)), steps: [] }
     : await keepOldCopies(guest, { node: guest.node, storage: source.storage }, context);
-  const at = dayNear(backup.at * 1000, context.clock.now(), context.zone);
+  const backupTime = dayNear(toMs(backup.at), context.clock.now(), context.zone);
+  let intent: InPlaceIntent = { ...intentOf(guest, source, wanted), replaces: true, safety: safety.storage ?? null };
+  if (newer.length > 0) intent = { ...intent, newerLines: newer };
+  const losses = await lossRisks(detail, backupTime, copies.jobs.length > 0, context);
+  const steps: PlannedStep[] = [
+    ...copies.steps,
+    ...safety.steps,
+    replaceStep(guest, backup.volid, identity, source.params),
+  ];
+  if (wanted.start) steps.push(startStep(guest));
   return {
     refusal: what,
     target: guestTarget(guest, { identity, protected: detail.protection }),
-    title: `Replace ${guestLabel(guest)} on ${guest.node} with its backup of ${at}`,
-    intent: {
-      ...intentOf(guest, source, wanted),
-      replaces: true,
-      safety: safety.storage ?? null,
-      ...(newer.length > 0 ? { newerLines: newer } : {}),
-      ...copiesIntent(copies),
-    },
+    title: `Replace ${guestLabel(guest)} on ${guest.node} with its backup of ${backupTime}`,
+    intent: { ...intent, ...copiesIntent(copies) },
     guards: [...source.guards, ...guards, ...safety.guards],
-    observations: [{ label: 'Backup', value: `${at}, on ${backup.storage}` }],
-    risks: [...(await lostWith(detail, at, copies.jobs.length > 0, context)), ...source.risks],
-    steps: [
-      ...copies.steps,
-      ...safety.steps,
-      replaceStep(guest, backup.volid, identity, source.params),
-      ...(wanted.start ? [startStep(guest)] : []),
-    ],
+    observations: [{ label: 'Backup', value: `${backupTime}, on ${backup.storage}` }],
+    risks: [...losses, ...source.risks],
+    steps,
     reserves: [],
     locks: [`guest/${reader.name}/${guest.vmid}`, `backup/${reader.name}/${guest.node}`],
   };
 }
 
-/** Nothing has the number now, so nothing is destroyed: as after a replacement that failed. */
-async function planBack(
+/** No guest has the vmid now, as after a replacement that failed, so nothing is destroyed. */
+async function planForDestroyedGuest(
   guest: Guest,
   wanted: Wanted,
   context: Context,
@@ -122,27 +123,24 @@ async function planBack(
   await freeHostname(name.toLowerCase(), context, what);
   const copy = { node: source.node, type, vmid, name };
   const copies = await keepOldCopies(guest, { node: copy.node, storage: source.storage }, context);
-  const at = dayNear(backup.at * 1000, clock.now(), zone);
-  const description = `Restored from its backup of ${at} for ${asker.id} by Bascule\n${MARKER}`;
-  const service = (await everything.haServices()).find(({ sid }) => sid === `${type === 'lxc' ? 'ct' : 'vm'}:${vmid}`);
+  const backupTime = dayNear(toMs(backup.at), clock.now(), zone);
+  const description = `Restored from its backup of ${backupTime} for ${asker.id} by Bascule\n${MARKER}`;
+  const service = (await everything.haServices()).find(({ sid }) => sid === haSid(guest));
+  const risks = [...source.risks];
+  if (service && service.requested !== 'stopped') {
+    risks.push({ code: 'ha-managed', says: 'It is still under HA, which starts it as soon as it is there.' });
+  }
+  const steps = [...copies.steps, restoreStep(copy, backup.volid, { ...source.params, description, start: 0 })];
+  if (wanted.start) steps.push(startStep(copy, { undo: true }));
   return {
     refusal: what,
     target: guestTarget(guest, { identity: archived.mac ?? '' }),
     title: `Restore ${guestLabel(guest)} on ${copy.node}, with its old number`,
     intent: { ...intentOf({ ...guest, node: copy.node }, source, wanted), back: true, ...copiesIntent(copies) },
     guards: [...source.guards, { code: `vmid-free:${vmid}`, says: `the number ${vmid} is free` }],
-    observations: [{ label: 'Backup', value: `${at}, on ${backup.storage}` }],
-    risks: [
-      ...source.risks,
-      ...(service && service.requested !== 'stopped'
-        ? [{ code: 'ha-managed', says: 'It is still under HA, which starts it as soon as it is there.' }]
-        : []),
-    ],
-    steps: [
-      ...copies.steps,
-      restoreStep(copy, backup.volid, { ...source.params, description, start: 0 }),
-      ...(wanted.start ? [startStep(copy, { undo: true })] : []),
-    ],
+    observations: [{ label: 'Backup', value: `${backupTime}, on ${backup.storage}` }],
+    risks,
+    steps,
     reserves: [`vmid/${reader.name}/${vmid}`, `hostname/${reader.name}/${name.toLowerCase()}`],
     locks: [`guest/${reader.name}/${vmid}`],
   };
@@ -150,36 +148,36 @@ async function planBack(
 
 function intentOf(guest: Guest, { archived, backup }: Source, { start = false }: Wanted): Restored {
   const { node, vmid, name } = guest;
-  const [rawLines, empty] = [shownLines(droppedLines(archived.setup)), emptyDisks(archived)];
-  return {
-    ...{ guest: guestLabel(guest), node, vmid, name, backup: backup.volid, at: backup.at, start },
-    ...(rawLines.length > 0 ? { rawLines } : {}),
-    ...(empty.length > 0 ? { empty } : {}),
-  };
+  let intent: Restored = { guest: guestLabel(guest), node, vmid, name, backup: backup.volid, at: backup.at, start };
+  const rawLines = shownLines(droppedLines(archived.setup));
+  if (rawLines.length > 0) intent = { ...intent, rawLines };
+  const empty = emptyDisks(archived);
+  if (empty.length > 0) intent = { ...intent, empty };
+  return intent;
 }
 
-/** The backup, found to be of this guest and to fit; addresses come back as they were. */
+/** Finds the backup, and makes sure that it is of this guest, that it fits, and that its old addresses are free. */
 async function chooseSource(
   guest: Guest,
-  on: string,
-  present: Promise<GuestDetail> | undefined,
+  nodeName: string,
+  pendingDetail: Promise<GuestDetail> | undefined,
   wanted: Wanted,
   context: Context,
   what: string,
 ): Promise<Source> {
   const { everything, reader } = context;
   const nodes = await reader.nodes();
-  const node = knownNode(nodes, on, what);
-  const up = online(node, nodes, what);
+  const node = knownNode(nodes, nodeName, what);
+  const onlineGuard = online(node, nodes, what);
   // Only the backup of a container names addresses.
   const taken = guest.type === 'lxc' ? begun(takenAddresses(context)) : undefined;
   lookAheadAt(node.name, everything);
   const backup = await pickBackup(guest, node.name, wanted.from, what, context);
   const archived = await readArchive(guest, backup, node.name, what, context);
-  const detail = await present;
-  const isBare = detail !== undefined && detail.volumes.length === 0;
-  if (!isBare) mustBeIts(guest, detail, archived, backup, what);
-  if (taken) freeAddresses(guest, archived, await taken, what);
+  const detail = await pendingDetail;
+  const hasNoDisks = detail !== undefined && detail.volumes.length === 0;
+  if (!hasNoDisks) mustBeIts(guest, detail, archived, backup, what);
+  if (taken) assertAddressesFree(guest, archived, await taken, what);
   const storages = await everything.storages(node.name);
   const usual = [...archived.disks, ...(detail?.volumes ?? [])].map(({ storage }) => storage);
   const room = roomFor(
@@ -195,35 +193,43 @@ async function chooseSource(
     archived,
     backup,
     storage: room.storage,
-    guards: [up, ...room.guards],
+    guards: [onlineGuard, ...room.guards],
     risks: [...room.risks, ...damaged(backup)],
     params: paramsOf(guest, archived, room.storage.id, wanted.storage === undefined ? storages : []),
   };
 }
 
-/** Each disk on its own storage where that is still there. A VM finds them by itself, and takes no disks beside a backup. */
+/**
+ * Each disk returns to its own storage where that still exists. A VM does so by itself, and takes no disks beside a
+ * backup.
+ */
 function paramsOf(
   { type }: Guest,
   archived: ArchivedGuest,
   storage: string,
   storages: readonly Storage[],
 ): Source['params'] {
-  const isThere = (id: string | undefined) =>
-    storages.some((one) => one.id === id && one.active && one.content.includes(diskContent(type)));
-  const all = ownDisks(archived);
-  if (type === 'qemu') return all.every((disk) => isThere(disk.storage)) ? {} : { storage };
-  return {
-    storage,
-    ...Object.fromEntries(
-      all.map((disk) => [disk.key, diskText(disk, isThere(disk.storage) ? disk.storage! : storage)]),
-    ),
-  };
+  const isUsable = (id: string | undefined) =>
+    storages.some(
+      (candidate) => candidate.id === id && candidate.active && candidate.content.includes(diskContent(type)),
+    );
+  const disks = ownDisks(archived);
+  if (type === 'qemu') return disks.every((disk) => isUsable(disk.storage)) ? {} : { storage };
+  const params: Record<string, string> = { storage };
+  for (const disk of disks) {
+    const own = disk.storage;
+    params[disk.key] = diskText(disk, own !== undefined && isUsable(own) ? own : storage);
+  }
+  return params;
 }
 
 /** Since that backup somebody else may have got its address. */
-function freeAddresses(guest: Guest, { cards }: ArchivedGuest, { byIp }: TakenAddresses, what: string): void {
+function assertAddressesFree(guest: Guest, { cards }: ArchivedGuest, { byIp }: TakenAddresses, what: string): void {
   const wanted = cards.flatMap(({ ip }) => bareIp(ip) ?? []);
-  const taken = wanted.find((ip) => byIp.has(ip) && byIp.get(ip)!.vmid !== guest.vmid);
+  const taken = wanted.find((ip) => {
+    const holder = byIp.get(ip);
+    return holder !== undefined && holder.vmid !== guest.vmid;
+  });
   if (taken === undefined) return;
   fail('conflict', {
     what,
@@ -232,10 +238,11 @@ function freeAddresses(guest: Guest, { cards }: ArchivedGuest, { byIp }: TakenAd
   });
 }
 
-/** Stopped and unprotected, and HA does not start it meanwhile. */
-async function mayBeReplaced(detail: GuestDetail, context: PlanContext, what: string): Promise<readonly Guard[]> {
+/** The guest must be stopped and unprotected, and HA must not start it meanwhile. */
+async function requireReplaceable(detail: GuestDetail, context: PlanContext, what: string): Promise<readonly Guard[]> {
   const { node, type, vmid, status } = detail;
-  const [noun, tool] = type === 'lxc' ? ['ct', 'pct'] : ['vm', 'qm'];
+  const noun = GUEST_NOUN[type];
+  const tool = GUEST_TOOL[type];
   if (status !== 'stopped')
     fail('conflict', { what, why: `It is ${status}`, next: `shut it down first: {root}${noun} shutdown ${vmid}` });
   if (detail.protection)
@@ -257,22 +264,20 @@ async function mayBeReplaced(detail: GuestDetail, context: PlanContext, what: st
   ];
 }
 
-async function lostWith(
+async function lossRisks(
   detail: GuestDetail,
-  at: string,
-  isStopped: boolean,
+  backupTime: string,
+  replicationStops: boolean,
   { reader }: PlanContext,
 ): Promise<readonly Risk[]> {
   const [snapshots, jobs] = await Promise.all([reader.snapshots(detail), reader.replicationJobs()]);
   const targets = jobs.filter((job) => job.guest === detail.vmid && !job.disabled).map(({ target }) => target);
-  const { length } = snapshots.all;
-  return [
-    {
-      code: 'replaces-guest',
-      says: `Proxmox deletes its disks${length > 0 ? ` and ${count(length, 'snapshot')}` : ''} first. What it wrote since ${at} is then only in the new backup.`,
-    },
-    ...(targets.length > 0 && !isStopped
-      ? [{ code: 'replicated', says: `Its replica on ${targets.join(' and ')} is deleted and copied anew.` }]
-      : []),
-  ];
+  let deleted = 'its disks';
+  if (snapshots.all.length > 0) deleted += ` and ${count(snapshots.all.length, 'snapshot')}`;
+  const says = `Proxmox deletes ${deleted} first. What it wrote since ${backupTime} is then only in the new backup.`;
+  const risks: Risk[] = [{ code: 'replaces-guest', says }];
+  if (targets.length > 0 && !replicationStops) {
+    risks.push({ code: 'replicated', says: `Its replica on ${targets.join(' and ')} is deleted and copied anew.` });
+  }
+  return risks;
 }

@@ -8,9 +8,9 @@ import { idle, pickStorage, previous, roomFor } from '../../backup/parts/place.t
 import { jobsIfSeen, newestGood, notBackedUp, takesBackups } from '../backups.ts';
 import { isCopy, type RestoreIntent } from './intent.ts';
 
-/** The backup that is made of a guest right before it is replaced. */
+/** A safety backup is made of a guest right before it is replaced. */
 
-interface Safety {
+interface SafetyBackup {
   readonly storage?: string;
   readonly guards: readonly Guard[];
   readonly steps: readonly PlannedStep[];
@@ -19,30 +19,30 @@ interface Safety {
 /** All that Proxmox will delete is backed up right before. A guest without any disk has nothing to lose. */
 export async function safetyBackup(
   detail: GuestDetail,
-  usual: string,
+  usualStorage: string,
   context: PlanContext<RestoreIntent>,
   what: string,
-): Promise<Safety> {
+): Promise<SafetyBackup> {
   const { everything } = context;
   const { node } = detail;
-  // Proxmox deletes no path of the node. That the guest would lose it is a check's to say.
+  // Proxmox deletes no path of the node. A check says that the guest would lose it.
   const volumes = detail.volumes.filter(({ volid }) => !volid.startsWith('/'));
   if (volumes.length === 0) return { guards: [], steps: [] };
-  const left = [
+  const unsaved = [
     ...notBackedUp(volumes),
     ...volumes.filter(({ key }) => key.startsWith('unused')).map(({ key, volid }) => `${key} ${volid}`),
   ];
-  if (left.length > 0)
+  if (unsaved.length > 0)
     fail('conflict', {
       what,
-      why: `No backup holds ${[...new Set(left)].join(', ')}, and Proxmox may delete that`,
+      why: `No backup holds ${[...new Set(unsaved)].join(', ')}, and Proxmox may delete that`,
       next: `in Proxmox, tick Backup for it or take it from ${detail.vmid}; or restore a copy: leave replace: out`,
     });
   const jobs = ((await jobsIfSeen(() => everything.backupJobs())) ?? []).filter((job) => covers(job, detail));
   const approved = context.previous?.intent;
-  const before = approved && !isCopy(approved) ? approved.safety : undefined;
-  const asked = before ?? (jobs.some(({ storage }) => storage) ? undefined : usual);
-  const store = pickStorage(asked, jobs, await everything.storages(node), node, what);
+  const approvedStorage = approved && !isCopy(approved) ? approved.safety : undefined;
+  const preferred = approvedStorage ?? (jobs.some(({ storage }) => storage) ? undefined : usualStorage);
+  const store = pickStorage(preferred, jobs, await everything.storages(node), node, what);
   const guard = await idle(node, context, what);
   const last = newestGood(await previous(detail.vmid, node, store, context));
   const compress = jobs.find((job) => job.storage === store.id)?.compress ?? 'zstd';
@@ -56,11 +56,11 @@ export async function safetyBackup(
   };
 }
 
-/** Begins its questions, since it can be planned only once the backup to restore is found. */
+/** Starts the reads of the safety backup early, since it can be planned only once the backup to restore is found. */
 export function readAheadForSafety({ node }: Guest, { everything }: PlanContext): void {
-  const stored = async () => {
+  const readStoredBackups = async () => {
     const stores = (await everything.storages(node)).filter((storage) => storage.active && takesBackups(storage));
     return Promise.all(stores.map(({ id }) => everything.storedBackups(node, id)));
   };
-  void Promise.allSettled([stored(), everything.runningBackups(node)]);
+  void Promise.allSettled([readStoredBackups(), everything.runningBackups(node)]);
 }
