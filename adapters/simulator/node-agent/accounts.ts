@@ -1,6 +1,7 @@
+import { DAY } from '../../../src/core/time-units.ts';
 import type { Inside } from './programs-inside.ts';
 
-/** Accounts in a container's own passwd, shadow and group, as useradd and userdel leave them. Text is bytes. */
+/** An account in a container's passwd, shadow and group, as useradd and userdel leave it. Its strings are bytes. */
 export interface Account {
   readonly name: string;
   readonly uid: number;
@@ -12,57 +13,64 @@ export interface Account {
   readonly groups: readonly string[];
 }
 
-const rows = (text: string): string[][] => text.split('\n').map((line) => line.split(':'));
+const FIELD_COUNT = { passwd: 7, shadow: 9, group: 4 };
+const ACCOUNT_NAME = /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,31}\$?$/;
 
-/** `now`: epoch seconds. */
+const parseRows = (text: string): string[][] => text.split('\n').map((line) => line.split(':'));
+
+/** `now` is in epoch seconds. */
 export function accountsOf(inside: Inside, what: string, now: number): Account[] {
   const files = ['/etc/passwd', '/etc/shadow', '/etc/group'].map((path) => inside.must(path, what));
-  const all = rows(files.join('\n'));
-  const shadow = new Map(all.filter((row) => row.length === 9).map((row) => [row[0]!, row]));
-  const groups = all.filter((row) => row.length === 4).map((row) => [row[0]!, row[3]!.split(',')] as const);
-  return all
-    .filter((row) => row.length === 7 && /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,31}\$?$/.test(row[0]!))
-    .map(([name = '', , uid = '', , gecos = '', home = '', shell = '']) => {
-      const [, password = '', , , , , , expires = ''] = shadow.get(name) ?? [];
-      return {
-        name,
-        uid: /^[0-9]{1,10}$/.test(uid) ? Number(uid) : -1,
-        gecos,
-        home: /^\/[^\0]{0,1000}$/.test(home) ? home : '/',
-        shell,
-        locked: /^[!*]/.test(password),
-        expired: /^[0-9]{1,9}$/.test(expires) && Number(expires) * 86_400 < now,
-        groups: groups
-          .filter(([, members]) => members.includes(name))
-          .map(([group]) => group)
-          .sort(),
-      };
+  // The real program reads the three files at once, and tells their rows apart by the number of fields.
+  const allRows = parseRows(files.join('\n'));
+  const rowsOf = (file: keyof typeof FIELD_COUNT) => allRows.filter((row) => row.length === FIELD_COUNT[file]);
+  const shadowByName = new Map(rowsOf('shadow').map((row) => [row[0], row]));
+  const groups = rowsOf('group').map(([name = '', , , members = '']) => ({ name, members: members.split(',') }));
+
+  const accounts: Account[] = [];
+  for (const [name = '', , uid = '', , gecos = '', home = '', shell = ''] of rowsOf('passwd')) {
+    if (!ACCOUNT_NAME.test(name)) continue;
+    const [, password = '', , , , , , expiryDay = ''] = shadowByName.get(name) ?? [];
+    const ownGroups = groups.filter(({ members }) => members.includes(name));
+    accounts.push({
+      name,
+      uid: /^[0-9]{1,10}$/.test(uid) ? Number(uid) : -1,
+      gecos,
+      home: /^\/[^\0]{0,1000}$/.test(home) ? home : '/',
+      shell,
+      locked: /^[!*]/.test(password),
+      expired: /^[0-9]{1,9}$/.test(expiryDay) && Number(expiryDay) * DAY < now,
+      groups: ownGroups.map((group) => group.name).sort(),
     });
+  }
+  return accounts;
 }
 
-const without = (text: string, name: string): string =>
+const withoutRow = (text: string, name: string): string =>
   text.replace(/[^\n]*\n/g, (line) => (line.startsWith(`${name}:`) ? '' : line));
 
-/** As `useradd --create-home --password '*'`. `what`: what did not happen, should it refuse. */
+/** Simulates `useradd --create-home --password '*'`. `what` says what did not happen if it refuses. */
 export function addAccount(
   inside: Inside,
   { name, gecos, shell }: { name: string; gecos: string; shell: string },
   what: string,
   now: number,
 ): void {
-  const [passwd, shadow, group] = ['/etc/passwd', '/etc/shadow', '/etc/group'].map((path) => inside.must(path, what));
-  if (rows(group!).some((row) => row[0] === name))
+  const passwd = inside.must('/etc/passwd', what);
+  const shadow = inside.must('/etc/shadow', what);
+  const group = inside.must('/etc/group', what);
+  if (parseRows(group).some((row) => row[0] === name))
     inside.said(
       what,
       'useradd',
       `useradd: group ${name} exists - if you want to add this user to that group, use -g.`,
       9,
     );
-  const taken = [...rows(passwd!), ...rows(group!)].map((row) => Number(row[2]));
-  const id = Math.max(999, ...taken.filter((each) => each >= 1000 && each < 60_000)) + 1;
+  const takenIds = [...parseRows(passwd), ...parseRows(group)].map((row) => Number(row[2]));
+  const id = Math.max(999, ...takenIds.filter((takenId) => takenId >= 1000 && takenId < 60_000)) + 1;
   const home = `/home/${name}`;
   inside.write('/etc/passwd', `${passwd}${name}:x:${id}:${id}:${gecos}:${home}:${shell}\n`);
-  inside.write('/etc/shadow', `${shadow}${name}:*:${Math.floor(now / 86_400)}:0:99999:7:::\n`, 0o640);
+  inside.write('/etc/shadow', `${shadow}${name}:*:${Math.floor(now / DAY)}:0:99999:7:::\n`, 0o640);
   inside.write('/etc/group', `${group}${name}:x:${id}:\n`);
   if (!inside.stat(home)) {
     inside.folder(home, 0o700);
@@ -70,12 +78,12 @@ export function addAccount(
   }
 }
 
-/** As `userdel`, with `--remove` its home too. */
-export function dropAccount(inside: Inside, { name, home }: Account, andHome: boolean): void {
+/** Simulates `userdel`, or `userdel --remove` if the home is to go too. */
+export function dropAccount(inside: Inside, { name, home }: Account, removesHome: boolean): void {
   const what = `${name} was not removed`;
-  inside.write('/etc/passwd', without(inside.must('/etc/passwd', what), name));
-  inside.write('/etc/shadow', without(inside.must('/etc/shadow', what), name), 0o640);
-  const group = without(inside.must('/etc/group', what), name).replace(/[^\n]*\n/g, (line) => {
+  inside.write('/etc/passwd', withoutRow(inside.must('/etc/passwd', what), name));
+  inside.write('/etc/shadow', withoutRow(inside.must('/etc/shadow', what), name), 0o640);
+  const group = withoutRow(inside.must('/etc/group', what), name).replace(/[^\n]*\n/g, (line) => {
     const row = line.trimEnd().split(':');
     if (!row[3]?.split(',').includes(name)) return line;
     row[3] = row[3]
@@ -85,5 +93,5 @@ export function dropAccount(inside: Inside, { name, home }: Account, andHome: bo
     return `${row.join(':')}\n`;
   });
   inside.write('/etc/group', group);
-  if (andHome) inside.remove(home);
+  if (removesHome) inside.remove(home);
 }

@@ -1,4 +1,4 @@
-/** Answers of the simulated bascule-node, in the words and codes of the real one (adapters/ssh/agent/README.md). */
+/** The simulated bascule-node answers with the words and exit codes of the real one (adapters/ssh/agent/README.md). */
 
 export type Kind =
   | 'bad-input'
@@ -11,7 +11,6 @@ export type Kind =
   | 'in-doubt'
   | 'internal';
 
-/** Exit code of each kind of failure. */
 export const exits: Readonly<Record<Kind, number>> = {
   'bad-input': 2,
   'not-found': 3,
@@ -24,7 +23,7 @@ export const exits: Readonly<Record<Kind, number>> = {
   internal: 10,
 };
 
-/** An expected failure of a call. */
+/** Throwing this ends a call with an expected failure. */
 export class Fault extends Error {
   override readonly name = 'Fault';
   readonly kind: Kind;
@@ -56,43 +55,55 @@ export function badInput(why: string): never {
 /** Bytes travel through the program as strings of one character per byte. */
 export const bytesOf = (text: string): string => Buffer.from(text, 'utf8').toString('latin1');
 
-const escaped = (character: string): string => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
+const hexEscape = (character: string): string => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
 
-/** Bytes as text: UTF-8 where they are that, otherwise visible as \xNN; control characters always. */
+/**
+ * Turns bytes into text: UTF-8 if they are valid, otherwise with escapes (\xNN). Control characters are always escaped.
+ */
 export function visible(bytes: string, limit = 2000): string {
-  const cut = bytes.length > limit;
-  const part = cut ? bytes.slice(0, limit) : bytes;
-  const text = decoded(part) ?? part.replace(/[^\x20-\x7e\n\t]/g, escaped);
-  return text.replace(/[\x00-\x08\x0b-\x1f\x7f-\x9f]/g, escaped) + (cut ? '…' : '');
+  const part = bytes.slice(0, limit);
+  const text = decoded(part) ?? part.replace(/[^\x20-\x7e\n\t]/g, hexEscape);
+  const printable = text.replace(/[\x00-\x08\x0b-\x1f\x7f-\x9f]/g, hexEscape);
+  if (bytes.length > limit) return `${printable}…`;
+  return printable;
 }
 
-/** Undefined for what is not UTF-8. */
+/** Returns undefined for bytes that are not UTF-8. */
 export function decoded(bytes: string): string | undefined {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(Buffer.from(bytes, 'latin1'));
   } catch {
-    return undefined; // the caller shows the bytes instead
+    return undefined;
   }
 }
 
-/** One line of it, for `why`. */
+/** Does the same as `visibleBytes`, but gives one short line, as the `why` of a failure needs. */
 export const oneLine = (bytes: string): string => visible(bytes, 400).replace(/\s+/g, ' ').trim();
 
-/** One line of JSON, ASCII only, keys in order. */
+/**
+ * Writes one line of ASCII JSON with sorted keys. As in Perl, an undefined value is written as null, so an answer must
+ * leave out a key that is meant to be absent.
+ */
 export function encode(answer: unknown): string {
-  const ascii = JSON.stringify(sorted(answer)).replace(
+  const ascii = JSON.stringify(withSortedKeys(answer)).replace(
     /[\u007f-\uffff]/g,
     (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
   return `${ascii}\n`;
 }
 
-function sorted(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(sorted);
+/** This is Perl's `cmp`. Unlike `localeCompare`, it does not depend on a language. */
+export function compareBytes(a: string, b: string): number {
+  if (a === b) return 0;
+  return a < b ? -1 : 1;
+}
+
+function withSortedKeys(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withSortedKeys);
   if (value === null || typeof value !== 'object') return value ?? null;
   return Object.fromEntries(
     Object.entries(value)
-      .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([key, inner]) => [key, sorted(inner)]),
+      .sort(([a], [b]) => compareBytes(a, b))
+      .map(([key, inner]) => [key, withSortedKeys(inner)]),
   );
 }

@@ -7,15 +7,15 @@ import { type AgentCall, type Verbs, verb } from './call.ts';
 import * as field from './fields.ts';
 import { mustFind, ownerOf } from './file-versions.ts';
 import { mustNotBeLocked } from './guest.ts';
-import { neededSnapshot, type Place, placeOf, versionRoot, type Where } from './paths.ts';
+import { configOfPlace, neededSnapshot, type Place, placeOf, versionRoot, type Where } from './paths.ts';
 import { hold, mustFit, namesOf, type Restore, recorded, restoreState, roomFor, toldOf } from './restore.ts';
 import { mustBeWritable } from './sharers.ts';
 
-/** file.pack, file.unpack: a file or folder that comes from elsewhere, as an archive. */
+/** file.pack and file.unpack carry a file or folder from another node or a backup, as a tar archive. */
 
-const limit = 1_073_741_824;
+const ARCHIVE_LIMIT = 1_073_741_824;
 
-interface Pack extends Where {
+interface PackArgs extends Where {
   readonly from: string;
   readonly guid?: string;
   readonly bytes?: number;
@@ -27,16 +27,16 @@ function mustBeVolume({ bind, path }: Place, what: string): void {
   fault('refused', what, why, 'restore it from a snapshot of its data set');
 }
 
-async function pack(args: Pack, call: AgentCall): Promise<object> {
+async function filePack(args: PackArgs, call: AgentCall): Promise<object> {
   const what = 'nothing was packed';
   const place = placeOf(args, call);
   mustBeVolume(place, what);
   if (args.from !== 'live') neededSnapshot(place, args.from, args.guid);
   else if (place.config) badInput('from is live: it may change while it is read');
-  const seen = mustFind(place, versionRoot(place, args.from), args.from, place.relative, what);
+  const entry = mustFind(place, versionRoot(place, args.from), args.from, place.relative, what);
   if (place.relative === '')
     fault('refused', what, 'a whole volume is not restored by its files', 'name a file or a folder');
-  const archive = await packed(seen.root, seen.relative, (relative) => ownerOf(seen.root, relative));
+  const archive = await packed(entry.root, entry.relative, (relative) => ownerOf(entry.root, relative));
   const facts = { vmid: args.vmid, path: visible(place.path, 4000), from: args.from };
   if (args.bytes === undefined)
     return { ...facts, bytes: archive.length, sha256: createHash('sha256').update(archive).digest('hex'), sockets: 0 };
@@ -44,38 +44,47 @@ async function pack(args: Pack, call: AgentCall): Promise<object> {
   return { ...facts, bytes: args.bytes };
 }
 
-interface Unpack extends Omit<Restore, 'guid'> {
+interface UnpackArgs extends Omit<Restore, 'guid'> {
   readonly bytes: number;
   readonly sha256: string;
 }
 
-async function unpacked(args: Unpack, call: AgentCall): Promise<object> {
+async function fileUnpack(args: UnpackArgs, call: AgentCall): Promise<object> {
   const what = 'nothing was restored';
   const place = placeOf(args, call);
   const names = namesOf(place, args);
-  mustNotBeLocked(place.config!, what, `CT ${args.vmid}`);
+  mustNotBeLocked(configOfPlace(place), what, `CT ${args.vmid}`);
   mustBeVolume(place, what);
   mustBeWritable(place, what, call);
-  const room = roomFor(args, place, names, call, what);
-  if (room.done) return room.done;
+  const restorePlan = roomFor(args, place, names, call, what);
+  if (restorePlan.done) return restorePlan.done;
   mustFit(place, args.bytes, what, call);
   const files = hold(place, 'live', call, 'sandbox');
   const folder = files.live + names.temporary;
-  const source = call.would ? undefined : await sound(args, place.disk.scratch(), names.name, call, what);
+  const source = place.disk.scratch();
+  if (!call.would) await unpackArchive(args, source, names.name, call, what);
   files.does(['mkdir', '-m', '700', '--', folder], () => mkdirSync(hostPath(files.root, names.temporary), 0o700));
   files.does(['tar', '--extract', '--directory', folder], () =>
-    copyTree(source!, names.name, files.root, `${names.temporary}/${names.name}`),
+    copyTree(source, names.name, files.root, `${names.temporary}/${names.name}`),
   );
-  if (room.keep) files.moves(names.target, names.kept);
-  files.moves(`${names.temporary}/${names.name}`, room.fresh);
+  if (restorePlan.keep) files.moves(names.target, names.kept);
+  files.moves(`${names.temporary}/${names.name}`, restorePlan.destination);
   files.does(['rmdir', '--', folder], () => rmdirSync(hostPath(files.root, names.temporary)));
   if (call.would) return {};
-  recorded(args, place, names, room, call);
-  return toldOf(args, place, names, room, true, call);
+  recorded(args, place, names, restorePlan, call);
+  return toldOf(args, place, names, restorePlan, true, call);
 }
 
-/** Unpacks the archive where nobody looks, and returns that folder; a fault when it is not the approved one. */
-async function sound(args: Unpack, folder: string, name: string, call: AgentCall, what: string): Promise<string> {
+/**
+ * Unpacks the archive into a scratch folder. The call ends if it is not the approved archive.
+ */
+async function unpackArchive(
+  args: UnpackArgs,
+  folder: string,
+  name: string,
+  call: AgentCall,
+  what: string,
+): Promise<void> {
   const archive = (call.archive ?? Buffer.alloc(0)).subarray(0, args.bytes);
   if (archive.length < args.bytes)
     fault(
@@ -100,21 +109,21 @@ async function sound(args: Unpack, folder: string, name: string, call: AgentCall
       'check it inside the container',
     ),
   );
-  const found = readdirSync(folder, 'latin1');
-  if (found.length !== 1 || found[0] !== name)
+  const topNames = readdirSync(folder, 'latin1');
+  if (topNames.length !== 1 || topNames[0] !== name)
     fault(
       'refused',
       what,
       `the archive contains something else than ${visible(name, 300)}`,
       'restore it by hand; nothing was changed',
     );
-  return folder;
 }
 
-const length: field.Check<number> = (name, value) => {
+const aLength: field.Check<number> = (name, value) => {
   if (typeof value !== 'number') return badInput(`${name} is not a number`);
   if (!/^[1-9][0-9]{0,15}$/.test(String(value))) return badInput(`${name} is not a length`);
-  return value <= limit ? value : badInput(`${name} is more than ${limit}`);
+  if (value > ARCHIVE_LIMIT) return badInput(`${name} is more than ${ARCHIVE_LIMIT}`);
+  return value;
 };
 const sha256 = field.text(/^([0-9a-f]{64})$/, 'a SHA-256 (64 hex digits)');
 const path = { path: field.path, pathBase64: field.path64 };
@@ -122,8 +131,8 @@ const path = { path: field.path, pathBase64: field.path64 };
 export const archiveVerbs: Verbs = {
   'file.pack': verb({
     needs: { vmid: field.vmid, from: field.version },
-    may: { ...path, volume: field.volume, guid: field.guid, bytes: length },
-    run: pack,
+    may: { ...path, volume: field.volume, guid: field.guid, bytes: aLength },
+    run: filePack,
   }),
   'file.unpack': verb({
     needs: {
@@ -132,13 +141,13 @@ export const archiveVerbs: Verbs = {
       from: field.version,
       overwrite: field.flag,
       stamp: field.stamp,
-      bytes: length,
+      bytes: aLength,
       sha256,
     },
     may: path,
     changes: true,
     archive: true,
-    run: unpacked,
+    run: fileUnpack,
     probe: (args, call) => {
       const place = placeOf(args, call);
       return restoreState(args, place, namesOf(place, args), call);

@@ -4,20 +4,20 @@ import { badInput, fault, oneLine } from './answer.ts';
 import { type AgentCall, type Verbs, verb } from './call.ts';
 import * as field from './fields.ts';
 import { does } from './guest.ts';
-import { rangeOf } from './ranges.ts';
+import { allows } from './ranges.ts';
 
-/** backup.cover, backup.retention: backup jobs, whoever's node it is. */
+/** backup.cover and backup.retention change backup jobs, which belong to the whole cluster. */
 
-const jobId = field.text(/^([A-Za-z0-9][A-Za-z0-9_.:-]{0,49})$/, 'the id of a backup job');
+const aBackupJob = field.text(/^([A-Za-z0-9][A-Za-z0-9_.:-]{0,49})$/, 'the id of a backup job');
 const KINDS = '(?:last|hourly|daily|weekly|monthly|yearly)';
-const retention = field.text(
+const aRetention = field.text(
   new RegExp(`^(keep-(?:all=1|${KINDS}=[0-9]{1,4}(?:,keep-${KINDS}=[0-9]{1,4}){0,5}))$`),
   'a retention (keep-daily=7,keep-weekly=4)',
 );
-const vmids = (name: string, value: unknown): readonly number[] => {
+const someVmids = (name: string, value: unknown): readonly number[] => {
   if (!Array.isArray(value)) return badInput(`${name} is not a list`);
   if (value.length === 0 || value.length > 500) return badInput(`${name} names no guest, or more than 500`);
-  return value.map((each, index) => field.vmid(`${name}[${index}]`, each));
+  return value.map((item, index) => field.vmid(`${name}[${index}]`, item));
 };
 
 function backupJob({ agent }: AgentCall, id: string, what: string): BackupJob {
@@ -26,8 +26,8 @@ function backupJob({ agent }: AgentCall, id: string, what: string): BackupJob {
   return job ?? fault('unavailable', what, why, `check it: pvesh get /cluster/backup/${id}`);
 }
 
-/** One setting of a job, which is read-only without quorum. */
-function set(call: AgentCall, id: string, what: string, settings: readonly string[], work: () => void): void {
+/** Changes a job with pvesh, which fails without quorum. */
+function setBackupJob(call: AgentCall, id: string, what: string, settings: readonly string[], work: () => void): void {
   does(call, 'pvesh', ['set', `/cluster/backup/${id}`, ...settings], '', () => {
     if (!call.agent.world.quorate(call.agent.node)) {
       const why = `pvesh said: cfs-lock 'file-jobs_cfg' error: no quorum! (exit code 255)`;
@@ -38,95 +38,107 @@ function set(call: AgentCall, id: string, what: string, settings: readonly strin
   });
 }
 
-interface Cover {
+interface CoverArgs {
   readonly job: string;
   readonly vmids: readonly number[];
   readonly join: boolean;
 }
 
-function listFor(args: Cover, call: AgentCall, what: string) {
-  const ranges = call.config.vmids.map(rangeOf);
-  const other = args.vmids.find((vmid) => !ranges.some(([from, to]) => vmid >= from && vmid <= to));
-  if (other !== undefined)
-    fault('forbidden', what, `this node does not allow guest ${other}`, 'add it to vmids in /etc/bascule-node.json');
+/** A job for all guests lists those that it excludes; any other job lists those that it includes. */
+function jobGuestList(args: CoverArgs, call: AgentCall, what: string) {
+  const forbiddenGuest = args.vmids.find((vmid) => !allows(call.config, vmid));
+  if (forbiddenGuest !== undefined) {
+    const why = `this node does not allow guest ${forbiddenGuest}`;
+    fault('forbidden', what, why, 'add it to vmids in /etc/bascule-node.json');
+  }
   const job = backupJob(call, args.job, what);
   if (job.pool !== undefined)
     fault('conflict', what, `it takes the guests of pool ${oneLine(job.pool)}`, 'add them to that pool');
+
   const isForAll = job.vmid === 'all';
-  const listed = ((isForAll ? job.exclude : job.vmid) ?? '')
+  const setting: 'exclude' | 'vmid' = isForAll ? 'exclude' : 'vmid';
+  const listed = (job[setting] ?? '')
     .split(/[,;\s]+/)
     .filter(Boolean)
     .map(Number);
   const asked = new Set(args.vmids);
-  const isIn = args.join !== isForAll;
-  const right = listed.filter((vmid) => asked.has(vmid)).length;
-  const list = [...listed.filter((vmid) => !asked.has(vmid)), ...(isIn ? asked : [])].sort((a, b) => a - b).join(',');
+  const wanted = listed.filter((vmid) => !asked.has(vmid));
+  const alreadyListed = listed.length - wanted.length;
+  const shouldBeListed = args.join !== isForAll;
+  if (shouldBeListed) wanted.push(...asked);
   return {
     job,
-    field: isForAll ? ('exclude' as const) : ('vmid' as const),
-    list,
-    differ: isIn ? asked.size - right : right,
-    asked: asked.size,
+    setting,
+    list: wanted.sort((a, b) => a - b).join(','),
+    guestsToChange: shouldBeListed ? asked.size - alreadyListed : alreadyListed,
+    guestsAsked: asked.size,
   };
 }
 
-function cover(args: Cover, call: AgentCall): object {
+function backupCover(args: CoverArgs, call: AgentCall): object {
   const what = `backup job ${args.job} was not changed`;
-  const { job, field: name, list, differ } = listFor(args, call, what);
-  if (differ === 0) return { job: args.job, changed: false };
-  set(call, args.job, what, list === '' ? ['--delete', name] : [`--${name}`, list], () => {
-    job[name] = list;
+  const { job, setting, list, guestsToChange } = jobGuestList(args, call, what);
+  if (guestsToChange === 0) return { job: args.job, changed: false };
+  const options = list === '' ? ['--delete', setting] : [`--${setting}`, list];
+  setBackupJob(call, args.job, what, options, () => {
+    job[setting] = list;
   });
   return { job: args.job, changed: true };
 }
 
-function coverProbe(args: Cover, call: AgentCall): object {
-  const { differ, asked } = listFor(args, call, `backup job ${args.job} was not read`);
-  if (differ === 0) return { state: 'already', evidence: 'it is so; who changed it is not recorded' };
-  return { state: differ < asked ? 'partial' : 'absent', evidence: `${differ} of ${asked} guests are not as asked` };
+function backupCoverProbe(args: CoverArgs, call: AgentCall): object {
+  const { guestsToChange, guestsAsked } = jobGuestList(args, call, `backup job ${args.job} was not read`);
+  if (guestsToChange === 0) return { state: 'already', evidence: 'it is so; who changed it is not recorded' };
+  const evidence = `${guestsToChange} of ${guestsAsked} guests are not as asked`;
+  if (guestsToChange < guestsAsked) return { state: 'partial', evidence };
+  return { state: 'absent', evidence };
 }
 
-interface Retention {
+interface RetentionArgs {
   readonly job: string;
   readonly keep: string;
   readonly was?: string;
 }
 
-function keptBy({ pruneBackups }: BackupJob): string {
+/** Returns '' for a job that follows its storage. */
+function jobRetention({ pruneBackups }: BackupJob): string {
   const keep = keepFrom(pruneBackups);
-  return keep === undefined ? '' : keepParameter(keep);
+  if (keep === undefined) return '';
+  return keepParameter(keep);
 }
 
-function keepFor({ job: id, keep, was = '' }: Retention, call: AgentCall): object {
+function backupRetention({ job: id, keep, was = '' }: RetentionArgs, call: AgentCall): object {
   const what = `the retention of backup job ${id} was not changed`;
   const job = backupJob(call, id, what);
-  const now = keptBy(job);
-  if (now === keep) return { job: id, changed: false, keep };
-  if (now !== was) fault('changed', what, `it keeps ${now || 'what its storage says'} by now`, 'ask again');
-  set(call, id, what, ['--prune-backups', keep], () => {
+  const current = jobRetention(job);
+  if (current === keep) return { job: id, changed: false, keep };
+  if (current !== was) fault('changed', what, `it keeps ${current || 'what its storage says'} by now`, 'ask again');
+  setBackupJob(call, id, what, ['--prune-backups', keep], () => {
     job.pruneBackups = Object.fromEntries(keep.split(',').map((part) => part.split('=') as [string, string]));
   });
   return { job: id, changed: true, keep };
 }
 
-function keepProbe({ job: id, keep }: Retention, call: AgentCall): object {
-  const now = keptBy(backupJob(call, id, `backup job ${id} was not read`));
-  return { state: now === keep ? 'already' : 'absent', evidence: `it keeps ${now || 'what its storage says'}` };
+function backupRetentionProbe({ job: id, keep }: RetentionArgs, call: AgentCall): object {
+  const current = jobRetention(backupJob(call, id, `backup job ${id} was not read`));
+  const evidence = `it keeps ${current || 'what its storage says'}`;
+  if (current === keep) return { state: 'already', evidence };
+  return { state: 'absent', evidence };
 }
 
 export const backupJobVerbs: Verbs = {
   'backup.cover': verb({
-    needs: { job: jobId, vmids, join: field.flag },
+    needs: { job: aBackupJob, vmids: someVmids, join: field.flag },
     may: {},
     changes: true,
-    run: cover,
-    probe: coverProbe,
+    run: backupCover,
+    probe: backupCoverProbe,
   }),
   'backup.retention': verb({
-    needs: { job: jobId, keep: retention },
-    may: { was: retention },
+    needs: { job: aBackupJob, keep: aRetention },
+    may: { was: aRetention },
     changes: true,
-    run: keepFor,
-    probe: keepProbe,
+    run: backupRetention,
+    probe: backupRetentionProbe,
   }),
 };

@@ -6,27 +6,27 @@ import type { GuestConfig } from './guest.ts';
 import { datasetHolding, isWithin, plainPath, rawMounts } from './node-folders.ts';
 import type { Files, Place } from './place.ts';
 
-/** Where a path lies that a container has through a bind mount. */
+/** Finds the place of a path that a container has through a bind mount. */
 
-const nothing = 'nothing was done';
+const NOTHING_DONE = 'nothing was done';
 
 export function mustNotBeRaw(vmid: number, config: GuestConfig, path: string): void {
   if (!rawMounts(config.now['lxc']).some(({ point }) => isWithin(path, point))) return;
   const why = `${visible(path, 300)} is in a raw mount of CT ${vmid} (lxc.mount.entry), where Bascule does not look`;
-  fault('unavailable', nothing, why, 'as root on the node, write a bind mount as a mount point (mpN) instead');
+  fault('unavailable', NOTHING_DONE, why, 'as root on the node, write a bind mount as a mount point (mpN) instead');
 }
 
-type Asked = Pick<Place, 'vmid' | 'config' | 'path' | 'point' | 'relative' | 'settings'>;
+type PathInContainer = Pick<Place, 'vmid' | 'config' | 'path' | 'point' | 'relative' | 'settings'>;
 
-export function bindPlace(asked: Asked, key: string, call: AgentCall): Place {
+export function bindPlace(asked: PathInContainer, key: string, call: AgentCall): Place {
   const source = plainPath(asked.settings['volume'] ?? '');
-  mustNotBeInChild(asked, key, source, call);
+  mustNotBeInChildDataset(asked, key, source, call);
   const where = `${visible(asked.path, 100)} is in the bind mount ${key} of CT ${asked.vmid}`;
   const { dataset, point, disk } =
     datasetHolding(source, call) ??
     fault(
       'unavailable',
-      nothing,
+      NOTHING_DONE,
       `${where}, and ${visible(source, 100)} is not on a ZFS data set (ext4)`,
       'only files on ZFS have versions here: use the backups of that folder',
     );
@@ -39,43 +39,62 @@ export function bindPlace(asked: Asked, key: string, call: AgentCall): Place {
 }
 
 /** Proxmox binds a folder without what is mounted below it. */
-function mustNotBeInChild({ vmid, point, relative }: Asked, key: string, source: string, call: AgentCall): void {
+function mustNotBeInChildDataset(
+  { vmid, point, relative }: PathInContainer,
+  key: string,
+  source: string,
+  call: AgentCall,
+): void {
   const child = datasetHolding(`${source}/${relative}`, call);
   if (!child || child.point.length <= source.length) return;
-  const [there, here] = [child.point, point + child.point.slice(source.length)].map((path) => visible(path, 100));
-  const why = `on the node, ${there!} is a file system of its own (${child.dataset}), which the bind mount ${key} does not bring into CT ${vmid}`;
-  fault('unavailable', nothing, why, `as root on the node, give it a mount point of its own: ${there!},mp=${here!}`);
+  const onNode = visible(child.point, 100);
+  const inContainer = visible(point + child.point.slice(source.length), 100);
+  const why = `on the node, ${onNode} is a file system of its own (${child.dataset}), which the bind mount ${key} does not bring into CT ${vmid}`;
+  fault(
+    'unavailable',
+    NOTHING_DONE,
+    why,
+    `as root on the node, give it a mount point of its own: ${onNode},mp=${inContainer}`,
+  );
 }
 
-function mustBeFolder(disk: Disk, below: string, whose: string): void {
+function mustBeFolder(disk: Disk, below: string, description: string): void {
   const found = look(disk.live(), below);
   if ('stat' in found && found.stat.isDirectory()) return;
   if ('link' in found || ('stat' in found && found.stat.isSymbolicLink()))
-    fault('refused', nothing, `${whose} goes through a symbolic link`, 'check on the node who put the link there');
-  const why = `${whose} cannot be opened: No such file or directory`;
-  fault('unavailable', nothing, why, 'check on the node that its data set is mounted');
+    fault(
+      'refused',
+      NOTHING_DONE,
+      `${description} goes through a symbolic link`,
+      'check on the node who put the link there',
+    );
+  const why = `${description} cannot be opened: No such file or directory`;
+  fault('unavailable', NOTHING_DONE, why, 'check on the node that its data set is mounted');
 }
 
 function mustBeAllowed(dataset: string, where: string, { agent: { node }, config }: AgentCall): void {
   if (config.binds?.includes(dataset)) return;
-  const word = dataset.includes(' ') ? `'${dataset}'` : dataset;
-  const next = `as root on ${node}, add "${dataset}" to the list binds in /etc/bascule-node.json; or repeat bascule setup node with --binds ${word}`;
-  fault('forbidden', nothing, `${where}, and ${node} does not allow its data set ${dataset}`, next);
+  const shellWord = dataset.includes(' ') ? `'${dataset}'` : dataset;
+  const next = `as root on ${node}, add "${dataset}" to the list binds in /etc/bascule-node.json; or repeat bascule setup node with --binds ${shellWord}`;
+  fault('forbidden', NOTHING_DONE, `${where}, and ${node} does not allow its data set ${dataset}`, next);
 }
 
-/** One folder of a data set as if it were all of it. It is empty in a version that lacks it, or has a link for it. */
+/**
+ * Presents one folder of a data set as a whole disk. It is empty in a version where that folder is missing or a link.
+ */
 function filesBelow(disk: Disk, below: string, name: string): Files {
-  const within = (root: string): string => {
+  const folderIn = (root: string): string => {
     const found = look(root, below);
-    const isThere = 'stat' in found && found.stat.isDirectory();
-    return isThere ? `${root}/${Buffer.from(below, 'latin1').toString()}` : disk.scratch();
+    const isFolder = 'stat' in found && found.stat.isDirectory();
+    if (!isFolder) return disk.scratch();
+    return `${root}/${Buffer.from(below, 'latin1').toString()}`;
   };
   return {
     name,
     volume: disk.volume,
-    live: () => within(disk.live()),
-    change: () => within(disk.change()),
-    version: (snapshot) => within(disk.version(snapshot)),
+    live: () => folderIn(disk.live()),
+    change: () => folderIn(disk.change()),
+    version: (snapshot) => folderIn(disk.version(snapshot)),
     scratch: () => disk.scratch(),
   };
 }

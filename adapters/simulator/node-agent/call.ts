@@ -5,100 +5,102 @@ import type { Disks } from '../disks/index.ts';
 import type { ArgsOf, Checks } from './fields.ts';
 import type { Outside } from './outside.ts';
 
-/** What was done, as it is written down on the node. */
+/** The node records each restore, for a later probe or undo. */
 export interface RestoreRecord {
   readonly from: string;
   readonly overwrite: boolean;
   readonly stamp: string;
-  /** Missing in records from before 1.5.0. */
+  /** Records from before 1.5.0 lack this. */
   readonly dataset?: string | undefined;
   readonly volume: string;
   readonly point: string;
   readonly target: string;
+  /** The overwritten version was kept under another name. */
   readonly kept: boolean;
-  /** The mode that the kept one had before it was closed to others. */
+  /** The kept version had this mode before it was restricted to root. */
   readonly keptMode?: number | undefined;
   readonly state: 'begun' | 'done' | 'undoing' | 'undone';
-  /** Epoch seconds. */
+  /** The restore was made at this time, in epoch seconds. */
   readonly at: number;
   readonly ino?: number;
   readonly ctime?: string;
-  /** A digest of all that is below a restored folder. Programs before 1.5.0 wrote none. */
+  /** This digest covers everything below a restored folder. Programs before 1.5.0 wrote none. */
   readonly tree?: string | undefined;
 }
 
-/** The node as verbs see it: its parts, and what a test sets or reads. */
+/** This is what verbs see of their node. Tests set or read its fields. */
 export interface AgentState {
   readonly node: string;
   readonly world: World;
   readonly tasks: Tasks;
   readonly effects: Effects;
   readonly disks: Disks;
-  /** Lower-case hex, as `hello` answers it. */
+  /** The program's hash is lower-case hex, as `hello` answers it. */
   readonly sha256: string;
   readonly version: string;
-  /** Names of all verbs, sorted. */
+  /** These are the names of all verbs, sorted. */
   readonly known: string[];
-  /** The node's own accounts, lines of /etc/passwd. */
+  /** This is the text of the node's /etc/passwd. */
   passwd: string;
-  /** Account of the node to the text of its file in /etc/ssh/bascule-jump. */
+  /** Each jump account has the text of its file in /etc/ssh/bascule-jump. */
   readonly jumpKeys: Map<string, string>;
-  /** What restores were recorded, by `VMID-RUN`. */
+  /** Restores are recorded under the key `VMID-RUN`. */
   readonly records: Map<string, RestoreRecord>;
-  /** How the node was set up, for `setup.facts`; files are sound unless said otherwise. */
+  /** `setup.facts` reports this. A file that `files` does not name is in order. */
   readonly setup: {
     permitRootLogin: string;
     sudo: string[];
     keyFingerprint: string;
     files: Record<string, 'missing' | 'writable'>;
   };
-  /** How root logs in from outside and from other nodes, and who may use sudo and has a password. */
   readonly logins: AgentLogins;
   readonly log: AgentLogLine[];
-  /** Addresses that answer its ping although the cluster misses the node behind them. */
+  /** These addresses answer a ping although their node has left the cluster. */
   readonly answering: Set<string>;
   readonly outside: Outside;
-  /** On which ports a running container listens. */
+  /** Returns the ports on which a running container listens. */
   readonly listens: (vmid: number) => readonly number[];
-  /** What a post-install script does. */
+  /** Stands in for running a post-install script. */
   readonly script: (text: string, vmid: number) => ScriptEnd;
-  /** Whole seconds since the epoch. */
+  /** Returns whole seconds since the epoch. */
   now(): number;
-  /** Something in a container or on the node really changed. */
+  /** Records that something in a container or on the node really changed. */
   happened(kind: string, id: string | number): void;
 }
 
 type RootLogin = 'no' | 'command' | 'key' | 'password';
 
 export interface AgentLogins {
+  /** Root can log in this way from outside the cluster. */
   outside: RootLogin;
+  /** Root can log in this way from other nodes. */
   between: RootLogin;
+  /** These accounts may use sudo and have a password. */
   sudo: string[];
 }
 
-/** /etc/bascule-node.json as its owner means it. */
+/** This is the content of /etc/bascule-node.json. */
 export interface AgentConfig {
-  /** `"100-199"` or `205` */
+  /** Each entry is a range such as `"100-199"`, or one guest such as `205`. */
   vmids: readonly (string | number)[];
   verbs: readonly string[];
   sudo: boolean;
   jump: readonly string[];
-  /** Only scripts with these SHA-256 may run; any when missing. */
+  /** Only scripts with these SHA-256 may run. Without the list, any may. */
   scripts?: readonly string[];
-  /** Data sets whose bind mounts the file verbs may work in. */
+  /** The file verbs may work in bind mounts on these data sets. */
   binds?: readonly string[];
 }
 
-/** What stands in for running a script inside a container. */
 export interface ScriptEnd {
   readonly exit: number;
   readonly stdout: string;
   readonly stderr: string;
-  /** What the container still missed when it began: `it had no default route`. */
+  /** The container still lacked this when the script began, such as `it had no default route`. */
   readonly unready?: string;
 }
 
-/** One line of the node's syslog. */
+/** Each call writes one such line to the node's syslog. */
 export interface AgentLogLine {
   readonly id?: string;
   readonly verb?: string;
@@ -108,19 +110,22 @@ export interface AgentLogLine {
   readonly outcome: string;
 }
 
-/** What a verb works with. `would`: this is a dry run, and commands that change something are only written down. */
+/** Every verb gets this beside its arguments. */
 export interface AgentCall {
   readonly agent: AgentState;
   readonly config: AgentConfig;
+  /** This is set in a dry run, and collects the commands that would have changed something. */
   readonly would?: { command: string[]; stdin: number }[];
-  /** What followed the request. */
+  /** This archive followed the request. */
   readonly archive?: Buffer;
-  /** What is to follow the answer. */
+  /** A verb puts here what is to follow its answer. */
   readonly after: { archive?: Buffer };
 }
 
 export interface Verb {
+  /** These fields are required. */
   readonly needs: Checks;
+  /** These fields are optional. */
   readonly may: Checks;
   readonly changes: boolean;
   /** An archive follows its request. */
@@ -129,8 +134,8 @@ export interface Verb {
   readonly probe?: (args: never, call: AgentCall) => object;
 }
 
-/** A verb with its fields, so that what it runs gets them checked and typed. */
-export function verb<Needs extends Checks, May extends Checks>(parts: {
+/** Defines a verb so that the arguments of `run` and `probe` get the types of its fields. */
+export function verb<Needs extends Checks, May extends Checks>(definition: {
   needs: Needs;
   may: May;
   changes?: boolean;
@@ -138,13 +143,13 @@ export function verb<Needs extends Checks, May extends Checks>(parts: {
   run: (args: ArgsOf<Needs, May>, call: AgentCall) => object | Promise<object>;
   probe?: (args: ArgsOf<Needs, May>, call: AgentCall) => object;
 }): Verb {
-  return { changes: false, ...parts } as Verb;
+  return { changes: false, ...definition } as Verb;
 }
 
 export type Verbs = Readonly<Record<string, Verb>>;
 
-/** Whether the node plays a program from before 1.3.0, which neither lists folders nor closes copies to others. */
+/** A program from before 1.3.0 neither lists folders nor restricts copies to root. */
 export const isBefore130 = ({ agent }: AgentCall): boolean => /^1\.[0-2]\./.test(agent.version);
 
-/** Whether it plays one from before 1.5.0, which takes the last name of a data set for the volume. */
+/** A program from before 1.5.0 identifies a volume by the last part of its data set's name. */
 export const isBefore150 = ({ agent }: AgentCall): boolean => /^1\.[0-4]\./.test(agent.version);

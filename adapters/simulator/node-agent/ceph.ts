@@ -4,9 +4,9 @@ import { type AgentCall, type Verbs, verb } from './call.ts';
 import * as field from './fields.ts';
 import { does } from './guest.ts';
 
-/** ceph.noout: that one flag of the cluster's Ceph. */
+/** ceph.noout sets or clears that one flag of the cluster's Ceph. */
 
-function isSet({ agent: { world, node } }: AgentCall, what: string): boolean {
+function cephHasNoout({ agent: { world, node } }: AgentCall, what: string): boolean {
   const complaint = cephComplaint(world, node);
   if (complaint) fault('unavailable', what, `pvesh said: ${complaint.trim()} (exit code 255)`, 'check it: ceph -s');
   return cephOf(world).flags.has('noout');
@@ -18,7 +18,7 @@ export const cephVerbs: Verbs = {
     may: {},
     changes: true,
     run({ on }, call) {
-      if (isSet(call, 'noout was not changed') === on) return { on, changed: false };
+      if (cephHasNoout(call, 'noout was not changed') === on) return { on, changed: false };
       does(call, 'pvesh', ['set', '/cluster/ceph/flags/noout', '--value', on ? '1' : '0'], '', () => {
         setCephFlag(call.agent.world, 'noout', on);
         call.agent.happened('ceph.noout', on ? 'on' : 'off');
@@ -26,8 +26,10 @@ export const cephVerbs: Verbs = {
       return { on, changed: true };
     },
     probe({ on }, call) {
-      const now = isSet(call, 'noout was not read');
-      return { state: now === on ? 'already' : 'absent', evidence: `noout is ${now ? 'set' : 'not set'}` };
+      const isOn = cephHasNoout(call, 'noout was not read');
+      const evidence = isOn ? 'noout is set' : 'noout is not set';
+      if (isOn === on) return { state: 'already', evidence };
+      return { state: 'absent', evidence };
     },
   }),
 };

@@ -1,29 +1,31 @@
 import { type Kind, oneLine } from './answer.ts';
 
-/** What the program on a node makes of certbot's words (bytes). */
-export function certbotTrouble(said: string): { readonly kind: Kind; readonly why: string; readonly next: string } {
-  if (/Another\sinstance\sof\sCertbot/.test(said))
+/** Turns certbot's output (bytes) into the failure that the node program reports. */
+export function certbotTrouble(output: string): { readonly kind: Kind; readonly why: string; readonly next: string } {
+  if (/Another\sinstance\sof\sCertbot/.test(output))
     return {
       kind: 'conflict',
       why: 'certbot is doing something else there',
       next: 'try again in a few minutes',
     };
-  const limit = /(too\smany\s[^\n]+?)(?::\ssee\s[^\n]*)?$/m.exec(said)?.[1];
-  if (limit !== undefined) {
-    const words = oneLine(limit);
-    const when = /retry\safter\s([0-9][0-9T:+Z.-]+(?:\s[0-9:]+\sUTC)?)/.exec(words)?.[1];
-    const next = when ? `ask again after ${when}` : 'ask again in a week, or in an hour if the checks failed';
-    return { kind: 'refused', why: `Let's Encrypt gives no certificate for it now: ${words}`, next };
+  const rateLimit = /(too\smany\s[^\n]+?)(?::\ssee\s[^\n]*)?$/m.exec(output)?.[1];
+  if (rateLimit !== undefined) {
+    const rateLimitLine = oneLine(rateLimit);
+    const retryTime = /retry\safter\s([0-9][0-9T:+Z.-]+(?:\s[0-9:]+\sUTC)?)/.exec(rateLimitLine)?.[1];
+    let next = 'ask again in a week, or in an hour if the checks failed';
+    if (retryTime) next = `ask again after ${retryTime}`;
+    return { kind: 'refused', why: `Let's Encrypt gives no certificate for it now: ${rateLimitLine}`, next };
   }
-  const [, type, detail] = /^\s*Type:\s+([a-z]+)\s*\n\s*Detail:\s+([\s\S]+?)(?:\n\s*\n|$(?![\s\S]))/m.exec(said) ?? [];
+  const [, type, detail] =
+    /^\s*Type:\s+([a-z]+)\s*\n\s*Detail:\s+([\s\S]+?)(?:\n\s*\n|$(?![\s\S]))/m.exec(output) ?? [];
   if (detail !== undefined)
     return {
       kind: 'refused',
       why: `Let's Encrypt could not check the domain: ${oneLine(detail)}`,
-      next: HELPS[type ?? ''] ?? 'check that its DNS records, A and AAAA, lead to this proxy',
+      next: REMEDY_BY_ERROR_TYPE[type ?? ''] ?? 'check that its DNS records, A and AAAA, lead to this proxy',
     };
   const noise = /^\s*(?:$|Saving debug log|Ask for help|See the log|An unexpected error|Requesting a)/;
-  const lines = said.split('\n').filter((line) => !noise.test(line));
+  const lines = output.split('\n').filter((line) => !noise.test(line));
   return {
     kind: 'refused',
     why: `certbot said: ${oneLine(lines.join(' '))}`,
@@ -31,7 +33,7 @@ export function certbotTrouble(said: string): { readonly kind: Kind; readonly wh
   };
 }
 
-const HELPS: Readonly<Record<string, string>> = {
+const REMEDY_BY_ERROR_TYPE: Readonly<Record<string, string>> = {
   dns: 'correct its DNS records, A and AAAA',
   connection: 'port 80 of the proxy must be open from the internet',
 };

@@ -4,49 +4,49 @@ import { type AgentCall, type Verbs, verb } from './call.ts';
 import * as field from './fields.ts';
 import { type GuestConfig, guestConfig, isRunning, localConfig, mustNotBeLocked, pct } from './guest.ts';
 
-/** ct.features, ct.unlock: what only root may change in a container's config. */
+/** ct.features and ct.unlock change parts of a container's config that only root may change. */
 
-interface Features {
+interface FeaturesArgs {
   readonly vmid: number;
   readonly nesting?: boolean;
   readonly keyctl?: boolean;
 }
 
-const featuresOf = (config: GuestConfig): Record<string, string> =>
-  Object.fromEntries(
-    (config.now.features ?? '')
-      .split(',')
-      .flatMap((part) => [/^([a-z][a-z_]{1,30})=([A-Za-z0-9;_-]{1,100})$/.exec(part) ?? []])
-      .filter(([whole]) => whole !== undefined)
-      .map(([, name, value]) => [name!, value!]),
-  );
+function featuresOf(config: GuestConfig): Record<string, string> {
+  const values: Record<string, string> = {};
+  for (const part of (config.now.features ?? '').split(',')) {
+    const [, name, value] = /^([a-z][a-z_]{1,30})=([A-Za-z0-9;_-]{1,100})$/.exec(part) ?? [];
+    if (name !== undefined && value !== undefined) values[name] = value;
+  }
+  return values;
+}
 
-function wantedOf(args: Features): Record<string, string> {
-  const wanted = Object.fromEntries(
-    (['keyctl', 'nesting'] as const).flatMap((name) =>
-      args[name] === undefined ? [] : [[name, args[name] ? '1' : '0']],
-    ),
-  );
+function featuresWanted(args: FeaturesArgs): Record<string, string> {
+  const wanted: Record<string, string> = {};
+  for (const name of ['keyctl', 'nesting'] as const) {
+    if (args[name] !== undefined) wanted[name] = args[name] ? '1' : '0';
+  }
   if (Object.keys(wanted).length === 0) badInput('neither nesting nor keyctl is given');
   return wanted;
 }
 
-const differing = (now: Record<string, string>, wanted: Record<string, string>): string[] =>
-  Object.keys(wanted).filter((name) => (now[name] ?? '0') !== wanted[name]);
+const differingFeatures = (current: Record<string, string>, wanted: Record<string, string>): string[] =>
+  Object.keys(wanted).filter((name) => (current[name] ?? '0') !== wanted[name]);
 
-function featuresProbe(args: Features, call: AgentCall): object {
-  const wanted = wantedOf(args);
+function ctFeaturesProbe(args: FeaturesArgs, call: AgentCall): object {
+  const wanted = featuresWanted(args);
   const config = guestConfig(call, args.vmid);
-  const differ = differing(featuresOf(config), wanted);
+  const toChange = differingFeatures(featuresOf(config), wanted);
   const evidence = `features: ${oneLine(config.now.features ?? '(none)')}`;
-  if (differ.length === 0) return { state: 'already', evidence: `${evidence}; who set them is not recorded` };
-  return { state: differ.length < Object.keys(wanted).length ? 'partial' : 'absent', evidence };
+  if (toChange.length === 0) return { state: 'already', evidence: `${evidence}; who set them is not recorded` };
+  if (toChange.length < Object.keys(wanted).length) return { state: 'partial', evidence };
+  return { state: 'absent', evidence };
 }
 
-function features(args: Features, call: AgentCall): object {
+function ctFeatures(args: FeaturesArgs, call: AgentCall): object {
   const { vmid } = args;
   const what = `the features of CT ${vmid} were not changed`;
-  const wanted = wantedOf(args);
+  const wanted = featuresWanted(args);
   const config = guestConfig(call, vmid);
   mustNotBeLocked(config, what, 'it');
   if (config.now.unprivileged !== '1' && Object.values(wanted).includes('1'))
@@ -56,40 +56,42 @@ function features(args: Features, call: AgentCall): object {
       'it is a privileged container, where nesting and keyctl would open the node',
       'use an unprivileged container',
     );
-  const now = featuresOf(config);
-  if (differing(now, wanted).length === 0)
+  const current = featuresOf(config);
+  if (differingFeatures(current, wanted).length === 0)
     return { vmid, restart: false, changed: false, features: oneLine(config.now.features ?? '') };
-  const all = { ...now, ...wanted };
-  const text = Object.keys(all)
+  const combined = { ...current, ...wanted };
+  const setting = Object.keys(combined)
     .sort()
-    .map((name) => `${name}=${all[name]}`)
+    .map((name) => `${name}=${combined[name]}`)
     .join(',');
-  pct(call, what, vmid, ['set', String(vmid), '--features', text], () => {
-    config.guest.config.features = text;
+  pct(call, what, vmid, ['set', String(vmid), '--features', setting], () => {
+    config.guest.config.features = setting;
     call.agent.happened('ct.features', vmid);
   });
-  return { vmid, restart: isRunning(config), changed: true, features: text };
+  return { vmid, restart: isRunning(config), changed: true, features: setting };
 }
 
-interface Unlock {
+interface UnlockArgs {
   readonly vmid: number;
   readonly marker: string;
   readonly upid?: string;
 }
 
-const makers = /^(?:vzcreate|vzrestore|vzclone|vzmigrate|qmrestore)$/;
+const CREATING_TASK = /^(?:vzcreate|vzrestore|vzclone|vzmigrate|qmrestore)$/;
 
-/** Why a lock may be taken, as evidence; or the call ends. */
-function rightToUnlock({ vmid, marker, upid }: Unlock, config: GuestConfig, call: AgentCall): string {
+/** Returns the evidence that the lock may be removed, or ends the call. */
+function rightToUnlock({ vmid, marker, upid }: UnlockArgs, config: GuestConfig, call: AgentCall): string {
   const what = `CT ${vmid} was not unlocked`;
   const forbidden = (why: string, next: string) => fault('forbidden', what, why, next);
   const tasks = call.agent.tasks.of(call.agent.node);
-  const making = (task: Task) => task.status === 'running' && makers.test(task.type) && task.id === String(vmid);
-  if (tasks.some(making))
+  const isCreating = (task: Task) =>
+    task.status === 'running' && CREATING_TASK.test(task.type) && task.id === String(vmid);
+  if (tasks.some(isCreating))
     fault('conflict', what, 'a task that creates it is still running', 'wait for that task, or stop it');
   if (config.description.split(/\s+/).includes(marker)) return `its description carries ${marker}`;
-  const bare = Object.keys(config.now).join() === 'lock' && config.description === '' && config.sections.size === 0;
-  if (!bare)
+  const hasOnlyLock =
+    Object.keys(config.now).join() === 'lock' && config.description === '' && config.sections.size === 0;
+  if (!hasOnlyLock)
     forbidden(`its description does not carry ${marker}`, 'check it, then run pct unlock on the node yourself');
   if (upid === undefined)
     return forbidden(
@@ -104,16 +106,15 @@ function rightToUnlock({ vmid, marker, upid }: Unlock, config: GuestConfig, call
   return 'it holds nothing but the lock of the ended task given';
 }
 
-function unlockProbe({ vmid }: Unlock, call: AgentCall): object {
+function ctUnlockProbe({ vmid }: UnlockArgs, call: AgentCall): object {
   const config = localConfig(call, vmid);
   if (!config) return { state: 'unknown', evidence: `guest ${vmid} is not on this node` };
   const { lock } = config.now;
-  return lock
-    ? { state: 'absent', evidence: `it is locked (${oneLine(lock)})` }
-    : { state: 'already', evidence: 'it is not locked; who unlocked it is not recorded' };
+  if (lock) return { state: 'absent', evidence: `it is locked (${oneLine(lock)})` };
+  return { state: 'already', evidence: 'it is not locked; who unlocked it is not recorded' };
 }
 
-function unlock(args: Unlock, call: AgentCall): object {
+function ctUnlock(args: UnlockArgs, call: AgentCall): object {
   const { vmid } = args;
   const what = `CT ${vmid} was not unlocked`;
   const config = guestConfig(call, vmid);
@@ -139,14 +140,14 @@ export const configVerbs: Verbs = {
     needs: { vmid: field.vmid },
     may: { nesting: field.flag, keyctl: field.flag },
     changes: true,
-    run: features,
-    probe: featuresProbe,
+    run: ctFeatures,
+    probe: ctFeaturesProbe,
   }),
   'ct.unlock': verb({
     needs: { vmid: field.vmid, marker: field.marker },
     may: { upid: field.upid },
     changes: true,
-    run: unlock,
-    probe: unlockProbe,
+    run: ctUnlock,
+    probe: ctUnlockProbe,
   }),
 };

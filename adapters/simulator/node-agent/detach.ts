@@ -3,9 +3,9 @@ import { type AgentCall, type Verbs, verb } from './call.ts';
 import * as field from './fields.ts';
 import { type GuestConfig, guestConfig, isRunning, mustNotBeLocked, pct } from './guest.ts';
 
-/** ct.detach: a restored copy lets go of its node's programs and devices. */
+/** ct.detach removes the hook script and the node's devices from a restored copy. */
 
-interface Wanted {
+interface DetachArgs {
   readonly vmid: number;
   readonly marker: string;
 }
@@ -15,13 +15,13 @@ const tiedToNode = ({ now }: GuestConfig): string[] =>
     .filter((key) => /^(?:hookscript|dev[0-9]{1,3})$/.test(key))
     .sort();
 
-function probe({ vmid }: Wanted, call: AgentCall): object {
+function ctDetachProbe({ vmid }: DetachArgs, call: AgentCall): object {
   const tied = tiedToNode(guestConfig(call, vmid));
   if (tied.length === 0) return { state: 'already', evidence: 'it has no hook script and no device of the node' };
   return { state: 'absent', evidence: `it has ${tied.join(', ')}` };
 }
 
-function detach({ vmid, marker }: Wanted, call: AgentCall): object {
+function ctDetach({ vmid, marker }: DetachArgs, call: AgentCall): object {
   const what = `CT ${vmid} was not changed`;
   const config = guestConfig(call, vmid);
   if (!config.description.split(/\s+/).includes(marker))
@@ -47,7 +47,7 @@ export const detachVerbs: Verbs = {
     needs: { vmid: field.vmid, marker: field.marker },
     may: {},
     changes: true,
-    run: detach,
-    probe,
+    run: ctDetach,
+    probe: ctDetachProbe,
   }),
 };

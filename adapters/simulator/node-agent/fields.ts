@@ -1,10 +1,10 @@
-import { badInput, bytesOf, oneLine } from './answer.ts';
+import { badInput, bytesOf, compareBytes, oneLine } from './answer.ts';
 
-/** Checks of the fields of a request, in the real program's words. Each returns the clean value or ends the call. */
+/** A check of a request's field returns the valid value, or ends the call with the real program's message. */
 export type Check<T> = (name: string, value: unknown) => T;
 export type Checks = Readonly<Record<string, Check<unknown>>>;
-type Clean<C extends Checks> = { readonly [Name in keyof C]: ReturnType<C[Name]> };
-export type ArgsOf<Needs extends Checks, May extends Checks> = Clean<Needs> & Partial<Clean<May>>;
+type Checked<C extends Checks> = { readonly [Name in keyof C]: ReturnType<C[Name]> };
+export type ArgsOf<Needs extends Checks, May extends Checks> = Checked<Needs> & Partial<Checked<May>>;
 
 export const text =
   (pattern: RegExp, meaning: string): Check<string> =>
@@ -13,14 +13,21 @@ export const text =
     return pattern.exec(value)?.[1] ?? badInput(`${name} is not ${meaning}`);
   };
 
-export const vmid: Check<number> = (name, value) => {
+function aNumber(name: string, value: unknown): number {
   if (typeof value !== 'number') return badInput(`${name} is not a number`);
-  if (!/^[1-9][0-9]{2,8}$/.test(String(value))) return badInput(`${name} is not a guest's number (100 to 999999999)`);
   return value;
+}
+
+export const vmid: Check<number> = (name, value) => {
+  const number = aNumber(name, value);
+  if (!/^[1-9][0-9]{2,8}$/.test(String(number))) return badInput(`${name} is not a guest's number (100 to 999999999)`);
+  return number;
 };
 
-export const flag: Check<boolean> = (name, value) =>
-  typeof value === 'boolean' ? value : badInput(`${name} is neither true nor false`);
+export const flag: Check<boolean> = (name, value) => {
+  if (typeof value !== 'boolean') return badInput(`${name} is neither true nor false`);
+  return value;
+};
 
 export const id = text(/^([A-Za-z0-9][A-Za-z0-9._:-]{0,63})$/, 'an id (letters, digits, . _ : -, at most 64)');
 export const marker = text(/^(bascule:[A-Za-z0-9][A-Za-z0-9._:-]{0,63})$/, 'a marker of Bascule (bascule:ID)');
@@ -32,50 +39,50 @@ export const upid = text(
   /^(UPID:[A-Za-z0-9-]{1,63}:[0-9A-F]{8}:[0-9A-F]{8,9}:[0-9A-F]{8}:[a-z0-9]{1,32}:[0-9]{0,9}:[A-Za-z0-9@!._-]{1,120}:)$/,
   'a task id (UPID:…)',
 );
-/** As bytes. */
-export const script: Check<string> = (name, value) =>
-  bytesOf(
-    text(/^(#!\/[^\0]{1,65000})$/u, 'a script that begins with #! (at most 65000 characters, no NUL)')(name, value),
-  );
+
+const scriptText = text(/^(#!\/[^\0]{1,65000})$/u, 'a script that begins with #! (at most 65000 characters, no NUL)');
+
+/** Returns the script as bytes. */
+export const script: Check<string> = (name, value) => bytesOf(scriptText(name, value));
 
 export const minutes: Check<number> = (name, value) => {
-  if (typeof value !== 'number') return badInput(`${name} is not a number`);
-  return Number.isInteger(value) && value >= 1 && value <= 60 ? value : badInput(`${name} is not between 1 and 60`);
+  const number = aNumber(name, value);
+  if (!Number.isInteger(number) || number < 1 || number > 60) return badInput(`${name} is not between 1 and 60`);
+  return number;
 };
 
 export const port: Check<number> = (name, value) => {
-  if (typeof value !== 'number') return badInput(`${name} is not a number`);
-  return Number.isInteger(value) && value > 0 && value < 65_536
-    ? value
-    : badInput(`${name} is not a port (1 to 65535)`);
+  const number = aNumber(name, value);
+  if (!Number.isInteger(number) || number < 1 || number > 65_535) return badInput(`${name} is not a port (1 to 65535)`);
+  return number;
 };
 
-const line = text(/^([\x20-\x7e]{1,16384})$/, 'one line of printable ASCII');
+const aLine = text(/^([\x20-\x7e]{1,16384})$/, 'one line of printable ASCII');
 export const lines: Check<readonly string[]> = (name, value) => {
   if (!Array.isArray(value)) return badInput(`${name} is not a list`);
   if (value.length > 200) return badInput(`${name} has more than 200 lines`);
-  return value.map((each, index) => line(`${name}[${index}]`, each));
+  return value.map((item, index) => aLine(`${name}[${index}]`, item));
 };
 
-const kept = /^(.*)$/s;
-/** A path inside a container, as bytes. */
+const ANY_TEXT = /^(.*)$/s;
+/** Returns a path inside a container as bytes. */
 export const path: Check<string> = (name, value) => {
-  const whole = text(kept, 'a path')(name, value);
-  const length = [...whole].length;
+  const pathText = text(ANY_TEXT, 'a path')(name, value);
+  const length = [...pathText].length;
   if (length < 1 || length > 4096) return badInput(`${name} is not a path`);
-  return soundPath(name, bytesOf(whole));
+  return checkedPath(name, bytesOf(pathText));
 };
 
-/** The same, for names that are not UTF-8. */
+/** A path that is not UTF-8 comes in base64. */
 export const path64: Check<string> = (name, value) => {
   const base64 = text(
     /^((?:[A-Za-z0-9+/]{4})+(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?|[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)$/,
     'base64',
   )(name, value);
-  return soundPath(name, Buffer.from(base64, 'base64').toString('latin1'));
+  return checkedPath(name, Buffer.from(base64, 'base64').toString('latin1'));
 };
 
-function soundPath(name: string, bytes: string): string {
+function checkedPath(name: string, bytes: string): string {
   if (!bytes.startsWith('/')) return badInput(`${name} is not absolute`);
   if (/[\0\n\r]/.test(bytes)) return badInput(`${name} has a NUL or a line break`);
   if (bytes.length > 4000) return badInput(`${name} is longer than 4000 bytes`);
@@ -98,7 +105,7 @@ export const foreign = text(/^(adopt|release)$/, 'adopt or release');
 
 export const mac = text(/^([0-9A-F]{2}(?::[0-9A-F]{2}){5})$/, 'a MAC address (BC:24:11:00:01:03)');
 
-/** Every field known, every needed one there, each checked in the order of their names. */
+/** Checks the fields in the order of their names. Unknown fields and missing required ones end the call. */
 export function checkedArgs(
   verb: string,
   needs: Checks,
@@ -108,10 +115,11 @@ export function checkedArgs(
   const table = { ...needs, ...may };
   for (const name of Object.keys(args))
     if (!Object.hasOwn(table, name)) badInput(`${verb} has no field named ${oneLine(bytesOf(name))}`);
-  const clean: Record<string, unknown> = {};
-  for (const name of Object.keys(table).sort()) {
-    if (Object.hasOwn(args, name)) clean[name] = table[name]!(name, args[name]);
+  const checked: Record<string, unknown> = {};
+  const checks = Object.entries(table).sort(([a], [b]) => compareBytes(a, b));
+  for (const [name, check] of checks) {
+    if (Object.hasOwn(args, name)) checked[name] = check(name, args[name]);
     else if (Object.hasOwn(needs, name)) badInput(`${verb} needs the field ${name}`);
   }
-  return clean;
+  return checked;
 }

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, readlinkSync, type Stats } from 'node:fs';
+import { toSeconds } from '../../../src/core/time-units.ts';
 import type { DiskSnapshot } from '../disks/index.ts';
 import { hostPath, joined, look, lstatOf, namesIn, resolve } from '../disks/tree.ts';
 import { badInput, decoded, fault, visible } from './answer.ts';
@@ -10,47 +11,51 @@ import { neededSnapshot, type Place, placeOf, snapshotFacts, versionName, versio
 import { sharedFacts } from './sharers.ts';
 import { type Dataset, datasets, snapshotsOf } from './volumes.ts';
 
-/** zfs.snapshots, file.versions, file.stat, file.show. */
+/** These verbs only read: zfs.snapshots, file.versions, file.stat and file.show. */
 
 function zfsSnapshots({ vmid }: { vmid: number }, call: AgentCall): object {
   const config = localConfig(call, vmid);
-  const found = datasets(call, vmid);
-  const isOld = isBefore150(call);
-  const named = ({ dataset, storage, disk, role }: Dataset) => ({
-    dataset,
-    volume: disk.name,
-    role,
-    ...(!isOld && { storage }),
-  });
+  const volumes = datasets(call, vmid);
+  const snapshots = volumes.flatMap((volume) =>
+    snapshotsOf(call, volume.disk).map((snapshot) => ({
+      ...volumeNames(volume, call),
+      ...snapshotFacts(config, snapshot),
+      used: uniqueBytes(snapshot),
+      refer: volume.disk.volume.used,
+      holds: 0,
+    })),
+  );
   return {
     vmid,
     here: config !== undefined,
-    volumes: found.map((each) => {
-      const { used, sharedBySnapshots = 0 } = each.disk.volume;
-      const usedBySnapshots = each.disk.snapshots.reduce((sum, one) => sum + heldAlone(one), sharedBySnapshots);
-      const refer = used - sharedBySnapshots;
-      return { ...named(each), type: each.type, used, refer, ...(!isOld && { usedBySnapshots }) };
-    }),
-    snapshots: found
-      .flatMap((each) =>
-        snapshotsOf(call, each.disk).map((snapshot) => ({
-          ...named(each),
-          ...snapshotFacts(config, snapshot),
-          used: heldAlone(snapshot),
-          refer: each.disk.volume.used,
-          holds: 0,
-        })),
-      )
-      .sort((a, b) => a.taken - b.taken),
+    volumes: volumes.map((volume) => volumeFacts(volume, call)),
+    snapshots: snapshots.sort((a, b) => a.taken - b.taken),
   };
 }
 
-/** Bytes that no other snapshot shares. They are made up. */
-const heldAlone = ({ guid }: DiskSnapshot): number => Number(BigInt(guid) % 40_000_000n);
+function volumeNames({ dataset, storage, disk, role }: Dataset, call: AgentCall): object {
+  const names = { dataset, volume: disk.name, role };
+  if (isBefore150(call)) return names;
+  return { ...names, storage };
+}
 
-/** Owners are not on this machine's disk: they follow from the path. */
+function volumeFacts(volume: Dataset, call: AgentCall): object {
+  const { used, sharedBySnapshots = 0 } = volume.disk.volume;
+  const facts = { ...volumeNames(volume, call), type: volume.type, used, refer: used - sharedBySnapshots };
+  if (isBefore150(call)) return facts;
+  const usedBySnapshots = volume.disk.snapshots.reduce(
+    (sum, snapshot) => sum + uniqueBytes(snapshot),
+    sharedBySnapshots,
+  );
+  return { ...facts, usedBySnapshots };
+}
+
+/** Makes up the number of bytes that no other snapshot shares. */
+const uniqueBytes = ({ guid }: DiskSnapshot): number => Number(BigInt(guid) % 40_000_000n);
+
+/** The simulator cannot give files to other owners, so it derives the owner from the path. */
 export function ownerOf(root: string, relative: string): { uid: number; gid: number } {
-  if (isClosedCopy(root, relative)) return { uid: 0, gid: 0 };
+  if (isCopyRestrictedToRoot(root, relative)) return { uid: 0, gid: 0 };
   const [top, name] = relative.split('/');
   if (top === 'home' && name !== undefined) {
     const passwd = resolve(root, 'etc/passwd', true);
@@ -62,11 +67,16 @@ export function ownerOf(root: string, relative: string): { uid: number; gid: num
     return { uid: Number(row?.[2] ?? 0), gid: Number(row?.[3] ?? 0) };
   }
   if (relative.startsWith('var/www/html')) return { uid: 33, gid: 33 };
-  return relative === 'etc/shadow' ? { uid: 0, gid: 42 } : { uid: 0, gid: 0 };
+  if (relative === 'etc/shadow') return { uid: 0, gid: 42 };
+  return { uid: 0, gid: 0 };
 }
 
-const isClosedCopy = (root: string, relative: string): boolean =>
-  /\.(?:restored|before-restore|undone)-\d{8}T\d{6}Z$/.test(relative) && (lstatOf(root, relative)!.mode & 0o77) === 0;
+function isCopyRestrictedToRoot(root: string, relative: string): boolean {
+  if (!/\.(?:restored|before-restore|undone)-\d{8}T\d{6}Z$/.test(relative)) return false;
+  const stat = lstatOf(root, relative);
+  if (!stat) throw new Error(`there is no ${relative}`);
+  return (stat.mode & 0o77) === 0;
+}
 
 function kindOf(stat: Stats): string {
   if (stat.isFile()) return 'file';
@@ -74,7 +84,8 @@ function kindOf(stat: Stats): string {
   if (stat.isSymbolicLink()) return 'symlink';
   if (stat.isFIFO()) return 'fifo';
   if (stat.isSocket()) return 'socket';
-  return stat.isBlockDevice() ? 'block-device' : 'character-device';
+  if (stat.isBlockDevice()) return 'block-device';
+  return 'character-device';
 }
 
 export interface Seen {
@@ -89,57 +100,60 @@ const statFacts = ({ root, relative, stat }: Seen) => ({
   mode: (stat.mode & 0o7777).toString(8).padStart(4, '0'),
   ...ownerOf(root, relative),
   // Copies keep times to a fraction of a microsecond only.
-  mtime: Math.round(stat.mtimeMs) / 1000,
+  mtime: toSeconds(Math.round(stat.mtimeMs)),
   links: stat.nlink,
 });
 
-/** A look that must find something, or the call ends. */
+/** Finds one version of a path, or ends the call. */
 export function mustFind(place: Place, root: string, from: string, relative: string, what: string): Seen {
   const found = look(root, relative);
   if ('stat' in found) return { root, relative, stat: found.stat };
-  const name = `${visible(`${place.point}/${relative}`, 500)}${from === 'live' ? '' : ` in ${from}`}`;
+  let name = visible(`${place.point}/${relative}`, 500);
+  if (from !== 'live') name += ` in ${from}`;
   if ('missing' in found) return fault('not-found', what, `there is no ${name}`, 'file.versions lists what there is');
-  return fault('refused', what, `${name}: it goes through a symbolic link`, nextOf(realOf(place, found.real)));
+  return fault('refused', what, `${name}: it goes through a symbolic link`, nextOf(realPathOf(place, found.real)));
 }
 
-const realOf = (place: Place, real: string | undefined): string | null =>
-  real === undefined ? null : visible(`${place.point}/${real}`, 4000);
+export function realPathOf(place: Place, real: string | undefined): string | null {
+  if (real === undefined) return null;
+  return visible(`${place.point}/${real}`, 4000);
+}
 
-export const nextOf = (real: string | null): string =>
-  real === null ? 'check it inside the container' : `use the real path: ${real}`;
+export function nextOf(real: string | null): string {
+  if (real === null) return 'check it inside the container';
+  return `use the real path: ${real}`;
+}
 
-export const realPathOf = realOf;
-
-const hashFile = 4 * 1024 * 1024;
+const HASH_FILE_LIMIT = 4 * 1024 * 1024;
 
 /** Larger files are not read for their identity. */
-const comparedFile = 16 * hashFile;
+const IDENTITY_FILE_LIMIT = 16 * HASH_FILE_LIMIT;
 
 const sha256Of = (bytes: Buffer | string): string => createHash('sha256').update(bytes).digest('hex');
 
 /**
  * On ZFS a file keeps its inode in all snapshots, and its change time shows every write. Snapshots are copies here, so
- * the content stands for both. What is not read is like no other copy.
+ * the content stands for both. A file that is not read differs from every other copy.
  */
 function identityOf({ root, relative, stat }: Seen): string {
   let content = `${stat.ino} ${stat.ctimeMs}`;
-  if (stat.isSymbolicLink()) content = targetOf(root, relative);
-  if (stat.isFile() && stat.size <= comparedFile) content = sha256Of(readFileSync(hostPath(root, relative)));
+  if (stat.isSymbolicLink()) content = linkTarget(root, relative);
+  if (stat.isFile() && stat.size <= IDENTITY_FILE_LIMIT) content = sha256Of(readFileSync(hostPath(root, relative)));
   return sha256Of([content, stat.mode, stat.size, Math.round(stat.mtimeMs)].join(':')).slice(0, 16);
 }
 
 /** Hashes each content once, within a budget. Programs before 1.5.0 take the same size and time for the same content. */
-function hasher(call: AgentCall): (seen: Seen, identity: string) => string | null {
-  const known = new Map<string, string>();
-  let budget = 16 * hashFile;
+function cachingHasher(call: AgentCall): (entry: Seen, identity: string) => string | null {
+  const hashes = new Map<string, string>();
+  let budget = 16 * HASH_FILE_LIMIT;
   return ({ root, relative, stat }, identity) => {
     if (!stat.isFile()) return null;
     const key = isBefore150(call) ? `${stat.size} ${Math.round(stat.mtimeMs)}` : identity;
-    if (!known.has(key) && stat.size <= Math.min(hashFile, budget)) {
+    if (!hashes.has(key) && stat.size <= Math.min(HASH_FILE_LIMIT, budget)) {
       budget -= stat.size;
-      known.set(key, sha256Of(readFileSync(hostPath(root, relative))));
+      hashes.set(key, sha256Of(readFileSync(hostPath(root, relative))));
     }
-    return known.get(key) ?? null;
+    return hashes.get(key) ?? null;
   };
 }
 
@@ -148,109 +162,116 @@ function fileVersions(args: Where, call: AgentCall): object {
   const versions: object[] = [];
   const troubles: object[] = [];
   let absent = 0;
-  const hashOf = hasher(call);
+  const hashOf = cachingHasher(call);
   const snapshots = place.snapshots
     .toReversed()
-    .map((each) => ({ ...snapshotFacts(place.config, each), name: versionName(each) }));
+    .map((snapshot) => ({ ...snapshotFacts(place.config, snapshot), name: versionName(snapshot) }));
   const live = { name: 'live', class: 'live', guid: null, taken: null, hidden: null };
   for (const { name, ...facts } of [live, ...snapshots]) {
     const root = versionRoot(place, name);
     const found = look(root, place.relative);
     if ('missing' in found) absent += 1;
     else if ('link' in found)
-      troubles.push({ from: name, why: 'it goes through a symbolic link', real: realOf(place, found.real) });
+      troubles.push({ from: name, why: 'it goes through a symbolic link', real: realPathOf(place, found.real) });
     else {
-      const seen = { root, relative: place.relative, stat: found.stat };
-      const identity = identityOf(seen);
-      versions.push({ from: name, ...facts, ...statFacts(seen), sha256: hashOf(seen, identity), identity });
+      const entry = { root, relative: place.relative, stat: found.stat };
+      const identity = identityOf(entry);
+      versions.push({ from: name, ...facts, ...statFacts(entry), sha256: hashOf(entry, identity), identity });
     }
   }
-  return {
+  const answer = {
     vmid: args.vmid,
     path: visible(place.path, 4000),
     dataset: place.dataset,
-    ...(!isBefore150(call) && { storage: place.storage }),
     volume: place.disk.name,
     versions,
     absent,
     troubles,
     ...sharedFacts(place, call),
   };
+  if (isBefore150(call)) return answer;
+  return { ...answer, storage: place.storage };
 }
 
-/** Entries below a folder, their bytes, and the room they take on this machine's disk. */
+/** Counts the entries below a folder, their bytes, and the space that they take on this machine's disk. */
 export function weigh(root: string, relative: string): { entries: number; bytes: number; space: number } {
   const sum = { entries: 0, bytes: 0, space: 0 };
   for (const name of namesIn(root, relative)) {
     const path = joined(relative, name);
     const stat = lstatOf(root, path);
     if (!stat) continue;
-    const own = { entries: 0, bytes: stat.isFile() ? stat.size : 0, space: 0 };
-    const below = stat.isDirectory() ? weigh(root, path) : own;
-    sum.entries += 1 + below.entries;
+    sum.entries += 1;
+    sum.space += stat.blocks * 512;
+    if (stat.isFile()) sum.bytes += stat.size;
+    if (!stat.isDirectory()) continue;
+    const below = weigh(root, path);
+    sum.entries += below.entries;
     sum.bytes += below.bytes;
-    sum.space += stat.blocks * 512 + below.space;
+    sum.space += below.space;
   }
   return sum;
 }
 
-type Version = Where & { readonly from: string };
+type VersionArgs = Where & { readonly from: string };
 
-function versionOf(args: Version, call: AgentCall, what: string) {
+function openVersion(args: VersionArgs, call: AgentCall, what: string) {
   const place = placeOf(args, call);
   if (args.from !== 'live') neededSnapshot(place, args.from);
   const root = versionRoot(place, args.from);
-  const seen = mustFind(place, root, args.from, place.relative, what);
-  const head = {
+  const entry = mustFind(place, root, args.from, place.relative, what);
+  const facts = {
     vmid: args.vmid,
     path: visible(place.path, 4000),
     from: args.from,
-    ...statFacts(seen),
+    ...statFacts(entry),
     ...sharedFacts(place, call),
   };
-  return { seen, head };
+  return { entry, facts };
 }
 
-const mostListed = 20_000;
+const LIST_LIMIT = 20_000;
 
-/** Every name below a folder, and where each link leads. */
-function listed(root: string, folder: string, above = ''): object[] {
+/** Lists every name below a folder, with the target of each link. */
+function listTree(root: string, folder: string, above = ''): object[] {
   return namesIn(root, folder).flatMap((name) => {
-    const [relative, path] = [joined(folder, name), visible(above + name, 14_000)];
+    const relative = joined(folder, name);
+    const path = visible(above + name, 14_000);
     const stat = lstatOf(root, relative);
-    if (stat?.isDirectory()) return [{ path }, ...listed(root, relative, `${above}${name}/`)];
-    return [stat?.isSymbolicLink() ? { path, target: targetOf(root, relative) } : { path }];
+    if (stat?.isDirectory()) return [{ path }, ...listTree(root, relative, `${above}${name}/`)];
+    if (stat?.isSymbolicLink()) return [{ path, target: linkTarget(root, relative) }];
+    return [{ path }];
   });
 }
 
-const targetOf = (root: string, relative: string): string =>
+const linkTarget = (root: string, relative: string): string =>
   visible(readlinkSync(hostPath(root, relative), 'buffer').toString('latin1'), 4000);
 
-function fileStat(args: Version & { readonly list?: boolean }, call: AgentCall): object {
+function fileStat(args: VersionArgs & { readonly list?: boolean }, call: AgentCall): object {
   if (args.list !== undefined && isBefore130(call)) badInput('file.stat has no argument list');
-  const { seen, head } = versionOf(args, call, 'nothing was read');
-  if (!seen.stat.isDirectory()) return head;
+  const { entry, facts } = openVersion(args, call, 'nothing was read');
+  if (!entry.stat.isDirectory()) return facts;
   if (args.list) {
-    const below = listed(seen.root, seen.relative);
-    return { ...head, below: below.length > mostListed ? null : below };
+    const below = listTree(entry.root, entry.relative);
+    if (below.length > LIST_LIMIT) return { ...facts, below: null };
+    return { ...facts, below };
   }
-  const { entries, bytes } = weigh(seen.root, seen.relative);
-  return { ...head, entries, bytes, complete: true };
+  const { entries, bytes } = weigh(entry.root, entry.relative);
+  return { ...facts, entries, bytes, complete: true };
 }
 
-function fileShow(args: Version, call: AgentCall): object {
-  const { seen, head } = versionOf(args, call, 'nothing was shown');
-  if (seen.stat.isFile()) return { ...head, ...shownFile(seen) };
-  if (seen.stat.isDirectory()) return { ...head, ...shownFolder(seen) };
-  if (!seen.stat.isSymbolicLink()) return head;
-  return { ...head, target: targetOf(seen.root, seen.relative) };
+function fileShow(args: VersionArgs, call: AgentCall): object {
+  const { entry, facts } = openVersion(args, call, 'nothing was shown');
+  if (entry.stat.isFile()) return { ...facts, ...shownFile(entry) };
+  if (entry.stat.isDirectory()) return { ...facts, ...shownFolder(entry) };
+  if (!entry.stat.isSymbolicLink()) return facts;
+  return { ...facts, target: linkTarget(entry.root, entry.relative) };
 }
 
-/** The first 64 KiB when it is text. */
+/** Returns the first 64 KiB if the file is text. */
 function shownFile({ root, relative, stat }: Seen): object {
   const bytes = readFileSync(hostPath(root, relative)).subarray(0, 65_536).toString('latin1');
   const whole = bytes.length >= stat.size;
-  // A cut in the middle of a letter is no sign of binary data.
+  // A cut in the middle of a UTF-8 character is no sign of binary data.
   const part = whole ? bytes : bytes.replace(/[\xc2-\xf4][\x80-\xbf]{0,2}$/, '');
   if (part.includes('\0') || decoded(part) === undefined) return { binary: true };
   return { text: visible(part, 80_000), whole };
@@ -260,18 +281,19 @@ function shownFolder({ root, relative }: Seen): object {
   const names = namesIn(root, relative);
   const rows = names.slice(0, 1000).flatMap((name) => {
     const stat = lstatOf(root, joined(relative, name));
+    if (!stat) return [];
     const nameBase64 = Buffer.from(name, 'latin1').toString('base64');
-    return stat ? [{ name: visible(name, 300), nameBase64, type: kindOf(stat), size: stat.size }] : [];
+    return [{ name: visible(name, 300), nameBase64, type: kindOf(stat), size: stat.size }];
   });
   return { names: rows, whole: names.length <= 1000 };
 }
 
-const where = { path: field.path, pathBase64: field.path64, volume: field.volume };
-const oneVersion = { vmid: field.vmid, from: field.version };
+const pathFields = { path: field.path, pathBase64: field.path64, volume: field.volume };
+const versionFields = { vmid: field.vmid, from: field.version };
 
 export const fileVersionVerbs: Verbs = {
   'zfs.snapshots': verb({ needs: { vmid: field.vmid }, may: {}, run: zfsSnapshots }),
-  'file.versions': verb({ needs: { vmid: field.vmid }, may: where, run: fileVersions }),
-  'file.stat': verb({ needs: oneVersion, may: { ...where, list: field.flag }, run: fileStat }),
-  'file.show': verb({ needs: oneVersion, may: where, run: fileShow }),
+  'file.versions': verb({ needs: { vmid: field.vmid }, may: pathFields, run: fileVersions }),
+  'file.stat': verb({ needs: versionFields, may: { ...pathFields, list: field.flag }, run: fileStat }),
+  'file.show': verb({ needs: versionFields, may: pathFields, run: fileShow }),
 };

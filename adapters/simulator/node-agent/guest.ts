@@ -2,14 +2,14 @@ import type { Guest } from '../cluster/state.ts';
 import { bytesOf, fault, oneLine, visible } from './answer.ts';
 import type { AgentCall } from './call.ts';
 
-/** Containers as the program on their node sees them. */
+/** Verbs read and change the containers of their own node through these functions. */
 
-/** The keys of /etc/pve/lxc/ID.conf, with `lock` and without the description. */
 export interface GuestConfig {
   readonly guest: Guest;
+  /** These are the current settings in /etc/pve/lxc/ID.conf, with `lock` and without the description. */
   readonly now: Readonly<Record<string, string>>;
   readonly description: string;
-  /** Snapshots that Proxmox knows of. */
+  /** These are the names of the snapshots that Proxmox knows of. */
   readonly sections: ReadonlySet<string>;
 }
 
@@ -18,12 +18,13 @@ export function localConfig({ agent }: AgentCall, vmid: number): GuestConfig | u
   if (guest?.kind !== 'lxc' || guest.node !== agent.node) return undefined;
   const { description = '', ...config } = guest.config;
   const now = Object.fromEntries(Object.entries(config).map(([key, value]) => [key, bytesOf(String(value))]));
+  if (guest.lock !== undefined) now['lock'] = guest.lock;
   return {
-    // Not the copy of a node without quorum: whether it runs, and its files, are no part of /etc/pve.
+    // A node without quorum sees an old copy of /etc/pve, but whether the guest runs, and its files, are always current.
     guest: agent.world.guest(vmid) ?? guest,
-    now: guest.lock === undefined ? now : { ...now, lock: guest.lock },
+    now,
     description: String(description),
-    sections: new Set(guest.snapshots.map((each) => each.name)),
+    sections: new Set(guest.snapshots.map((snapshot) => snapshot.name)),
   };
 }
 
@@ -36,7 +37,7 @@ export function guestConfig(call: AgentCall, vmid: number): GuestConfig {
 
 export const isRunning = (config: GuestConfig): boolean => config.guest.running;
 
-/** `mac`: of net0, where another container of that number is not meant. */
+/** If `mac` is given, net0 must have that address, so that another container with the same number is refused. */
 export function mustRun(call: AgentCall, vmid: number, mac?: string): GuestConfig {
   const config = guestConfig(call, vmid);
   if (mac !== undefined) mustBe(config, vmid, mac);
@@ -45,36 +46,35 @@ export function mustRun(call: AgentCall, vmid: number, mac?: string): GuestConfi
 }
 
 export function mustBe(config: GuestConfig, vmid: number, mac: string): void {
-  const its = /(?:^|,)hwaddr=([0-9A-Fa-f:]{17})(?:,|$)/.exec(config.now['net0'] ?? '')?.[1]?.toUpperCase();
-  if (its !== mac)
+  const actualMac = /(?:^|,)hwaddr=([0-9A-Fa-f:]{17})(?:,|$)/.exec(config.now['net0'] ?? '')?.[1]?.toUpperCase();
+  if (actualMac !== mac)
     fault(
       'changed',
       `CT ${vmid} was not changed`,
-      `its network card net0 is ${its ?? 'gone'}, not ${mac}: it is another container`,
+      `its network card net0 is ${actualMac ?? 'gone'}, not ${mac}: it is another container`,
       'check the guest number and ask again',
     );
 }
 
-/** A locked guest's config is left alone. */
-export function mustNotBeLocked(config: GuestConfig, what: string, named: string): void {
+export function mustNotBeLocked(config: GuestConfig, what: string, subject: string): void {
   const { lock } = config.now;
   if (lock !== undefined)
-    fault('conflict', what, `${named} is locked (${oneLine(lock)})`, 'wait until the lock is gone');
+    fault('conflict', what, `${subject} is locked (${oneLine(lock)})`, 'wait until the lock is gone');
 }
 
 /**
- * One command that changes something. In a dry run it is written down instead of being done. `on` is whose program
- * it is, such as `CT 103:`; argv and stdin are bytes.
+ * Runs a command that changes something, which `work` simulates. A dry run only records it. `program` is a program of
+ * the node, or a place such as `CT 103:`; argv and stdin are bytes.
  */
-export function does(call: AgentCall, on: string, argv: readonly string[], stdin: string, work: () => void): void {
+export function does(call: AgentCall, program: string, argv: readonly string[], stdin: string, work: () => void): void {
   if (call.would) {
-    call.would.push({ command: [on, ...argv].map((word) => visible(word, 500)), stdin: stdin.length });
+    call.would.push({ command: [program, ...argv].map((word) => visible(word, 500)), stdin: stdin.length });
     return;
   }
   work();
 }
 
-/** A change of the config, which is read-only without quorum. */
+/** Changes a config with pct, which fails without quorum. */
 export function pct(call: AgentCall, what: string, vmid: number, argv: readonly string[], work: () => void): void {
   does(call, 'pct', argv, '', () => {
     if (!call.agent.world.quorate(call.agent.node)) {

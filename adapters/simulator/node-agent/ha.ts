@@ -4,66 +4,75 @@ import { badInput, fault } from './answer.ts';
 import { type AgentCall, type Verbs, verb } from './call.ts';
 import * as field from './fields.ts';
 import { does } from './guest.ts';
-import { rangeOf } from './ranges.ts';
+import { allows } from './ranges.ts';
 
-/** ha.add, ha.set, ha.remove, ha.rule, ha.group: guests under HA, and on which nodes it may run them. */
+/** The ha.* verbs put guests under HA, and say on which nodes it may run them. */
 
-type File = 'resources' | 'rules' | 'groups';
+type HaFile = 'resources' | 'rules' | 'groups';
 type Settings = Readonly<Record<string, string | number | undefined>>;
 
-/** An entry as it should be; without `wanted`: gone. */
-interface Wish {
-  readonly file: File;
+/** This is how an entry of one of HA's files should be. Without `wanted` it should not exist. */
+interface WantedEntry {
+  readonly file: HaFile;
   readonly id: string;
   readonly wanted?: Settings;
 }
 
-const list = (value: unknown): string[] =>
+const splitList = (value: unknown): string[] =>
   String(value ?? '')
     .split(',')
     .filter(Boolean);
 
-/** Lists in one order, and what is the same in one spelling. */
-function plain(key: string, value: unknown): string {
-  if (key === 'state') return value === undefined || value === 'enabled' ? 'started' : String(value);
+/** Sorts lists and fills in defaults, so that equal settings compare equal. */
+function haNormalized(key: string, value: unknown): string {
+  if (key === 'state' && (value === undefined || value === 'enabled')) return 'started';
   if (key === 'failback') return String(value ?? 1);
   if (['strict', 'restricted', 'nofailback'].includes(key)) return String(value || 0);
   if (key !== 'nodes' && key !== 'resources') return String(value ?? '');
-  return list(value)
-    .map((each) => each.replace(/:0$/, ''))
+  return splitList(value)
+    .map((item) => item.replace(/:0$/, ''))
     .sort()
     .join();
 }
 
-const differs = (now: object, wanted: Settings): string[] =>
+const haDiffers = (current: object, wanted: Settings): string[] =>
   Object.keys(wanted)
-    .filter((key) => plain(key, (now as Settings)[key]) !== plain(key, wanted[key]))
+    .filter((key) => haNormalized(key, (current as Settings)[key]) !== haNormalized(key, wanted[key]))
     .sort();
 
-const entries = ({ agent: { node, world } }: AgentCall, file: File): Map<string, object> =>
+const haEntries = ({ agent: { node, world } }: AgentCall, file: HaFile): Map<string, object> =>
   world.viewFrom(node).ha[file] as Map<string, object>;
 
-function probe({ file, id, wanted }: Wish, call: AgentCall, marker?: string): object {
-  const now = entries(call, file).get(id);
-  if (!now) return { state: wanted ? 'absent' : 'already', evidence: `HA has no ${id}` };
+function haProbe({ file, id, wanted }: WantedEntry, call: AgentCall, marker?: string): object {
+  const current = haEntries(call, file).get(id);
+  if (!current && wanted) return { state: 'absent', evidence: `HA has no ${id}` };
+  if (!current) return { state: 'already', evidence: `HA has no ${id}` };
   if (!wanted) return { state: 'absent', evidence: `HA has ${id}` };
-  const other = differs(now, wanted);
-  if (other.length > 0) return { state: 'absent', evidence: `${id} has other settings: ${other.join(', ')}` };
-  const ours =
-    marker !== undefined &&
-    String((now as Settings).comment ?? '')
-      .split(/\s+/)
-      .includes(marker);
-  return { state: ours ? 'done' : 'already', evidence: `${id} is so` };
+  const differingKeys = haDiffers(current, wanted);
+  if (differingKeys.length > 0)
+    return { state: 'absent', evidence: `${id} has other settings: ${differingKeys.join(', ')}` };
+  const commentWords = String((current as Settings).comment ?? '').split(/\s+/);
+  const evidence = `${id} is so`;
+  if (marker !== undefined && commentWords.includes(marker)) return { state: 'done', evidence };
+  return { state: 'already', evidence };
 }
 
-const options = (wanted: Settings): string[] =>
-  Object.keys(wanted)
-    .sort()
-    .flatMap((key) => (key === 'group' && wanted[key] === '' ? ['--delete', 'group'] : [`--${key}`, `${wanted[key]}`]));
+function haOptions(wanted: Settings): string[] {
+  const argv: string[] = [];
+  for (const key of Object.keys(wanted).sort()) {
+    if (key === 'group' && wanted[key] === '') argv.push('--delete', 'group');
+    else argv.push(`--${key}`, `${wanted[key]}`);
+  }
+  return argv;
+}
 
-/** ha-manager itself, as root. */
-function run(call: AgentCall, { file, id, wanted }: Wish, argv: readonly string[], more: Settings = {}): object {
+/** Simulates running ha-manager as root. */
+function haRun(
+  call: AgentCall,
+  { file, id, wanted }: WantedEntry,
+  argv: readonly string[],
+  extraSettings: Settings = {},
+): object {
   const { agent } = call;
   const refused = (why: string) =>
     fault(
@@ -79,28 +88,35 @@ function run(call: AgentCall, { file, id, wanted }: Wish, argv: readonly string[
     if (!wanted) {
       all.delete(id);
       if (file === 'resources') leaveRules(ha, id);
-    } else all.set(id, { ...made(file, id, ha.rules.size), ...all.get(id), ...settled(wanted), ...more });
+    } else
+      all.set(id, {
+        ...newEntryFields(file, id, ha.rules.size),
+        ...all.get(id),
+        ...storedSettings(wanted),
+        ...extraSettings,
+      });
     agent.happened(`ha.${argv[0]}`, id);
   });
   return { id, changed: true };
 }
 
-/** What a new entry has beside its settings. */
-function made(file: File, id: string, rules: number): object {
+/** Returns the fields that a new entry has beside its settings. */
+function newEntryFields(file: HaFile, id: string, rules: number): object {
   if (file === 'resources') return { sid: id, type: id.slice(0, 2) as HaResource['type'] };
-  return file === 'groups' ? { group: id } : { rule: id, type: 'node-affinity', order: rules + 1 };
+  if (file === 'groups') return { group: id };
+  return { rule: id, type: 'node-affinity', order: rules + 1 };
 }
 
-const settled = (wanted: Settings): Settings =>
-  Object.fromEntries(
-    Object.entries(wanted).map(([key, value]) => [key, key === 'group' && value === '' ? undefined : value]),
-  );
+/** An empty group name removes the guest from its group. */
+function storedSettings(wanted: Settings): Settings {
+  if (wanted['group'] === '') return { ...wanted, group: undefined };
+  return wanted;
+}
 
-/** A rule or group reaches every guest in it. */
-function may({ config }: AgentCall, id: string, guests: readonly string[]): void {
-  const ranges = config.vmids.map(rangeOf);
+/** A rule or group affects every guest in it, so this node must allow each guest that would change. */
+function haMustAllowGuests({ config }: AgentCall, id: string, guests: readonly string[]): void {
   for (const vmid of guests.map((sid) => Number(sid.slice(3))))
-    if (!ranges.some(([from, to]) => vmid >= from && vmid <= to))
+    if (!allows(config, vmid))
       fault(
         'forbidden',
         `${id} was not changed`,
@@ -109,7 +125,7 @@ function may({ config }: AgentCall, id: string, guests: readonly string[]): void
       );
 }
 
-interface Guest {
+interface ResourceArgs {
   readonly vmid: number;
   readonly type: string;
   readonly state?: string;
@@ -117,78 +133,83 @@ interface Guest {
   readonly group?: string;
 }
 
-const bit = (value: boolean | undefined): number | undefined => (value === undefined ? undefined : Number(value));
+function asBit(value: boolean | undefined): number | undefined {
+  if (value === undefined) return undefined;
+  return Number(value);
+}
 
-function guestWish({ vmid, type, state, failback, group }: Guest): Required<Wish> {
-  const all = { state, failback: bit(failback), group };
+function haResource({ vmid, type, state, failback, group }: ResourceArgs): Required<WantedEntry> {
+  const all = { state, failback: asBit(failback), group };
   const wanted = Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined)) as Settings;
   return { file: 'resources', id: `${type}:${vmid}`, wanted };
 }
 
-function add(args: Guest & { readonly marker: string }, call: AgentCall): object {
-  const wish = guestWish(args);
-  const { id, wanted } = wish;
-  const now = entries(call, 'resources').get(id);
-  if (now && differs(now, wanted).length > 0)
+function haAdd(args: ResourceArgs & { readonly marker: string }, call: AgentCall): object {
+  const entry = haResource(args);
+  const { id, wanted } = entry;
+  const current = haEntries(call, 'resources').get(id);
+  if (current && haDiffers(current, wanted).length > 0)
     fault(
       'conflict',
       `HA was not changed: ${id}`,
       'it is under HA already, with other settings',
       'on the node: ha-manager config',
     );
-  if (now) return { id, changed: false };
-  return run(call, wish, ['add', id, ...options(wanted), '--comment', args.marker], { comment: args.marker });
+  if (current) return { id, changed: false };
+  return haRun(call, entry, ['add', id, ...haOptions(wanted), '--comment', args.marker], { comment: args.marker });
 }
 
-function set(args: Guest, call: AgentCall): object {
-  const wish = guestWish(args);
-  const { id, wanted } = wish;
+function haSet(args: ResourceArgs, call: AgentCall): object {
+  const entry = haResource(args);
+  const { id, wanted } = entry;
   if (Object.keys(wanted).length === 0) badInput('neither state, failback nor group is given');
-  const now = entries(call, 'resources').get(id);
-  if (!now)
+  const current = haEntries(call, 'resources').get(id);
+  if (!current)
     return fault('not-found', `HA was not changed: ${id}`, 'it is not under HA', 'on the node: ha-manager config');
-  return differs(now, wanted).length === 0 ? { id, changed: false } : run(call, wish, ['set', id, ...options(wanted)]);
+  if (haDiffers(current, wanted).length === 0) return { id, changed: false };
+  return haRun(call, entry, ['set', id, ...haOptions(wanted)]);
 }
 
-const gone = (args: Guest): Wish => ({ file: 'resources', id: guestWish(args).id });
+const removedResource = (args: ResourceArgs): WantedEntry => ({ file: 'resources', id: haResource(args).id });
 
-function remove(args: Guest, call: AgentCall): object {
-  const wish = gone(args);
-  return entries(call, 'resources').has(wish.id)
-    ? run(call, wish, ['remove', wish.id])
-    : { id: wish.id, changed: false };
+function haRemove(args: ResourceArgs, call: AgentCall): object {
+  const entry = removedResource(args);
+  if (!haEntries(call, 'resources').has(entry.id)) return { id: entry.id, changed: false };
+  return haRun(call, entry, ['remove', entry.id]);
 }
 
-interface Rule {
+interface RuleArgs {
   readonly rule: string;
   readonly guests: readonly string[];
   readonly nodes?: string;
   readonly strict?: boolean;
 }
 
-const ruleWish = ({ rule, guests, nodes, strict }: Rule): Wish => ({
-  file: 'rules',
-  id: rule,
-  ...(guests.length > 0 ? { wanted: { resources: guests.join(), nodes, strict: bit(strict) } } : {}),
-});
+function haRule({ rule, guests, nodes, strict }: RuleArgs): WantedEntry {
+  if (guests.length === 0) return { file: 'rules', id: rule };
+  return { file: 'rules', id: rule, wanted: { resources: guests.join(), nodes, strict: asBit(strict) } };
+}
 
-function setRule(args: Rule, call: AgentCall): object {
-  const wish = ruleWish(args);
-  const { id, wanted } = wish;
+function isAsWanted(current: object | undefined, wanted: Settings | undefined): boolean {
+  if (!wanted) return !current;
+  return current !== undefined && haDiffers(current, wanted).length === 0;
+}
+
+function haSetRule(args: RuleArgs, call: AgentCall): object {
+  const entry = haRule(args);
+  const { id, wanted } = entry;
   if (wanted && (args.nodes === undefined || args.strict === undefined))
     badInput('nodes and strict are needed for a rule with guests');
-  const now = entries(call, 'rules').get(id) as Settings | undefined;
-  const before = list(now?.resources);
-  const different = now && wanted ? differs(now, wanted) : ['nodes'];
-  const whole = different.some((key) => key !== 'resources');
-  const touched = [...new Set([...before, ...args.guests])].sort();
-  may(
-    call,
-    id,
-    touched.filter((sid) => whole || before.includes(sid) !== args.guests.includes(sid)),
+  const current = haEntries(call, 'rules').get(id) as Settings | undefined;
+  const before = splitList(current?.resources);
+  const changesAllGuests = !current || !wanted || haDiffers(current, wanted).some((key) => key !== 'resources');
+  const beforeOrAfter = [...new Set([...before, ...args.guests])].sort();
+  const affected = beforeOrAfter.filter(
+    (sid) => changesAllGuests || before.includes(sid) !== args.guests.includes(sid),
   );
-  if (wanted ? now && different.length === 0 : !now) return { id, changed: false };
-  if (!wanted) return run(call, wish, ['rules', 'remove', id]);
+  haMustAllowGuests(call, id, affected);
+  if (isAsWanted(current, wanted)) return { id, changed: false };
+  if (!wanted) return haRun(call, entry, ['rules', 'remove', id]);
   const rule = { rule: id, type: 'node-affinity', resources: args.guests.join(), nodes: args.nodes, order: 0 } as const;
   if (hasRanksAndNeighbours(call.agent.world.state.ha, rule))
     fault(
@@ -197,85 +218,87 @@ function setRule(args: Rule, call: AgentCall): object {
       `ha-manager said: ${RANKS_AND_NEIGHBOURS} (exit code 255)`,
       'on the node: ha-manager status',
     );
-  return run(call, wish, ['rules', now ? 'set' : 'add', 'node-affinity', id, ...options(wanted)]);
+  return haRun(call, entry, ['rules', current ? 'set' : 'add', 'node-affinity', id, ...haOptions(wanted)]);
 }
 
-interface Group {
+interface GroupArgs {
   readonly group: string;
   readonly nodes?: string;
   readonly strict?: boolean;
   readonly failback?: boolean;
 }
 
-const groupWish = ({ group, nodes, strict = false, failback = true }: Group): Wish => ({
-  file: 'groups',
-  id: group,
-  ...(nodes === undefined ? {} : { wanted: { nodes, restricted: Number(strict), nofailback: Number(!failback) } }),
-});
+function haGroup({ group, nodes, strict = false, failback = true }: GroupArgs): WantedEntry {
+  if (nodes === undefined) return { file: 'groups', id: group };
+  return { file: 'groups', id: group, wanted: { nodes, restricted: Number(strict), nofailback: Number(!failback) } };
+}
 
-function setGroup(args: Group, call: AgentCall): object {
-  const wish = groupWish(args);
-  const { id, wanted } = wish;
-  const now = entries(call, 'groups').get(id);
-  const users = [...entries(call, 'resources')].filter(([, resource]) => (resource as Settings).group === id);
-  may(call, id, users.map(([sid]) => sid).sort());
-  if (wanted ? now && differs(now, wanted).length === 0 : !now) return { id, changed: false };
-  if (!wanted) return run(call, wish, ['groupremove', id]);
-  return run(call, wish, [now ? 'groupset' : 'groupadd', id, ...options(wanted)]);
+function haSetGroup(args: GroupArgs, call: AgentCall): object {
+  const entry = haGroup(args);
+  const { id, wanted } = entry;
+  const current = haEntries(call, 'groups').get(id);
+  const members = [...haEntries(call, 'resources')].filter(([, resource]) => (resource as Settings).group === id);
+  haMustAllowGuests(call, id, members.map(([sid]) => sid).sort());
+  if (isAsWanted(current, wanted)) return { id, changed: false };
+  if (!wanted) return haRun(call, entry, ['groupremove', id]);
+  return haRun(call, entry, [current ? 'groupset' : 'groupadd', id, ...haOptions(wanted)]);
 }
 
 const type = field.text(/^(ct|vm)$/, 'ct or vm');
 const state = field.text(/^(started|stopped|disabled|ignored)$/, 'started, stopped, disabled or ignored');
-const name = field.text(/^([A-Za-z][A-Za-z0-9_-]{1,62})$/, 'the name of a rule or group');
-const group: field.Check<string> = (key, value) => (value === '' ? '' : name(key, value));
+const aHaName = field.text(/^([A-Za-z][A-Za-z0-9_-]{1,62})$/, 'the name of a rule or group');
+const emptyOrName: field.Check<string> = (key, value) => {
+  if (value === '') return '';
+  return aHaName(key, value);
+};
 const nodes = field.text(
   /^((?:(?:^|,)[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?(?::[0-9]{1,3})?){1,64})$/,
   'a list of nodes (ovh1:2,ovh3:1)',
 );
-const sid = field.text(/^((?:ct|vm):[1-9][0-9]{2,8})$/, 'a guest as HA calls it (ct:103)');
+const aHaGuest = field.text(/^((?:ct|vm):[1-9][0-9]{2,8})$/, 'a guest as HA calls it (ct:103)');
 const guests: field.Check<readonly string[]> = (key, value) => {
   if (!Array.isArray(value)) return badInput(`${key} is not a list`);
   if (value.length > 200) return badInput(`${key} has more than 200 guests`);
-  return value.map((each, index) => sid(`${key}[${index}]`, each));
+  return value.map((item, index) => aHaGuest(`${key}[${index}]`, item));
 };
 
-const guest = { vmid: field.vmid, type };
-const settings = { failback: field.flag, group };
+const guestFields = { vmid: field.vmid, type };
+const settingFields = { failback: field.flag, group: emptyOrName };
 
 export const haVerbs: Verbs = {
   'ha.add': verb({
-    needs: { ...guest, state, marker: field.marker },
-    may: settings,
+    needs: { ...guestFields, state, marker: field.marker },
+    may: settingFields,
     changes: true,
-    run: add,
-    probe: (args, call) => probe(guestWish(args), call, args.marker),
+    run: haAdd,
+    probe: (args, call) => haProbe(haResource(args), call, args.marker),
   }),
   'ha.set': verb({
-    needs: guest,
-    may: { ...settings, state },
+    needs: guestFields,
+    may: { ...settingFields, state },
     changes: true,
-    run: set,
-    probe: (args, call) => probe(guestWish(args), call),
+    run: haSet,
+    probe: (args, call) => haProbe(haResource(args), call),
   }),
   'ha.remove': verb({
-    needs: guest,
+    needs: guestFields,
     may: {},
     changes: true,
-    run: remove,
-    probe: (args, call) => probe(gone(args), call),
+    run: haRemove,
+    probe: (args, call) => haProbe(removedResource(args), call),
   }),
   'ha.rule': verb({
-    needs: { rule: name, guests },
+    needs: { rule: aHaName, guests },
     may: { nodes, strict: field.flag },
     changes: true,
-    run: setRule,
-    probe: (args, call) => probe(ruleWish(args), call),
+    run: haSetRule,
+    probe: (args, call) => haProbe(haRule(args), call),
   }),
   'ha.group': verb({
-    needs: { group: name },
+    needs: { group: aHaName },
     may: { nodes, strict: field.flag, failback: field.flag },
     changes: true,
-    run: setGroup,
-    probe: (args, call) => probe(groupWish(args), call),
+    run: haSetGroup,
+    probe: (args, call) => haProbe(haGroup(args), call),
   }),
 };

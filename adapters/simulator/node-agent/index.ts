@@ -1,3 +1,4 @@
+import { toSeconds } from '../../../src/core/time-units.ts';
 import type { Effects } from '../cluster/faults.ts';
 import type { Tasks } from '../cluster/tasks.ts';
 import type { World } from '../cluster/world.ts';
@@ -14,62 +15,62 @@ import type {
   Verb,
   Verbs,
 } from './call.ts';
-import { id as anId, checkedArgs, text } from './fields.ts';
+import * as field from './fields.ts';
 import { type Outside, usualOutside } from './outside.ts';
 import { allows } from './ranges.ts';
 
-/** One answer of the program: what is on its standard output, and its exit code. */
 export interface AgentAnswer {
   readonly stdout: string;
   readonly code: number;
-  /** What follows the answer. */
+  /** This follows the answer on standard output. */
   readonly archive?: Buffer;
 }
 
-const requestLimit = 262_144;
-const configPath = '/etc/bascule-node.json';
+const REQUEST_LIMIT = 262_144;
+const CONFIG_PATH = '/etc/bascule-node.json';
+const REQUEST_DEPTH = 8;
+const REQUEST_KEYS = ['v', 'id', 'verb', 'mode', 'args'];
 
-/** The stand-in of bascule-node on one node. */
+const aVerb = field.text(/^([a-z]{2,12}(?:[.][a-z]{2,12}){0,2})$/, 'the name of a verb');
+const aMode = field.text(/^(run|probe|dry-run)$/, 'run, probe or dry-run');
+
+/** The log line says what a call was about. Each field is set as soon as it has passed its check. */
+interface LoggedFields {
+  id?: string;
+  verb?: string;
+  mode?: string;
+  vmid?: number;
+  user?: string;
+}
+
+/** Simulates bascule-node on one node. `AgentState` describes the fields that verbs see. */
 export class NodeAgent implements AgentState {
   readonly node: string;
   readonly world: World;
   readonly tasks: Tasks;
   readonly effects: Effects;
   readonly disks: Disks;
-  /** Lower-case hex, as `hello` tells it. */
   sha256: string;
-  /** As `hello` answers it; of an earlier release where a test says so. */
+  /** A test may set the version of an earlier release, and the verbs then behave as they did. */
   version = '1.5.1';
-  /** Undefined: the file is missing. */
+  /** This is undefined when /etc/bascule-node.json is missing. */
   config: AgentConfig | undefined;
-  /** What becomes of the command behind the key: `missing`, `no-sudo`. */
+  /** A test may make the forced command of the bot's key fail: the program is missing, or sudo refuses it. */
   helper: 'there' | 'missing' | 'no-sudo' = 'there';
-  /** The node's own accounts, lines of /etc/passwd. */
   passwd =
     'root:x:0:0:root:/root:/bin/bash\nbascule:x:997:997::/var/lib/bascule:/bin/sh\nbascule-jump:x:998:998::/nonexistent:/usr/sbin/nologin\n';
-  /** Account of the node to the text of its file in /etc/ssh/bascule-jump. */
   readonly jumpKeys = new Map<string, string>();
-  /** What restores were recorded, by `VMID-RUN`. */
   readonly records = new Map<string, RestoreRecord>();
-  /** How the node was set up, for `setup.facts`; files are sound unless said otherwise. */
-  readonly setup: {
-    permitRootLogin: string;
-    sudo: string[];
-    keyFingerprint: string;
-    files: Record<string, 'missing' | 'writable'>;
-  };
+  readonly setup: AgentState['setup'];
   readonly logins: AgentLogins = { outside: 'no', between: 'key', sudo: [] };
   readonly log: AgentLogLine[] = [];
-  /** Addresses that answer its ping although the cluster misses the node behind them. */
   readonly answering = new Set<string>();
-  /** What its containers see of the world around them. */
   readonly outside: Outside;
   listens: AgentState['listens'] = () => [22, 80];
-  /** What a post-install script does. */
   script: (text: string, vmid: number) => ScriptEnd;
   readonly #verbs: Verbs;
-  /** One call after the other. */
-  #turn: Promise<unknown> = Promise.resolve();
+  /** Calls run one after the other. */
+  #lastCall: Promise<unknown> = Promise.resolve();
 
   constructor(parts: {
     node: string;
@@ -80,7 +81,7 @@ export class NodeAgent implements AgentState {
     sha256: string;
     verbs: Verbs;
     script: NodeAgent['script'];
-    /** Of the bot's key. */
+    /** This is the fingerprint of the bot's key. */
     keyFingerprint: string;
   }) {
     this.node = parts.node;
@@ -106,73 +107,61 @@ export class NodeAgent implements AgentState {
     return Object.keys(this.#verbs).sort();
   }
 
-  /** Whole seconds since the epoch. */
   now(): number {
-    return Math.floor(this.world.clock.now() / 1000);
+    return Math.floor(toSeconds(this.world.clock.now()));
   }
 
-  /** Something in a container or on the node really changed. */
   happened(kind: string, id: string | number): void {
     this.effects.add({ kind, id: String(id), node: this.node, by: 'bascule', at: this.world.clock.now() });
   }
 
-  /** One call: the bytes of standard input in, the answer out. Never throws. */
+  /** Answers the bytes of one call's standard input. It never throws. */
   answer(input: Buffer): Promise<AgentAnswer> {
-    this.#turn = this.#turn.then(() => this.#answer(input));
-    return this.#turn as Promise<AgentAnswer>;
+    this.#lastCall = this.#lastCall.then(() => this.#answer(input));
+    return this.#lastCall as Promise<AgentAnswer>;
   }
 
   async #answer(input: Buffer): Promise<AgentAnswer> {
-    const about: { id?: string; verb?: string; mode?: string; vmid?: number; user?: string } = {};
+    const logged: LoggedFields = {};
     try {
       const after: AgentCall['after'] = {};
-      const result = await this.#handle(input, about, after);
-      this.log.push({ ...about, outcome: 'ok' });
-      return { stdout: encode({ v: 1, id: about.id, ok: true, result }), code: 0, ...after };
+      const result = await this.#handle(input, logged, after);
+      this.log.push({ ...logged, outcome: 'ok' });
+      return { stdout: encode({ v: 1, id: logged.id, ok: true, result }), code: 0, ...after };
     } catch (error) {
-      const { kind, what, why, next } = error instanceof Fault ? error : surprise(error);
-      this.log.push({ ...about, outcome: kind });
-      const answer = {
-        v: 1,
-        ...(about.id !== undefined && { id: about.id }),
-        ok: false,
-        error: { kind, what, why, next },
-      };
+      const { kind, what, why, next } = error instanceof Fault ? error : internalFailure(error);
+      this.log.push({ ...logged, outcome: kind });
+      const answer: Record<string, unknown> = { v: 1, ok: false, error: { kind, what, why, next } };
+      if (logged.id !== undefined) answer['id'] = logged.id;
       return { stdout: encode(answer), code: exits[kind] };
     }
   }
 
-  #handle(
-    input: Buffer,
-    about: { id?: string; verb?: string; mode?: string; vmid?: number; user?: string },
-    after: AgentCall['after'],
-  ): object | Promise<object> {
-    const { text: sent, archive } = framed(input);
-    if (sent.length > requestLimit) badInput(`the request is larger than ${requestLimit} bytes`);
-    const request = parsed(sent);
+  #handle(input: Buffer, logged: LoggedFields, after: AgentCall['after']): object | Promise<object> {
+    const { text: requestText, archive } = framed(input);
+    if (requestText.length > REQUEST_LIMIT) badInput(`the request is larger than ${REQUEST_LIMIT} bytes`);
+    const request = parseRequest(requestText);
     for (const key of Object.keys(request).sort())
-      if (!['v', 'id', 'verb', 'mode', 'args'].includes(key))
-        badInput(`the request has an unknown field: ${oneLine(bytesOf(key))}`);
+      if (!REQUEST_KEYS.includes(key)) badInput(`the request has an unknown field: ${oneLine(bytesOf(key))}`);
     if (request.v !== 1) badInput('v is not 1');
-    about.id = anId('id', request.id);
-    const name = text(/^([a-z]{2,12}(?:[.][a-z]{2,12}){0,2})$/, 'the name of a verb')('verb', request.verb);
-    const found = Object.hasOwn(this.#verbs, name) ? this.#verbs[name]! : badInput(`there is no verb ${name}`);
-    about.verb = name;
-    const mode = Object.hasOwn(request, 'mode')
-      ? text(/^(run|probe|dry-run)$/, 'run, probe or dry-run')('mode', request.mode)
-      : 'run';
-    about.mode = mode;
+    logged.id = field.id('id', request.id);
+    const name = aVerb('verb', request.verb);
+    const verb = this.#verbs[name];
+    if (!verb || !Object.hasOwn(this.#verbs, name)) return badInput(`there is no verb ${name}`);
+    logged.verb = name;
+    const mode = Object.hasOwn(request, 'mode') ? aMode('mode', request.mode) : 'run';
+    logged.mode = mode;
     if (!isObject(request.args)) return badInput('args is not an object');
-    const args = checkedArgs(name, found.needs, found.may, request.args);
-    if (typeof args.vmid === 'number') about.vmid = args.vmid;
-    if (typeof args.user === 'string') about.user = args.user;
-    return this.#judged(name, found, mode, args, { agent: this, after, ...(archive ? { archive } : {}) });
+    const args = field.checkedArgs(name, verb.needs, verb.may, request.args);
+    if (typeof args.vmid === 'number') logged.vmid = args.vmid;
+    if (typeof args.user === 'string') logged.user = args.user;
+    return this.#authorizeAndRun(name, verb, mode, args, { agent: this, after, archive });
   }
 
-  /** What the node's own config says comes before anything is looked at. */
-  #judged(
+  /** The node's own config is checked before the verb reads anything. */
+  #authorizeAndRun(
     name: string,
-    found: Verb,
+    verb: Verb,
     mode: string,
     args: Record<string, unknown>,
     parts: Omit<AgentCall, 'config'>,
@@ -182,33 +171,34 @@ export class NodeAgent implements AgentState {
       return fault(
         'forbidden',
         'nothing was done',
-        `${configPath} is missing`,
+        `${CONFIG_PATH} is missing`,
         'run what bascule setup node --script prints',
       );
     if (!config.verbs.includes(name))
-      fault('forbidden', 'nothing was done', `this node does not allow ${name}`, `add it to verbs in ${configPath}`);
+      fault('forbidden', 'nothing was done', `this node does not allow ${name}`, `add it to verbs in ${CONFIG_PATH}`);
     if (typeof args.vmid === 'number' && !allows(config, args.vmid))
       fault(
         'forbidden',
         'nothing was done',
         `this node does not allow guest ${args.vmid}`,
-        `add it to vmids in ${configPath}`,
+        `add it to vmids in ${CONFIG_PATH}`,
       );
-    const brings = found.archive === true && mode === 'run';
-    if (brings !== (parts.archive !== undefined))
-      badInput(brings ? `an archive must follow a run of ${name}` : `no archive belongs to a ${mode} of ${name}`);
+    const needsArchive = verb.archive === true && mode === 'run';
+    const hasArchive = parts.archive !== undefined;
+    if (needsArchive && !hasArchive) badInput(`an archive must follow a run of ${name}`);
+    if (hasArchive && !needsArchive) badInput(`no archive belongs to a ${mode} of ${name}`);
     const call = { ...parts, config };
     if (mode === 'probe') {
-      if (!found.probe) return badInput(`${name} changes nothing, so there is nothing to probe`);
-      return found.probe(args as never, call);
+      if (!verb.probe) return badInput(`${name} changes nothing, so there is nothing to probe`);
+      return verb.probe(args as never, call);
     }
-    if (!found.changes || mode !== 'dry-run') return found.run(args as never, call);
+    if (!verb.changes || mode !== 'dry-run') return verb.run(args as never, call);
     const would: { command: string[]; stdin: number }[] = [];
-    return Promise.resolve(found.run(args as never, { ...call, would })).then(() => ({ would }));
+    return Promise.resolve(verb.run(args as never, { ...call, would })).then(() => ({ would }));
   }
 }
 
-function surprise(error: unknown): { kind: Kind; what: string; why: string; next: string } {
+function internalFailure(error: unknown): { kind: Kind; what: string; why: string; next: string } {
   console.error('the simulated bascule-node itself failed:', error);
   return {
     kind: 'internal',
@@ -222,7 +212,7 @@ function surprise(error: unknown): { kind: Kind; what: string; why: string; next
 export function framed(input: Buffer): { readonly text: Buffer; readonly archive?: Buffer } {
   if (input[0] !== 0x2b) return { text: input };
   const [head = '', digits = ''] = /^\+([0-9]{1,8})[^0-9]?/.exec(input.toString('latin1', 0, 10)) ?? [];
-  if (digits === '' || Number(digits) > requestLimit) return badInput('the length of the request is missing after +');
+  if (digits === '' || Number(digits) > REQUEST_LIMIT) return badInput('the length of the request is missing after +');
   const end = head.length + Number(digits);
   return { text: input.subarray(head.length, end), archive: input.subarray(end) };
 }
@@ -230,23 +220,25 @@ export function framed(input: Buffer): { readonly text: Buffer; readonly archive
 const isObject = (value: unknown): value is Record<string, unknown> =>
   value !== null && typeof value === 'object' && !Array.isArray(value);
 
-function parsed(input: Buffer): Record<string, unknown> {
-  const value = json(input);
-  if (!isObject(value) || !sound(value, 8)) return badInput('it is not a JSON object');
+function parseRequest(input: Buffer): Record<string, unknown> {
+  const value = tryParseJson(input);
+  if (!isObject(value) || !isWellFormed(value, REQUEST_DEPTH)) return badInput('it is not a JSON object');
   return value;
 }
 
-function json(input: Buffer): unknown {
+function tryParseJson(input: Buffer): unknown {
   try {
     return JSON.parse(new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(input));
   } catch {
-    return undefined; // told by the caller as no JSON object
+    return undefined; // The caller reports that this is not a JSON object.
   }
 }
 
-/** Not too deep, and no half characters. */
-function sound(value: unknown, levels: number): boolean {
+/** A value may not be nested deeper than `levels`, nor contain a lone surrogate. */
+function isWellFormed(value: unknown, levels: number): boolean {
   if (typeof value === 'string') return value.isWellFormed();
   if (value === null || typeof value !== 'object') return true;
-  return levels > 0 && Object.entries(value).every(([key, inner]) => key.isWellFormed() && sound(inner, levels - 1));
+  return (
+    levels > 0 && Object.entries(value).every(([key, inner]) => key.isWellFormed() && isWellFormed(inner, levels - 1))
+  );
 }

@@ -3,16 +3,16 @@ import { fault } from './answer.ts';
 import type { Inside } from './programs-inside.ts';
 
 /**
- * When a line ends, for the container's own sshd: in UTC (`…Z`) since OpenSSH 9.1, before that in local time only. What
- * its sshd says of its version is the text of /usr/sbin/sshd, its zone that of /etc/timezone.
+ * sshd reads a key's expiry in UTC (`…Z`) since OpenSSH 9.1, and before that only in local time. A simulated container
+ * has the version of its sshd as the text of /usr/sbin/sshd, and its zone in /etc/timezone.
  */
-const utcEnd = /expiry-time="(\d{8})(\d{0,6})Z"/;
-const localEnd = /expiry-time="(\d{8})(\d{0,6})"/;
-const digits = 'yyyyMMddHHmmss';
+const UTC_EXPIRY = /expiry-time="(\d{8})(\d{0,6})Z"/;
+const LOCAL_EXPIRY = /expiry-time="(\d{8})(\d{0,6})"/;
+const EXPIRY_FORMAT = 'yyyyMMddHHmmss';
 
 const zoneOf = (inside: Inside): string => inside.read('/etc/timezone')?.trim() ?? 'utc';
 
-/** Whether it reads UTC; the call ends where no key could end by itself. */
+/** Returns whether the container's sshd reads UTC. The call ends if it is too old for any key to expire. */
 export function mustEndKeys(inside: Inside, what: string): boolean {
   const [, major, minor] = /OpenSSH_(\d+)\.(\d+)/.exec(inside.read('/usr/sbin/sshd') ?? '') ?? [];
   if (major === undefined) return true;
@@ -27,18 +27,18 @@ export function mustEndKeys(inside: Inside, what: string): boolean {
   return version >= 9001;
 }
 
-const moved = (text: string, option: RegExp, from: string, to: string, mark: string): string =>
+const convertExpiry = (text: string, option: RegExp, fromZone: string, toZone: string, suffix: string): string =>
   text.replace(option, (_, day: string, time: string) => {
-    const at = DateTime.fromFormat(day + time.padEnd(6, '0'), digits, { zone: from });
-    return `expiry-time="${at.setZone(to).toFormat(digits)}${mark}"`;
+    const expiry = DateTime.fromFormat(day + time.padEnd(6, '0'), EXPIRY_FORMAT, { zone: fromZone });
+    return `expiry-time="${expiry.setZone(toZone).toFormat(EXPIRY_FORMAT)}${suffix}"`;
   });
 
-/** Wanted lines as they are written there. */
+/** Converts the expiry of these lines to the container's local time, if its sshd needs that. */
 export function linesThere(inside: Inside, what: string, lines: readonly string[]): readonly string[] {
-  if (!lines.some((line) => utcEnd.test(line)) || mustEndKeys(inside, what)) return lines;
-  return lines.map((line) => moved(line, utcEnd, 'utc', zoneOf(inside), ''));
+  if (!lines.some((line) => UTC_EXPIRY.test(line)) || mustEndKeys(inside, what)) return lines;
+  return lines.map((line) => convertExpiry(line, UTC_EXPIRY, 'utc', zoneOf(inside), ''));
 }
 
-/** Options of a line of ours with its end in UTC. */
+/** Converts the expiry in the options of one of our lines back to UTC. */
 export const endInUtc = (inside: Inside, options: string): string =>
-  moved(options, localEnd, zoneOf(inside), 'utc', 'Z');
+  convertExpiry(options, LOCAL_EXPIRY, zoneOf(inside), 'utc', 'Z');

@@ -1,7 +1,7 @@
 import { type AgentCall, type Verbs, verb } from './call.ts';
 
-/** node.logins: what sshd and sudo of a node would say, as a test sets it. */
-function logins(_args: object, { agent }: AgentCall): object {
+/** node.logins reports what a test has set in place of the node's sshd and sudo. */
+function nodeLogins(_args: object, { agent }: AgentCall): object {
   const { outside, between, sudo } = agent.logins;
   const others = [...agent.world.nodes.values()].filter(({ name }) => name !== agent.node);
   return {
@@ -11,4 +11,4 @@ function logins(_args: object, { agent }: AgentCall): object {
   };
 }
 
-export const loginVerbs: Verbs = { 'node.logins': verb({ needs: {}, may: {}, run: logins }) };
+export const loginVerbs: Verbs = { 'node.logins': verb({ needs: {}, may: {}, run: nodeLogins }) };

@@ -3,21 +3,21 @@ import { type AgentCall, type Verbs, verb } from './call.ts';
 import * as field from './fields.ts';
 import { does } from './guest.ts';
 
-/** node.maintenance: HA's maintenance mode of the node itself. */
+/** node.maintenance switches HA's maintenance mode of this node. */
 
-interface Wanted {
+interface MaintenanceArgs {
   readonly on: boolean;
 }
 
-/** The newest order counts, whether HA's manager has taken it up or not. */
-function asked({ agent: { node, world } }: AgentCall): boolean {
+/** The newest request counts, whether HA's manager has taken it up or not. */
+function maintenanceAsked({ agent: { node, world } }: AgentCall): boolean {
   const { orders, requests } = world.viewFrom(node).ha.manager;
   return orders.findLast((order) => order.node === node)?.maintenance ?? requests[node]?.maintenance === 1;
 }
 
-function maintenance({ on }: Wanted, call: AgentCall): object {
+function maintenance({ on }: MaintenanceArgs, call: AgentCall): object {
   const { node, world } = call.agent;
-  if (asked(call) === on) return { node, on, changed: false };
+  if (maintenanceAsked(call) === on) return { node, on, changed: false };
   does(call, 'ha-manager', ['crm-command', 'node-maintenance', on ? 'enable' : 'disable', node], '', () => {
     if (!world.quorate(node))
       fault(
@@ -32,12 +32,19 @@ function maintenance({ on }: Wanted, call: AgentCall): object {
   return { node, on, changed: true };
 }
 
-function probe({ on }: Wanted, call: AgentCall): object {
-  const now = asked(call);
-  const evidence = `maintenance mode of ${call.agent.node} is ${now ? 'on' : 'off'}`;
-  return { state: now === on ? 'already' : 'absent', evidence };
+function maintenanceProbe({ on }: MaintenanceArgs, call: AgentCall): object {
+  const isOn = maintenanceAsked(call);
+  const evidence = `maintenance mode of ${call.agent.node} is ${isOn ? 'on' : 'off'}`;
+  if (isOn === on) return { state: 'already', evidence };
+  return { state: 'absent', evidence };
 }
 
 export const maintenanceVerbs: Verbs = {
-  'node.maintenance': verb({ needs: { on: field.flag }, may: {}, changes: true, run: maintenance, probe }),
+  'node.maintenance': verb({
+    needs: { on: field.flag },
+    may: {},
+    changes: true,
+    run: maintenance,
+    probe: maintenanceProbe,
+  }),
 };

@@ -2,14 +2,14 @@ import { namesIn } from '../disks/tree.ts';
 import { fault } from './answer.ts';
 import type { Inside } from './programs-inside.ts';
 
-/** The nginx of a container: what it reads, and what it would refuse. */
+/** This simulates which files a container's nginx reads, and which configurations it refuses. */
 
-/** Path to text of each file; or the first thing that it refuses. */
+/** nginx either reads its files, given as text by path, or names the first error. */
 export type Reads = { readonly files: ReadonlyMap<string, string> } | { readonly refuses: string };
 
-const MAIN = '/etc/nginx/nginx.conf';
+const MAIN_CONFIG = '/etc/nginx/nginx.conf';
 
-function included(inside: Inside, main: string): string[] {
+function includedFiles(inside: Inside, main: string): string[] {
   return ['conf.d', 'sites-enabled']
     .filter((folder) => main.includes(`/etc/nginx/${folder}/*`) && inside.stat(`/etc/nginx/${folder}`))
     .flatMap((folder) =>
@@ -20,7 +20,7 @@ function included(inside: Inside, main: string): string[] {
 }
 
 export function nginxReads(inside: Inside, what: string): Reads {
-  const main = inside.read(MAIN);
+  const main = inside.read(MAIN_CONFIG);
   if (main === undefined)
     return fault(
       'unavailable',
@@ -28,31 +28,32 @@ export function nginxReads(inside: Inside, what: string): Reads {
       `CT ${inside.vmid} has no nginx, or it could not start a program it needs`,
       'install nginx in the container',
     );
-  const files = new Map([MAIN, ...included(inside, main)].map((path) => [path, inside.read(path) ?? '']));
+  const files = new Map([MAIN_CONFIG, ...includedFiles(inside, main)].map((path) => [path, inside.read(path) ?? '']));
   for (const [path, text] of files) {
-    const refuses = refusal(inside, path, text);
+    const refuses = configError(inside, path, text);
     if (refuses !== undefined) return { refuses };
   }
   return { files };
 }
 
-function refusal(inside: Inside, path: string, text: string): string | undefined {
+function configError(inside: Inside, path: string, text: string): string | undefined {
   const count = (character: string): number => text.split(character).length - 1;
   if (count('{') > count('}')) return `unexpected end of file, expecting "}" in ${path}:${text.split('\n').length}`;
-  const missing = [...text.matchAll(/^\s*ssl_certificate\s+([^\s;]+);/gm)].find(([, file = '']) => !inside.stat(file));
-  return missing && cannotLoad(missing[1]!);
+  const certificates = [...text.matchAll(/^\s*ssl_certificate\s+([^\s;]+);/gm)].map(([, file = '']) => file);
+  const missing = certificates.find((file) => !inside.stat(file));
+  return missing && cannotLoad(missing);
 }
 
 const cannotLoad = (file: string): string =>
   `cannot load certificate "${file}": BIO_new_file() failed (SSL: error:80000002:system library::No such file or directory:calling fopen(${file}, r) error:10000080:BIO routines::no such file)`;
 
 export function mustRead(inside: Inside, what: string): ReadonlyMap<string, string> {
-  const reads = nginxReads(inside, what);
-  if ('files' in reads) return reads.files;
+  const config = nginxReads(inside, what);
+  if ('files' in config) return config.files;
   return fault(
     'conflict',
     what,
-    `nginx in CT ${inside.vmid} refuses its configuration as it is: ${reads.refuses}`,
+    `nginx in CT ${inside.vmid} refuses its configuration as it is: ${config.refuses}`,
     `correct that in CT ${inside.vmid}, until nginx -t says it is successful`,
   );
 }
@@ -60,15 +61,17 @@ export function mustRead(inside: Inside, what: string): ReadonlyMap<string, stri
 /** Words end at blanks, `;` and `{`, unless they are quoted. */
 const WORD = /(?:\s+|#[^\n]*|"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([;{}])|((?:\\.|\$\{|[^\s;{\\])+))/gsy;
 
-/** Every `server_name` of a file. */
+/** Lists every `server_name` of a file. */
 export function serverNames(text: string): string[] {
   const names: string[] = [];
   let words: string[] = [];
-  for (const [, double, single, end, word] of text.matchAll(WORD)) {
-    if (end !== undefined) {
-      if (words[0] === 'server_name') names.push(...words.slice(1).map((each) => each.toLowerCase()));
-      words = [];
-    } else if ((word ?? double ?? single) !== undefined) words.push(word ?? double ?? single ?? '');
+  for (const [, doubleQuoted, singleQuoted, terminator, unquoted] of text.matchAll(WORD)) {
+    const word = unquoted ?? doubleQuoted ?? singleQuoted;
+    if (word !== undefined) words.push(word);
+    if (terminator === undefined) continue;
+    const [directive, ...values] = words;
+    if (directive === 'server_name') names.push(...values.map((name) => name.toLowerCase()));
+    words = [];
   }
   return names;
 }

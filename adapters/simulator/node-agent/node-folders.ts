@@ -3,7 +3,10 @@ import { datasetOf } from '../cluster/zfs.ts';
 import type { Disk } from '../disks/index.ts';
 import type { AgentCall } from './call.ts';
 
-/** Folders of a node: which data set holds one, and which a container binds. Paths are bytes, and `/` is empty. */
+/**
+ * This finds which data set holds a folder of the node, and which folders a container binds. Paths are bytes, and `/`
+ * is written as ''.
+ */
 
 export interface MountedDataset {
   readonly dataset: string;
@@ -15,16 +18,18 @@ export const isWithin = (path: string, folder: string): boolean => `${path}/`.st
 
 export const plainPath = (written: string): string => posix.resolve('/', written).replace(/^\/$/, '');
 
-/** The volumes of guests on ZFS, and the data sets beside them. Each is mounted at its name. */
+/** Lists the ZFS volumes of guests and the node's other data sets. Each is mounted at its name. */
 export function mountedDatasets({ agent: { disks, node, world } }: AgentCall): MountedDataset[] {
-  const owners = new Set(world.volumes.flatMap(({ vmid, content }) => (vmid && content === 'rootdir' ? [vmid] : [])));
-  const volumes = [...owners]
-    .flatMap((vmid) => disks.on(node, vmid))
-    .flatMap((disk) => {
-      const storage = world.state.storages.get(disk.volume.storage);
-      return storage?.type === 'zfspool' ? [{ dataset: `${datasetOf(storage)}/${disk.name}`, disk }] : [];
-    });
-  return [...volumes, ...disks.datasetsOn(node)].map((each) => ({ ...each, point: `/${each.dataset}` }));
+  const owners = new Set<number>();
+  for (const { vmid, content } of world.volumes) {
+    if (vmid && content === 'rootdir') owners.add(vmid);
+  }
+  const volumes: { dataset: string; disk: Disk }[] = [];
+  for (const disk of [...owners].flatMap((vmid) => disks.on(node, vmid))) {
+    const storage = world.state.storages.get(disk.volume.storage);
+    if (storage?.type === 'zfspool') volumes.push({ dataset: `${datasetOf(storage)}/${disk.name}`, disk });
+  }
+  return [...volumes, ...disks.datasetsOn(node)].map((entry) => ({ ...entry, point: `/${entry.dataset}` }));
 }
 
 export const datasetHolding = (path: string, call: AgentCall): MountedDataset | undefined =>
@@ -34,13 +39,13 @@ export const datasetHolding = (path: string, call: AgentCall): MountedDataset | 
 
 export interface Mount {
   readonly point: string;
-  /** Where it is on the node, if that is known. */
+  /** This is the path on the node, if that is known. */
   readonly source: string | undefined;
   /** It brings along what is mounted below its source. */
   readonly isRecursive?: boolean;
 }
 
-/** Of the raw lines of a config, those of `lxc.mount.entry`. */
+/** Parses the `lxc.mount.entry` lines among the raw lines of a config. */
 export function rawMounts(rawLines = ''): Mount[] {
   const lines = rawLines.matchAll(/^lxc\.mount\.entry\s*[:=]\s*(\S+)\s+(\S+)\s+\S+\s+(\S+)/gm);
   return [...lines].flatMap((line) => {

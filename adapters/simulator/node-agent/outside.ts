@@ -1,15 +1,15 @@
 import type { World } from '../cluster/world.ts';
 
-/** What a container sees of the world around it; a test says otherwise by replacing one of these. */
+/** This is the network as a container sees it. A test changes it by replacing one of these functions. */
 export interface Outside {
-  /** Where a name leads; empty: DNS does not know it. */
+  /** Resolves a name. The list is empty if DNS does not know it. */
   addresses: (domain: string) => readonly string[];
   open: (address: string, port: number) => boolean;
-  /** What certbot prints when it gets no certificate; undefined: it gets one. */
+  /** Returns what certbot prints when it fails, or undefined when it gets a certificate. */
   certbot: (domain: string) => string | undefined;
 }
 
-/** The public address of every name below example.org. */
+/** Every name below example.org resolves to this address. */
 export const PUBLIC_ADDRESS = '203.0.113.10';
 
 const OPEN_PORTS = [22, 80];

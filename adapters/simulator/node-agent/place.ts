@@ -1,26 +1,26 @@
 import type { Disk, DiskSnapshot } from '../disks/index.ts';
 import type { GuestConfig } from './guest.ts';
 
-/** A volume, or the source of a bind mount. */
+/** These are the files of a volume, or of the source of a bind mount. */
 export type Files = Pick<Disk, 'name' | 'volume' | 'live' | 'change' | 'version' | 'scratch'>;
 
-/** A path of a container: on which volume of this node, and where there. Paths are bytes. */
+/** A place says on which data set of this node a path of a container lies, and where on it. Paths are bytes. */
 export interface Place {
   readonly vmid: number;
   readonly config: GuestConfig | undefined;
   readonly path: string;
-  /** The mount point inside, empty for `/`. */
+  /** This is the mount point inside the container, and '' for `/`. */
   readonly point: string;
   readonly relative: string;
   readonly dataset: string;
   readonly storage: string | undefined;
   readonly disk: Files;
-  /** Of its line in the config. */
+  /** These are the settings of the mount point's line in the config. */
   readonly settings: Readonly<Record<string, string>>;
-  /** In a bind mount: its key, and its source on the node. */
+  /** A path in a bind mount has the mount's key (`mp0`), and its source on the node. */
   readonly bind?: string;
   readonly source?: string;
-  /** Those that the program sees, oldest first. */
+  /** These are the snapshots that the program sees, oldest first. */
   readonly snapshots: readonly DiskSnapshot[];
   readonly isFirstOfItsName: boolean;
 }

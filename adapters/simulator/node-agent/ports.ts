@@ -3,27 +3,27 @@ import { type AgentCall, type Verbs, verb } from './call.ts';
 import * as field from './fields.ts';
 import { mustRun } from './guest.ts';
 
-/** ct.ports: on which ports a container listens, as a test sets it. Nobody waits here for a service that is slow. */
+/** ct.ports reports the ports that a test has set. Unlike the real program, it does not wait for a slow service. */
 
-interface Wanted {
+interface PortsArgs {
   readonly vmid: number;
   readonly wanted?: readonly number[];
 }
 
-const ports: field.Check<readonly number[]> = (name, value) => {
+const somePorts: field.Check<readonly number[]> = (name, value) => {
   if (!Array.isArray(value)) return badInput(`${name} is not a list`);
   if (value.length === 0 || value.length > 200) return badInput(`${name} names no port, or more than 200`);
-  return value.map((each, index) => field.port(`${name}[${index}]`, each));
+  return value.map((item, index) => field.port(`${name}[${index}]`, item));
 };
 
-function look({ vmid, wanted = [] }: Wanted, call: AgentCall) {
+function comparePorts({ vmid, wanted = [] }: PortsArgs, call: AgentCall) {
   mustRun(call, vmid);
   const open = call.agent.listens(vmid);
   return { open, missing: wanted.filter((port) => !open.includes(port)) };
 }
 
-function run(args: Wanted, call: AgentCall): object {
-  const { open, missing } = look(args, call);
+function ctPorts(args: PortsArgs, call: AgentCall): object {
+  const { open, missing } = comparePorts(args, call);
   const { vmid } = args;
   if (missing.length > 0)
     fault(
@@ -35,13 +35,12 @@ function run(args: Wanted, call: AgentCall): object {
   return { vmid, ports: open.toSorted((a, b) => a - b) };
 }
 
-function probe(args: Wanted, call: AgentCall): object {
-  const { missing } = look(args, call);
-  return missing.length > 0
-    ? { state: 'absent', evidence: `no program listens on port ${missing.join(', ')}` }
-    : { state: 'done', evidence: 'programs listen on all these ports' };
+function ctPortsProbe(args: PortsArgs, call: AgentCall): object {
+  const { missing } = comparePorts(args, call);
+  if (missing.length === 0) return { state: 'done', evidence: 'programs listen on all these ports' };
+  return { state: 'absent', evidence: `no program listens on port ${missing.join(', ')}` };
 }
 
 export const portVerbs: Verbs = {
-  'ct.ports': verb({ needs: { vmid: field.vmid }, may: { wanted: ports }, run, probe }),
+  'ct.ports': verb({ needs: { vmid: field.vmid }, may: { wanted: somePorts }, run: ctPorts, probe: ctPortsProbe }),
 };

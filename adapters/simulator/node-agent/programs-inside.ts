@@ -4,19 +4,20 @@ import { fault, visible } from './answer.ts';
 import type { AgentCall } from './call.ts';
 import { does, mustRun } from './guest.ts';
 
-/** What programs inside a running container see of its files: links are followed, but never out of it. */
+/** Programs in a running container see its files this way: links are followed, but never out of the container. */
 
-/** How stat(1) names it. */
+/** Names the type of a file as stat(1) does. */
 export function kindWords(stat: Stats): string {
-  if (stat.isFile()) return stat.size === 0 ? 'regular empty file' : 'regular file';
+  if (stat.isFile() && stat.size === 0) return 'regular empty file';
+  if (stat.isFile()) return 'regular file';
   if (stat.isDirectory()) return 'directory';
   if (stat.isSymbolicLink()) return 'symbolic link';
   if (stat.isFIFO()) return 'fifo';
   if (stat.isSocket()) return 'socket';
-  return stat.isBlockDevice() ? 'block special file' : 'character special file';
+  if (stat.isBlockDevice()) return 'block special file';
+  return 'character special file';
 }
 
-/** The container's root, for work of the programs in it. */
 export class Inside {
   readonly vmid: number;
   readonly #call: AgentCall;
@@ -29,46 +30,55 @@ export class Inside {
     mustRun(call, vmid, mac);
   }
 
-  /** The folder on this machine. */
+  /** This folder on this machine is the container's `/`. */
   get root(): string {
+    if (this.#root !== undefined) return this.#root;
     const { disks, world } = this.#call.agent;
-    // Somebody who looks at accounts is about to change them.
-    this.#root ??= disks.root(world.guest(this.vmid)!).change();
+    const guest = world.guest(this.vmid);
+    if (!guest) throw new Error(`there is no guest ${this.vmid}`);
+    // The disk is opened for changes at once, since a call that reads accounts is about to change them.
+    this.#root = disks.root(guest).change();
     return this.#root;
   }
 
-  /** Absolute path inside to one without links but the last, relative to the root; undefined when it is not there. */
-  #find(path: string, last: boolean): string | undefined {
-    return resolve(this.root, path, last);
+  /**
+   * Resolves the links of an absolute path, and returns it relative to the root. Returns undefined if it does not
+   * exist.
+   */
+  #find(path: string, followsLastLink: boolean): string | undefined {
+    return resolve(this.root, path, followsLastLink);
   }
 
-  /** Without following a last symbolic link. */
+  /** A final symbolic link is not followed. */
   stat(path: string): Stats | undefined {
     const relative = this.#find(path, false);
-    return relative === undefined ? undefined : lstatOf(this.root, relative);
+    if (relative === undefined) return undefined;
+    return lstatOf(this.root, relative);
   }
 
-  /** What a path leads to, links followed. */
+  /** Follows all links of a path. */
   real(path: string): { readonly stat: Stats; readonly relative: string } | undefined {
     const relative = this.#find(path, true);
-    const stat = relative === undefined ? undefined : lstatOf(this.root, relative);
-    return stat && { stat, relative: relative! };
+    if (relative === undefined) return undefined;
+    const stat = lstatOf(this.root, relative);
+    return stat && { stat, relative };
   }
 
-  /** Bytes of a file; undefined when there is none. */
+  /** Returns the bytes of a file, or undefined when there is none. */
   read(path: string): string | undefined {
     const found = this.real(path);
-    return found?.stat.isFile() ? readFileSync(hostPath(this.root, found.relative), 'latin1') : undefined;
+    if (!found?.stat.isFile()) return undefined;
+    return readFileSync(hostPath(this.root, found.relative), 'latin1');
   }
 
   /** Writes a file anew, or an old one in place. Its folder must be there. */
   write(path: string, bytes: string, mode = 0o644): void {
-    const cut = path.lastIndexOf('/');
-    const folder = this.#find(path.slice(0, cut), true);
+    const lastSlash = path.lastIndexOf('/');
+    const folder = this.#find(path.slice(0, lastSlash), true);
     if (folder === undefined) throw new Error(`no folder for ${path}`);
-    const place = hostPath(this.root, `${folder}/${path.slice(cut + 1)}`);
-    writeFileSync(place, Buffer.from(bytes, 'latin1'), { mode });
-    chmodSync(place, mode);
+    const fileOnHost = hostPath(this.root, `${folder}/${path.slice(lastSlash + 1)}`);
+    writeFileSync(fileOnHost, Buffer.from(bytes, 'latin1'), { mode });
+    chmodSync(fileOnHost, mode);
   }
 
   folder(path: string, mode: number): void {
@@ -80,22 +90,22 @@ export class Inside {
     if (relative) rmSync(hostPath(this.root, relative), { recursive: true, force: true });
   }
 
-  /** One command of the container's own that changes something. */
+  /** Runs a command in the container that changes something, which `work` simulates. */
   does(argv: readonly string[], stdin: string, work: () => void): void {
     does(this.#call, `CT ${this.vmid}:`, argv, stdin, work);
   }
 
-  /** A program inside said no. */
-  said(what: string, program: string, words: string, code: number): never {
+  /** Ends the call as if a program in the container had failed. */
+  said(what: string, program: string, message: string, code: number): never {
     return fault(
       'refused',
       what,
-      `${program} in CT ${this.vmid} said: ${words} (exit code ${code})`,
+      `${program} in CT ${this.vmid} said: ${message} (exit code ${code})`,
       'check it inside the container',
     );
   }
 
-  /** The bytes of a file that must be there, read as cat does. */
+  /** Reads a file, or ends the call with the error of cat. */
   must(path: string, what: string): string {
     return this.read(path) ?? this.said(what, 'cat', `cat: ${visible(path, 300)}: No such file or directory`, 1);
   }

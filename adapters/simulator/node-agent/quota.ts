@@ -5,23 +5,24 @@ import * as field from './fields.ts';
 import { does, type GuestConfig, guestConfig, mustBe, mustNotBeLocked, pct } from './guest.ts';
 import { type Dataset, datasets, diskSettings, neededVolume, parsedVolume } from './volumes.ts';
 
-/** ct.quota: less disk for a container on ZFS. */
+/** ct.quota shrinks a container's disk on ZFS. */
 
 const MIB = 1024 ** 2;
 
-interface Wanted {
+interface QuotaArgs {
   readonly vmid: number;
   readonly disk: string;
   readonly mib: number;
   readonly mac?: string;
 }
 
-const mibOf: field.Check<number> = (name, value) => {
+const aMib: field.Check<number> = (name, value) => {
   if (typeof value !== 'number') return badInput(`${name} is not a number`);
-  return /^[1-9][0-9]{0,8}$/.test(String(value)) ? value : badInput(`${name} is not a size in MiB`);
+  if (!/^[1-9][0-9]{0,8}$/.test(String(value))) return badInput(`${name} is not a size in MiB`);
+  return value;
 };
 
-function volumeOf(args: Wanted, call: AgentCall, what: string): { config: GuestConfig; found: Dataset } {
+function volumeOf(args: QuotaArgs, call: AgentCall, what: string): { config: GuestConfig; found: Dataset } {
   const { vmid, disk, mac } = args;
   const config = guestConfig(call, vmid);
   if (mac !== undefined) mustBe(config, vmid, mac);
@@ -30,34 +31,35 @@ function volumeOf(args: Wanted, call: AgentCall, what: string): { config: GuestC
     fault('not-found', what, `several ZFS volumes have the name of its ${disk}`, next);
   const wanted = parsedVolume(diskSettings(config.now[disk]).volume);
   const found = wanted?.owner === vmid ? neededVolume(call, what, wanted) : undefined;
-  return { config, found: found ?? fault('not-found', what, `its ${disk} is no ZFS volume of its own`, next) };
+  if (!found) return fault('not-found', what, `its ${disk} is no ZFS volume of its own`, next);
+  return { config, found };
 }
 
-function probe(args: Wanted, call: AgentCall): object {
+function ctQuotaProbe(args: QuotaArgs, call: AgentCall): object {
   const { found } = volumeOf(args, call, `the size of ${args.disk} is unknown`);
   const { size } = found.disk.volume;
   const evidence = `${args.disk} has ${Math.floor(size / MIB)} MiB`;
-  return { state: size === args.mib * MIB ? 'already' : 'absent', evidence };
+  if (size === args.mib * MIB) return { state: 'already', evidence };
+  return { state: 'absent', evidence };
 }
 
-function quota(args: Wanted, call: AgentCall): object {
+function ctQuota(args: QuotaArgs, call: AgentCall): object {
   const { vmid, disk, mib } = args;
   const what = `${disk} of CT ${vmid} was not made smaller`;
   const { config, found } = volumeOf(args, call, what);
   const { size, used: bytes } = found.disk.volume;
   if (size === mib * MIB) return { vmid, disk, mib, changed: false };
-  const { lock } = config.now;
-  if (lock !== undefined) mustNotBeLocked(config, what, 'it');
+  mustNotBeLocked(config, what, 'it');
   if (size < mib * MIB)
     fault('conflict', what, `it has ${Math.floor(size / MIB)} MiB, which is smaller already`, 'nothing to do');
   const used = Math.ceil(bytes / MIB);
-  const least = used + Math.max(256, Math.ceil(used / 10));
-  if (mib < least)
+  const leastMib = used + Math.max(256, Math.ceil(used / 10));
+  if (mib < leastMib)
     fault(
       'refused',
       what,
-      `it uses ${used} MiB, so it needs at least ${least} MiB`,
-      `ask for ${least} MiB or more, or delete files in it first`,
+      `it uses ${used} MiB, so it needs at least ${leastMib} MiB`,
+      `ask for ${leastMib} MiB or more, or delete files in it first`,
     );
   does(call, 'zfs', ['set', `refquota=${mib * MIB}`, oneLine(found.dataset)], '', () => undefined);
   pct(call, what, vmid, ['rescan', '--vmid', String(vmid)], () => {
@@ -72,11 +74,11 @@ export const quotaVerbs: Verbs = {
     needs: {
       vmid: field.vmid,
       disk: field.text(/^(rootfs|mp[0-9]{1,3})$/, 'a disk of a container (rootfs, mp0)'),
-      mib: mibOf,
+      mib: aMib,
     },
     may: { mac: field.mac },
     changes: true,
-    run: quota,
-    probe,
+    run: ctQuota,
+    probe: ctQuotaProbe,
   }),
 };

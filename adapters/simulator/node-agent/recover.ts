@@ -1,38 +1,42 @@
 import type { Guest } from '../cluster/state.ts';
-import { bytesOf, fault, oneLine } from './answer.ts';
+import { bytesOf, compareBytes, fault, oneLine } from './answer.ts';
 import { type AgentCall, type Verbs, verb } from './call.ts';
 import * as field from './fields.ts';
 import { does } from './guest.ts';
 import { datasets } from './volumes.ts';
 
-/** guest.lost, guest.adopt, guest.return: the guest of a node that is off, started from its replica on this one. */
+/** guest.lost, guest.adopt and guest.return serve to start the guest of a failed node from its replica on this one. */
 
-interface Whose {
+interface GuestArgs {
   readonly vmid: number;
   readonly type: string;
 }
-type Lost = Whose & { readonly from: string };
-type Back = Whose & { readonly to: string };
+type LostArgs = GuestArgs & { readonly from: string };
+type ReturnArgs = GuestArgs & { readonly to: string };
 
-const pathOf = (node: string, type: string, vmid: number): string =>
-  `/etc/pve/nodes/${node}/${type === 'lxc' ? 'lxc' : 'qemu-server'}/${vmid}.conf`;
-
-/** The guest, if its configuration lies there. */
-function configAt({ agent }: AgentCall, node: string, { vmid, type }: Whose): Guest | undefined {
-  const guest = agent.world.viewFrom(agent.node).guests.get(vmid);
-  return guest?.node === node && guest.kind === type ? guest : undefined;
+function configPath(node: string, type: string, vmid: number): string {
+  const folder = type === 'lxc' ? 'lxc' : 'qemu-server';
+  return `/etc/pve/nodes/${node}/${folder}/${vmid}.conf`;
 }
 
-function settings(call: AgentCall, node: string, whose: Whose): Record<string, string> {
-  const guest = configAt(call, node, whose);
+/** Returns the guest if its config belongs to that node. */
+function guestOnNode({ agent }: AgentCall, node: string, { vmid, type }: GuestArgs): Guest | undefined {
+  const guest = agent.world.viewFrom(agent.node).guests.get(vmid);
+  if (guest?.node !== node || guest.kind !== type) return undefined;
+  return guest;
+}
+
+function settingsIn(call: AgentCall, node: string, args: GuestArgs): Record<string, string> {
+  const guest = guestOnNode(call, node, args);
   if (!guest)
     return fault(
       'not-found',
-      `guest ${whose.vmid} was not found`,
-      `there is no ${pathOf(node, whose.type, whose.vmid)}`,
+      `guest ${args.vmid} was not found`,
+      `there is no ${configPath(node, args.type, args.vmid)}`,
       'list the guests again: it may have moved',
     );
-  const config = { ...guest.config, ...(guest.lock === undefined ? {} : { lock: guest.lock }) };
+  const config: Record<string, unknown> = { ...guest.config };
+  if (guest.lock !== undefined) config['lock'] = guest.lock;
   return Object.fromEntries(Object.entries(config).map(([key, value]) => [key, bytesOf(String(value))]));
 }
 
@@ -42,15 +46,15 @@ function isMember({ agent }: AgentCall, node: string): boolean {
   return agent.world.reaches(agent.node, node);
 }
 
-/** Nothing that may be a secret. */
-const told =
+/** Only these settings are reported, since others may hold secrets. */
+const REPORTED_SETTING =
   /^(?:lock|onboot|hookscript|cicustom|hostname|name|memory|cores|sockets|rootfs|(?:lxc|net|mp|dev|hostpci|usb|virtiofs|scsi|virtio|sata|ide|efidisk|tpmstate)[0-9]{1,3}|efidisk0)$/;
 
-function lost(args: Lost, call: AgentCall): object {
+function guestLost(args: LostArgs, call: AgentCall): object {
   const { agent } = call;
-  const { lxc = '', ...all } = settings(call, args.from, args);
-  const ties = lxc.split('\n').filter((line) => /^lxc\.(mount\.entry|idmap|include)\b/.test(line));
-  const now = { ...all, ...Object.fromEntries(ties.map((line, at) => [`lxc${at}`, line])) };
+  const { lxc = '', ...all } = settingsIn(call, args.from, args);
+  const rawDependencies = lxc.split('\n').filter((line) => /^lxc\.(mount\.entry|idmap|include)\b/.test(line));
+  const settings = { ...all, ...Object.fromEntries(rawDependencies.map((line, index) => [`lxc${index}`, line])) };
   return {
     vmid: args.vmid,
     from: args.from,
@@ -58,25 +62,25 @@ function lost(args: Lost, call: AgentCall): object {
     quorate: agent.world.quorate(agent.node),
     member: isMember(call, args.from),
     config: Object.fromEntries(
-      Object.entries(now)
-        .filter(([key]) => told.test(key))
+      Object.entries(settings)
+        .filter(([key]) => REPORTED_SETTING.test(key))
         .map(([key, value]) => [key, oneLine(value)]),
     ),
   };
 }
 
-const FIXED = [
+const STATIC_ADDRESS_PATTERNS = [
   /(?:^|,)ip=([0-9]{1,3}(?:\.[0-9]{1,3}){3})(?:\/|,|$)/,
   /(?:^|,)ip6=([0-9A-Fa-f]{0,4}:[0-9A-Fa-f:.]{1,40})(?:\/|,|$)/,
 ];
 
-const addressesIn = (now: Record<string, string>): string[] =>
-  Object.keys(now)
-    .filter((key) => /^(?:net|ipconfig)[0-9]{1,2}$/.test(key))
-    .sort()
-    .flatMap((key) => FIXED.flatMap((address) => address.exec(now[key]!)?.[1] ?? []));
+const addressesIn = (settings: Record<string, string>): string[] =>
+  Object.entries(settings)
+    .filter(([key]) => /^(?:net|ipconfig)[0-9]{1,2}$/.test(key))
+    .sort(([a], [b]) => compareBytes(a, b))
+    .flatMap(([, card]) => STATIC_ADDRESS_PATTERNS.flatMap((address) => address.exec(card)?.[1] ?? []));
 
-function mustBeSilent(call: AgentCall, what: string, { vmid, from }: Lost, now: Record<string, string>): void {
+function mustBeSilent(call: AgentCall, what: string, { vmid, from }: LostArgs, settings: Record<string, string>): void {
   const { agent } = call;
   const { ip } = agent.world.node(from);
   if (agent.answering.has(ip))
@@ -86,12 +90,12 @@ function mustBeSilent(call: AgentCall, what: string, { vmid, from }: Lost, now: 
       `${from} still answers at ${ip}, so its guests may run`,
       `switch ${from} off, or bring it back into the cluster`,
     );
-  const own = addressesIn(now).find((address) => agent.answering.has(address));
-  if (own !== undefined)
+  const answeringAddress = addressesIn(settings).find((address) => agent.answering.has(address));
+  if (answeringAddress !== undefined)
     fault(
       'conflict',
       what,
-      `${own} still answers, the address of guest ${vmid}`,
+      `${answeringAddress} still answers, the address of guest ${vmid}`,
       `find out who answers there: it may be this guest, still running on ${from}`,
     );
 }
@@ -101,84 +105,86 @@ function mustBeQuorate({ agent }: AgentCall, what: string): void {
     fault('conflict', what, `${agent.node} has no quorum`, 'bring a node or the network back first');
 }
 
-/** The file is renamed in /etc/pve, and the guest is the other node's. */
-function move(call: AgentCall, whose: Whose, from: string, to: string): void {
+/** Renaming a config in /etc/pve gives the guest to the other node. */
+function moveConfig(call: AgentCall, args: GuestArgs, from: string, to: string): void {
   const { agent } = call;
-  const { vmid, type } = whose;
-  does(call, 'mv', [pathOf(from, type, vmid), pathOf(to, type, vmid)], '', () => {
-    agent.world.reassign(agent.world.guest(vmid)!, to);
+  const { vmid, type } = args;
+  does(call, 'mv', [configPath(from, type, vmid), configPath(to, type, vmid)], '', () => {
+    const guest = agent.world.guest(vmid);
+    if (!guest) throw new Error(`there is no guest ${vmid}`);
+    agent.world.reassign(guest, to);
     agent.happened('guest.moved', vmid);
   });
 }
 
-function adopt(args: Lost, call: AgentCall): object {
+function guestAdopt(args: LostArgs, call: AgentCall): object {
   const { vmid, from } = args;
   const { node } = call.agent;
   const what = `guest ${vmid} was not taken over`;
   mustBeQuorate(call, what);
-  if (configAt(call, node, args)) return { vmid, node, changed: false };
+  if (guestOnNode(call, node, args)) return { vmid, node, changed: false };
   if (isMember(call, from))
     fault('conflict', what, `${from} is a member of the cluster`, 'use the guest there, or migrate it');
-  mustBeSilent(call, what, args, settings(call, from, args));
-  move(call, args, from, node);
+  mustBeSilent(call, what, args, settingsIn(call, from, args));
+  moveConfig(call, args, from, node);
   return { vmid, node, changed: true };
 }
 
-function mustBeUntouched(call: AgentCall, what: string, { vmid }: Whose): void {
+function mustBeUntouched(call: AgentCall, what: string, { vmid }: GuestArgs): void {
   const { agent } = call;
-  const keep = 'leave it here, and its replication disabled, until somebody has checked both copies';
-  const refuse = (why: string) => fault('conflict', what, why, keep);
+  const next = 'leave it here, and its replication disabled, until somebody has checked both copies';
+  const refuse = (why: string) => fault('conflict', what, why, next);
   if (agent.world.guest(vmid)?.running) refuse('it runs here');
-  const found = datasets(call, vmid);
-  if (found.length === 0) refuse('whether anything was written is unknown: it has no ZFS volume on this node');
-  for (const { dataset, disk } of found) {
+  const volumes = datasets(call, vmid);
+  if (volumes.length === 0) refuse('whether anything was written is unknown: it has no ZFS volume on this node');
+  for (const { dataset, disk } of volumes) {
     if (!disk.snapshots.some(({ name }) => name.startsWith('__replicate_')))
       refuse(`${dataset} was never replicated to this node`);
-    const started = agent.effects.all.some(
+    const wasStartedHere = agent.effects.all.some(
       ({ kind, id, node }) => kind === 'start' && id === `${vmid}` && node === agent.node,
     );
-    if (started) refuse(`65536 bytes were written to ${dataset} since`);
+    if (wasStartedHere) refuse(`65536 bytes were written to ${dataset} since`);
   }
 }
 
-function giveBack(args: Back, call: AgentCall): object {
+function guestReturn(args: ReturnArgs, call: AgentCall): object {
   const { vmid, type, to } = args;
   const { node, world } = call.agent;
   const what = `guest ${vmid} was not given back to ${to}`;
   mustBeQuorate(call, what);
   if (!world.nodes.has(to)) fault('not-found', what, `there is no node ${to} in this cluster`, 'check its name');
-  if (configAt(call, to, args)) return { vmid, node: to, changed: false };
-  if (!configAt(call, node, args))
-    fault('not-found', what, `there is no ${pathOf(node, type, vmid)}`, 'list the guests again: it may have moved');
+  if (guestOnNode(call, to, args)) return { vmid, node: to, changed: false };
+  if (!guestOnNode(call, node, args))
+    fault('not-found', what, `there is no ${configPath(node, type, vmid)}`, 'list the guests again: it may have moved');
   mustBeUntouched(call, what, args);
-  move(call, args, node, to);
+  moveConfig(call, args, node, to);
   return { vmid, node: to, changed: true };
 }
 
-function probe(call: AgentCall, whose: Whose, wanted: string, before: string): object {
-  const { vmid } = whose;
-  if (configAt(call, wanted, whose)) return { state: 'already', evidence: `${vmid} belongs to ${wanted}` };
-  if (configAt(call, before, whose)) return { state: 'absent', evidence: `${vmid} still belongs to ${before}` };
+function placeProbe(call: AgentCall, args: GuestArgs, wanted: string, before: string): object {
+  const { vmid } = args;
+  if (guestOnNode(call, wanted, args)) return { state: 'already', evidence: `${vmid} belongs to ${wanted}` };
+  if (guestOnNode(call, before, args)) return { state: 'absent', evidence: `${vmid} still belongs to ${before}` };
   return { state: 'unknown', evidence: `${vmid} belongs neither to ${wanted} nor to ${before}` };
 }
 
-const node = field.text(/^([A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?)$/, 'the name of a node');
-const whose = { vmid: field.vmid, type: field.text(/^(lxc|qemu)$/, 'lxc or qemu') };
+const aNode = field.text(/^([A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?)$/, 'the name of a node');
+const guestFields = { vmid: field.vmid, type: field.text(/^(lxc|qemu)$/, 'lxc or qemu') };
 
 export const recoverVerbs: Verbs = {
-  'guest.lost': verb({ needs: { ...whose, from: node }, may: {}, run: lost }),
+  'guest.lost': verb({ needs: { ...guestFields, from: aNode }, may: {}, run: guestLost }),
   'guest.adopt': verb({
-    needs: { ...whose, from: node },
+    needs: { ...guestFields, from: aNode },
     may: {},
     changes: true,
-    run: adopt,
-    probe: (args, call) => probe(call, args, call.agent.node, args.from),
+    run: guestAdopt,
+    probe: (args, call) => placeProbe(call, args, call.agent.node, args.from),
   }),
   'guest.return': verb({
-    needs: { ...whose, to: node },
+    needs: { ...guestFields, to: aNode },
     may: {},
     changes: true,
-    run: giveBack,
-    probe: (args, call) => probe(call, args, args.to, call.agent.node),
+    run: guestReturn,
+    probe: (args, call) => placeProbe(call, args, args.to, call.agent.node),
   }),
 };

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { chmodSync, mkdirSync, renameSync, rmdirSync, type Stats } from 'node:fs';
+import { DAY } from '../../../src/core/time-units.ts';
 import { copyTree, hostPath, joined, look, lstatOf, namesIn } from '../disks/tree.ts';
 import { badInput, fault, visible } from './answer.ts';
 import { type AgentCall, isBefore130, isBefore150, type Verbs, verb } from './call.ts';
@@ -7,6 +8,7 @@ import * as field from './fields.ts';
 import { mustFind, nextOf, realPathOf, type Seen, weigh } from './file-versions.ts';
 import { does, isRunning, mustNotBeLocked } from './guest.ts';
 import {
+  configOfPlace,
   isPlaceOfRecord,
   mountPoints,
   neededSnapshot,
@@ -18,7 +20,7 @@ import {
 } from './paths.ts';
 import { mustAnchorNoMount, mustBeWritable } from './sharers.ts';
 
-/** file.restore: copies and moves of real files. */
+/** file.restore copies and moves real files on this machine. */
 
 export interface Restore extends Where {
   readonly run: string;
@@ -28,19 +30,26 @@ export interface Restore extends Where {
   readonly guid?: string;
 }
 
+/** These are the paths that a restore touches, relative to the volume's root. */
 export interface Names {
   readonly parent: string;
+  /** This is only the last part of `target`. */
   readonly name: string;
   readonly target: string;
+  /** The copy is made in this folder. */
   readonly temporary: string;
+  /** An overwritten version is kept here. */
   readonly kept: string;
+  /** The restored version goes here if nothing is to be overwritten. */
   readonly beside: string;
+  /** An undo moves the restored version here. */
   readonly undone: string;
 }
 
 export function namesOf(place: Place, { run, stamp }: { run: string; stamp: string }): Names {
-  const cut = place.relative.lastIndexOf('/');
-  const [parent, name] = [place.relative.slice(0, Math.max(cut, 0)), place.relative.slice(cut + 1)];
+  const lastSlash = place.relative.lastIndexOf('/');
+  const parent = place.relative.slice(0, Math.max(lastSlash, 0));
+  const name = place.relative.slice(lastSlash + 1);
   if (name === '' && place.bind !== undefined)
     fault(
       'refused',
@@ -75,7 +84,7 @@ export function namesOf(place: Place, { run, stamp }: { run: string; stamp: stri
   };
 }
 
-/** Is there something of this name now? */
+/** Returns the current entry of this name, if there is one. */
 export function stands(place: Place, relative: string): Stats | undefined {
   const found = look(place.disk.live(), relative);
   if ('stat' in found) return found.stat;
@@ -96,79 +105,94 @@ export function restoreState(
   const record = recordOf(args, call);
   if (!record) return { state: 'absent', evidence: 'no restore of this run is recorded on this node' };
   if (record.target !== names.target || record.from !== args.from)
-    return { state: 'unknown', evidence: `this run restored something else: ${visible(base64(record.target), 500)}` };
+    return { state: 'unknown', evidence: `this run restored something else: ${visible(toBase64(record.target), 500)}` };
   if (!isPlaceOfRecord(place, record)) return { state: 'unknown', evidence: 'this run was begun on another volume' };
-  const fresh = args.overwrite ? names.target : names.beside;
-  if (record.state === 'done' && stands(place, fresh))
-    return { state: 'done', evidence: `recorded as done; it stands as ${shownPath(place, fresh)}` };
+  const destination = args.overwrite ? names.target : names.beside;
+  if (record.state === 'done' && stands(place, destination))
+    return { state: 'done', evidence: `recorded as done; it stands as ${shownPath(place, destination)}` };
   return { state: 'unknown', evidence: `recorded as ${record.state}, but it is not there any more` };
 }
 
-const base64 = (bytes: string): string => Buffer.from(bytes, 'latin1').toString('base64');
+const toBase64 = (bytes: string): string => Buffer.from(bytes, 'latin1').toString('base64');
 
-/** How commands name files: in a sandbox, or inside a container that runs. Since 1.5.0 that must be privileged. */
+/**
+ * Says where commands run and how they name the files there: in a sandbox, or inside a running container. Since 1.5.0
+ * only a privileged container is entered.
+ */
 export function hold(place: Place, from: string, call: AgentCall, where?: 'sandbox') {
-  const isEntered = isBefore150(call) || (place.bind === undefined && place.config!.now['unprivileged'] !== '1');
-  const inside = where === undefined && isEntered && isRunning(place.config!);
-  const on = inside ? `CT ${place.vmid}:` : 'sandbox:';
-  const live = inside ? `${place.point}/` : '/dst/';
+  const { runsOn, live, snapshot } = commandPaths(place, from, call, where);
   const root = place.disk.change();
   return {
     root,
     live,
-    snapshot: inside ? `${place.point}/.zfs/snapshot/${from}/` : '/src/',
-    does: (argv: readonly string[], work: () => void) => does(call, on, argv, '', work),
-    moves: (old: string, fresh: string) =>
-      does(call, on, ['mv', '-T', '--no-clobber', '--', live + old, live + fresh], '', () =>
-        renameSync(hostPath(root, old), hostPath(root, fresh)),
+    snapshot,
+    does: (argv: readonly string[], work: () => void) => does(call, runsOn, argv, '', work),
+    moves: (old: string, destination: string) =>
+      does(call, runsOn, ['mv', '-T', '--no-clobber', '--', live + old, live + destination], '', () =>
+        renameSync(hostPath(root, old), hostPath(root, destination)),
       ),
   };
 }
 
-function restore(args: Restore, call: AgentCall): object {
+function commandPaths(place: Place, from: string, call: AgentCall, where?: 'sandbox') {
+  const config = configOfPlace(place);
+  const isPrivileged = config.now['unprivileged'] !== '1';
+  const mayEnter = isBefore150(call) || (place.bind === undefined && isPrivileged);
+  if (where === 'sandbox' || !mayEnter || !isRunning(config))
+    return { runsOn: 'sandbox:', live: '/dst/', snapshot: '/src/' };
+  return { runsOn: `CT ${place.vmid}:`, live: `${place.point}/`, snapshot: `${place.point}/.zfs/snapshot/${from}/` };
+}
+
+function fileRestore(args: Restore, call: AgentCall): object {
   const what = 'nothing was restored';
   const place = placeOf(args, call);
   const names = namesOf(place, args);
-  mustNotBeLocked(place.config!, what, `CT ${args.vmid}`);
+  mustNotBeLocked(configOfPlace(place), what, `CT ${args.vmid}`);
   if (args.from === 'live') badInput('from is live: there is nothing to restore');
   mustBeWritable(place, what, call);
   neededSnapshot(place, args.from, args.guid);
   const source = mustFind(place, versionRoot(place, args.from), args.from, place.relative, what);
-  const room = roomFor(args, place, names, call, what);
-  if (room.done) return room.done;
-  mustFit(place, spaceOf(source), what, call);
-  copyIn(args, place, names, source, room.fresh, room.keep, call);
+  const restorePlan = roomFor(args, place, names, call, what);
+  if (restorePlan.done) return restorePlan.done;
+  mustFit(place, spaceTaken(source), what, call);
+  copyIntoPlace(args, place, names, source, restorePlan.destination, restorePlan.keep, call);
   if (call.would) return {};
-  recorded(args, place, names, room, call);
-  return toldOf(args, place, names, room, true, call);
+  recorded(args, place, names, restorePlan, call);
+  return toldOf(args, place, names, restorePlan, true, call);
 }
 
-type Ids = Pick<Restore, 'vmid' | 'run' | 'from' | 'overwrite' | 'stamp'>;
+type RunArgs = Pick<Restore, 'vmid' | 'run' | 'from' | 'overwrite' | 'stamp'>;
 
-interface Room {
-  /** The one there now is kept under another name. */
+interface RestorePlan {
+  /** The current version is kept under another name. */
   readonly keep: boolean;
-  /** Where the restored one will stand. */
-  readonly fresh: string;
+  /** The restored version gets this path. */
+  readonly destination: string;
 }
 
-/** Whether there is a place for it; `done`: this very run restored it before. */
+/**
+ * Checks that the restore can be made, and says where it goes. `done` is the answer if this run has restored it
+ * already.
+ */
 export function roomFor(
-  args: Ids,
+  args: RunArgs,
   place: Place,
   names: Names,
   call: AgentCall,
   what: string,
-): Room & { readonly done?: object } {
+): RestorePlan & { readonly done?: object } {
   const old = stands(place, names.target);
   const parent =
     stands(place, names.parent) ??
     fault('not-found', what, `there is no ${shownPath(place, names.parent)}`, 'restore the folder that was deleted');
   if (!parent.isDirectory())
     fault('refused', what, `${shownPath(place, names.parent)} is not a folder now`, 'check it inside the container');
-  const room = { keep: args.overwrite && old !== undefined, fresh: args.overwrite ? names.target : names.beside };
+  const restorePlan = {
+    keep: args.overwrite && old !== undefined,
+    destination: args.overwrite ? names.target : names.beside,
+  };
   const before = restoreState(args, place, names, call);
-  if (before.state === 'done') return { ...room, done: toldOf(args, place, names, room, false, call) };
+  if (before.state === 'done') return { ...restorePlan, done: toldOf(args, place, names, restorePlan, false, call) };
   if (before.state !== 'absent')
     fault(
       'in-doubt',
@@ -179,33 +203,40 @@ export function roomFor(
   for (const name of [names.temporary, names.beside, names.kept])
     if (stands(place, name))
       fault('conflict', what, `${shownPath(place, name)} is there already`, 'try again with another time');
-  if (room.keep)
+  if (restorePlan.keep)
     mustHoldNoMount(place, names.target, what, 'restore it beside the one there now, without overwrite', call);
-  return room;
+  return restorePlan;
 }
 
 /** A folder that is moved aside takes along what is mounted below it. */
 export function mustHoldNoMount(place: Place, relative: string, what: string, next: string, call: AgentCall): void {
-  const at = mountPoints(place.config!);
-  const below = [...at.keys()].sort().find((point) => point.startsWith(`${place.point}/${relative}/`));
+  const keyByPoint = mountPoints(configOfPlace(place));
+  const below = [...keyByPoint.keys()].sort().find((point) => point.startsWith(`${place.point}/${relative}/`));
   if (below === undefined) {
     mustAnchorNoMount(place, relative, what, next, call);
     return;
   }
-  const why = `${visible(below, 500)} is mounted below it (${at.get(below)}) and would be moved away with it`;
+  const why = `${visible(below, 500)} is mounted below it (${keyByPoint.get(below)}) and would be moved away with it`;
   fault('refused', what, why, next);
 }
 
-export const toldOf = (args: Ids, place: Place, names: Names, room: Room, changed: boolean, call: AgentCall) => ({
+export const toldOf = (
+  args: RunArgs,
+  place: Place,
+  names: Names,
+  restorePlan: RestorePlan,
+  changed: boolean,
+  call: AgentCall,
+) => ({
   vmid: args.vmid,
   from: args.from,
-  restored: shownPath(place, room.fresh),
-  kept: room.keep ? shownPath(place, names.kept) : null,
+  restored: shownPath(place, restorePlan.destination),
+  kept: restorePlan.keep ? shownPath(place, names.kept) : null,
   changed,
-  undoUntil: call.agent.now() + 86_400,
+  undoUntil: call.agent.now() + DAY,
 });
 
-/** What lies beside under another name is root's alone. Returns the mode that it had. */
+/** A copy under another name is made accessible to root alone. Returns its previous mode. */
 export function closeToOthers(place: Place, relative: string, call: AgentCall): number | undefined {
   const stat = stands(place, relative);
   if (!stat || isBefore130(call) || stat.isSymbolicLink() || (!stat.isDirectory() && stat.nlink > 1)) return undefined;
@@ -213,24 +244,34 @@ export function closeToOthers(place: Place, relative: string, call: AgentCall): 
   return stat.mode & 0o7777;
 }
 
-/** The latest change time below a folder, and a digest of all its entries. */
+/** Returns the latest change time below a folder, and a digest of all its entries. */
 export function treeState(root: string, folder: string): { readonly latest: number; readonly digest: string } {
   const sum = createHash('sha256');
   let latest = 0;
   for (const name of namesIn(root, folder)) {
-    const stat = lstatOf(root, joined(folder, name))!;
-    const below = stat.isDirectory() ? treeState(root, joined(folder, name)) : undefined;
+    const path = joined(folder, name);
+    const stat = lstatOf(root, path);
+    if (!stat) throw new Error(`${path} vanished while its folder was read`);
+    const below = stat.isDirectory() ? treeState(root, path) : undefined;
     latest = Math.max(latest, Math.round(stat.ctimeMs), below?.latest ?? 0);
     sum.update([name, stat.ino, stat.ctimeMs, below?.digest ?? '', ''].join('/'));
   }
   return { latest, digest: sum.digest('hex') };
 }
 
-/** Closes the one that lies beside, and writes down what was done. */
-export function recorded(args: Ids, place: Place, names: Names, { fresh, keep }: Room, call: AgentCall): void {
-  if (!args.overwrite) closeToOthers(place, fresh, call);
+/** Restricts the version beside the target to root, and records what an undo must know. */
+export function recorded(
+  args: RunArgs,
+  place: Place,
+  names: Names,
+  { destination, keep }: RestorePlan,
+  call: AgentCall,
+): void {
+  if (!args.overwrite) closeToOthers(place, destination, call);
   const keptMode = keep ? closeToOthers(place, names.kept, call) : undefined;
-  const now = stands(place, fresh)!;
+  const restored = stands(place, destination);
+  if (!restored) throw new Error(`the restored ${destination} is missing`);
+  const hasDigest = restored.isDirectory() && !isBefore150(call);
   call.agent.records.set(keyOf(args), {
     from: args.from,
     overwrite: args.overwrite,
@@ -243,20 +284,20 @@ export function recorded(args: Ids, place: Place, names: Names, { fresh, keep }:
     keptMode,
     state: 'done',
     at: call.agent.now(),
-    ino: now.ino,
-    ctime: now.ctimeMs.toFixed(0),
-    tree: now.isDirectory() && !isBefore150(call) ? treeState(place.disk.live(), fresh).digest : undefined,
+    ino: restored.ino,
+    ctime: restored.ctimeMs.toFixed(0),
+    tree: hasDigest ? treeState(place.disk.live(), destination).digest : undefined,
   });
   call.agent.happened('file.restore', keyOf(args));
 }
 
-/** The copy is made in a folder of its own beside the target, so the target is not touched until it is whole. */
-function copyIn(
+/** The copy is made in its own folder beside the target, so the target is not touched until the copy is complete. */
+function copyIntoPlace(
   args: Restore,
   place: Place,
   names: Names,
   source: Seen,
-  fresh: string,
+  destination: string,
   keep: boolean,
   call: AgentCall,
 ): void {
@@ -269,25 +310,28 @@ function copyIn(
     copyTree(source.root, source.relative, files.root, `${names.temporary}/${names.name}`);
   });
   if (keep) files.moves(names.target, names.kept);
-  files.moves(`${names.temporary}/${names.name}`, fresh);
+  files.moves(`${names.temporary}/${names.name}`, destination);
   files.does(['rmdir', '--', folder], () => rmdirSync(hostPath(files.root, names.temporary)));
 }
 
-const spaceOf = ({ root, relative, stat }: Seen): number =>
-  stat.isDirectory() ? weigh(root, relative).space : stat.blocks * 512;
+function spaceTaken({ root, relative, stat }: Seen): number {
+  if (stat.isDirectory()) return weigh(root, relative).space;
+  return stat.blocks * 512;
+}
 
 export const FREE_SPACE = 'free some space and try again; nothing was changed';
 
-/** The bytes for which the storage has room, as the rest of the simulator counts. */
+/** Returns the free bytes of the storage, as the rest of the simulator counts them. */
 export function freeOn(place: Place, { agent }: AgentCall): number {
-  const storage = agent.world.state.storages.get(place.disk.volume.storage)!;
+  const storage = agent.world.state.storages.get(place.disk.volume.storage);
+  if (!storage) throw new Error(`there is no storage ${place.disk.volume.storage}`);
   return storage.total - agent.world.used(agent.node, storage);
 }
 
-export function mustFit(place: Place, need: number, what: string, call: AgentCall): void {
+export function mustFit(place: Place, neededBytes: number, what: string, call: AgentCall): void {
   const free = freeOn(place, call);
-  if (need <= free) return;
-  const why = `the volume is full: it takes ${need} bytes, ${free} are free`;
+  if (neededBytes <= free) return;
+  const why = `the volume is full: it takes ${neededBytes} bytes, ${free} are free`;
   fault('conflict', what, why, FREE_SPACE);
 }
 
@@ -296,7 +340,7 @@ export const restoreVerbs: Verbs = {
     needs: { vmid: field.vmid, run: field.id, from: field.version, overwrite: field.flag, stamp: field.stamp },
     may: { path: field.path, pathBase64: field.path64, guid: field.guid },
     changes: true,
-    run: restore,
+    run: fileRestore,
     probe: (args, call) => {
       const place = placeOf(args, call);
       return restoreState(args, place, namesOf(place, args), call);

@@ -4,9 +4,9 @@ import { type AgentCall, type ScriptEnd, type Verbs, verb } from './call.ts';
 import * as field from './fields.ts';
 import { Inside } from './programs-inside.ts';
 
-/** ct.script. */
+/** ct.script runs a post-install script at most once per id. */
 
-interface Script {
+interface ScriptArgs {
   readonly vmid: number;
   readonly run: string;
   readonly script: string;
@@ -14,26 +14,26 @@ interface Script {
 }
 
 /**
- * A script is never run here, for it would run on this machine. `echo` and `exit` do what they say; every other line
- * is taken to have worked and told on standard error, as `set -x` does.
+ * A script is never really run, since it would run on this machine. `echo` and `exit` do what they say. Every other
+ * line counts as successful, and is printed on standard error as `set -x` does.
  */
 export function pretendScript(text: string): ScriptEnd {
-  const out = { stdout: '', stderr: '' };
-  for (const line of text.split(/[\n;]/).map((each) => each.trim())) {
+  const output = { stdout: '', stderr: '' };
+  for (const line of text.split(/[\n;]/).map((statement) => statement.trim())) {
     const [, code] = /^exit\s+(\d{1,3})$/.exec(line) ?? [];
-    if (code !== undefined) return { exit: Number(code) & 255, ...out };
-    const [, words, aside] = /^echo\s+(.*?)\s*(>&2)?$/.exec(line) ?? [];
-    if (words !== undefined) out[aside ? 'stderr' : 'stdout'] += `${words.replace(/^(["'])(.*)\1$/, '$2')}\n`;
-    else if (line !== '' && !line.startsWith('#') && !/^set\b/.test(line)) out.stderr += `+ ${line}\n`;
+    if (code !== undefined) return { exit: Number(code) & 255, ...output };
+    const [, words, toStderr] = /^echo\s+(.*?)\s*(>&2)?$/.exec(line) ?? [];
+    if (words !== undefined) output[toStderr ? 'stderr' : 'stdout'] += `${words.replace(/^(["'])(.*)\1$/, '$2')}\n`;
+    else if (line !== '' && !line.startsWith('#') && !/^set\b/.test(line)) output.stderr += `+ ${line}\n`;
   }
-  return { exit: 0, ...out };
+  return { exit: 0, ...output };
 }
 
-const folderOf = (args: Script): string => `/var/lib/bascule/scripts/${args.run}`;
+const scriptFolder = (args: ScriptArgs): string => `/var/lib/bascule/scripts/${args.run}`;
 
-function probe(args: Script, call: AgentCall): object {
+function ctScriptProbe(args: ScriptArgs, call: AgentCall): object {
   const inside = new Inside(call, args.vmid);
-  const folder = folderOf(args);
+  const folder = scriptFolder(args);
   if (!inside.stat(folder)) return { state: 'absent', evidence: `no ${folder} in the container` };
   const exit = inside.read(`${folder}/exit`);
   if (exit === undefined)
@@ -42,10 +42,12 @@ function probe(args: Script, call: AgentCall): object {
       evidence: `${folder} is there without an exit code: it was started, and whether it ended is unknown`,
     };
   const code = oneLine(exit.slice(0, 16));
-  return { state: code === '0' ? 'done' : 'partial', evidence: `${folder}/exit says ${code}` };
+  const evidence = `${folder}/exit says ${code}`;
+  if (code === '0') return { state: 'done', evidence };
+  return { state: 'partial', evidence };
 }
 
-/** The config of a node may name the only texts that run or are written there, by their hash. */
+/** A node's config may restrict scripts and site templates to those with certain hashes. */
 export function mustAllow({ config }: AgentCall, kind: 'script' | 'template', sha256: string, what: string): void {
   if (config.scripts && !config.scripts.includes(sha256))
     fault(
@@ -56,15 +58,15 @@ export function mustAllow({ config }: AgentCall, kind: 'script' | 'template', sh
     );
 }
 
-function run(args: Script, call: AgentCall): object {
+function ctScript(args: ScriptArgs, call: AgentCall): object {
   const { vmid, script } = args;
-  const folder = folderOf(args);
+  const folder = scriptFolder(args);
   const what = `the script was not run in CT ${vmid}`;
   const sha256 = createHash('sha256').update(Buffer.from(script, 'latin1')).digest('hex');
   mustAllow(call, 'script', sha256, what);
   const inside = new Inside(call, vmid);
-  const all = '/var/lib/bascule/scripts';
-  inside.does(['mkdir', '-p', '-m', '700', '--', all], '', () => inside.folder(all, 0o700));
+  const scriptsFolder = '/var/lib/bascule/scripts';
+  inside.does(['mkdir', '-p', '-m', '700', '--', scriptsFolder], '', () => inside.folder(scriptsFolder, 0o700));
   inside.does(['mkdir', '-m', '700', '--', folder], '', () => {
     if (inside.stat(folder))
       fault(
@@ -79,29 +81,29 @@ function run(args: Script, call: AgentCall): object {
     inside.write(`${folder}/script`, script, 0o600),
   );
   inside.does(['chmod', '700', '--', `${folder}/script`], '', () => inside.write(`${folder}/script`, script, 0o700));
-  let end: ScriptEnd = { exit: 0, stdout: '', stderr: '' };
+  let result: ScriptEnd = { exit: 0, stdout: '', stderr: '' };
   inside.does([`${folder}/script`], '', () => {
     call.agent.happened('ct.script', `${vmid}/${args.run}`);
-    end = call.agent.script(Buffer.from(script, 'latin1').toString('utf8'), vmid);
+    result = call.agent.script(Buffer.from(script, 'latin1').toString('utf8'), vmid);
   });
-  inside.does(['dd', `of=${folder}/exit`, 'conv=excl,fsync', 'status=none'], `${end.exit}\n`, () =>
-    inside.write(`${folder}/exit`, `${end.exit}\n`, 0o600),
+  inside.does(['dd', `of=${folder}/exit`, 'conv=excl,fsync', 'status=none'], `${result.exit}\n`, () =>
+    inside.write(`${folder}/exit`, `${result.exit}\n`, 0o600),
   );
   return {
     vmid,
     sha256,
-    exit: end.exit,
-    unready: end.unready ?? null,
-    stdout: tailOf(end.stdout),
-    stderr: tailOf(end.stderr),
+    exit: result.exit,
+    unready: result.unready ?? null,
+    stdout: tailOf(result.stdout),
+    stderr: tailOf(result.stderr),
   };
 }
 
-/** The last 16 KiB. */
+/** Keeps the last 16 KiB. */
 function tailOf(text: string): object {
   const bytes = Buffer.from(text).toString('latin1');
   const cut = bytes.length > 16_384;
-  return { text: visible(cut ? bytes.slice(-16_384) : bytes, 20_000), bytes: bytes.length, cut };
+  return { text: visible(bytes.slice(-16_384), 20_000), bytes: bytes.length, cut };
 }
 
 export const scriptVerbs: Verbs = {
@@ -109,7 +111,7 @@ export const scriptVerbs: Verbs = {
     needs: { vmid: field.vmid, run: field.id, script: field.script },
     may: { minutes: field.minutes },
     changes: true,
-    run,
-    probe,
+    run: ctScript,
+    probe: ctScriptProbe,
   }),
 };

@@ -1,5 +1,5 @@
 import { datasetOf } from '../cluster/zfs.ts';
-import { fault, visible } from './answer.ts';
+import { compareBytes, fault, visible } from './answer.ts';
 import { type AgentCall, isBefore150 } from './call.ts';
 import { localConfig } from './guest.ts';
 import { isWithin, type Mount, mountedDatasets, plainPath, rawMounts } from './node-folders.ts';
@@ -7,26 +7,27 @@ import { mountPoints, type Place } from './paths.ts';
 import { allows } from './ranges.ts';
 import { diskSettings, parsedVolume } from './volumes.ts';
 
-/** Who else has the same data: through a bind mount, or a volume that another container binds. */
+/** Other containers can have the same data: through a bind mount, or by binding one of this container's volumes. */
 
-function sourceOf(written: string, { agent }: AgentCall): string | undefined {
-  if (written.startsWith('/')) return plainPath(written);
-  const named = parsedVolume(written);
-  const storage = agent.world.state.storages.get(named?.storage ?? '');
-  return named && storage?.type === 'zfspool' ? `/${datasetOf(storage)}/${named.volume}` : undefined;
+function sourceOnNode(volid: string, { agent }: AgentCall): string | undefined {
+  if (volid.startsWith('/')) return plainPath(volid);
+  const parsed = parsedVolume(volid);
+  const storage = agent.world.state.storages.get(parsed?.storage ?? '');
+  if (!parsed || storage?.type !== 'zfspool') return undefined;
+  return `/${datasetOf(storage)}/${parsed.volume}`;
 }
 
-/** The mounts of each container of this node, in the order of their vmids. */
+/** Lists the mounts of each container of this node, sorted by vmid. */
 function allMounts(call: AgentCall): { vmid: number; mounts: Mount[] }[] {
   const vmids = [...call.agent.world.state.guests.keys()].sort((a, b) => a - b);
   return vmids.flatMap((vmid) => {
     const config = localConfig(call, vmid);
     if (!config) return [];
     const points = [...mountPoints(config)]
-      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .sort(([a], [b]) => compareBytes(a, b))
       .map(([point, key]) => ({
         point: plainPath(point),
-        source: sourceOf(diskSettings(config.now[key]).volume, call),
+        source: sourceOnNode(diskSettings(config.now[key]).volume, call),
       }));
     return [{ vmid, mounts: [...rawMounts(config.now['lxc']), ...points] }];
   });
@@ -40,26 +41,31 @@ function sharersOf(place: Place, call: AgentCall): { vmid: number; path: string 
   return allMounts(call).flatMap(({ vmid, mounts }) =>
     mounts.flatMap(({ point, source, isRecursive }) => {
       if (source === undefined) return [];
-      const holds = isWithin(path, source);
-      if (!holds && !isWithin(source, path)) return [];
+      const containsPath = isWithin(path, source);
+      if (!containsPath && !isWithin(source, path)) return [];
       // A container that binds a whole pool does not get the data sets below it that way.
-      if (holds && !isRecursive && !isWithin(source, `/${place.dataset}`)) return [];
-      const there = point + (holds ? path.slice(source.length) : '');
-      const isItself = vmid === place.vmid && (!holds || there === plainPath(place.path));
-      return isItself ? [] : [{ vmid, path: there || '/' }];
+      if (containsPath && !isRecursive && !isWithin(source, `/${place.dataset}`)) return [];
+      const pathInContainer = containsPath ? point + path.slice(source.length) : point;
+      const isItself = vmid === place.vmid && (!containsPath || pathInContainer === plainPath(place.path));
+      if (isItself) return [];
+      return [{ vmid, path: pathInContainer || '/' }];
     }),
   );
 }
 
-/** For an answer. A guest outside `vmids` stays without its number. */
+/** Returns the `sharers` and `bind` of an answer. A guest outside `vmids` is reported without its number. */
 export function sharedFacts(place: Place, call: AgentCall): object {
   if (!place.config || isBefore150(call)) return {};
-  const sharers = sharersOf(place, call).map(({ vmid, path }) => ({
-    path: visible(path, 12_000),
-    ...(allows(call.config, vmid) && { vmid }),
-  }));
-  const bind = { key: place.bind, dataset: place.dataset, path: visible(pathOnNode(place) || '/', 12_000) };
-  return { ...(sharers.length > 0 && { sharers }), ...(place.bind !== undefined && { bind }) };
+  const sharers = sharersOf(place, call).map(({ vmid, path }) => {
+    const shown = { path: visible(path, 12_000) };
+    if (!allows(call.config, vmid)) return shown;
+    return { ...shown, vmid };
+  });
+  const facts: { sharers?: object[]; bind?: object } = {};
+  if (sharers.length > 0) facts.sharers = sharers;
+  if (place.bind !== undefined)
+    facts.bind = { key: place.bind, dataset: place.dataset, path: visible(pathOnNode(place) || '/', 12_000) };
+  return facts;
 }
 
 export function mustBeWritable(place: Place, what: string, call: AgentCall): void {
@@ -76,21 +82,21 @@ export function mustBeWritable(place: Place, what: string, call: AgentCall): voi
   fault('forbidden', what, 'another container has the same data, and this node does not allow that one', next);
 }
 
-/** What is moved aside takes along the mounts in it, and stays the source of those that were bound from it. */
+/** Moving a folder aside takes along the mounts in it, and it stays the source of mounts that were bound from it. */
 export function mustAnchorNoMount(place: Place, relative: string, what: string, next: string, call: AgentCall): void {
   if (isBefore150(call)) return;
   const path = pathOnNode(place, relative);
-  const ofContainers = allMounts(call).flatMap(({ mounts }) =>
+  const containerAnchors = allMounts(call).flatMap(({ mounts }) =>
     mounts.flatMap(({ point, source }) => {
       if (source === undefined) return [];
       const inside = mounts.filter((other) => other.point !== point && isWithin(other.point, point));
       return [source, ...inside.map((other) => source + other.point.slice(point.length))];
     }),
   );
-  const anchors = [...mountedDatasets(call).map(({ point }) => point), ...ofContainers];
-  const anchor = anchors.sort().find((each) => isWithin(each, path));
+  const anchors = [...mountedDatasets(call).map(({ point }) => point), ...containerAnchors];
+  const anchor = anchors.sort().find((candidate) => isWithin(candidate, path));
   if (anchor === undefined) return;
-  const there = visible(`${place.point}/${relative}${anchor.slice(path.length)}`, 300);
-  const why = `${there} is a mount, or the source of one, on the node or in a container, and would be moved away`;
+  const pathInContainer = visible(`${place.point}/${relative}${anchor.slice(path.length)}`, 300);
+  const why = `${pathInContainer} is a mount, or the source of one, on the node or in a container, and would be moved away`;
   fault('refused', what, why, next);
 }

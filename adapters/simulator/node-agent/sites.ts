@@ -1,31 +1,32 @@
 import { createHash } from 'node:crypto';
 import { webOf } from '../systems/web.ts';
-import { bytesOf, fault, oneLine, visible } from './answer.ts';
+import { bytesOf, compareBytes, fault, oneLine, visible } from './answer.ts';
 import { type AgentCall, type Verbs, verb } from './call.ts';
 import { certbotTrouble } from './certbot.ts';
 import * as field from './fields.ts';
+import { mustRun } from './guest.ts';
 import { mustRead, nginxReads, serverNames } from './nginx.ts';
 import { Inside } from './programs-inside.ts';
 import { mustAllow } from './script.ts';
 
-/** proxy.sites, proxy.reach, proxy.site, proxy.certificate, proxy.remove. */
+/** The proxy.* verbs manage web sites behind the nginx of a container. */
 
 const SITES = '/etc/nginx/conf.d';
 const WEBROOT = '/var/lib/bascule-acme';
 const LIVE = '/etc/letsencrypt/live';
 
 const siteFile = (domain: string): string => `${SITES}/bascule-${domain}.conf`;
-const certificate = (domain: string): string => `bascule-${domain}`;
+const certificateName = (domain: string): string => `bascule-${domain}`;
 const sha256 = (bytes: string): string => createHash('sha256').update(Buffer.from(bytes, 'latin1')).digest('hex');
 
 const LABEL = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?';
 const OCTET = '(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])';
-const domain = field.text(
+const aDomain = field.text(
   new RegExp(`^(?=.{4,253}$)((?:${LABEL}\\.)+(?=[a-z])${LABEL})$`),
   'a domain (wiki.example.org)',
 );
-const ipv4 = field.text(new RegExp(`^(${OCTET}(?:\\.${OCTET}){3})$`), 'an IPv4 address');
-const siteText: field.Check<string> = (name, value) =>
+const anIpv4 = field.text(new RegExp(`^(${OCTET}(?:\\.${OCTET}){3})$`), 'an IPv4 address');
+const aSiteText: field.Check<string> = (name, value) =>
   bytesOf(
     field.text(
       /^([^\x00-\x08\x0b-\x1f\x7f]{1,16384})$/u,
@@ -33,27 +34,27 @@ const siteText: field.Check<string> = (name, value) =>
     )(name, value),
   );
 
-interface About {
+interface DomainArgs {
   readonly vmid: number;
   readonly domain: string;
   readonly mac?: string;
 }
 
-interface Site extends About {
+interface SiteArgs extends DomainArgs {
   readonly marker: string;
   readonly guest: number;
-  /** MAC address of that guest. */
+  /** This is the MAC address of that guest. */
   readonly owner: string;
   readonly address: string;
   readonly port: number;
-  /** As bytes. */
+  /** The template is bytes. */
   readonly template: string;
   readonly https: boolean;
 }
 
-function textOf(args: Site): string {
-  const live = `${LIVE}/${certificate(args.domain)}`;
-  const values: Readonly<Record<string, string>> = {
+function siteText(args: SiteArgs): string {
+  const live = `${LIVE}/${certificateName(args.domain)}`;
+  const values = {
     domain: args.domain,
     address: args.address,
     port: String(args.port),
@@ -61,59 +62,61 @@ function textOf(args: Site): string {
     key: `${live}/privkey.pem`,
     challenge: `location ^~ /.well-known/acme-challenge/ { root ${WEBROOT}; default_type text/plain; }`,
   };
-  const kept = args.https ? args.template : args.template.replace(/^#[ \t]*https[ \t]*\n[\s\S]*/im, '');
-  const filled = kept.replace(
-    /(?<!\$)\{(domain|address|port|certificate|key|challenge)\}/g,
-    (_, name: string) => values[name]!,
-  );
+  let template = args.template;
+  // The part that needs the certificate comes last, and is left out until there is one.
+  if (!args.https) template = template.replace(/^#[ \t]*https[ \t]*\n[\s\S]*/im, '');
+  const placeholder = /(?<!\$)\{(domain|address|port|certificate|key|challenge)\}/g;
+  const filled = template.replace(placeholder, (_, name: keyof typeof values) => values[name]);
   const text = filled.endsWith('\n') ? filled : `${filled}\n`;
-  const head = `# Made by Bascule for guest ${args.guest} (${args.owner}) at ${args.address}:${args.port}, ${args.marker}`;
-  return `${head}, ${sha256(text).slice(0, 16)}\n${text}`;
+  const header = `# Made by Bascule for guest ${args.guest} (${args.owner}) at ${args.address}:${args.port}, ${args.marker}`;
+  return `${header}, ${sha256(text).slice(0, 16)}\n${text}`;
 }
 
-const HEAD =
+const SITE_HEADER =
   /^# Made by Bascule for guest ([0-9]{3,9}) \(([0-9A-F:]{17})\) at ([0-9.]{7,15}):([0-9]{1,5}), (bascule:[A-Za-z0-9._:-]{1,64}), ([0-9a-f]{16})\n([\s\S]*)$/;
 
-/** Undefined: somebody else made it. */
-function factsOf(text: string | undefined) {
-  const [, guest, owner, address, number, marker, sum, rest = ''] = HEAD.exec(text ?? '') ?? [];
+/** Parses the first line of a site's file. Returns undefined if Bascule did not make the file. */
+function siteFacts(text: string | undefined) {
+  const [, guest, owner, address, port, marker, sum, rest = ''] = SITE_HEADER.exec(text ?? '') ?? [];
   if (guest === undefined) return undefined;
   return {
     guest: Number(guest),
     owner,
     address,
-    port: Number(number),
+    port: Number(port),
     marker,
     https: /^\s*ssl_certificate\s/m.test(rest),
     edited: sha256(rest).slice(0, 16) !== sum,
   };
 }
 
-function sites({ vmid }: { readonly vmid: number }, call: AgentCall): object {
+const sortedByPath = (files: ReadonlyMap<string, string>) => [...files].sort(([a], [b]) => compareBytes(a, b));
+
+function proxySites({ vmid }: { readonly vmid: number }, call: AgentCall): object {
   const what = `the web sites of CT ${vmid} are unknown`;
   const files = mustRead(new Inside(call, vmid), what);
-  const found: object[] = [];
+  const ownSites: object[] = [];
   const names: object[] = [];
-  for (const [path, text] of [...files].toSorted(([a], [b]) => (a < b ? -1 : 1))) {
-    const its = /^\/etc\/nginx\/conf\.d\/bascule-([a-z0-9.-]+)\.conf$/.exec(path)?.[1];
-    const facts = its === undefined ? undefined : factsOf(text);
-    if (facts) found.push({ domain: its, ...facts });
-    else
-      names.push(
-        ...serverNames(text)
-          .filter((name) => /[a-z0-9]/.test(name))
-          .map((name) => ({ name: visible(name, 300), file: visible(path, 300) })),
-      );
+  for (const [path, text] of sortedByPath(files)) {
+    const domainInPath = /^\/etc\/nginx\/conf\.d\/bascule-([a-z0-9.-]+)\.conf$/.exec(path)?.[1];
+    const facts = siteFacts(text);
+    if (domainInPath !== undefined && facts) {
+      ownSites.push({ domain: domainInPath, ...facts });
+      continue;
+    }
+    for (const name of serverNames(text)) {
+      if (/[a-z0-9]/.test(name)) names.push({ name: visible(name, 300), file: visible(path, 300) });
+    }
   }
   const byHand = webOf(call.agent.world).byHand.map(({ name }) => ({ name, file: `/etc/nginx/sites-enabled/${name}` }));
-  return { vmid, sites: found, names: [...names, ...byHand] };
+  return { vmid, sites: ownSites, names: [...names, ...byHand] };
 }
 
-function reach(
+function proxyReach(
   args: { readonly vmid: number; readonly domain: string; readonly address: string; readonly port: number },
   call: AgentCall,
 ): object {
-  new Inside(call, args.vmid);
+  mustRun(call, args.vmid);
   const { outside } = call.agent;
   return {
     vmid: args.vmid,
@@ -122,12 +125,12 @@ function reach(
   };
 }
 
-/** Nobody else's site and nobody else's file. */
-function mustBeFree(args: Site, inside: Inside, what: string): void {
+/** Ends the call if another site has this name or this file. */
+function mustBeFreeDomain(args: SiteArgs, inside: Inside, what: string): void {
   const file = siteFile(args.domain);
-  const now = inside.read(file);
-  const facts = factsOf(now);
-  if (now !== undefined && !facts)
+  const currentText = inside.read(file);
+  const facts = siteFacts(currentText);
+  if (currentText !== undefined && !facts)
     fault(
       'conflict',
       what,
@@ -136,12 +139,9 @@ function mustBeFree(args: Site, inside: Inside, what: string): void {
     );
   if (facts && facts.marker !== args.marker)
     fault('conflict', what, `it is published already, for guest ${facts.guest}`, 'remove that first: proxy remove');
-  const other = [...mustRead(inside, what)]
-    .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .find(
-      ([path, text]) =>
-        path !== file && serverNames(text).some((name) => name === args.domain || name === `.${args.domain}`),
-    );
+  const isThisDomain = (name: string) => name === args.domain || name === `.${args.domain}`;
+  const files = sortedByPath(mustRead(inside, what));
+  const other = files.find(([path, text]) => path !== file && serverNames(text).some(isThisDomain));
   if (other)
     fault(
       'conflict',
@@ -151,33 +151,34 @@ function mustBeFree(args: Site, inside: Inside, what: string): void {
     );
 }
 
-function write(inside: Inside, file: string, text: string): void {
-  const fresh = `${file}.new`;
-  inside.does(['rm', '-f', '--', fresh], '', () => undefined);
-  inside.does(['dd', `of=${fresh}`, 'conv=excl,fsync', 'status=none'], text, () => undefined);
-  inside.does(['chmod', '0644', '--', fresh], '', () => undefined);
-  inside.does(['mv', '-T', '-f', '--', fresh, file], '', () => inside.write(file, text));
+function writeSite(inside: Inside, file: string, text: string): void {
+  const temporary = `${file}.new`;
+  inside.does(['rm', '-f', '--', temporary], '', () => undefined);
+  inside.does(['dd', `of=${temporary}`, 'conv=excl,fsync', 'status=none'], text, () => undefined);
+  inside.does(['chmod', '0644', '--', temporary], '', () => undefined);
+  inside.does(['mv', '-T', '-f', '--', temporary, file], '', () => inside.write(file, text));
 }
 
-function site(args: Site, call: AgentCall): object {
+function whyNotServed(inside: Inside, file: string, what: string): string | undefined {
+  const config = nginxReads(inside, what);
+  if ('refuses' in config) return `nginx refuses the site: ${oneLine(config.refuses)}`;
+  if (!config.files.has(file)) return `nginx does not read ${SITES}/*.conf`;
+  return undefined;
+}
+
+function proxySite(args: SiteArgs, call: AgentCall): object {
   const { vmid, https } = args;
   const what = `${args.domain} was not published`;
   const file = siteFile(args.domain);
   const sum = sha256(args.template);
   mustAllow(call, 'template', sum, what);
   const inside = new Inside(call, vmid, args.mac);
-  mustBeFree(args, inside, what);
+  mustBeFreeDomain(args, inside, what);
   const before = inside.read(file);
-  const text = textOf(args);
-  write(inside, file, text);
+  const text = siteText(args);
+  writeSite(inside, file, text);
   if (call.would) return {};
-  const reads = nginxReads(inside, what);
-  const why =
-    'refuses' in reads
-      ? `nginx refuses the site: ${oneLine(reads.refuses)}`
-      : reads.files.has(file)
-        ? undefined
-        : `nginx does not read ${SITES}/*.conf`;
+  const why = whyNotServed(inside, file, what);
   if (why !== undefined) {
     if (before === undefined) inside.remove(file);
     else inside.write(file, before);
@@ -187,62 +188,60 @@ function site(args: Site, call: AgentCall): object {
   return { vmid, domain: args.domain, https, changed: true };
 }
 
-function siteProbe(args: Site, call: AgentCall): object {
+function proxySiteProbe(args: SiteArgs, call: AgentCall): object {
   const inside = new Inside(call, args.vmid, args.mac);
-  const now = inside.read(siteFile(args.domain));
-  const facts = factsOf(now);
-  if (facts?.marker !== args.marker)
-    return {
-      state: 'absent',
-      evidence: facts ? 'its file is of another request' : 'it has no file of this request',
-    };
-  if (args.https && now !== textOf(args)) return { state: 'absent', evidence: 'its file is there, without https' };
+  const currentText = inside.read(siteFile(args.domain));
+  const facts = siteFacts(currentText);
+  if (!facts) return { state: 'absent', evidence: 'it has no file of this request' };
+  if (facts.marker !== args.marker) return { state: 'absent', evidence: 'its file is of another request' };
+  if (args.https && currentText !== siteText(args))
+    return { state: 'absent', evidence: 'its file is there, without https' };
   return { state: 'partial', evidence: 'its file is there; whether nginx has read it is not recorded' };
 }
 
-function getCertificate(args: About, call: AgentCall): object {
+function proxyCertificate(args: DomainArgs, call: AgentCall): object {
   const { vmid } = args;
   const what = `${args.domain} got no certificate`;
-  const name = certificate(args.domain);
+  const name = certificateName(args.domain);
   const live = `${LIVE}/${name}`;
   const inside = new Inside(call, vmid, args.mac);
-  const had = inside.stat(`${live}/fullchain.pem`) !== undefined;
+  const hadCertificate = inside.stat(`${live}/fullchain.pem`) !== undefined;
   if (!inside.stat('/usr/bin/certbot') && !inside.stat('/usr/local/bin/certbot'))
     fault('unavailable', what, `CT ${vmid} has no certbot`, 'install certbot in it');
   if (!inside.stat('/etc/letsencrypt/accounts/regr.json'))
     fault('conflict', what, `certbot in CT ${vmid} has no account yet`, 'there, once: certbot register');
   inside.does(['mkdir', '-p', '-m', '755', '--', WEBROOT], '', () => inside.folder(WEBROOT, 0o755));
   const webroot = ['--webroot', '--webroot-path', WEBROOT];
-  const kept = ['--keep-until-expiring', '--deploy-hook', 'nginx -s reload'];
-  const asks = ['certbot', 'certonly', '--non-interactive', ...webroot, '-d', args.domain, '--cert-name', name];
-  inside.does([...asks, ...kept], '', () => {
-    const said = call.agent.outside.certbot(args.domain);
-    if (said !== undefined) {
-      const { kind, why, next } = certbotTrouble(bytesOf(said));
+  const renewal = ['--keep-until-expiring', '--deploy-hook', 'nginx -s reload'];
+  const request = ['certbot', 'certonly', '--non-interactive', ...webroot, '-d', args.domain, '--cert-name', name];
+  inside.does([...request, ...renewal], '', () => {
+    const errorOutput = call.agent.outside.certbot(args.domain);
+    if (errorOutput !== undefined) {
+      const { kind, why, next } = certbotTrouble(bytesOf(errorOutput));
       fault(kind, what, why, next);
     }
     inside.folder(live, 0o755);
     for (const part of ['fullchain', 'privkey']) inside.write(`${live}/${part}.pem`, `${part} of ${args.domain}\n`);
-    if (!had) call.agent.happened('proxy.certificate', args.domain);
+    if (!hadCertificate) call.agent.happened('proxy.certificate', args.domain);
   });
-  return { vmid, domain: args.domain, changed: !had };
+  return { vmid, domain: args.domain, changed: !hadCertificate };
 }
 
-function certificateProbe(args: About, call: AgentCall): object {
+function proxyCertificateProbe(args: DomainArgs, call: AgentCall): object {
   const inside = new Inside(call, args.vmid, args.mac);
-  return inside.stat(`${LIVE}/${certificate(args.domain)}/fullchain.pem`)
-    ? { state: 'already', evidence: 'its certificate is there' }
-    : { state: 'absent', evidence: 'it has no certificate' };
+  const fullchain = `${LIVE}/${certificateName(args.domain)}/fullchain.pem`;
+  if (inside.stat(fullchain)) return { state: 'already', evidence: 'its certificate is there' };
+  return { state: 'absent', evidence: 'it has no certificate' };
 }
 
-function remove(args: About & { readonly marker?: string }, call: AgentCall): object {
+function proxyRemove(args: DomainArgs & { readonly marker?: string }, call: AgentCall): object {
   const { vmid } = args;
   const what = `${args.domain} was not removed`;
   const file = siteFile(args.domain);
   const inside = new Inside(call, vmid, args.mac);
-  const now = inside.read(file);
-  const facts = factsOf(now);
-  if (now !== undefined && !facts)
+  const currentText = inside.read(file);
+  const facts = siteFacts(currentText);
+  if (currentText !== undefined && !facts)
     fault('forbidden', what, `${file} was not made by Bascule`, 'whoever made it can remove it');
   if (facts && args.marker !== undefined && facts.marker !== args.marker)
     fault('changed', what, 'it was published again since', 'check it: proxy list');
@@ -251,53 +250,50 @@ function remove(args: About & { readonly marker?: string }, call: AgentCall): ob
     inside.does(['mv', '-T', '-f', '--', file, `${file}.old`], '', () => inside.remove(file));
     inside.does(['rm', '-f', '--', `${file}.old`], '', () => call.agent.happened('proxy.remove', args.domain));
   }
-  const name = certificate(args.domain);
-  const had = inside.stat(`${LIVE}/${name}`) !== undefined;
-  if (had)
+  const name = certificateName(args.domain);
+  const hadCertificate = inside.stat(`${LIVE}/${name}`) !== undefined;
+  if (hadCertificate)
     inside.does(['certbot', 'delete', '--non-interactive', '--cert-name', name], '', () =>
       inside.remove(`${LIVE}/${name}`),
     );
-  return { vmid, domain: args.domain, changed: facts !== undefined || had };
+  return { vmid, domain: args.domain, changed: facts !== undefined || hadCertificate };
 }
 
-function removeProbe(args: About, call: AgentCall): object {
+function proxyRemoveProbe(args: DomainArgs, call: AgentCall): object {
   const inside = new Inside(call, args.vmid, args.mac);
-  const file = inside.stat(siteFile(args.domain));
-  if (!file && !inside.stat(`${LIVE}/${certificate(args.domain)}`))
-    return {
-      state: 'already',
-      evidence: 'it has neither a file nor a certificate; who removed them is not recorded',
-    };
-  return { state: 'absent', evidence: file ? 'its file is there' : 'its certificate is there' };
+  if (inside.stat(siteFile(args.domain))) return { state: 'absent', evidence: 'its file is there' };
+  if (inside.stat(`${LIVE}/${certificateName(args.domain)}`))
+    return { state: 'absent', evidence: 'its certificate is there' };
+  return { state: 'already', evidence: 'it has neither a file nor a certificate; who removed them is not recorded' };
 }
 
-const about = { vmid: field.vmid, domain };
-const change = { may: { mac: field.mac }, changes: true };
+const domainFields = { vmid: field.vmid, domain: aDomain };
+const changing = { may: { mac: field.mac }, changes: true };
 
 export const siteVerbs: Verbs = {
-  'proxy.sites': verb({ needs: { vmid: field.vmid }, may: {}, run: sites }),
-  'proxy.reach': verb({ needs: { ...about, address: ipv4, port: field.port }, may: {}, run: reach }),
+  'proxy.sites': verb({ needs: { vmid: field.vmid }, may: {}, run: proxySites }),
+  'proxy.reach': verb({ needs: { ...domainFields, address: anIpv4, port: field.port }, may: {}, run: proxyReach }),
   'proxy.site': verb({
     needs: {
-      ...about,
+      ...domainFields,
       marker: field.marker,
       guest: field.vmid,
       owner: field.mac,
-      address: ipv4,
+      address: anIpv4,
       port: field.port,
-      template: siteText,
+      template: aSiteText,
       https: field.flag,
     },
-    ...change,
-    run: site,
-    probe: siteProbe,
+    ...changing,
+    run: proxySite,
+    probe: proxySiteProbe,
   }),
-  'proxy.certificate': verb({ needs: about, ...change, run: getCertificate, probe: certificateProbe }),
+  'proxy.certificate': verb({ needs: domainFields, ...changing, run: proxyCertificate, probe: proxyCertificateProbe }),
   'proxy.remove': verb({
-    needs: about,
+    needs: domainFields,
     may: { mac: field.mac, marker: field.marker },
     changes: true,
-    run: remove,
-    probe: removeProbe,
+    run: proxyRemove,
+    probe: proxyRemoveProbe,
   }),
 };

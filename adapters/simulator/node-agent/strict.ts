@@ -3,20 +3,29 @@ import { visible } from './answer.ts';
 import { type Inside, kindWords } from './programs-inside.ts';
 
 /**
- * Why sshd would take no key of theirs: its StrictModes wants home, .ssh and the file to be theirs or root's, and nobody
- * else able to write there. What belongs to the simulator itself counts as theirs: it cannot give files away.
+ * Lists why sshd would refuse this user's keys. StrictModes wants the home, .ssh and the file to belong to the user or
+ * root, and to be writable by nobody else. The simulator cannot give files away, so its own count as the user's.
  */
 export function strictTroubles(inside: Inside, user: Account, files: readonly string[]): string[] {
-  return [user.home, `${user.home}/.ssh`, ...files].flatMap((path) => {
+  const allowedOwners = [0, user.uid, process.getuid?.()];
+  const troubles: string[] = [];
+  for (const path of [user.home, `${user.home}/.ssh`, ...files]) {
     const name = visible(path, 300);
-    const seen = inside.stat(path);
-    if (!seen) return path === user.home ? [`its home folder ${name} is missing`] : [];
-    if (!(files.includes(path) ? seen.isFile() : seen.isDirectory())) return [`${name} is a ${kindWords(seen)}`];
-    const owners = [0, user.uid, process.getuid?.()];
-    const mode = (seen.mode & 0o7777).toString(8).padStart(4, '0');
-    return [
-      ...(owners.includes(seen.uid) ? [] : [`${name} belongs to uid ${seen.uid}, so sshd takes no key`]),
-      ...((seen.mode & 0o022) === 0 ? [] : [`${name} can be written by others (mode ${mode}), so sshd takes no key`]),
-    ];
-  });
+    const stat = inside.stat(path);
+    if (!stat) {
+      if (path === user.home) troubles.push(`its home folder ${name} is missing`);
+      continue;
+    }
+    const hasRightType = files.includes(path) ? stat.isFile() : stat.isDirectory();
+    if (!hasRightType) {
+      troubles.push(`${name} is a ${kindWords(stat)}`);
+      continue;
+    }
+    if (!allowedOwners.includes(stat.uid)) troubles.push(`${name} belongs to uid ${stat.uid}, so sshd takes no key`);
+    if ((stat.mode & 0o022) !== 0) {
+      const mode = (stat.mode & 0o7777).toString(8).padStart(4, '0');
+      troubles.push(`${name} can be written by others (mode ${mode}), so sshd takes no key`);
+    }
+  }
+  return troubles;
 }

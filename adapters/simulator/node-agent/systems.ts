@@ -32,8 +32,8 @@ const questions: Questions = {
 };
 
 function anObject(name: string, value: unknown): Readonly<Record<string, unknown>> {
-  const isOne = typeof value === 'object' && value !== null && !Array.isArray(value);
-  return isOne ? (value as Record<string, unknown>) : badInput(`${name} is not an object`);
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return badInput(`${name} is not an object`);
+  return value as Record<string, unknown>;
 }
 
 function someQuestions(field: string, value: unknown) {
@@ -41,9 +41,11 @@ function someQuestions(field: string, value: unknown) {
   return Object.keys(asked)
     .sort()
     .map((name) => {
-      if (!Object.hasOwn(questions, name)) badInput(`there is no question ${oneLine(bytesOf(name))}`);
-      const { needs = {}, may = {} } = questions[name]!;
-      return { name, fields: checkedArgs(name, needs, may, anObject(name, asked[name])) };
+      const question = questions[name];
+      if (!question || !Object.hasOwn(questions, name))
+        return badInput(`there is no question ${oneLine(bytesOf(name))}`);
+      const { needs = {}, may = {} } = question;
+      return { name, question, fields: checkedArgs(name, needs, may, anObject(name, asked[name])) };
     });
 }
 
@@ -52,13 +54,10 @@ export const systemVerbs: Verbs = {
     needs: { ask: someQuestions },
     may: {},
     run({ ask }, { agent, config }) {
-      const newer = ask.find(({ name }) => (questions[name]!.since ?? '') > agent.version);
-      if (newer) badInput(`there is no question ${newer.name}`);
-      return {
-        answers: Object.fromEntries(
-          ask.map(({ name, fields }) => [name, questions[name]!.answer(agent, fields, config)]),
-        ),
-      };
+      const tooNew = ask.find(({ question }) => (question.since ?? '') > agent.version);
+      if (tooNew) badInput(`there is no question ${tooNew.name}`);
+      const answers = ask.map(({ name, question, fields }) => [name, question.answer(agent, fields, config)]);
+      return { answers: Object.fromEntries(answers) };
     },
   }),
 };

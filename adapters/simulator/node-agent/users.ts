@@ -8,14 +8,14 @@ import { keyFile } from './keys.ts';
 import { Inside } from './programs-inside.ts';
 import { strictTroubles } from './strict.ts';
 
-/** ct.users, ct.user.ensure, ct.user.remove: accounts in the container's own passwd, shadow and group. */
+/** ct.users, ct.user.ensure and ct.user.remove work on the container's own passwd, shadow and group. */
 
 /** GECOS cannot hold a colon. */
 const gecosOf = (marker: string): string => marker.replaceAll(':', '=');
 const sudoFile = (user: string): string => `/etc/sudoers.d/bascule-${user}`;
 const isPerson = ({ uid }: Account): boolean => uid >= 1000 && uid < 65_534;
 const isOurs = ({ gecos }: Account): boolean => gecos.startsWith('bascule=');
-const admins = ['sudo', 'wheel', 'admin', 'root'];
+const ADMIN_GROUPS = ['sudo', 'wheel', 'admin', 'root'];
 
 function ctUsers({ vmid }: { vmid: number }, call: AgentCall): object {
   const inside = new Inside(call, vmid);
@@ -23,7 +23,7 @@ function ctUsers({ vmid }: { vmid: number }, call: AgentCall): object {
   const users = accountsOf(inside, what, call.agent.now());
   if (users.length > 2000) fault('refused', what, 'its passwd names more than 2000', 'check it inside the container');
   let reads = 0;
-  const told: object[] = [];
+  const reported: object[] = [];
   for (const user of users) {
     const files = ['authorized_keys', 'authorized_keys2']
       .map((name) => `${user.home}/.ssh/${name}`)
@@ -31,20 +31,21 @@ function ctUsers({ vmid }: { vmid: number }, call: AgentCall): object {
     if (files.length === 0 && !isPerson(user)) continue;
     reads += files.length;
     if (reads > 100) fault('refused', what, 'more than 100 key files are in it', 'check it inside the container');
-    told.push(toldUser(inside, user, files));
+    reported.push(userFacts(inside, user, files));
   }
-  return { vmid, users: told };
+  return { vmid, users: reported };
 }
 
-function toldUser(inside: Inside, user: Account, files: readonly string[]): object {
+function userFacts(inside: Inside, user: Account, files: readonly string[]): object {
   const keys: object[] = [];
   const troubles = strictTroubles(inside, user, files);
   for (const file of files) {
     const read = keyFile(inside, user, file);
-    if ('text' in read) keys.push(...factsOf(inside, read.text).map((fact) => ({ ...fact, file: visible(file, 300) })));
+    if ('text' in read)
+      keys.push(...keyFactsInUtc(inside, read.text).map((fact) => ({ ...fact, file: visible(file, 300) })));
     else troubles.push(visible(`${file}: ${read.why}`, 500));
   }
-  const sudoLine = user.uid >= 1000 && inside.stat(sudoFile(user.name)) !== undefined;
+  const hasSudoLine = user.uid >= 1000 && inside.stat(sudoFile(user.name)) !== undefined;
   return {
     name: user.name,
     uid: user.uid,
@@ -52,7 +53,7 @@ function toldUser(inside: Inside, user: Account, files: readonly string[]): obje
     home: visible(user.home, 300),
     locked: user.locked,
     expired: user.expired,
-    sudo: user.uid === 0 || sudoLine || user.groups.some((group) => admins.includes(group)),
+    sudo: user.uid === 0 || hasSudoLine || user.groups.some((group) => ADMIN_GROUPS.includes(group)),
     groups: user.groups.map((group) => visible(group, 100)),
     ours: isOurs(user),
     note: visible(user.gecos, 200),
@@ -61,10 +62,14 @@ function toldUser(inside: Inside, user: Account, files: readonly string[]): obje
   };
 }
 
-const factsOf = (inside: Inside, text: string): Record<string, unknown>[] =>
-  keyFacts(text).map((fact) => (fact['ours'] ? { ...fact, options: endInUtc(inside, String(fact['options'])) } : fact));
+function keyFactsInUtc(inside: Inside, text: string): Record<string, unknown>[] {
+  return keyFacts(text).map((fact) => {
+    if (!fact['ours']) return fact;
+    return { ...fact, options: endInUtc(inside, String(fact['options'])) };
+  });
+}
 
-const named = (inside: Inside, name: string, call: AgentCall): Account | undefined =>
+const namedUser = (inside: Inside, name: string, call: AgentCall): Account | undefined =>
   accountsOf(inside, `the users of CT ${inside.vmid} are unknown`, call.agent.now()).find((user) => user.name === name);
 
 function personOrFault(vmid: number, user: Account): void {
@@ -77,7 +82,7 @@ function personOrFault(vmid: number, user: Account): void {
     );
 }
 
-interface Ensure {
+interface EnsureArgs {
   readonly vmid: number;
   readonly mac?: string;
   readonly user: string;
@@ -86,24 +91,27 @@ interface Ensure {
   readonly adopt?: boolean;
 }
 
-function ensureProbe(args: Ensure, call: AgentCall): object {
+function ctUserEnsureProbe(args: EnsureArgs, call: AgentCall): object {
   const inside = new Inside(call, args.vmid, args.mac);
-  const user = named(inside, args.user, call);
+  const user = namedUser(inside, args.user, call);
   const hasSudo = inside.stat(sudoFile(args.user)) !== undefined;
   if (!user) return { state: 'absent', evidence: `no account ${args.user}` };
-  const mine = user.gecos === gecosOf(args.marker);
-  const evidence = `account ${args.user}, uid ${user.uid}, ${mine ? 'with' : 'without'} the marker, ${hasSudo ? 'with' : 'without'} our sudo line`;
+  const hasMarker = user.gecos === gecosOf(args.marker);
+  const markerText = hasMarker ? 'with the marker' : 'without the marker';
+  const sudoText = hasSudo ? 'with our sudo line' : 'without our sudo line';
+  const evidence = `account ${args.user}, uid ${user.uid}, ${markerText}, ${sudoText}`;
   if (hasSudo !== args.sudo) return { state: 'partial', evidence };
-  return { state: mine ? 'done' : 'already', evidence };
+  if (hasMarker) return { state: 'done', evidence };
+  return { state: 'already', evidence };
 }
 
-function ensure(args: Ensure, call: AgentCall): object {
+function ctUserEnsure(args: EnsureArgs, call: AgentCall): object {
   const { vmid, user: name, marker, sudo } = args;
   const what = `${name} was not set up in CT ${vmid}`;
   if (sudo && !call.config.sudo)
     fault('forbidden', what, 'this node does not allow sudo for people', 'set sudo to true in /etc/bascule-node.json');
   const inside = new Inside(call, vmid, args.mac);
-  const user = named(inside, name, call);
+  const user = namedUser(inside, name, call);
   if (user) {
     personOrFault(vmid, user);
     if (!isOurs(user) && !args.adopt)
@@ -129,25 +137,25 @@ function ensure(args: Ensure, call: AgentCall): object {
   return { vmid, user: name, made: !user, sudo, changed };
 }
 
-/** Writes or removes our own file in sudoers.d. */
+/** Writes or removes our own file in sudoers.d. Returns whether that changed anything. */
 function setSudo(inside: Inside, name: string, wanted: boolean): boolean {
   const file = sudoFile(name);
-  const there = inside.stat(file) !== undefined;
-  if (wanted === there) return false;
+  const exists = inside.stat(file) !== undefined;
+  if (wanted === exists) return false;
   if (!wanted) {
     inside.does(['rm', '-f', '--', file], '', () => inside.remove(file));
     return true;
   }
-  const fresh = `${file}.new`;
+  const temporary = `${file}.new`;
   const line = `${name} ALL=(ALL:ALL) NOPASSWD: ALL\n`;
-  inside.does(['rm', '-f', '--', fresh], '', () => inside.remove(fresh));
-  inside.does(['dd', `of=${fresh}`, 'conv=excl,fsync', 'status=none'], line, () => {});
-  inside.does(['chmod', '0440', '--', fresh], '', () => {});
-  inside.does(['mv', '-T', '-f', '--', fresh, file], '', () => inside.write(file, line, 0o440));
+  inside.does(['rm', '-f', '--', temporary], '', () => inside.remove(temporary));
+  inside.does(['dd', `of=${temporary}`, 'conv=excl,fsync', 'status=none'], line, () => {});
+  inside.does(['chmod', '0440', '--', temporary], '', () => {});
+  inside.does(['mv', '-T', '-f', '--', temporary, file], '', () => inside.write(file, line, 0o440));
   return true;
 }
 
-interface Remove {
+interface RemoveArgs {
   readonly vmid: number;
   readonly mac?: string;
   readonly user: string;
@@ -155,20 +163,20 @@ interface Remove {
   readonly adopt?: boolean;
 }
 
-function removeProbe(args: Remove, call: AgentCall): object {
+function ctUserRemoveProbe(args: RemoveArgs, call: AgentCall): object {
   const inside = new Inside(call, args.vmid, args.mac);
-  const user = named(inside, args.user, call);
+  const user = namedUser(inside, args.user, call);
   if (user) return { state: 'absent', evidence: `account ${args.user}, uid ${user.uid}, is there` };
   if (inside.stat(sudoFile(args.user)))
     return { state: 'partial', evidence: `no account ${args.user}, but its sudo line is left` };
   return { state: 'already', evidence: `no account ${args.user}; who removed it is not recorded` };
 }
 
-function remove(args: Remove, call: AgentCall): object {
+function ctUserRemove(args: RemoveArgs, call: AgentCall): object {
   const { vmid, user: name, home } = args;
   const what = `${name} was not removed from CT ${vmid}`;
   const inside = new Inside(call, vmid, args.mac);
-  const user = named(inside, name, call);
+  const user = namedUser(inside, name, call);
   if (user) {
     personOrFault(vmid, user);
     if (!isOurs(user) && !args.adopt)
@@ -179,33 +187,35 @@ function remove(args: Remove, call: AgentCall): object {
         'import it first (ssh import), or remove it by hand',
       );
   }
-  const sudo = setSudo(inside, name, false);
+  const removedSudo = setSudo(inside, name, false);
   if (user) {
     inside.does(['usermod', '--expiredate', '1', '--', name], '', () => {});
-    const argv = ['userdel', ...(home === 'remove' ? ['--remove'] : []), '--', name];
+    const argv = ['userdel'];
+    if (home === 'remove') argv.push('--remove');
+    argv.push('--', name);
     inside.does(argv, '', () => dropAccount(inside, user, home === 'remove'));
   }
-  const changed = user !== undefined || sudo;
+  const changed = user !== undefined || removedSudo;
   if (changed && !call.would) call.agent.happened('ct.user.remove', `${vmid}/${name}`);
   return { vmid, user: name, removed: user !== undefined, home, changed };
 }
 
-const who = { vmid: field.vmid, user: field.user };
+const userFields = { vmid: field.vmid, user: field.user };
 
 export const userVerbs: Verbs = {
   'ct.users': verb({ needs: { vmid: field.vmid }, may: {}, run: ctUsers }),
   'ct.user.ensure': verb({
-    needs: { ...who, marker: field.marker, sudo: field.flag },
+    needs: { ...userFields, marker: field.marker, sudo: field.flag },
     may: { adopt: field.flag, mac: field.mac },
     changes: true,
-    run: ensure,
-    probe: ensureProbe,
+    run: ctUserEnsure,
+    probe: ctUserEnsureProbe,
   }),
   'ct.user.remove': verb({
-    needs: { ...who, home: field.home },
+    needs: { ...userFields, home: field.home },
     may: { adopt: field.flag, mac: field.mac },
     changes: true,
-    run: remove,
-    probe: removeProbe,
+    run: ctUserRemove,
+    probe: ctUserRemoveProbe,
   }),
 };

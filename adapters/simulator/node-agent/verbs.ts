@@ -22,11 +22,11 @@ import { systemVerbs } from './systems.ts';
 import { undoVerbs } from './undo.ts';
 import { userVerbs } from './users.ts';
 
-/** Every verb that the stand-in of bascule-node knows. */
+/** This registers every verb that the simulated bascule-node knows. */
 
 function hello(_args: object, call: AgentCall): object {
   const { agent, config } = call;
-  return {
+  const answer = {
     version: agent.version,
     sha256: agent.sha256,
     known: agent.known,
@@ -34,9 +34,10 @@ function hello(_args: object, call: AgentCall): object {
     vmids: config.vmids.map(rangeOf).map(([from, to]) => (from === to ? `${from}` : `${from}-${to}`)),
     sudo: config.sudo,
     jump: [...config.jump].sort(),
-    ...(!isBefore150(call) && { binds: [...(config.binds ?? [])].sort() }),
-    scripts: config.scripts ? [...config.scripts].sort() : null,
+    scripts: config.scripts?.toSorted() ?? null,
   };
+  if (isBefore150(call)) return answer;
+  return { ...answer, binds: (config.binds ?? []).toSorted() };
 }
 
 export const verbs: Verbs = {

@@ -2,31 +2,33 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 
 /**
- * The one file that is installed on a node, put together from `parts/` in the order of their numbers. Where a part
- * says `#include NAME`, the file of that name stands (the programs that run inside the sandbox and the container).
+ * A node gets one file, assembled from `parts/` in the order of their numbers. A line `#include NAME` is replaced by
+ * the file of that name; those are the programs that run inside the sandbox and the container.
  */
-const parts = new URL('parts/', import.meta.url);
+const PARTS_FOLDER = new URL('parts/', import.meta.url);
 
-function part(name: string): string {
-  const text = readFileSync(new URL(name, parts), 'utf8');
-  return text.replace(/^#include ([a-z-]+\.(?:pl|sh))$/gm, (_, other: string) => part(other).trimEnd());
+function readPart(name: string): string {
+  const text = readFileSync(new URL(name, PARTS_FOLDER), 'utf8');
+  return text.replace(/^#include ([a-z-]+\.(?:pl|sh))$/gm, (_, included: string) => readPart(included).trimEnd());
 }
 
-/** The text of `bascule-node`: the same bytes for the same version of Bascule. */
+/** Returns the text of `bascule-node`. The same version of Bascule always gives the same bytes. */
 export function nodeProgram(): string {
-  return readdirSync(parts)
+  return readdirSync(PARTS_FOLDER)
     .filter((name) => /^\d\d-[a-z]+\.pl$/.test(name))
     .sort()
-    .map(part)
+    .map(readPart)
     .join('');
 }
 
-/** Lower-case hex, as `sha256sum` prints it and `hello` answers it. */
+/** Returns lower-case hex, as `sha256sum` prints it and `hello` answers it. */
 export function nodeProgramSha256(): string {
   return createHash('sha256').update(nodeProgram()).digest('hex');
 }
 
-/** Every verb the program knows, sorted; its README tells each. */
+/** Lists every verb that the program knows, sorted. The README describes each. */
 export function nodeVerbs(): readonly string[] {
-  return [...nodeProgram().matchAll(/^\$VERB\{'([a-z.]+)'\} = /gm)].map((match) => match[1] ?? '').sort();
+  const verbs = nodeProgram().match(/(?<=^\$VERB\{')[a-z.]+(?='\} = )/gm);
+  if (!verbs) throw new Error('the node program registers no verbs');
+  return verbs.sort();
 }

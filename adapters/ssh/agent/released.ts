@@ -1,9 +1,9 @@
-/** bascule-node as an earlier release installed it. */
+/** A version of bascule-node that an earlier release installed. */
 export interface ReleasedAgent {
   readonly version: string;
-  /** Of the program, lower-case hex. */
+  /** The hash of the program's text, in lower-case hex. */
   readonly sha256: string;
-  /** What it can do, sorted. */
+  /** The verbs that it knows, sorted. */
   readonly verbs: readonly string[];
 }
 
@@ -11,7 +11,7 @@ export interface ReleasedAgent {
  * Nodes keep their program when the bot is updated, so each of these goes on working. A release that changes the
  * program adds here what the release before it installed.
  */
-const released: readonly ReleasedAgent[] = [
+const RELEASED_PROGRAMS: readonly ReleasedAgent[] = [
   {
     version: '1.0.0',
     sha256: '02e2b1d7a1ca8ae72f5115b595dfd3cff1d51850d68644b942ba57ec6bbde6a5',
@@ -91,4 +91,4 @@ const released: readonly ReleasedAgent[] = [
 ];
 
 export const releasedAgent = (sha256: string): ReleasedAgent | undefined =>
-  released.find((agent) => agent.sha256 === sha256);
+  RELEASED_PROGRAMS.find((program) => program.sha256 === sha256);
