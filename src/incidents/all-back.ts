@@ -10,8 +10,8 @@ import type { IncidentParts } from './parts.ts';
 import { covers } from './silences.ts';
 
 /**
- * That a node is all back is no alert, and yet somebody waits for it. It is posted where a warning of the opposite would
- * be, and mentions nobody. What the API alone shows adds little to the node's own alert, and goes below that.
+ * That a node is fully back is no alert, but somebody waits to read it. It is posted where a warning about the node would
+ * go, and mentions nobody. A check by the API alone adds little to the node's own alert, so it goes into that thread.
  */
 export async function postAllBack(
   { outbox, store, clock }: IncidentParts,
@@ -25,17 +25,22 @@ export async function postAllBack(
   const now = clock.now();
   const [title = '', ...lines] = text.split('\n');
   const card: Card = { title, lines, tone: facts?.['allBack'] ? 'good' : 'plain', footer: `Cluster ${cluster}` };
-  const post = (place: Place) =>
-    outbox.show(`back/${cluster}/${node ?? ''}/${startedAt ?? 0}/${placeKey(place)}`, place, card);
+  const keyPrefix = `back/${cluster}/${node ?? ''}/${startedAt ?? 0}`;
+  const post = (place: Place) => outbox.show(`${keyPrefix}/${placeKey(place)}`, place, card);
+
   if (facts?.['overSsh']) {
-    const opposite = fold([], [{ ...news, severity: 'warning', phase: 'opens' }], now).changed[0]!;
-    for (const route of messages.routes(opposite)) if (messages.mayPost(opposite, route, now)) await post(route.place);
+    const [asWarning] = fold([], [{ ...news, severity: 'warning', phase: 'opens' }], now).changed;
+    if (!asWarning) throw new Error('a warning about a node became no incident');
+    for (const route of messages.routes(asWarning)) {
+      if (messages.mayPost(asWarning, route, now)) await post(route.place);
+    }
     return;
   }
-  const alert = recent.find(({ key }) => key === `node/${node ?? ''}`);
-  if (!alert) return;
-  for (const { place } of messages.routes(alert)) {
-    const { posted } = (await store.message(messageKey(alert.id, place))) ?? {};
+
+  const nodeAlert = recent.find(({ key }) => key === `node/${node ?? ''}`);
+  if (!nodeAlert) return;
+  for (const { place } of messages.routes(nodeAlert)) {
+    const { posted } = (await store.message(messageKey(nodeAlert.id, place))) ?? {};
     if (posted) await post({ ...place, thread: posted.thread ?? posted.message });
   }
 }

@@ -3,73 +3,83 @@ import { z } from 'zod';
 import { type BackupNights, movedTo, type NightResult, nightOf, withResults } from '../core/backup-nights.ts';
 import type { News } from '../core/news.ts';
 import { eachInSlices } from '../core/slices.ts';
+import { toMs } from '../core/time-units.ts';
 import type { IncidentParts } from './parts.ts';
 
-/** Keeps how the backups of each guest went, for the calendar: Proxmox forgets its tasks, and storages their archives. */
+const storedNights = z.strictObject({ last: z.string(), guests: z.record(z.string(), z.string()) });
 
-const kept = z.strictObject({ last: z.string(), guests: z.record(z.string(), z.string()) });
+/** By this hour the backups of a night have mostly ended, so the guests without one can be recorded. */
+const MORNING_HOUR = 6;
+const NOON_HOUR = 12;
+/** Adding this many results takes about a millisecond. */
+const RESULTS_PER_SLICE = 20;
 
-/** By then the backups of a night have mostly ended, and who has none is told. */
-const MORNING = 6;
-const NOON = 12;
-/** Results that take about a millisecond. */
-const FEW = 20;
+const ENDED_BACKUP_KINDS = /^backup-(succeeded|partial|failed|aborted|node-died)/;
 
+/** Records how each guest's backups went, for the calendar: Proxmox forgets its tasks, and storages prune their archives. */
 export class KeptNights {
   readonly #parts: IncidentParts;
-  /** By cluster: the night whose missing backups were written down. */
-  readonly #closed = new Map<string, string>();
+  /** For each cluster, this is the last night whose missing backups were recorded. */
+  readonly #completedNights = new Map<string, string>();
 
   constructor(parts: IncidentParts) {
     this.#parts = parts;
   }
 
-  /** What the news of backup runs say of each guest. */
+  /** Records what the news of backup runs say about each guest. */
   async note(cluster: string, news: readonly News[], at: number): Promise<void> {
-    const runs = news.filter(({ kind }) => /^backup-(succeeded|partial|failed|aborted|node-died)/.test(kind));
+    const runs = news.filter(({ kind }) => ENDED_BACKUP_KINDS.test(kind));
     const results: NightResult[] = [];
     for await (const run of eachInSlices(runs)) {
-      const when = run.startedAt ?? run.endedAt ?? run.at;
-      const night = nightOf(when === undefined ? at : when * 1000, this.#zone(cluster));
-      for (const guest of run.guests ?? []) results.push({ vmid: guest.vmid, night, result: resultOf(guest) });
+      const runSeconds = run.startedAt ?? run.endedAt ?? run.at;
+      const runAt = runSeconds === undefined ? at : toMs(runSeconds);
+      const night = nightOf(runAt, this.#zone(cluster));
+      for (const guest of run.guests ?? []) results.push({ vmid: guest.vmid, night, result: resultLetter(guest) });
     }
-    if (results.length > 0) await this.#keep(cluster, await this.of(cluster, at), results);
+    if (results.length > 0) await this.#addResults(cluster, await this.of(cluster, at), results);
   }
 
-  /** Once each morning: guests without a backup. Where none of any guest can be seen, nobody knows. */
+  /** Records once each morning which guests got no backup. If no backup of any guest can be seen, that is unknown. */
   async pass(cluster: string, at: number): Promise<void> {
     const { guests, lastGood } = this.#parts;
     const zone = this.#zone(cluster);
     const { hour } = DateTime.fromMillis(at, { zone });
     const night = nightOf(at, zone);
-    if (hour < MORNING || hour >= NOON || this.#closed.get(cluster) === night) return;
-    const there = (guests?.(cluster) ?? []).map(({ vmid }) => vmid);
-    const last = new Map(there.map((vmid) => [vmid, lastGood?.(cluster, vmid)]));
-    if (![...last.values()].some((one) => one !== undefined)) return;
-    const { last: newest, guests: known } = await this.of(cluster, at);
-    // A number is given out again: what is gone leaves nothing to its successor.
-    const present = Object.fromEntries(there.flatMap((vmid) => (known[vmid] ? [[vmid, known[vmid]]] : [])));
-    const unseen = there.filter((vmid) => (known[vmid]?.at(-1) ?? ' ') === ' ');
-    const results: NightResult[] = [];
-    for await (const vmid of eachInSlices(unseen)) {
-      const good = last.get(vmid);
-      const isThere = good !== undefined && nightOf(good * 1000, zone) === night;
-      results.push({ vmid, night, result: isThere ? 'f' : '-' });
+    if (hour < MORNING_HOUR || hour >= NOON_HOUR || this.#completedNights.get(cluster) === night) return;
+
+    const vmids = (guests?.(cluster) ?? []).map(({ vmid }) => vmid);
+    const lastBackups = new Map(vmids.map((vmid) => [vmid, lastGood?.(cluster, vmid)]));
+    if ([...lastBackups.values()].every((time) => time === undefined)) return;
+
+    const stored = await this.of(cluster, at);
+    // A vmid is given out again, and the new guest must not inherit the history of the deleted one.
+    const histories: Record<string, string> = {};
+    for (const vmid of vmids) {
+      const history = stored.guests[vmid];
+      if (history) histories[vmid] = history;
     }
-    await this.#keep(cluster, { last: newest, guests: present }, results);
-    this.#closed.set(cluster, night);
+
+    const withoutResult = vmids.filter((vmid) => (stored.guests[vmid]?.at(-1) ?? ' ') === ' ');
+    const results: NightResult[] = [];
+    for await (const vmid of eachInSlices(withoutResult)) {
+      const lastBackup = lastBackups.get(vmid);
+      const isBackedUp = lastBackup !== undefined && nightOf(toMs(lastBackup), zone) === night;
+      results.push({ vmid, night, result: isBackedUp ? 'f' : '-' });
+    }
+    await this.#addResults(cluster, { last: stored.last, guests: histories }, results);
+    this.#completedNights.set(cluster, night);
   }
 
   async of(cluster: string, at: number): Promise<BackupNights> {
-    const text = await this.#parts.store.setting(keyOf(cluster));
-    const read = kept.safeParse(text === undefined ? undefined : JSON.parse(text)).data;
-    return movedTo(read ?? { last: '', guests: {} }, nightOf(at, this.#zone(cluster)));
+    const text = await this.#parts.store.setting(settingKey(cluster));
+    const stored = storedNights.safeParse(JSON.parse(text ?? 'null')).data;
+    return movedTo(stored ?? { last: '', guests: {} }, nightOf(at, this.#zone(cluster)));
   }
 
-  async #keep(cluster: string, before: BackupNights, results: readonly NightResult[]): Promise<void> {
+  async #addResults(cluster: string, before: BackupNights, results: readonly NightResult[]): Promise<void> {
     let nights = before;
-    const few = Map.groupBy(results, (_, n) => Math.floor(n / FEW));
-    for await (const some of eachInSlices([...few.values()])) nights = withResults(nights, some);
+    const slices = Map.groupBy(results, (_, index) => Math.floor(index / RESULTS_PER_SLICE));
+    for await (const slice of eachInSlices([...slices.values()])) nights = withResults(nights, slice);
     await keepNights(this.#parts.store, cluster, nights);
   }
 
@@ -82,9 +92,11 @@ export const keepNights = (
   store: Pick<IncidentParts['store'], 'saveSetting'>,
   cluster: string,
   nights: BackupNights,
-): Promise<void> => store.saveSetting(keyOf(cluster), JSON.stringify(nights));
+): Promise<void> => store.saveSetting(settingKey(cluster), JSON.stringify(nights));
 
-const keyOf = (cluster: string): string => `incidents/${cluster}/nights`;
+const settingKey = (cluster: string): string => `incidents/${cluster}/nights`;
 
-const resultOf = ({ result, warned }: NonNullable<News['guests']>[number]): NightResult['result'] =>
-  result !== 'ok' ? 'x' : warned ? 'w' : 'f';
+function resultLetter({ result, warned }: NonNullable<News['guests']>[number]): NightResult['result'] {
+  if (result !== 'ok') return 'x';
+  return warned ? 'w' : 'f';
+}

@@ -1,72 +1,76 @@
 import { z } from 'zod';
-import type { Card, Offer, Text, Tone } from '../core/card.ts';
+import type { Card, Offer, Table, Text, Tone } from '../core/card.ts';
 import { ACKNOWLEDGE, type Incident } from '../core/incident.ts';
-import { asText } from '../core/json.ts';
 import { heededCard, heededNews, type NodeOrders } from '../core/keep-off.ts';
 import type { News, Severity } from '../core/news.ts';
 import { dayNear, isSameDay } from '../core/text/format.ts';
 import { endMoment, momentNear, said, wordsOf } from '../core/text/said.ts';
+import { toMs } from '../core/time-units.ts';
 import { guestName, someOf } from '../monitoring/detectors/guest-names.ts';
+import { isNextStepLine } from './card-text.ts';
 import { ENDING_WORDS, endingOf, headline, isUnseen } from './ending.ts';
-import { backupOffers, withoutBackedUp } from './failed-backups.ts';
-import { disableOffers, downNames, failoverCard, failoversOf, wasDownLines } from './failover-card.ts';
+import { withoutBackedUp } from './failed-backups.ts';
+import { downNames, failoverCard, failoversOf, wasDownLines } from './failover-card.ts';
 import { failoverPicture } from './failover-picture.ts';
+import { offersFromDetectors, offersToFix } from './fix-offers.ts';
 import { isFlapping, latest, openMembers } from './group.ts';
 import { groupCard } from './group-card.ts';
 import { badGuests, isFailedBackup } from './kinds.ts';
 import { leftToDo, returnOffers, type Since } from './lost-changes.ts';
 import { nodeSiteLines } from './node-sites.ts';
-import { recoveredCard, recoverOffers } from './recovered-card.ts';
+import { recoveredCard } from './recovered-card.ts';
 import { recoveredOf } from './recovered-guests.ts';
 import { isOfSystem } from './system-groups.ts';
 import { systemOffers, systemsCard } from './systems-card.ts';
 import { ordersOfOthers } from './thread-lines.ts';
 
-/** The one card of an incident, in whatever state it is. */
+/** An incident has one card, whatever state it is in. This file builds that card and its buttons. */
 
+/** This is what a card has to know besides its incident. */
 export interface CardScene extends Since {
   readonly zone: string;
   readonly nameOf: (person: string) => string;
   readonly now: number;
-  /** The nodes that must stay off, whatever this card would advise. */
+  /** These nodes must stay off, whatever this card would advise. */
   readonly orders?: NodeOrders;
-  /** When a guest was last backed up well, epoch seconds; undefined: nobody knows. */
+  /** Returns the time of a guest's last successful backup in epoch seconds, or undefined if that is unknown. */
   readonly lastGood?: (vmid: number) => number | undefined;
 }
 
-/** Guests a card names one by one; the rest is counted. */
-const ROWS = 40;
+/** A table names this many guests and counts the rest. */
+const MAX_GUEST_ROWS = 40;
+const MAX_LAST_BACKUPS = 8;
+const MAX_EARLIER_HEADLINES = 5;
 
 export function incidentCard(incident: Incident, scene: CardScene): Card {
   const orders = ordersOfOthers(incident, scene.orders);
-  if (incident.state === 'resolved' || orders.keepOff.length === 0) return ownCard(incident, scene);
-  const news = incident.news.map((one) => heededNews(one, orders));
-  return heededCard(ownCard({ ...incident, news }, scene), orders);
+  if (incident.state === 'resolved' || orders.keepOff.length === 0) return cardWithoutOrders(incident, scene);
+  const news = incident.news.map((item) => heededNews(item, orders));
+  return heededCard(cardWithoutOrders({ ...incident, news }, scene), orders);
 }
 
-function ownCard(incident: Incident, scene: CardScene): Card {
-  const needsAHand =
+function cardWithoutOrders(incident: Incident, scene: CardScene): Card {
+  const hasWorkLeft =
     incident.state === 'resolved' && incident.key.startsWith('node/') && leftToDo(incident, scene) !== undefined;
-  const { lines = [], details = [], ...body } = bodyOf(incident, scene);
-  const isNext = (line: Text) => wordsOf(line).startsWith('Next: ');
-  const first = lines.findIndex(isNext);
-  const [meaning, next] = first < 0 ? [lines, []] : [lines.slice(0, first), lines.slice(first)];
+  const { lines = [], details = [], ...body } = cardBody(incident, scene);
+  const nextStepIndex = lines.findIndex((line) => isNextStepLine(wordsOf(line)));
+  const meaningEnd = nextStepIndex < 0 ? lines.length : nextStepIndex;
   return {
     ...body,
-    tone: needsAHand ? 'warning' : toneOf(incident),
-    lines: unique([
-      ...meaning,
+    tone: hasWorkLeft ? 'warning' : toneOf(incident),
+    lines: uniqueLines([
+      ...lines.slice(0, meaningEnd),
       ...nodeSiteLines(incident),
-      ...lastBackupLine(incident, scene),
-      ...next,
+      ...lastBackupLines(incident, scene),
+      ...lines.slice(meaningEnd),
       ...stateLines(incident, scene),
     ]),
-    ...(details.length > 0 ? { details: unique(details) } : {}),
-    footer: footerOf(incident, scene),
+    details: details.length > 0 ? uniqueLines(details) : undefined,
+    footer: footerText(incident, scene),
   };
 }
 
-const unique = (lines: readonly Text[]): readonly Text[] => [
+const uniqueLines = (lines: readonly Text[]): readonly Text[] => [
   ...new Map(lines.map((line) => [wordsOf(line), line])).values(),
 ];
 
@@ -85,223 +89,205 @@ export function toneOf(incident: Pick<Incident, 'state' | 'severity' | 'news'>):
 
 type Body = Pick<Card, 'title' | 'lines' | 'table' | 'code' | 'details' | 'picture'>;
 
-function bodyOf(incident: Incident, scene: CardScene): Body {
+function cardBody(incident: Incident, scene: CardScene): Body {
   const { zone } = scene;
-  const hasFailover = failoversOf(incident).length > 0;
-  if (hasFailover || recoveredOf(incident).length > 0) {
-    const picture = failoverPicture(incident, zone);
-    const card = hasFailover ? failoverCard : recoveredCard;
-    return { ...card(incident, zone, scene), ...(picture ? { picture } : {}) };
+  if (failoversOf(incident).length > 0) {
+    return { ...failoverCard(incident, zone, scene), picture: failoverPicture(incident, zone) };
   }
-  const members = withoutBackedUp(headlines(incident), incident.news);
+  if (recoveredOf(incident).length > 0) {
+    return { ...recoveredCard(incident, zone, scene), picture: failoverPicture(incident, zone) };
+  }
+
+  const members = withoutBackedUp(mainMembers(incident), incident.news);
   if (members.length > 1) return members.some(isOfSystem) ? systemsCard(members) : groupCard(incident, members);
-  const news = members[0] ?? incident.news[0]!;
+
+  const news = members[0] ?? incident.news[0];
+  if (!news) throw new Error(`alert ${incident.id} has no news`);
   if (incident.state === 'resolved') return resolvedBody(incident, news, scene);
-  // What comes and goes is known by its trouble, also while it is well for a moment.
-  const trouble = news.phase === 'ends' && isFlapping(incident) ? badBefore(incident, news) : undefined;
-  if (trouble) return { title: `Comes and goes: ${headline(trouble)}`, lines: [`Just now: ${headline(news)}`] };
+  // A flapping alert is known by its problem, also while it is OK for a moment.
+  if (news.phase === 'ends' && isFlapping(incident)) {
+    const problem = previousProblem(incident, news);
+    if (problem) return { title: `Comes and goes: ${headline(problem)}`, lines: [`Just now: ${headline(news)}`] };
+  }
   return openBody(incident, news, scene);
 }
 
-/** What only follows from something else: a replication that waits for a lost node, a backup that failed and grows old. */
-const isAside = ({ kind }: News): boolean => /^(replication-(followup|direction)-|backup-(too-old|recent)$)/.test(kind);
+/** A replication that waits for a lost node is a side effect, and so is a failed backup that grows old. */
+const isSideEffect = ({ kind }: News): boolean =>
+  /^(replication-(followup|direction)-|backup-(too-old|recent)$)/.test(kind);
 
-/** The members that a card is about; what follows from them stands below, unless nothing else is left. */
-function headlines({ news }: Incident): readonly News[] {
+/** Returns the members that a card is about. Side effects are among them only when nothing else is left. */
+function mainMembers({ news }: Incident): readonly News[] {
   const isOpen = ({ phase }: News) => phase !== 'ends';
-  const [all, own] = [latest(news), latest(news.filter((one) => !isAside(one)))];
-  return own.length > 0 && (own.some(isOpen) || !all.some(isOpen)) ? own : all;
+  const all = latest(news);
+  const main = latest(news.filter((item) => !isSideEffect(item)));
+  const areOnlySideEffectsOpen = !main.some(isOpen) && all.some(isOpen);
+  return main.length === 0 || areOnlySideEffectsOpen ? all : main;
 }
 
-/** The newest bad news besides `news`: what it was, when that says that it is over. */
-function badBefore({ news: all }: Incident, news: News): News | undefined {
-  const bad = all.filter((one) => one !== news && (one.phase === 'opens' || one.phase === 'goes-on'));
-  return bad.findLast((one) => !isAside(one)) ?? bad.at(-1);
+/** Returns the newest problem other than `news`. When `news` is an end, this says what has ended. */
+function previousProblem(incident: Incident, news: News): News | undefined {
+  const problems = incident.news.filter(
+    (item) => item !== news && (item.phase === 'opens' || item.phase === 'goes-on'),
+  );
+  return problems.findLast((problem) => !isSideEffect(problem)) ?? problems.at(-1);
 }
+
+/** These lines of a text are typed on a node, so they are shown as one block to copy. */
+const commandsFact = z.array(z.string());
 
 function openBody(incident: Incident, news: News, scene: CardScene): Body {
-  const [title = news.kind, ...text] = news.text.split('\n');
+  const [title = news.kind, ...textLines] = news.text.split('\n');
   const commands = commandsFact.safeParse(news.facts?.['commands']).data ?? [];
-  const lines = text.filter((line) => !commands.includes(line));
-  // A guest that is fine again, while the incident goes on, leaves the others as they were.
-  const about = news.phase === 'ends' ? (badBefore(incident, news) ?? news) : news;
-  const unsaid = badGuests(about).filter(
-    ({ vmid, error }) => error !== undefined && !(news.text.includes(error) && hasNumber(news.text, vmid)),
-  );
-  // Of a reboot or a shutdown the news itself says what waits for the node.
-  const isPlanned = /^node-(reboot|shutdown)$/.test(news.kind);
-  const down = isPlanned ? [] : downNames(incident).filter((names) => !news.text.includes(names));
+  const guestErrors = guestsWithUnmentionedError(incident, news);
+  const jobLines = news.jobId ? [`Job: ${news.jobId}`] : [];
   return {
     title,
     lines: [
-      ...down.map((names) => `Not managed by HA, not started elsewhere: ${names}`),
-      ...downFromTo(news, scene),
-      ...lines,
+      ...unmanagedGuestLines(incident, news),
+      ...gapLines(news, scene),
+      ...textLines.filter((line) => !commands.includes(line)),
     ],
-    ...(commands.length > 0 ? { code: [commands.join('\n')] } : {}),
-    details: [...(news.jobId ? [`Job: ${news.jobId}`] : []), ...earlier(incident, news)],
-    ...(unsaid.length > 0 ? { table: guestTable(unsaid) } : {}),
-    ...(news.picture ? { picture: { ...news.picture, zone: scene.zone } } : {}),
+    code: commands.length > 0 ? [commands.join('\n')] : undefined,
+    details: [...jobLines, ...earlierHeadlines(incident, news)],
+    table: guestErrors.length > 0 ? guestTable(guestErrors) : undefined,
+    picture: news.picture && { ...news.picture, zone: scene.zone },
   };
 }
 
-/** Lines of the text that are typed on a node: one block to copy. */
-const commandsFact = z.array(z.string());
+type AffectedGuests = ReturnType<typeof badGuests>;
 
-const FROM_TO: Partial<Record<News['kind'], string>> = { 'guest-restarted': 'Down', 'cluster-seen': 'Not monitored' };
-
-function downFromTo({ kind, startedAt, endedAt }: News, { now, zone }: CardScene): readonly Text[] {
-  const what = FROM_TO[kind];
-  if (what === undefined || startedAt === undefined || endedAt === undefined) return [];
-  const [from, to] = [startedAt, endedAt].map((at) => momentNear(at * 1000, now, zone));
-  return [said`${what} from about ${from!} to ${to!}.`];
+function guestsWithUnmentionedError(incident: Incident, news: News): AffectedGuests {
+  // When one guest is OK again while the incident goes on, the others still have their errors.
+  const problem = news.phase === 'ends' ? (previousProblem(incident, news) ?? news) : news;
+  return badGuests(problem).filter(
+    ({ vmid, error }) => error !== undefined && !(news.text.includes(error) && mentionsVmid(news.text, vmid)),
+  );
 }
 
-const hasNumber = (text: string, vmid: number): boolean => new RegExp(`\\b${vmid}\\b`).test(text);
+const mentionsVmid = (text: string, vmid: number): boolean => new RegExp(`\\b${vmid}\\b`).test(text);
+
+function unmanagedGuestLines(incident: Incident, news: News): readonly string[] {
+  // The news of a reboot or a shutdown says by itself which guests wait for the node.
+  if (/^node-(reboot|shutdown)$/.test(news.kind)) return [];
+  return downNames(incident)
+    .filter((names) => !news.text.includes(names))
+    .map((names) => `Not managed by HA, not started elsewhere: ${names}`);
+}
+
+const GAP_LABELS: Partial<Record<News['kind'], string>> = {
+  'guest-restarted': 'Down',
+  'cluster-seen': 'Not monitored',
+};
+
+/** Says from when to when a guest was down, or a cluster was not monitored. */
+function gapLines({ kind, startedAt, endedAt }: News, { now, zone }: CardScene): readonly Text[] {
+  const label = GAP_LABELS[kind];
+  if (label === undefined || startedAt === undefined || endedAt === undefined) return [];
+  const from = momentNear(toMs(startedAt), now, zone);
+  const to = momentNear(toMs(endedAt), now, zone);
+  return [said`${label} from about ${from} to ${to}.`];
+}
 
 function resolvedBody(incident: Incident, news: News, scene: CardScene): Body {
-  const [title = news.kind, ...lines] = news.text.split('\n');
-  const before = badBefore(incident, news);
+  const [title = news.kind, ...textLines] = news.text.split('\n');
+  const problem = previousProblem(incident, news);
   const ending = endingOf(incident) ?? 'resolved';
-  const unproven = ending === 'unseen' && before ? [`Nothing shows that it is well. It was: ${headline(before)}`] : [];
-  return {
-    title: `${ENDING_WORDS[ending]}: ${title}`,
-    lines: [...downFromTo(news, scene), ...lines, ...unproven, ...wasDownLines(incident)],
-    details: [
-      ...earlier(incident, news),
-      ...badGuests(before ?? news).flatMap((guest) => (guest.error ? [`${guestName(guest)}: ${guest.error}`] : [])),
-    ],
-  };
+
+  const lines = [...gapLines(news, scene), ...textLines];
+  if (ending === 'unseen' && problem) lines.push(`Nothing shows that it is well. It was: ${headline(problem)}`);
+  lines.push(...wasDownLines(incident));
+
+  const details = [...earlierHeadlines(incident, news)];
+  for (const guest of badGuests(problem ?? news)) {
+    if (guest.error) details.push(`${guestName(guest)}: ${guest.error}`);
+  }
+  return { title: `${ENDING_WORDS[ending]}: ${title}`, lines, details };
 }
 
-/** What was said before, one line each; of lines that differ only in their age, the last. */
-function earlier({ news: all }: Incident, news: News): readonly string[] {
-  const titles = all.filter((one) => one !== news && one.phase !== 'note').map(headline);
-  const byAge = new Map(titles.map((title) => [withoutAge(title), title]));
-  byAge.delete(withoutAge(headline(news)));
-  return [...byAge.values()].slice(-5);
+/** Of headlines that differ only in their age, the last one is kept. */
+function earlierHeadlines(incident: Incident, news: News): readonly string[] {
+  const titles = incident.news.filter((item) => item !== news && item.phase !== 'note').map(headline);
+  const distinct = new Map(titles.map((title) => [withoutAge(title), title]));
+  distinct.delete(withoutAge(headline(news)));
+  return [...distinct.values()].slice(-MAX_EARLIER_HEADLINES);
 }
 
-/** Without the `, for 1 min 3 s` that was true when it was first said. */
+/** Removes an age such as `, for 1 min 3 s`, which was true only when the title was written. */
 export const withoutAge = (title: string): string => title.replace(/,? for \d+ (d|h|min|s)\b( \d+ (h|min|s)\b)?/, '');
 
-function guestTable(guests: ReturnType<typeof badGuests>): NonNullable<Card['table']> {
-  return {
-    columns: ['Guest', 'Result', 'Error'],
-    rows: guests
-      .slice(0, ROWS)
-      .map((guest) => [guestName(guest), guest.result ?? '', guest.error ?? ''])
-      .concat(guests.length > ROWS ? [[`… ${guests.length - ROWS} more`, '', '']] : []),
-  };
+function guestTable(guests: AffectedGuests): Table {
+  const rows = guests
+    .slice(0, MAX_GUEST_ROWS)
+    .map((guest) => [guestName(guest), guest.result ?? '', guest.error ?? '']);
+  if (guests.length > MAX_GUEST_ROWS) rows.push([`… ${guests.length - MAX_GUEST_ROWS} more`, '', '']);
+  return { columns: ['Guest', 'Result', 'Error'], rows };
 }
 
-/** What is left of a guest whose backup fails. */
-function lastBackupLine(incident: Incident, { now, zone, lastGood }: CardScene): readonly string[] {
+/** Says which backup is left of each guest whose backup fails. */
+function lastBackupLines(incident: Incident, { now, zone, lastGood }: CardScene): readonly string[] {
   if (incident.state === 'resolved') return [];
-  const failed = withoutBackedUp(openMembers(incident), incident.news).filter(({ kind }) => isFailedBackup(kind));
-  const vmids = [...new Set(failed.flatMap(badGuests).map(({ vmid }) => vmid))];
-  const known = vmids.flatMap((vmid) => {
+  const failures = withoutBackedUp(openMembers(incident), incident.news).filter(({ kind }) => isFailedBackup(kind));
+  const vmids = new Set(failures.flatMap(badGuests).map(({ vmid }) => vmid));
+  const timesByVmid = new Map<number, string>();
+  for (const vmid of vmids) {
     const at = lastGood?.(vmid);
-    return at === undefined ? [] : [{ vmid, when: dayNear(at * 1000, now, zone) }];
-  });
-  if (known.length === 0) return [];
-  const isSame = known.length === vmids.length && new Set(known.map(({ when }) => when)).size === 1;
-  const each = isSame ? [known[0]!.when] : known.map(({ vmid, when }) => `${vmid} ${when}`);
-  return [`Last successful backup: ${someOf(each, LAST_BACKUPS)}`];
+    if (at !== undefined) timesByVmid.set(vmid, dayNear(toMs(at), now, zone));
+  }
+  if (timesByVmid.size === 0) return [];
+
+  const distinctTimes = [...new Set(timesByVmid.values())];
+  const isSameForAll = timesByVmid.size === vmids.size && distinctTimes.length === 1;
+  const entries = isSameForAll ? distinctTimes : [...timesByVmid].map(([vmid, time]) => `${vmid} ${time}`);
+  return [`Last successful backup: ${someOf(entries, MAX_LAST_BACKUPS)}`];
 }
-const LAST_BACKUPS = 8;
 
 function stateLines(incident: Incident, { zone, nameOf, now }: CardScene): readonly Text[] {
   const { acknowledged, snoozed, flaps, state, openedAt, resolvedAt } = incident;
-  return [
-    ...(isFlapping(incident) && state === 'open'
-      ? [`Comes and goes: opened ${flaps + 1} times. Muted until it is OK for 30 min.`]
-      : []),
-    ...(acknowledged
-      ? [said`Acknowledged by ${nameOf(acknowledged.by)} ${momentNear(acknowledged.at, now, zone)}`]
-      : []),
-    ...(snoozed && snoozed.until > now && state === 'open'
-      ? [
-          said`Snoozed by ${nameOf(snoozed.by)} until ${endMoment(snoozed.until, now, zone)}${snoozed.reason ? `: ${snoozed.reason}` : ''}`,
-        ]
-      : []),
-    ...(state === 'resolved' && resolvedAt !== undefined
-      ? [
-          said`Open from ${momentNear(openedAt, now, zone)} to ${momentNear(resolvedAt, isSameDay(openedAt, resolvedAt, zone) ? now : openedAt, zone)}`,
-        ]
-      : []),
-  ];
+  const lines: Text[] = [];
+  if (isFlapping(incident) && state === 'open') {
+    lines.push(`Comes and goes: opened ${flaps + 1} times. Muted until it is OK for 30 min.`);
+  }
+  if (acknowledged) {
+    lines.push(said`Acknowledged by ${nameOf(acknowledged.by)} ${momentNear(acknowledged.at, now, zone)}`);
+  }
+  if (snoozed && snoozed.until > now && state === 'open') {
+    const reason = snoozed.reason ? `: ${snoozed.reason}` : '';
+    lines.push(said`Snoozed by ${nameOf(snoozed.by)} until ${endMoment(snoozed.until, now, zone)}${reason}`);
+  }
+  if (state === 'resolved' && resolvedAt !== undefined) {
+    const reference = isSameDay(openedAt, resolvedAt, zone) ? now : openedAt;
+    lines.push(said`Open from ${momentNear(openedAt, now, zone)} to ${momentNear(resolvedAt, reference, zone)}`);
+  }
+  return lines;
 }
 
-function footerOf(incident: Incident, { now, zone }: CardScene): string {
+function footerText(incident: Incident, { now, zone }: CardScene): string {
   const { id, cluster, severity, openedAt } = incident;
   const ending = endingOf(incident);
   const state = ending ? ENDING_WORDS[ending].toLowerCase() : `since ${dayNear(openedAt, now, zone)}`;
   return `Alert ${id} · cluster ${cluster} · ${severity} · ${state}`;
 }
 
-/** The commands that help, and acknowledge and snooze; only those there are. */
+/** Returns the commands that help, followed by acknowledge and snooze. Commands that this bot lacks are left out. */
 export function offersFor(
   incident: Incident,
   scene: Since & Pick<CardScene, 'now'>,
-  known: (command: string) => boolean,
+  hasCommand: (command: string) => boolean,
 ): readonly Offer[] {
-  const { now } = scene;
-  if (incident.state === 'resolved') return returnOffers(incident, scene).filter(({ command }) => known(command));
+  const isAvailable = ({ command }: Offer) => hasCommand(command);
+  if (incident.state === 'resolved') return returnOffers(incident, scene).filter(isAvailable);
+
   const { id, acknowledged, snoozed } = incident;
-  return [
-    ...ownOffers(openMembers(incident)),
-    ...systemOffers(openMembers(incident)),
-    ...helpful(incident, scene),
-    ...(acknowledged ? [] : [{ label: ACKNOWLEDGE, command: 'alert ack', options: { id } }]),
-    ...(snoozed && snoozed.until > now
-      ? []
-      : [
-          { label: 'Snooze 1 h…', command: 'alert snooze', options: { id, for: '1h', reason: '' } },
-          { label: 'Snooze until morning…', command: 'alert snooze', options: { id, for: 'morning', reason: '' } },
-        ]),
-  ].filter(({ command }) => known(command));
-}
-
-/** The buttons that the news bring along. They are three at most, so that acknowledging stays in sight. */
-function ownOffers(open: readonly News[]): readonly Offer[] {
-  const byLabel = new Map(open.flatMap(({ offers = [] }) => offers).map((offer) => [offer.label, offer]));
-  return [...byLabel.values()].slice(0, 3);
-}
-
-/** A storage that is switched off on purpose is silenced by itself, with all else of its node and backups still posted. */
-function silenceOffer({ incident, node }: News): Offer {
-  const storage = incident.replace(/^.*\//, '');
-  const options = { storage, ...(node ? { node } : {}), reason: '' };
-  return { label: `Silence ${storage}${node ? ` on ${node}` : ''}…`, command: 'alert silence', options };
-}
-
-function helpful(incident: Incident, since: Since): readonly Offer[] {
-  const open = withoutBackedUp(openMembers(incident), incident.news);
-  const disable = disableOffers(incident, since);
-  const first = [...disable, ...recoverOffers(incident)];
-  if (first.length > 0) return first;
-  if (incident.kind === 'backup-not-covered') {
-    const vmids = [...new Set(open.flatMap(badGuests).map(({ vmid }) => vmid))];
-    const label = vmids.length === 1 ? `Add ${vmids[0]!} to a backup job` : `Add all ${vmids.length} to a backup job`;
-    return vmids.length === 0
-      ? []
-      : [{ label, style: 'primary', command: 'backup cover', options: { vmid: vmids.join(',') } }];
+  const open = openMembers(incident);
+  const offers = [...offersFromDetectors(open), ...systemOffers(open), ...offersToFix(incident, scene)];
+  if (!acknowledged) offers.push({ label: ACKNOWLEDGE, command: 'alert ack', options: { id } });
+  const isSnoozed = snoozed && snoozed.until > scene.now;
+  if (!isSnoozed) {
+    offers.push(
+      { label: 'Snooze 1 h…', command: 'alert snooze', options: { id, for: '1h', reason: '' } },
+      { label: 'Snooze until morning…', command: 'alert snooze', options: { id, for: 'morning', reason: '' } },
+    );
   }
-  if (/^replication-(failed|overdue|never-run)$/.test(incident.kind)) {
-    const jobs = new Map(open.flatMap(({ facts, jobId }) => (jobId ? [[jobId, asText(facts?.['rootCause'])]] : [])));
-    return [...jobs].slice(0, 3).map(([job, cause]) => {
-      // Another run would only fail again.
-      const verb = cause.startsWith('no common snapshot') ? 'Renew' : 'Run';
-      const command = `replication ${verb.toLowerCase()}`;
-      return { label: `${verb} replication ${job}`, style: 'primary', command, options: { job } };
-    });
-  }
-  const away = open.filter(({ kind, incident: about }) => kind === 'storage-offline' && !about.includes('/pbs:'));
-  if (away.length > 0) return away.slice(0, 3).map(silenceOffer);
-  const backups = backupOffers(open);
-  if (backups.length > 0) return backups;
-  if (/^(quorum|qdevice|votes|link)-/.test(incident.kind))
-    return [{ label: 'Show quorum', command: 'quorum', options: {} }];
-  return [];
+  return offers.filter(isAvailable);
 }

@@ -4,21 +4,21 @@ import type { News } from '../core/news.ts';
 import { canonical } from '../core/plan.ts';
 import { someOf } from '../monitoring/detectors/guest-names.ts';
 
-/** What was noted since the last daily report. Plain JSON in the store. */
+/** The notes hold what has happened since the last daily report. They are stored as JSON. */
 export const notesSchema = z.strictObject({
-  /** Epoch milliseconds. */
+  /** The notes begin at this time, in epoch milliseconds. */
   since: z.number(),
-  /** By kind. */
+  /** This counts the news of each kind. */
   counts: z.record(z.string(), z.number()),
-  /** Guests with a good backup since then. */
+  /** These guests have had a successful backup. */
   backedUp: z.array(z.number()),
-  /** First lines of what is neither a backup nor counted alone, by what they are about: a finer word replaces one. */
+  /** These are the titles of news that are more than a count. The key is their subject, so later news replace earlier ones. */
   lines: z.record(z.string(), z.string()),
-  /** By node or cluster: the newest word about updates, until the weekly one. */
+  /** The newest line about updates is kept for each node or cluster, until the weekly report. */
   updates: z.record(z.string(), z.string()),
-  /** By the words of a warning of a backup: the guests or nodes that had it. */
+  /** The key is the text of a backup warning, and the value lists the guests or nodes that had it. */
   warnings: z.record(z.string(), z.array(z.string())).optional(),
-  /** The newest of what is counted here, so that what is told twice counts once; bounded. */
+  /** These are hashes of the newest news, so that one which arrives twice counts once. */
   seen: z.array(z.string()),
 });
 export type Notes = z.infer<typeof notesSchema>;
@@ -32,77 +32,108 @@ export const blankNotes = (since: number): Notes => ({
   seen: [],
 });
 
-const LINES = 12;
-const SEEN = 300;
+const MAX_LINES = 12;
+const MAX_HASHES = 300;
+const MAX_WARNING_LENGTH = 240;
+const MAX_WARNINGS_KEPT = 50;
+const MAX_WARNINGS_SHOWN = 5;
 
-const COUNTED = /^(backup-(succeeded$|verify|sync)|datastore-|site-)/;
+/** News of these kinds get no line of their own while their severity is only `info`. */
+const ROUTINE_KINDS = /^(backup-(succeeded$|verify|sync)|datastore-|site-)/;
 
-export function noted(notes: Notes, news: readonly News[]): Notes {
-  return news.reduce((all, one) => {
-    const print = createHash('sha256').update(canonical(one)).digest('base64').slice(0, 12);
-    if (all.seen.includes(print)) return all;
-    return { ...note(all, one), seen: [...all.seen, print].slice(-SEEN) };
-  }, notes);
+export function noted(before: Notes, news: readonly News[]): Notes {
+  let notes = before;
+  for (const item of news) {
+    const hash = createHash('sha256').update(canonical(item)).digest('base64').slice(0, 12);
+    if (notes.seen.includes(hash)) continue;
+    notes = { ...addNote(notes, item), seen: [...notes.seen, hash].slice(-MAX_HASHES) };
+  }
+  return notes;
 }
 
-const MOST = 240;
+/** Cuts a long warning after a whole word. */
+function shortenWarning(text: string): string {
+  if (text.length <= MAX_WARNING_LENGTH) return text;
+  return `${text.slice(0, MAX_WARNING_LENGTH).replace(/\s+\S*$/, '')} …`;
+}
 
-/** Whole words of a long warning. */
-const shortened = (text: string): string =>
-  text.length <= MOST ? text : `${text.slice(0, MOST).replace(/\s+\S*$/, '')} …`;
-
-function note(notes: Notes, news: News): Notes {
-  const [title, first] = news.text.split('\n') as [string, string?];
+function reportLine({ kind, text }: News): string {
+  const [title = '', firstWarning] = text.split('\n');
   // That there are warnings says little without the first of them.
-  const line = news.kind === 'backup-succeeded-with-warnings' && first ? `${title}: ${shortened(first)}` : title;
-  if (news.kind === 'updates-available') {
-    const { [news.node ?? news.incident]: _, ...others } = notes.updates;
-    const none = news.facts?.['count'] === 0;
-    return { ...notes, updates: none ? others : { ...others, [news.node ?? news.incident]: line } };
+  if (kind === 'backup-succeeded-with-warnings' && firstWarning) return `${title}: ${shortenWarning(firstWarning)}`;
+  return title;
+}
+
+function addNote(notes: Notes, news: News): Notes {
+  if (news.kind === 'updates-available') return { ...notes, updates: withUpdate(notes.updates, news) };
+  return {
+    ...notes,
+    counts: { ...notes.counts, [news.kind]: (notes.counts[news.kind] ?? 0) + 1 },
+    backedUp: [...new Set([...notes.backedUp, ...backedUpVmids(news)])],
+    warnings: withWarnings(notes.warnings ?? {}, news),
+    lines: withLine(notes.lines, news),
+  };
+}
+
+function withUpdate(updates: Notes['updates'], news: News): Notes['updates'] {
+  const key = news.node ?? news.incident;
+  const { [key]: _, ...others } = updates;
+  if (news.facts?.['count'] === 0) return others;
+  return { ...others, [key]: reportLine(news) };
+}
+
+function backedUpVmids({ kind, guest, guests }: News): readonly number[] {
+  if (!/^backup-(succeeded|recent)/.test(kind)) return [];
+  if (guests) return guests.map(({ vmid }) => vmid);
+  return guest ? [guest.vmid] : [];
+}
+
+function withLine(before: Notes['lines'], news: News): Notes['lines'] {
+  const lines = { ...before };
+  const isOnlyCounted = (ROUTINE_KINDS.test(news.kind) && news.severity === 'info') || remarksOf(news).length > 0;
+  if (!isOnlyCounted) {
+    const key = `${news.kind}/${news.incident}/${news.guest?.vmid ?? ''}/${news.startedAt ?? ''}`;
+    lines[key] = reportLine(news);
   }
-  const counts = { ...notes.counts, [news.kind]: (notes.counts[news.kind] ?? 0) + 1 };
-  const well = /^backup-(succeeded|recent)/.test(news.kind) ? (news.guests ?? (news.guest ? [news.guest] : [])) : [];
-  const backedUp = [...new Set([...notes.backedUp, ...well.map(({ vmid }) => vmid)])];
-  const about = `${news.kind}/${news.incident}/${news.guest?.vmid ?? ''}/${news.startedAt ?? ''}`;
-  const warnings = withWarnings(notes.warnings ?? {}, news);
-  const isCounted = (COUNTED.test(news.kind) && news.severity === 'info') || remarksOf(news).length > 0;
-  const lines = isCounted ? notes.lines : { ...notes.lines, [about]: line };
-  const kept = Object.entries(lines).filter(([key], n, all) => isSaidOnce(key) || n >= all.length - LINES);
-  return { ...notes, counts, backedUp, warnings, lines: Object.fromEntries(kept) };
+  const entries = Object.entries(lines);
+  const firstKept = entries.length - MAX_LINES;
+  return Object.fromEntries(entries.filter(([key], index) => isReportedOnce(key) || index >= firstKept));
 }
 
 const remarksFact = z.array(z.object({ words: z.string(), guests: z.array(z.string()) }));
 const remarksOf = ({ facts }: News) => remarksFact.safeParse(facts?.['remarks']).data ?? [];
 
 type Warnings = NonNullable<Notes['warnings']>;
-const WARNINGS_KEPT = 50;
-const WARNINGS_SHOWN = 5;
 
 function withWarnings(before: Warnings, news: News): Warnings {
-  const all = new Map(Object.entries(before));
+  const warnings = new Map(Object.entries(before));
   for (const { words, guests } of remarksOf(news)) {
-    const who = guests.length > 0 || !news.node ? guests : [news.node];
-    all.set(shortened(words), [...new Set([...(all.get(shortened(words)) ?? []), ...who])]);
+    const text = shortenWarning(words);
+    const affected = guests.length === 0 && news.node ? [news.node] : guests;
+    warnings.set(text, [...new Set([...(warnings.get(text) ?? []), ...affected])]);
   }
-  return Object.fromEntries([...all].slice(0, WARNINGS_KEPT));
+  return Object.fromEntries([...warnings].slice(0, MAX_WARNINGS_KEPT));
 }
 
-/** Each warning once, in its own words. `runs` belong to alerts, so that they were not noted. */
+/** Lists each warning once, in its own words. `runs` belong to alerts, which is why they are not in the notes. */
 export function warningLines(notes: Notes, runs: readonly News[]): readonly string[] {
-  const all = Object.entries(runs.reduce(withWarnings, notes.warnings ?? {}));
-  const lines = all.slice(0, WARNINGS_SHOWN).map(([words, who]) => `Backup warning (${someOf(who, 3)}): ${words}`);
-  return all.length > WARNINGS_SHOWN ? [...lines, `and ${all.length - WARNINGS_SHOWN} more warnings`] : lines;
+  const warnings = Object.entries(runs.reduce(withWarnings, notes.warnings ?? {}));
+  const lines = warnings
+    .slice(0, MAX_WARNINGS_SHOWN)
+    .map(([text, affected]) => `Backup warning (${someOf(affected, 3)}): ${text}`);
+  if (warnings.length > lines.length) lines.push(`and ${warnings.length - lines.length} more warnings`);
+  return lines;
 }
 
-const isSaidOnce = (about: string): boolean => about.startsWith('system-backup-missing/');
+const isReportedOnce = (key: string): boolean => key.startsWith('system-backup-missing/');
 
-/** What no later report repeats stands where it is read; the rest among the details. */
-export function notedLines({ lines }: Notes, where: 'lines' | 'details'): readonly string[] {
-  const mine = Object.entries(lines).filter(([about]) => isSaidOnce(about) === (where === 'lines'));
-  return [...new Set(mine.map(([, line]) => line))];
+/** A line that no later report repeats belongs to the card's `lines`, where it is read. The others are `details`. */
+export function notedLines({ lines }: Notes, section: 'lines' | 'details'): readonly string[] {
+  const inSection = Object.entries(lines).filter(([key]) => isReportedOnce(key) === (section === 'lines'));
+  return [...new Set(inSection.map(([, line]) => line))];
 }
 
-/** What is kept for the next one: updates until they were posted. */
-export function afterReport({ seen, updates }: Notes, now: number, isWeekly: boolean): Notes {
-  return { ...blankNotes(now), seen, updates: isWeekly ? {} : updates };
+/** Returns the notes with which the next report begins. Updates stay in them until they were posted. */
+export function afterReport({ seen, updates }: Notes, now: number, wereUpdatesPosted: boolean): Notes {
+  return { ...blankNotes(now), seen, updates: wereUpdatesPosted ? {} : updates };
 }

@@ -14,13 +14,13 @@ import type { IncidentParts } from './parts.ts';
 import { nextTime } from './quiet-hours.ts';
 import { routesOf } from './routes.ts';
 
-/** What is noted for the daily report, and the daily report when it is due: rows, both of them. */
+/** Collects notes for the daily report, and posts it when it is due. Both the notes and the due time are stored. */
 export class DailyReport {
   readonly #parts: IncidentParts;
   readonly #nights: KeptNights;
   readonly #orders: OpenOrders;
-  /** When each cluster's next one is due, so that a tick asks the store for nothing. */
-  readonly #next = new Map<string, number>();
+  /** Each cluster's due time is cached here, so that a tick need not ask the store. */
+  readonly #nextDueAt = new Map<string, number>();
 
   constructor(parts: IncidentParts, nights: KeptNights, orders: OpenOrders) {
     this.#orders = orders;
@@ -30,59 +30,68 @@ export class DailyReport {
 
   async note(cluster: string, news: readonly News[], at: number): Promise<void> {
     if (news.length === 0) return;
-    let notes = await this.#notes(cluster, at);
-    for await (const one of eachInSlices(news)) notes = noted(notes, [one]);
-    await this.#keep(cluster, notes);
+    let notes = await this.#loadNotes(cluster, at);
+    for await (const item of eachInSlices(news)) notes = noted(notes, [item]);
+    await this.#saveNotes(cluster, notes);
   }
 
-  /** Posts the daily report if it is due; what was missed while the bot was down comes once. */
-  async pass(cluster: string, now: number): Promise<void> {
+  /** Posts the daily report if it is due. However many were missed while the bot was down, only one is posted. */
+  async postIfDue(cluster: string, now: number): Promise<void> {
     const { config, store } = this.#parts;
     const settings = config.clusters[cluster];
-    if (!settings || (this.#next.get(cluster) ?? 0) > now) return;
-    const name = `digest/${cluster}/${settings.digest.at}/${settings.zone}`;
-    const due = await store.due(name);
-    const later = due !== undefined && due > now;
-    const next = later ? due : nextTime(settings.digest.at, settings.zone, now);
-    if (due === undefined) {
-      // The first one counts from here on.
-      await this.#keep(cluster, await this.#notes(cluster, now));
-      await store.advance(name, now, next);
-    } else if (!later) {
-      const scene = await this.#scene(cluster, settings.zone, now);
-      await this.#show(scene);
-      // Shown first: its key is the day's, so that after a crash in between it is the same message again.
-      await store.advance(name, due, next);
-      await this.#keep(cluster, afterReport(scene.notes, now, isWeekly(now, settings.zone)));
+    if (!settings || (this.#nextDueAt.get(cluster) ?? 0) > now) return;
+    const deadlineKey = `digest/${cluster}/${settings.digest.at}/${settings.zone}`;
+    const dueAt = await store.due(deadlineKey);
+    if (dueAt !== undefined && dueAt > now) {
+      this.#nextDueAt.set(cluster, dueAt);
+      return;
     }
-    this.#next.set(cluster, next);
+
+    const nextAt = nextTime(settings.digest.at, settings.zone, now);
+    if (dueAt === undefined) {
+      // The first report covers the time from now on.
+      await this.#saveNotes(cluster, await this.#loadNotes(cluster, now));
+      await store.advance(deadlineKey, now, nextAt);
+    } else {
+      const scene = await this.#gatherFacts(cluster, settings.zone, now);
+      // It is posted before the deadline moves. Its key is the day, so a crash in between yields the same message again.
+      await this.#post(scene);
+      await store.advance(deadlineKey, dueAt, nextAt);
+      await this.#saveNotes(cluster, afterReport(scene.notes, now, isWeekly(now, settings.zone)));
+    }
+    this.#nextDueAt.set(cluster, nextAt);
   }
 
-  async #scene(cluster: string, zone: string, now: number): Promise<DailyReportScene> {
+  async #gatherFacts(cluster: string, zone: string, now: number): Promise<DailyReportScene> {
     const { nameOf, store, vitals } = this.#parts;
-    const notes = await this.#notes(cluster, now);
+    const notes = await this.#loadNotes(cluster, now);
     const open = await store.incidents({ cluster, states: ['open'] });
-    const over = await store.incidents({ cluster, states: ['resolved'], since: notes.since });
-    const silences = await silencesOf({ entries: (shelf) => store.keptRecords(shelf) }, cluster, now);
-    const oldest = vitals?.(cluster);
-    const found = { cluster, zone, now, notes, incidents: [...open, ...over], silences, nameOf };
+    const resolved = await store.incidents({ cluster, states: ['resolved'], since: notes.since });
+    const silences = await silencesOf({ entries: (collection) => store.keptRecords(collection) }, cluster, now);
     return {
-      ...found,
+      cluster,
+      zone,
+      now,
+      notes,
+      incidents: [...open, ...resolved],
+      silences,
+      nameOf,
+      vitals: vitals?.(cluster),
       keepOff: (await this.#orders.of(cluster)).keepOff,
-      tests: await this.#tests(cluster, notes.since),
+      tests: await this.#backupTests(cluster, notes.since),
       systems: this.#parts.systems?.(cluster),
-      ...(oldest ? { vitals: oldest } : {}),
-      ...(isWeekly(now, zone) ? { backups: await this.#calendar(cluster, now) } : {}),
+      backups: isWeekly(now, zone) ? await this.#calendar(cluster, now) : undefined,
     };
   }
 
   async #calendar(cluster: string, now: number): Promise<BackupCalendar | undefined> {
-    const there = this.#parts.guests?.(cluster) ?? [];
+    const guests = this.#parts.guests?.(cluster) ?? [];
     const nights = await this.#nights.of(cluster, now);
-    return there.some(({ vmid }) => nights.guests[vmid]) ? calendarPicture(lastNights(nights, there)) : undefined;
+    if (!guests.some(({ vmid }) => nights.guests[vmid])) return undefined;
+    return calendarPicture(lastNights(nights, guests));
   }
 
-  async #tests(cluster: string, since: number): Promise<readonly BackupTest[]> {
+  async #backupTests(cluster: string, since: number): Promise<readonly BackupTest[]> {
     const ended = await this.#parts.store.requests({ cluster, since, states: ['done', 'failed'], limit: 1000 });
     return ended
       .filter(({ command }) => command === 'backup test')
@@ -94,25 +103,26 @@ export class DailyReport {
       }));
   }
 
-  async #show(scene: DailyReportScene): Promise<void> {
+  async #post(scene: DailyReportScene): Promise<void> {
     const { config, outbox } = this.#parts;
     const { cluster, now, zone } = scene;
     const day = DateTime.fromMillis(now, { zone }).toISODate();
     for (const { place, digest, tags, pools } of routesOf(config, cluster)) {
-      // The picture names every guest: not where only some of them are anybody's business.
-      const { backups, ...others } = scene;
-      const shown = tags.length + pools.length > 0 ? others : { ...others, backups };
-      if (digest) await outbox.show(`digest/${cluster}/${day ?? ''}/${placeKey(place)}`, place, dailyReportCard(shown));
+      if (!digest) continue;
+      // The calendar names every guest, so a channel that is meant for only some of them does not get it.
+      const isForSomeGuests = tags.length + pools.length > 0;
+      const card = dailyReportCard(isForSomeGuests ? { ...scene, backups: undefined } : scene);
+      await outbox.show(`digest/${cluster}/${day ?? ''}/${placeKey(place)}`, place, card);
     }
   }
 
-  async #notes(cluster: string, now: number): Promise<Notes> {
-    const kept = await this.#parts.store.setting(`incidents/${cluster}/notes`);
-    // Another Bascule may have kept them otherwise: a daily report is not worth a stop.
-    return notesSchema.safeParse(kept === undefined ? undefined : JSON.parse(kept)).data ?? blankNotes(now);
+  async #loadNotes(cluster: string, now: number): Promise<Notes> {
+    const text = await this.#parts.store.setting(`incidents/${cluster}/notes`);
+    // Another version of Bascule may have stored another shape, and a daily report is not worth stopping for.
+    return notesSchema.safeParse(JSON.parse(text ?? 'null')).data ?? blankNotes(now);
   }
 
-  #keep(cluster: string, notes: Notes): Promise<void> {
+  #saveNotes(cluster: string, notes: Notes): Promise<void> {
     return this.#parts.store.saveSetting(`incidents/${cluster}/notes`, JSON.stringify(notes));
   }
 }

@@ -1,13 +1,14 @@
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
+import { titleLineOf } from './card-text.ts';
 import { latest } from './group.ts';
 
-/** An alert is resolved only with proof that the thing is well. Every other end says what it is. */
+/** An alert is called resolved only with proof that the thing is OK again. Every other end has words of its own. */
 
-/** lapsed: it only happened, such as a mail, and its card was closed after a day. */
+/** `unseen` is an end without proof. `lapsed` is the end of a one-off event, such as a mail, whose card closes after a day. */
 export type Ending = 'resolved' | 'unseen' | 'lapsed';
 
-/** It is undefined while the incident is open. */
+/** Returns undefined while the incident is open. */
 export function endingOf({ state, news }: Pick<Incident, 'state' | 'news'>): Ending | undefined {
   if (state === 'open') return undefined;
   const members = latest(news);
@@ -15,21 +16,20 @@ export function endingOf({ state, news }: Pick<Incident, 'state' | 'news'>): End
   return members.some(({ phase }) => phase !== 'ends') ? 'lapsed' : 'resolved';
 }
 
-/** Whether it is over without proof that all of it is well. */
 export function isUnseen(incident: Pick<Incident, 'state' | 'news'>): boolean {
   const ending = endingOf(incident);
   return ending !== undefined && ending !== 'resolved';
 }
 
-/** As they stand before a title. */
+/** These words stand before the title of an alert that has ended. */
 export const ENDING_WORDS: Readonly<Record<Ending, string>> = {
   resolved: 'Resolved',
   unseen: 'No longer seen',
   lapsed: 'Closed after a day',
 };
 
-/** The first line of a news, where it stands among others. */
+/** Returns the line that stands for this news in a list of several. */
 export function headline({ text, unseen }: Pick<News, 'text' | 'unseen'>): string {
-  const [title = ''] = text.split('\n');
+  const title = titleLineOf(text);
   return unseen ? `${ENDING_WORDS.unseen}: ${title}` : title;
 }

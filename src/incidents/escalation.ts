@@ -10,21 +10,21 @@ import { replicasAtRisk } from './lost-changes.ts';
 import { isOfSystem } from './system-groups.ts';
 
 /**
- * An edit tells nobody. This file decides, for every kind of news, when a change of an open alert must notify again:
+ * An edit notifies nobody. This file decides, for every kind of news, when a change of an open alert must notify again:
  * something is new, is worse, or asks for another step. Times are epoch milliseconds.
  */
 
 /** The pause between two escalations of one alert doubles up to these, so that a storm does not become a flood. */
-const LONGEST_PAUSE = toMs(HOUR);
-const LONGEST_CRITICAL_PAUSE = toMs(MINUTE);
-/** So many of a day are told without a pause. */
-const AT_ONCE = 2;
-const SAME_MOMENT = 15_000;
-const KEPT = 10;
-const MOST_POINTS = 200;
+const LONGEST_PAUSE_MS = toMs(HOUR);
+const LONGEST_CRITICAL_PAUSE_MS = toMs(MINUTE);
+/** This many escalations within a day are posted without a pause. */
+const ESCALATIONS_WITHOUT_PAUSE = 2;
+const JUST_OPENED_MS = toMs(15);
+const MAX_ESCALATIONS = 10;
+const MAX_POINTS = 200;
 
-/** These are the course that a trouble takes. They notify only where they make it worse or ask for something. */
-const COURSE: ReadonlySet<NewsKind> = new Set([
+/** These kinds are the expected course of a problem. They notify only where they make it worse or ask for something. */
+const FOLLOW_UP_KINDS: ReadonlySet<NewsKind> = new Set([
   'ha-failover',
   'ha-failback',
   'node-fencing-started',
@@ -33,38 +33,38 @@ const COURSE: ReadonlySet<NewsKind> = new Set([
   'replication-direction-switched',
 ]);
 
-/** The parts of these kinds are levels that one thing passes, such as 95 % and 98 %. */
-const HAS_LEVELS = /^(disk|storage|drive)-/;
+/** The `parts` of these kinds are levels that one thing passes, such as 95 % and 98 %. */
+const KINDS_WITH_LEVELS = /^(disk|storage|drive)-/;
 
-/** What an alert had not told before. */
+/** This is what an alert had not reported before. */
 export type Change = Pick<Escalation, 'why' | 'severity' | 'title' | 'members' | 'points'>;
 
-/** One thing that a news tells. */
+/** A point is one statement of a news item: a severity, an affected thing, or a next step. */
 interface Point {
   readonly why: Escalation['why'];
-  /** It is the same whenever the same is told. */
+  /** The same statement always has the same name. */
   readonly name: string;
   readonly news: News;
 }
 
-/** It is undefined where an edit of the card is enough. */
-export function changeOf(before: Incident, now: Incident, at: number): Change | undefined {
-  if (now.state !== 'open') return undefined;
-  const told = toldBy(before, at);
-  const untold = standing(now.news)
+/** Returns undefined where an edit of the card is enough. */
+export function changeOf(before: Incident, after: Incident, at: number): Change | undefined {
+  if (after.state !== 'open') return undefined;
+  const reported = reportedPointNames(before, at);
+  const unreported = currentProblems(after.news)
     .filter((news) => atLeast(news.severity, 'warning'))
     .flatMap(pointsOf)
-    .filter((point) => !told.has(point.name) && !isStepBack(point, before));
-  const explained = explainedBy(before, [...new Set(untold.map(({ news }) => news))], at);
-  const points = untold.filter((point) => isKeepOff(point) || !explained.has(point.news));
+    .filter((point) => !reported.has(point.name) && !isImprovement(point, before));
+  const explained = explainedByKnownCause(before, [...new Set(unreported.map(({ news }) => news))], at);
+  const points = unreported.filter((point) => isKeepOff(point) || !explained.has(point.news));
   const last = points.at(-1);
-  if (!last || isAfterthought(points, before, at)) return undefined;
+  if (!last || isEarlyRefinement(points, before, at)) return undefined;
   return {
     why: mainReason(points, before),
-    severity: points.map(({ news }) => news.severity).reduce(graver),
+    severity: points.map(({ news }) => news.severity).reduce(higherSeverity),
     title: headline(last.news),
     members: [...new Set(points.map(({ news }) => news.incident))],
-    points: points.slice(0, MOST_POINTS).map(({ name }) => name),
+    points: points.slice(0, MAX_POINTS).map(({ name }) => name),
   };
 }
 
@@ -73,180 +73,185 @@ const KEEP_OFF = 'keep off';
 const isKeepOff = ({ name }: Point): boolean => name.endsWith(KEEP_OFF);
 
 /** A drive or a disk that has got better asks for less, which is no reason to notify. */
-function isStepBack({ why, news }: Point, before: Incident): boolean {
-  if (why !== 'asks' || !HAS_LEVELS.test(news.kind)) return false;
-  const last = openMembers(before).find(({ incident }) => incident === news.incident);
-  return last !== undefined && weight(news.severity) < weight(last.severity);
+function isImprovement({ why, news }: Point, before: Incident): boolean {
+  if (why !== 'asks' || !KINDS_WITH_LEVELS.test(news.kind)) return false;
+  const previous = openMembers(before).find(({ incident }) => incident === news.incident);
+  return previous !== undefined && weight(news.severity) < weight(previous.severity);
 }
 
-const graver = (one: Severity, other: Severity): Severity => (weight(other) > weight(one) ? other : one);
+const higherSeverity = (one: Severity, other: Severity): Severity => (weight(other) > weight(one) ? other : one);
 
-/** The log that names the cause is read a moment after the failure. Whoever opens the notification sees both. */
-function isAfterthought(points: readonly Point[], before: Incident, at: number): boolean {
+/** The log that names the cause is read a moment after the failure. A person who opens the notification sees both. */
+function isEarlyRefinement(points: readonly Point[], before: Incident, at: number): boolean {
   const isBetterAdvice = (point: Point) =>
     point.why === 'asks' && point.news.severity !== 'critical' && !isKeepOff(point);
-  return at - before.openedAt < SAME_MOMENT && !isPutAside(before, at) && points.every(isBetterAdvice);
+  return at - before.openedAt < JUST_OPENED_MS && !isAcknowledgedOrSnoozed(before, at) && points.every(isBetterAdvice);
 }
 
 function mainReason(points: readonly Point[], before: Incident): Escalation['why'] {
-  const known = new Set(openMembers(before).map(({ incident }) => incident));
-  const ofKnown = points.filter(({ news }) => known.has(news.incident));
   if (points.some(isKeepOff)) return 'asks';
-  if (ofKnown.some(({ why }) => why === 'worse')) return 'worse';
+  const knownMembers = new Set(openMembers(before).map(({ incident }) => incident));
+  if (points.some(({ why, news }) => why === 'worse' && knownMembers.has(news.incident))) return 'worse';
   return points.some(({ why }) => why === 'new') ? 'new' : 'asks';
 }
 
-/** Of each open member, the newest news of each kind, guest, node and job since it last ended. A system says all in each. */
-function standing(all: readonly News[]): News[] {
+/**
+ * Returns, for each open member, the newest news of each kind, guest, node and job since that member last ended.
+ * A system says everything in each of its news, so only the kind counts there.
+ */
+function currentProblems(history: readonly News[]): News[] {
   const byMember = new Map<string, Map<string, News>>();
-  for (const news of all) {
+  for (const news of history) {
     const { incident, phase, kind, guest, node, jobId } = news;
     if (phase === 'ends') byMember.delete(incident);
     if (phase === 'ends' || phase === 'note') continue;
-    const own = byMember.get(incident) ?? new Map<string, News>();
-    byMember.set(incident, own.set(isOfSystem(news) ? kind : [kind, guest?.vmid, node, jobId].join(), news));
+    const topic = isOfSystem(news) ? kind : [kind, guest?.vmid, node, jobId].join();
+    const byTopic = byMember.get(incident) ?? new Map<string, News>();
+    byMember.set(incident, byTopic.set(topic, news));
   }
-  return [...byMember.values()].flatMap((own) => [...own.values()]);
+  return [...byMember.values()].flatMap((byTopic) => [...byTopic.values()]);
 }
 
-/** An alert keeps the gravest severity that it has had. This says whether it is critical still. */
+/** An alert keeps the highest severity that it has had. This says whether it is still critical. */
 export const isCriticalNow = ({ news }: Incident): boolean =>
-  standing(news).some(({ severity }) => severity === 'critical');
+  currentProblems(news).some(({ severity }) => severity === 'critical');
 
 function pointsOf(news: News): Point[] {
   const point = (why: Point['why'], name: string): Point => ({ why, name: `${news.incident} ${why} ${name}`, news });
   const severities = SEVERITIES.filter((severity) => atLeast(news.severity, severity));
+  const partReason = KINDS_WITH_LEVELS.test(news.kind) ? 'worse' : 'new';
   return [
     ...severities.map((severity) => point('worse', severity)),
-    ...thingsOf(news).map((thing) => point('new', thing)),
-    ...(news.parts ?? []).map((part) => point(HAS_LEVELS.test(news.kind) ? 'worse' : 'new', part)),
-    ...stepsOf(news).map((step) => point('asks', step)),
+    ...problemNames(news).map((name) => point('new', name)),
+    ...(news.parts ?? []).map((part) => point(partReason, part)),
+    ...stepNames(news).map((name) => point('asks', name)),
   ];
 }
 
-/** Guests that merely suffer from a pool or a node are not troubles of their own. */
-function thingsOf(news: News): string[] {
+function problemNames(news: News): string[] {
   const { kind, guest } = news;
-  if (COURSE.has(kind)) return [];
-  const isOfGuests = guest !== undefined || /^(backup|guest)-/.test(kind);
-  const guests = isOfGuests ? badGuests(news).map(({ vmid }) => `${kind} ${vmid}`) : [];
-  return [kind, ...guests];
+  if (FOLLOW_UP_KINDS.has(kind)) return [];
+  // Guests that merely suffer from a pool or a node are not problems of their own.
+  const isAboutGuests = guest !== undefined || /^(backup|guest)-/.test(kind);
+  if (!isAboutGuests) return [kind];
+  return [kind, ...badGuests(news).map(({ vmid }) => `${kind} ${vmid}`)];
+}
+
+function stepNames(news: News): string[] {
+  const stepLines = news.text.split('\n').filter((line) => /^Next: (?!wait\b|nothing\b)/.test(line));
+  const names = stepLines.map(stepName);
+  if (replicasAtRisk({ news: [news] }).length > 0) names.push(KEEP_OFF);
+  return names;
 }
 
 /** A step is known by its first words, without those that hold numbers: lists of jobs and guests grow and shrink. */
-function stepsOf(news: News): string[] {
-  const steps = news.text
-    .split('\n')
-    .filter((line) => /^Next: (?!wait\b|nothing\b)/.test(line))
-    .map((line) => (/^Next: keep \S+ OFF/.test(line) ? KEEP_OFF : firstWords(line.slice('Next: '.length))));
-  return replicasAtRisk({ news: [news] }).length > 0 ? [...steps, KEEP_OFF] : steps;
+function stepName(line: string): string {
+  if (/^Next: keep \S+ OFF/.test(line)) return KEEP_OFF;
+  const step = line.slice('Next: '.length).toLowerCase();
+  const words = step.split(/[\s,.:;]+/).filter((word) => /^\D+$/.test(word));
+  return words.slice(0, 5).join(' ');
 }
 
-function firstWords(step: string): string {
-  const words = step.toLowerCase().split(/[\s,.:;]+/);
-  return words
-    .filter((word) => /^\D+$/.test(word))
-    .slice(0, 5)
-    .join(' ');
-}
-
-/** Whether somebody has said that they know: that covers what stood on the card then, and nothing else. */
-const isPutAside = ({ acknowledged, snoozed }: Incident, at: number): boolean =>
+/** Either covers what stood on the card at that time, and nothing else. */
+const isAcknowledgedOrSnoozed = ({ acknowledged, snoozed }: Incident, at: number): boolean =>
   acknowledged !== undefined || (snoozed !== undefined && snoozed.until > at);
 
-/** What was told within the last half hour is no news when it comes back, so that flapping stays quiet. */
-function toldBy(incident: Incident, at: number): ReadonlySet<string> {
+/** What was reported within the last half hour is not new when it comes back, so that flapping stays quiet. */
+function reportedPointNames(incident: Incident, at: number): ReadonlySet<string> {
   const { news, changedAt, escalations = [] } = incident;
-  const namesIn = (some: readonly News[]) => some.flatMap(pointsOf).map(({ name }) => name);
-  const onCard = namesIn(standing(news));
-  if (isPutAside(incident, at) && !isFlapping(incident)) return new Set(onCard);
+  const pointNames = (items: readonly News[]) => items.flatMap(pointsOf).map(({ name }) => name);
+  const onCard = pointNames(currentProblems(news));
+  if (isAcknowledgedOrSnoozed(incident, at) && !isFlapping(incident)) return new Set(onCard);
+
   const isRecent = (time: number) => at - time < FLAPPING;
-  const ends = news.filter(({ phase }) => phase === 'ends');
-  const justEnded = new Set(ends.filter((end) => isRecent(timeOf(end) ?? changedAt)).map((end) => end.incident));
+  const recentEnds = news.filter((item) => item.phase === 'ends' && isRecent(endTimeMs(item) ?? changedAt));
+  const justEnded = new Set(recentEnds.map((end) => end.incident));
   return new Set([
     ...onCard,
-    ...namesIn(news.filter((one) => justEnded.has(one.incident) && one.phase !== 'ends')),
-    ...escalations.filter((one) => isRecent(one.at)).flatMap(({ points }) => points),
+    ...pointNames(news.filter((item) => justEnded.has(item.incident) && item.phase !== 'ends')),
+    ...escalations.filter((escalation) => isRecent(escalation.at)).flatMap(({ points }) => points),
   ]);
 }
 
-function timeOf({ endedAt, at }: News): number | undefined {
+function endTimeMs({ endedAt, at }: News): number | undefined {
   const seconds = endedAt ?? at;
-  return seconds === undefined ? undefined : seconds * 1000;
+  return seconds === undefined ? undefined : toMs(seconds);
 }
 
-/** Those of `fresh` that are one more victim of a cause which the card has told of, and no graver than it. */
-function explainedBy(before: Incident, fresh: readonly News[], at: number): ReadonlySet<News> {
-  const open = standing(before.news);
-  const isStormy = at - before.changedAt <= GROUPED && !isPutAside(before, at);
-  const isOfStorm = (news: News, other: News) =>
-    isAnotherThing(news, other) && atLeast(other.severity, news.severity) && haveOneCause(news, other);
-  const isExplained = (news: News) =>
-    followsFromFailures(news, open) ||
-    (isStormy && !open.some((other) => !isAnotherThing(news, other)) && open.some((other) => isOfStorm(news, other)));
+/** Returns those of `fresh` that are one more victim of a cause which the card has reported, and no more severe. */
+function explainedByKnownCause(before: Incident, fresh: readonly News[], at: number): ReadonlySet<News> {
+  const open = currentProblems(before.news);
+  const isStormGoingOn = at - before.changedAt <= GROUPED && !isAcknowledgedOrSnoozed(before, at);
+  const isExplained = (news: News): boolean => {
+    if (followsFromFailures(news, open)) return true;
+    // Later news about the same thing have the same cause, of course, and are judged by what they say.
+    if (!isStormGoingOn || open.some((known) => isAboutSameThing(news, known))) return false;
+    return open.some((known) => atLeast(known.severity, news.severity) && haveOneCause(news, known));
+  };
   return new Set(fresh.filter(isExplained));
 }
 
-/** A later word about the same thing has the same cause, of course, and is judged by what it says. */
-function isAnotherThing(one: News, other: News): boolean {
-  return one.incident !== other.incident || one.guest?.vmid !== other.guest?.vmid || one.node !== other.node;
+function isAboutSameThing(one: News, other: News): boolean {
+  return one.incident === other.incident && one.guest?.vmid === other.guest?.vmid && one.node === other.node;
 }
 
-/** The incident with that change among its escalations. `places` are those where its card stands already. */
+/** Returns the incident with that change among its escalations. Its card is already posted at `places`. */
 export function escalated(
   before: Incident,
-  now: Incident,
+  after: Incident,
   change: Change,
   places: readonly string[],
   at: number,
 ): Incident {
-  const all = now.escalations ?? [];
-  const done = all.filter((one) => one.at <= at);
-  const waiting = all.find((one) => one.at > at);
-  const joined = waiting ? together(waiting, change) : change;
-  const isUrgent = isPutAside(before, at) || weight(change.severity) > weight(before.severity);
-  const escalation: Escalation = {
-    ...joined,
-    number: (done.at(-1)?.number ?? 0) + 1,
-    at: isUrgent ? at : Math.max(at, endOfPause(done, joined.severity, at)),
+  const earlier = after.escalations ?? [];
+  const past = earlier.filter((escalation) => escalation.at <= at);
+  const pending = earlier.find((escalation) => escalation.at > at);
+  const merged = pending ? mergeChanges(pending, change) : change;
+  const isUrgent = isAcknowledgedOrSnoozed(before, at) || weight(change.severity) > weight(before.severity);
+  const added: Escalation = {
+    ...merged,
+    number: (past.at(-1)?.number ?? 0) + 1,
+    at: isUrgent ? at : Math.max(at, endOfPause(past, merged.severity, at)),
     places,
-    reminders: now.reminders,
+    reminders: after.reminders,
   };
-  const escalations = [...done, escalation].slice(-KEPT);
-  // A warning beside a critical trouble that somebody has taken up must not wake them for that one again.
-  if (!atLeast(joined.severity, now.severity)) return { ...now, escalations };
-  const { acknowledged: _, snoozed: __, ...unanswered } = now;
+  const escalations = [...past, added].slice(-MAX_ESCALATIONS);
+  // A warning beside a critical problem that somebody has acknowledged must not wake them for that problem again.
+  if (!atLeast(merged.severity, after.severity)) return { ...after, escalations };
+  const { acknowledged: _, snoozed: __, ...unanswered } = after;
   return { ...unanswered, escalations };
 }
 
-const together = (waiting: Change, change: Change): Change => ({
-  why: waiting.why,
-  title: waiting.title,
-  severity: graver(waiting.severity, change.severity),
-  members: [...new Set([...waiting.members, ...change.members])],
-  points: [...waiting.points, ...change.points].slice(0, MOST_POINTS),
+const mergeChanges = (pending: Change, change: Change): Change => ({
+  why: pending.why,
+  title: pending.title,
+  severity: higherSeverity(pending.severity, change.severity),
+  members: [...new Set([...pending.members, ...change.members])],
+  points: [...pending.points, ...change.points].slice(0, MAX_POINTS),
 });
 
-function endOfPause(done: readonly Escalation[], severity: Severity, at: number): number {
-  const today = done.filter((one) => at - one.at < toMs(DAY));
-  const last = today.at(-1);
-  if (!last || today.length < AT_ONCE) return at;
-  const longest = severity === 'critical' ? LONGEST_CRITICAL_PAUSE : LONGEST_PAUSE;
-  return last.at + Math.min(toMs(MINUTE) * 2 ** (today.length - AT_ONCE), longest);
+function endOfPause(past: readonly Escalation[], severity: Severity, at: number): number {
+  const withinDay = past.filter((escalation) => at - escalation.at < toMs(DAY));
+  const last = withinDay.at(-1);
+  if (!last || withinDay.length < ESCALATIONS_WITHOUT_PAUSE) return at;
+  const pauseMs = toMs(MINUTE) * 2 ** (withinDay.length - ESCALATIONS_WITHOUT_PAUSE);
+  const longestMs = severity === 'critical' ? LONGEST_CRITICAL_PAUSE_MS : LONGEST_PAUSE_MS;
+  return last.at + Math.min(pauseMs, longestMs);
 }
 
-/** The newest escalation whose time has come, and that is at least so grave. */
-export function lastEscalation({ escalations = [] }: Incident, least: Severity, now: number): Escalation | undefined {
-  return escalations.findLast(({ at, severity }) => at <= now && atLeast(severity, least));
+/** Returns the newest escalation that is due and has at least this severity. */
+export function lastEscalation({ escalations = [] }: Incident, minimum: Severity, now: number): Escalation | undefined {
+  return escalations.findLast(({ at, severity }) => at <= now && atLeast(severity, minimum));
 }
 
-/** Whoever acknowledges or snoozes has just read the card, so what waits to be told is told. */
+/** A person who acknowledges or snoozes has just read the card, so a pending escalation has nothing to add. */
 export function withoutWaiting(incident: Incident, at: number): Incident {
   const { escalations } = incident;
-  return escalations ? { ...incident, escalations: escalations.filter((one) => one.at <= at) } : incident;
+  if (!escalations) return incident;
+  return { ...incident, escalations: escalations.filter((escalation) => escalation.at <= at) };
 }
 
-/** Whether somebody acknowledged or snoozed the alert when that change was on its card already. */
+/** Whether somebody acknowledged or snoozed the alert when that change was already on its card. */
 export function isAnswered(
   { acknowledged, snoozed }: Incident,
   escalation: Escalation | undefined,

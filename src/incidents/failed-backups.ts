@@ -4,59 +4,60 @@ import type { News } from '../core/news.ts';
 import { guestName, guestNames } from '../monitoring/detectors/guest-names.ts';
 import { badGuests, isFailedBackup } from './kinds.ts';
 
-/** Failed backups as they stand now: who was backed up since is no longer among those that wait. */
-export function withoutBackedUp(members: readonly News[], all: readonly News[]): readonly News[] {
-  const left = members.flatMap((one): News[] => {
-    if (!isFailedBackup(one.kind) || one.phase === 'ends') return [one];
-    const good = backedUpSince(one, all);
-    const bad = badGuests(one);
-    const waiting = bad.filter(({ vmid }) => !good.has(vmid));
-    if (waiting.length === bad.length) return [one];
-    return waiting.length === 0 ? [] : [{ ...one, guests: waiting, text: textOf(one, bad, waiting) }];
+/** Returns the members without those guests whose backup failed but who have been backed up since. */
+export function withoutBackedUp(members: readonly News[], history: readonly News[]): readonly News[] {
+  const remaining = members.flatMap((member): News[] => {
+    if (!isFailedBackup(member.kind) || member.phase === 'ends') return [member];
+    const backedUp = backedUpSince(member, history);
+    const failed = badGuests(member);
+    const stillFailed = failed.filter(({ vmid }) => !backedUp.has(vmid));
+    if (stillFailed.length === failed.length) return [member];
+    if (stillFailed.length === 0) return [];
+    return [{ ...member, guests: stillFailed, text: partlyFixedText(member, failed, stillFailed) }];
   });
-  // That all are backed up again is for the detector to say.
-  return left.length > 0 ? left : members;
+  // Only the detector may say that all guests are backed up again.
+  return remaining.length > 0 ? remaining : members;
 }
 
-function backedUpSince(one: News, all: readonly News[]): ReadonlySet<number> {
-  const later = all.slice(all.indexOf(one) + 1).filter(({ incident }) => incident === one.incident);
-  const fine = later.flatMap(({ guests = [] }) => guests.filter(({ result }) => result === 'ok'));
-  return new Set(fine.map(({ vmid }) => vmid));
+function backedUpSince(failure: News, history: readonly News[]): ReadonlySet<number> {
+  const later = history.slice(history.indexOf(failure) + 1).filter(({ incident }) => incident === failure.incident);
+  const backedUp = later.flatMap(({ guests = [] }) => guests.filter(({ result }) => result === 'ok'));
+  return new Set(backedUp.map(({ vmid }) => vmid));
 }
 
 type Guests = ReturnType<typeof badGuests>;
 
-function textOf({ text }: News, bad: Guests, waiting: Guests): string {
+function partlyFixedText({ text }: News, failed: Guests, stillFailed: Guests): string {
   const [, ...lines] = text.split('\n');
-  const done = bad.filter((guest) => !waiting.includes(guest));
-  const isOver = (line: string) => done.some((guest) => line.startsWith(`${guestName(guest)}: `));
+  const backedUp = failed.filter((guest) => !stillFailed.includes(guest));
+  const isOutdated = (line: string) => backedUp.some((guest) => line.startsWith(`${guestName(guest)}: `));
   return [
-    `Backup FAILED: ${guestNames(waiting, 2)}`,
-    `Backed up again: ${guestNames(done, 3)}`,
-    ...lines.filter((line) => !isOver(line)),
+    `Backup FAILED: ${guestNames(stillFailed, 2)}`,
+    `Backed up again: ${guestNames(backedUp, 3)}`,
+    ...lines.filter((line) => !isOutdated(line)),
   ].join('\n');
 }
 
-const BUTTONS = 3;
+const MAX_BUTTONS = 3;
 
-/** A new try on a storage that is still full would fail as well: first comes what fills it. */
+/** A retry on a storage that is still full would fail as well, so the first button shows what fills it. */
 export function backupOffers(open: readonly News[]): readonly Offer[] {
-  const full = open.filter(({ kind }) => kind === 'storage-full');
-  const spaces = full.slice(0, BUTTONS).map(({ facts, node }) => ({
-    label: `Show what fills ${asText(facts?.['storage']) || 'it'}`,
-    style: 'primary' as const,
-    command: 'storage space',
-    options: { storage: asText(facts?.['storage']), ...(node ? { node } : {}) },
-  }));
-  const isHopeless = (error = '') =>
-    full.length > 0 && !error.startsWith('Hook script') && /no space|out of space|quota/i.test(error);
-  const failed = open.filter(({ kind }) => isFailedBackup(kind) || kind === 'backup-too-old');
-  const guests = failed.flatMap(badGuests).filter(({ error }) => !isHopeless(error));
-  const retries = [...new Set(guests.map(({ vmid }) => vmid))].slice(0, BUTTONS).map((vmid) => ({
-    label: `Retry ${vmid}`,
-    style: 'primary' as const,
-    command: 'backup run',
-    options: { vmid: String(vmid) },
-  }));
-  return [...spaces, ...retries];
+  const fullStorages = open.filter(({ kind }) => kind === 'storage-full');
+  const wouldFailAgain = (error = '') =>
+    fullStorages.length > 0 && !error.startsWith('Hook script') && /no space|out of space|quota/i.test(error);
+  const failures = open.filter(({ kind }) => isFailedBackup(kind) || kind === 'backup-too-old');
+  const retriable = failures.flatMap(badGuests).filter(({ error }) => !wouldFailAgain(error));
+  const vmids = [...new Set(retriable.map(({ vmid }) => vmid))];
+  return [...fullStorages.slice(0, MAX_BUTTONS).map(showSpaceOffer), ...vmids.slice(0, MAX_BUTTONS).map(retryOffer)];
+}
+
+function showSpaceOffer({ facts, node }: News): Offer {
+  const storage = asText(facts?.['storage']);
+  const options: Record<string, string> = { storage };
+  if (node) options['node'] = node;
+  return { label: `Show what fills ${storage || 'it'}`, style: 'primary', command: 'storage space', options };
+}
+
+function retryOffer(vmid: number): Offer {
+  return { label: `Retry ${vmid}`, style: 'primary', command: 'backup run', options: { vmid: String(vmid) } };
 }

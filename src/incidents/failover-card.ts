@@ -1,13 +1,15 @@
 import { z } from 'zod';
-import type { Card, Offer } from '../core/card.ts';
+import type { Card, Offer, Table } from '../core/card.ts';
 import { SENT_COPY } from '../core/copies.ts';
 import type { Incident } from '../core/incident.ts';
-import type { News } from '../core/news.ts';
+import type { GuestName, News } from '../core/news.ts';
 import { clock, duration, size, zoneName } from '../core/text/format.ts';
+import { toMs } from '../core/time-units.ts';
 import { guestName, guestNames } from '../monitoring/detectors/guest-names.ts';
 import { missingFact, wayToDisks, whereDisksAre } from '../monitoring/detectors/ha/copies.ts';
 import { lossText } from '../monitoring/detectors/ha/data-loss.ts';
 import { AFTER_ERROR, ORDERED } from '../monitoring/detectors/ha/failover.ts';
+import { clockWithZone, titleLineOf } from './card-text.ts';
 import { ENDING_WORDS } from './ending.ts';
 import {
   failbackOffers,
@@ -22,282 +24,309 @@ import {
 } from './lost-changes.ts';
 import { recoveredOf } from './recovered-guests.ts';
 
-/** The card of a node whose guests HA started elsewhere: who is down, who runs where, and what was lost. */
+/** This is the card of a node whose guests HA started elsewhere: which are down, which run where, and what was lost. */
 
-/** So many guests stand as lines, which a phone shows whole; more are a table. */
-const LINES = 4;
+/** Up to this many guests get a line each, which a phone shows whole. More become a table. */
+const MAX_GUEST_LINES = 4;
+/** More buttons would push Acknowledge out of sight. The card names all jobs. */
+const MAX_DISABLE_BUTTONS = 6;
 
+/** These news are about one guest that left a failed node. */
 export type Failover = News & { readonly guest: NonNullable<News['guest']> };
 
-export const failoversOf = ({ news }: Pick<Incident, 'news'>): readonly Failover[] =>
-  news
-    .filter((one): one is Failover => /^ha-failover(-failed)?$/.test(one.kind) && one.guest !== undefined)
-    .filter((one, n, all) => all.findLastIndex(({ guest }) => guest.vmid === one.guest.vmid) === n)
-    .sort((a, b) => a.guest.vmid - b.guest.vmid);
+const isFailover = (news: News): news is Failover =>
+  /^ha-failover(-failed)?$/.test(news.kind) && news.guest !== undefined;
 
-type Body = Pick<Card, 'title' | 'lines' | 'table' | 'details'>;
+const byVmid = (a: Failover, b: Failover): number => a.guest.vmid - b.guest.vmid;
 
-/** With the guests that a person started elsewhere, since those lose changes in the same way. */
+/** Returns the newest failover of each guest. */
+export function failoversOf({ news }: Pick<Incident, 'news'>): readonly Failover[] {
+  const newest = new Map(news.filter(isFailover).map((failover) => [failover.guest.vmid, failover]));
+  return [...newest.values()].sort(byVmid);
+}
+
+/** Besides HA's failovers, this returns the guests that a person started elsewhere: they lose changes in the same way. */
 export function movesOf(incident: Pick<Incident, 'news'>): readonly Failover[] {
-  const told = incident.news.findLast(({ facts }) => Array.isArray(facts?.['recovered']));
-  if (!told) return failoversOf(incident);
+  const recovery = incident.news.findLast(({ facts }) => Array.isArray(facts?.['recovered']));
+  if (!recovery) return failoversOf(incident);
+  const fencedAt = recovery.facts?.['fencedAt'];
+  const facts: News['facts'] = fencedAt ? { byHand: true, fencedAt } : { byHand: true };
   const byHand = recoveredOf(incident).map(
     ({ to, dataLoss, upAt, ...guest }): Failover => ({
-      ...told,
+      ...recovery,
       guest,
-      from: told.node,
+      from: recovery.node,
       to,
       dataLoss,
       endedAt: upAt,
-      facts: { byHand: true, ...(told.facts?.['fencedAt'] ? { fencedAt: told.facts['fencedAt'] } : {}) },
+      facts,
     }),
   );
-  return [...failoversOf(incident), ...byHand].sort((a, b) => a.guest.vmid - b.guest.vmid);
+  return [...failoversOf(incident), ...byHand].sort(byVmid);
 }
 
 export const isByHand = ({ facts }: News): boolean => facts?.['byHand'] === true;
 
-export function failoverCard(incident: Incident, zone: string, since: Since): Body {
+export const isFailed = ({ kind }: News): boolean => kind === 'ha-failover-failed';
+
+const missingDisksOf = ({ facts }: Failover) => missingFact.safeParse(facts?.['missingDisks']).data;
+
+/** Nothing will start such a guest by itself: HA gave up, it has no disks, or a person has only moved it. */
+const staysDown = (move: Failover): boolean =>
+  isFailed(move) || missingDisksOf(move) !== undefined || (isByHand(move) && move.endedAt === undefined);
+
+/** Whether somebody switched the node off on purpose. Then it is no alarm that its other guests are down. */
+export function isShutDown(moves: readonly Failover[]): boolean {
+  const byHa = moves.filter((move) => !isByHand(move));
+  return byHa.length > 0 && byHa.every((move) => !isFailed(move) && move.facts?.['cause'] === ORDERED);
+}
+
+type Body = Pick<Card, 'title' | 'lines' | 'table' | 'details'>;
+
+export function failoverCard(incident: Incident, zone: string, safeguards: Since): Body {
   const moves = movesOf(incident);
-  const from = moves[0]?.from ?? incident.key;
-  const isOver = incident.state === 'resolved';
-  const wait = isShutDown(moves) ? `Down until ${from} is back` : undefined;
-  const down = isOver ? [] : downNames(incident);
-  const isKeptOff = mustStayOff(incident, since) && upSince(incident) === undefined;
+  const node = moves[0]?.from ?? incident.key;
+  const isOpen = incident.state === 'open';
+  const wasShutDown = isShutDown(moves);
+  const hasTable = moves.length > MAX_GUEST_LINES;
+  const unmanaged = isOpen ? downNames(incident) : [];
+
+  const lines = [
+    ...lossLines(moves),
+    ...moves.filter(isFailed).flatMap((move) => failedStartLines(move, isOpen)),
+    ...otherNewsLines(incident),
+  ];
+  if (wasShutDown) lines.push(...unmanaged.map((names) => `Down until ${node} is back: ${names}`));
+  lines.push(...nodeBackLines(incident, node), ...keepLines(incident, node, zone, safeguards));
+  if (isOpen) {
+    const isKeptOff = mustStayOff(incident, safeguards) && upSince(incident) === undefined;
+    lines.push(...moves.flatMap((move) => missingDiskLines(move, isKeptOff)));
+  }
+
+  const details: string[] = [];
+  if (!hasTable) details.push(...moves.filter(({ endedAt }) => endedAt !== undefined).map(describeDowntime));
+  if (!isOpen) details.push(...wasDownLines(incident));
+  if (!wasShutDown) details.push(...unmanaged.map((names) => `Not managed by HA, not started elsewhere: ${names}`));
+  if (unmanaged.length > 0) details.push(...sentCopyLines(incident));
+  details.push(...nodeTimeLines(moves, node, zone), ...replicaLines(moves, zone), ...memoryLines(moves));
+  if (isOpen) details.push(...failbackLines(moves, node, safeguards));
+
   return {
-    title: isOver ? backTitle(incident, from, since) : openTitle(incident, moves, from),
-    lines: [
-      ...lossLines(moves),
-      ...moves.filter(isFailed).flatMap((move) => failedLines(move, isOver)),
-      ...otherLines(incident),
-      ...(wait ? down.map((names) => `${wait}: ${names}`) : []),
-      ...upLines(incident, from),
-      ...keepLines(incident, from, zone, since),
-      ...(isOver ? [] : moves.flatMap((move) => diskLines(move, isKeptOff))),
-    ],
-    details: [
-      ...(moves.length > LINES ? [] : moves.filter(({ endedAt }) => endedAt !== undefined).map(downTime)),
-      ...(isOver ? wasDownLines(incident) : []),
-      ...(wait ? [] : down.map((names) => `Not managed by HA, not started elsewhere: ${names}`)),
-      ...(down.length > 0 ? sentCopyLines(incident) : []),
-      ...timesLine(moves, from, zone),
-      ...replicaLine(moves, zone),
-      ...memoryLine(moves),
-      ...failbackLine(incident, moves, from, since),
-    ],
-    ...(moves.length > LINES ? { table: table(moves) } : {}),
+    title: isOpen ? openTitle(incident, moves, node) : resolvedTitle(incident, node, safeguards),
+    lines,
+    details,
+    table: hasTable ? movesTable(moves) : undefined,
   };
 }
 
-function failedLines(move: Failover, isOver: boolean): readonly string[] {
+function failedStartLines(move: Failover, isOpen: boolean): readonly string[] {
   const { guest, node, to } = move;
-  const missing = missingOf(move);
-  const failed = `${guestName(guest)} did not start on ${node ?? to ?? 'another node'}`;
-  if (isOver)
-    return [`${failed}, and was not seen running since.`, ...(missing ? [whereDisksAre(guest, missing)] : [])];
-  return missing ? [] : [`${failed}: ${AFTER_ERROR}.`];
+  const missingDisks = missingDisksOf(move);
+  const failure = `${guestName(guest)} did not start on ${node ?? to ?? 'another node'}`;
+  if (isOpen) return missingDisks ? [] : [`${failure}: ${AFTER_ERROR}.`];
+  const lines = [`${failure}, and was not seen running since.`];
+  if (missingDisks) lines.push(whereDisksAre(guest, missingDisks));
+  return lines;
 }
 
-const sentCopyLines = ({ news }: Incident): readonly string[] =>
-  news
-    .findLast(({ text }) => text.includes(SENT_COPY))
-    ?.text.split('\n')
-    .filter((line) => line.startsWith(SENT_COPY)) ?? [];
-
-export const isFailed = ({ kind }: News): boolean => kind === 'ha-failover-failed';
-
-/** `Failover from ovh2: 104 mongodb DOWN, 103 nutrition runs on ovh3`. */
-function openTitle(incident: Incident, moves: readonly Failover[], from: string): string {
-  const isOrdered = isShutDown(moves);
-  const failed = moves.filter(isDown);
-  const up = moves.filter((move) => !isDown(move));
-  const running = up.filter(({ endedAt }) => endedAt !== undefined);
-  const starting = up.filter(({ endedAt }) => endedAt === undefined);
-  const down = [...failed.map(({ guest }) => guest), ...(isOrdered ? [] : unmanagedDown(incident))];
-  const parts = [
-    ...(down.length > 0 ? [`${whom(down)} DOWN`] : []),
-    ...(starting.length > 0 ? [state(starting, 'starts', 'start')] : []),
-    ...(running.length > 0 ? [state(running, 'runs', 'run')] : []),
-  ];
-  return `${isOrdered ? `${from} was shut down` : `Failover from ${from}`}: ${parts.join(', ')}`;
+function sentCopyLines({ news }: Incident): readonly string[] {
+  const newest = news.findLast(({ text }) => text.includes(SENT_COPY));
+  if (!newest) return [];
+  return newest.text.split('\n').filter((line) => line.startsWith(SENT_COPY));
 }
 
-/** Nothing will start it by itself: HA gave up, it has no disks, or a person has only moved it. */
-const isDown = (move: Failover): boolean =>
-  isFailed(move) || missingOf(move) !== undefined || (isByHand(move) && move.endedAt === undefined);
+/** An example is `Failover from ovh2: 104 mongodb DOWN, 103 nutrition runs on ovh3`. */
+function openTitle(incident: Incident, moves: readonly Failover[], node: string): string {
+  const wasShutDown = isShutDown(moves);
+  const down = moves.filter(staysDown).map(({ guest }) => guest);
+  if (!wasShutDown) down.push(...unmanagedGuests(incident));
+  const moved = moves.filter((move) => !staysDown(move));
+  const starting = moved.filter(({ endedAt }) => endedAt === undefined);
+  const running = moved.filter(({ endedAt }) => endedAt !== undefined);
 
-/** Somebody switched the node off on purpose: that the others on it are down is no alarm. */
-export const isShutDown = (moves: readonly Failover[]): boolean =>
-  !moves.every(isByHand) &&
-  moves.every((move) => isByHand(move) || (!isFailed(move) && move.facts?.['cause'] === ORDERED));
+  const parts: string[] = [];
+  if (down.length > 0) parts.push(`${nameOrCount(down)} DOWN`);
+  if (starting.length > 0) parts.push(describeNewNodes(starting, 'start'));
+  if (running.length > 0) parts.push(describeNewNodes(running, 'run'));
+  const event = wasShutDown ? `${node} was shut down` : `Failover from ${node}`;
+  return `${event}: ${parts.join(', ')}`;
+}
 
-const whom = (guests: readonly { readonly vmid: number; readonly name?: string }[]): string =>
-  guests.length > 2 ? `${guests.length} guests` : guests.map(guestName).join(' and ');
+function nameOrCount(guests: readonly GuestName[]): string {
+  if (guests.length > 2) return `${guests.length} guests`;
+  return guests.map(guestName).join(' and ');
+}
 
-function state(moves: readonly Failover[], one: string, many: string): string {
+function describeNewNodes(moves: readonly Failover[], verb: 'start' | 'run'): string {
+  const guests = nameOrCount(moves.map(({ guest }) => guest));
+  const inflected = moves.length === 1 ? `${verb}s` : verb;
   const nodes = [...new Set(moves.flatMap(({ to }) => to ?? []))];
-  return `${whom(moves.map(({ guest }) => guest))} ${moves.length === 1 ? one : many} on ${nodes.join(nodes.length === 2 ? ' and ' : ', ')}`;
+  const separator = nodes.length === 2 ? ' and ' : ', ';
+  return `${guests} ${inflected} on ${nodes.join(separator)}`;
 }
 
-function backTitle(incident: Incident, from: string, since: Since): string {
-  if (wasRemoved(incident)) return `${ENDING_WORDS.unseen}: ${from} was removed from the cluster after its failover`;
-  const left = leftToDo(incident, since);
-  const failed = failoversOf(incident).filter(isFailed);
-  const down = failed.length > 0 ? [`${whom(failed.map(({ guest }) => guest))} NOT started again`] : [];
-  if (left || down.length > 0) return [`${from} is back`, ...down, ...(left ? [left] : [])].join(', ');
-  return `Resolved: ${from} is back after its ${isShutDown(failoversOf(incident)) ? 'shutdown' : 'failover'}`;
+function resolvedTitle(incident: Incident, node: string, safeguards: Since): string {
+  if (wasRemoved(incident)) return `${ENDING_WORDS.unseen}: ${node} was removed from the cluster after its failover`;
+  const failovers = failoversOf(incident);
+  const notStarted = failovers.filter(isFailed).map(({ guest }) => guest);
+  const workLeft = leftToDo(incident, safeguards);
+
+  const problems: string[] = [];
+  if (notStarted.length > 0) problems.push(`${nameOrCount(notStarted)} NOT started again`);
+  if (workLeft) problems.push(workLeft);
+  if (problems.length > 0) return `${node} is back, ${problems.join(', ')}`;
+  const event = isShutDown(failovers) ? 'shutdown' : 'failover';
+  return `Resolved: ${node} is back after its ${event}`;
 }
 
-/** Who moved, how long each was down and what it lost; and who had to wait. */
+/** Says which guests moved, how long each was down and what it lost, and which had to wait for their node. */
 export function costLines(incident: Incident): readonly string[] {
   const moves = movesOf(incident);
-  return [
-    ...(moves.length > LINES
-      ? lossLines(moves)
-      : moves.map((move) =>
-          isFailed(move)
-            ? `${guestName(move.guest)}: failover FAILED`
-            : `${downTime(move)}, ${lossText(move.dataLoss)}`,
-        )),
-    ...wasDownLines(incident),
-  ];
+  const moveLines = moves.length > MAX_GUEST_LINES ? lossLines(moves) : moves.map(describeCost);
+  return [...moveLines, ...wasDownLines(incident)];
 }
 
-function downTime({ guest, to, startedAt, endedAt }: Failover): string {
+function describeCost(move: Failover): string {
+  if (isFailed(move)) return `${guestName(move.guest)}: failover FAILED`;
+  return `${describeDowntime(move)}, ${lossText(move.dataLoss)}`;
+}
+
+function describeDowntime({ guest, to, startedAt, endedAt }: Failover): string {
   if (startedAt === undefined || endedAt === undefined) return `${guestName(guest)} starts on ${to ?? 'another node'}`;
   return `${guestName(guest)} was down ${duration(endedAt - startedAt)}`;
 }
 
-function lossLine(move: Failover): string {
+function describeLoss(move: Failover): string {
   const { guest, dataLoss, to } = move;
   const loss = lossText(dataLoss);
   if (isByHand(move)) return `${guestName(guest)}, recovered by hand on ${to ?? 'another node'}: ${loss}.`;
-  return `${guestName(guest)}${/^lost (up|only)/.test(loss) ? '' : ':'} ${loss}.`;
+  if (/^lost (up|only)/.test(loss)) return `${guestName(guest)} ${loss}.`;
+  return `${guestName(guest)}: ${loss}.`;
 }
 
-const missingOf = ({ facts }: Failover) => missingFact.safeParse(facts?.['missingDisks']).data;
-
-/** It cannot start where HA took it: where its data is, and how it gets there. */
-function diskLines(move: Failover, isKeptOff: boolean): readonly string[] {
-  const missing = missingOf(move);
-  return missing ? [whereDisksAre(move.guest, missing), ...wayToDisks(move.guest, missing, isKeptOff)] : [];
+/** For a guest that cannot start where HA took it, this says where its data is and how to bring the two together. */
+function missingDiskLines(move: Failover, isKeptOff: boolean): readonly string[] {
+  const missingDisks = missingDisksOf(move);
+  if (!missingDisks) return [];
+  return [whereDisksAre(move.guest, missingDisks), ...wayToDisks(move.guest, missingDisks, isKeptOff)];
 }
 
 function lossLines(moves: readonly Failover[]): readonly string[] {
-  const moved = moves.filter((move) => !isFailed(move) && missingOf(move) === undefined);
-  if (moves.length <= LINES) return moved.map(lossLine);
-  const worst = Math.max(0, ...moved.map(({ dataLoss }) => dataLoss?.seconds?.[1] ?? 0));
-  const unknown = moved.filter(({ dataLoss }) => !dataLoss?.seconds).length;
-  return [`Each lost up to ${duration(worst)} of changes${unknown > 0 ? `; of ${unknown} it is UNKNOWN` : ''}.`];
+  const moved = moves.filter((move) => !isFailed(move) && missingDisksOf(move) === undefined);
+  if (moves.length <= MAX_GUEST_LINES) return moved.map(describeLoss);
+  const worstLoss = Math.max(0, ...moved.map(({ dataLoss }) => dataLoss?.seconds?.[1] ?? 0));
+  const unknownCount = moved.filter(({ dataLoss }) => !dataLoss?.seconds).length;
+  const unknown = unknownCount > 0 ? `; of ${unknownCount} it is UNKNOWN` : '';
+  return [`Each lost up to ${duration(worstLoss)} of changes${unknown}.`];
 }
 
-function table(moves: readonly Failover[]): NonNullable<Card['table']> {
-  return {
-    columns: ['Guest', 'Runs on', 'Was down', 'Changes'],
-    rows: moves.map((move) => [
-      guestName(move.guest),
-      isFailed(move) ? 'FAILED' : `${move.to ?? ''}${isByHand(move) ? ', by hand' : ''}`,
-      move.endedAt === undefined || move.startedAt === undefined ? '…' : duration(move.endedAt - move.startedAt),
-      lossText(move.dataLoss),
-    ]),
-  };
+function movesTable(moves: readonly Failover[]): Table {
+  const rows = moves.map((move) => {
+    const { guest, startedAt, endedAt, dataLoss } = move;
+    const downtime = endedAt === undefined || startedAt === undefined ? '…' : duration(endedAt - startedAt);
+    return [guestName(guest), runsOnCell(move), downtime, lossText(dataLoss)];
+  });
+  return { columns: ['Guest', 'Runs on', 'Was down', 'Changes'], rows };
 }
 
-function timesLine(moves: readonly Failover[], from: string, zone: string): readonly string[] {
-  const silent = Math.min(...moves.map(({ startedAt, at }) => startedAt ?? at ?? Number.POSITIVE_INFINITY));
-  const fenced = moves.map(({ facts }) => facts?.['fencedAt']).find((one) => typeof one === 'number');
-  const parts = [
-    ...(Number.isFinite(silent) ? [`${isShutDown(moves) ? 'off' : 'unreachable'} since ${clock(silent, zone)}`] : []),
-    ...(fenced === undefined ? [] : [`fenced ${clock(fenced as number, zone)}`]),
-  ];
-  const at = Number.isFinite(silent) ? silent : Number(fenced);
-  return parts.length === 0 ? [] : [`${from}: ${parts.join(', ')} ${zoneName(at * 1000, zone)}`];
+function runsOnCell(move: Failover): string {
+  if (isFailed(move)) return 'FAILED';
+  const node = move.to ?? '';
+  return isByHand(move) ? `${node}, by hand` : node;
 }
 
-/** Which copy they run from now. */
-function replicaLine(moves: readonly Failover[], zone: string): readonly string[] {
-  const known = moves.filter(({ dataLoss }) => dataLoss?.lastSync !== undefined);
-  if (known.length === 0) return [];
-  const each = known
-    .slice(0, LINES)
-    .map((move) => `${jobOf(move) ?? move.guest.vmid} of ${replicaTime(move.dataLoss!, zone)}`);
-  return [`Started from replica: ${each.join(', ')}${known.length > LINES ? ' …' : ''}`];
+function nodeTimeLines(moves: readonly Failover[], node: string, zone: string): readonly string[] {
+  const lostAt = Math.min(...moves.map(({ startedAt, at }) => startedAt ?? at ?? Number.POSITIVE_INFINITY));
+  const fencedAt = moves.map(({ facts }) => facts?.['fencedAt']).find((time) => typeof time === 'number');
+  if (!Number.isFinite(lostAt)) {
+    return fencedAt === undefined ? [] : [`${node}: fenced ${clockWithZone(fencedAt, zone)}`];
+  }
+  const state = isShutDown(moves) ? 'off' : 'unreachable';
+  const times = [`${state} since ${clock(lostAt, zone)}`];
+  if (fencedAt !== undefined) times.push(`fenced ${clock(fencedAt, zone)}`);
+  return [`${node}: ${times.join(', ')} ${zoneName(toMs(lostAt), zone)}`];
 }
 
-const replicaTime = ({ lastSync, orNewer }: NonNullable<News['dataLoss']>, zone: string): string =>
-  `${clock(lastSync!, zone)} ${zoneName(lastSync! * 1000, zone)}${orNewer ? ' or newer' : ''}`;
-
-const jobOf = ({ dataLoss }: News): string | undefined => /\b(\d+-\d+)\b/.exec(dataLoss?.basis ?? '')?.[1];
-
-/** Guests that HA does not start elsewhere. */
-function unmanagedDown({ news }: Pick<Incident, 'news'>): readonly { readonly vmid: number; readonly name?: string }[] {
-  const said = news.findLast(({ facts }) => Array.isArray(facts?.['stillDown']))?.facts?.['stillDown'];
-  return z.array(downFact).safeParse(said).data ?? [];
+/** Says from which replica each guest runs now. */
+function replicaLines(moves: readonly Failover[], zone: string): readonly string[] {
+  const replicas: string[] = [];
+  for (const { dataLoss, guest } of moves) {
+    if (dataLoss?.lastSync === undefined) continue;
+    if (replicas.length === MAX_GUEST_LINES) return [`Started from replica: ${replicas.join(', ')} …`];
+    const job = /\b\d+-\d+\b/.exec(dataLoss.basis)?.[0];
+    const orNewer = dataLoss.orNewer ? ' or newer' : '';
+    replicas.push(`${job ?? guest.vmid} of ${clockWithZone(dataLoss.lastSync, zone)}${orNewer}`);
+  }
+  if (replicas.length === 0) return [];
+  return [`Started from replica: ${replicas.join(', ')}`];
 }
-const downFact = z
-  .object({ vmid: z.number(), name: z.string().optional() })
-  .transform(({ vmid, name }) => ({ vmid, ...(name ? { name } : {}) }));
 
-/** Their names as one text; empty when there are none. */
+const stillDownFact = z.array(z.object({ vmid: z.number(), name: z.string().optional() }));
+
+/** Returns the guests of the failed node that HA does not start elsewhere. */
+function unmanagedGuests({ news }: Pick<Incident, 'news'>): readonly GuestName[] {
+  const fact = news.findLast(({ facts }) => Array.isArray(facts?.['stillDown']))?.facts?.['stillDown'];
+  const guests = stillDownFact.safeParse(fact).data ?? [];
+  return guests.map(({ vmid, name }) => ({ vmid, name: name || undefined }));
+}
+
+/** Returns one text that names all guests which HA does not start elsewhere, or an empty list if there are none. */
 export function downNames(incident: Pick<Incident, 'news'>): readonly string[] {
-  const guests = unmanagedDown(incident);
+  const guests = unmanagedGuests(incident);
   return guests.length === 0 ? [] : [guestNames(guests)];
 }
 
-/** The node is there again, and HA does not start these. */
-function upLines(incident: Incident, node: string): readonly string[] {
+/** When the node is up again, HA still does not start the guests that it does not manage. */
+function nodeBackLines(incident: Incident, node: string): readonly string[] {
   if (incident.state === 'resolved' || upSince(incident) === undefined) return [];
   return downNames(incident).map((names) => `${node} is back, but does not run yet: ${names}.`);
 }
 
 /** Only a node that was fenced or shut down has certainly stopped its guests: an unreachable one may have run on. */
 export function wasDownLines(incident: Pick<Incident, 'news'>): readonly string[] {
-  const isSure = incident.news.some(
+  const wasCertainlyOff = incident.news.some(
     ({ kind, facts }) => /^(node-(fenced|shutdown|reboot)|ha-failover)/.test(kind) || facts?.['fencedAt'] !== undefined,
   );
-  const how = isSure ? 'Was down' : 'Was unreachable, but may have run on';
-  return downNames(incident).map((names) => `${how}, not managed by HA: ${names}`);
+  const state = wasCertainlyOff ? 'Was down' : 'Was unreachable, but may have run on';
+  return downNames(incident).map((names) => `${state}, not managed by HA: ${names}`);
 }
 
 const memoryFact = z.object({ node: z.string(), used: z.number(), total: z.number() });
 
-/** Whether who took the guests in can bear them. */
-function memoryLine(moves: readonly Failover[]): readonly string[] {
-  const said = moves.flatMap(({ facts }) => memoryFact.safeParse(facts?.['memory']).data ?? []);
-  const nodes = [...new Map(said.map((one) => [one.node, one])).values()];
-  return nodes.length === 0
-    ? []
-    : [`Memory used: ${nodes.map(({ node, used, total }) => `${node} ${size(used)} of ${size(total)}`).join(', ')}`];
+/** Shows whether the nodes that took the guests have enough memory for them. */
+function memoryLines(moves: readonly Failover[]): readonly string[] {
+  const readings = moves.flatMap(({ facts }) => memoryFact.safeParse(facts?.['memory']).data ?? []);
+  const byNode = new Map(readings.map(({ node, used, total }) => [node, `${node} ${size(used)} of ${size(total)}`]));
+  if (byNode.size === 0) return [];
+  return [`Memory used: ${[...byNode.values()].join(', ')}`];
 }
 
-function failbackLine({ state }: Incident, moves: readonly Failover[], from: string, since: Since): readonly string[] {
-  const home = homeward(moves, since);
-  if (state === 'resolved' || home.length === 0) return [];
-  const who = home.length > LINES ? `${home.length} guests` : home.join(', ');
-  return [`HA moves back to ${from} when it is up: ${who}`];
+function failbackLines(moves: readonly Failover[], node: string, safeguards: Since): readonly string[] {
+  const vmids = homeward(moves, safeguards);
+  if (vmids.length === 0) return [];
+  const guests = vmids.length > MAX_GUEST_LINES ? `${vmids.length} guests` : vmids.join(', ');
+  return [`HA moves back to ${node} when it is up: ${guests}`];
 }
 
-const SAID = /^(ha-failover(-failed)?|node-(lost|shutdown|fenced|fencing-started)|replication-)/;
+const KINDS_SHOWN_ELSEWHERE = /^(ha-failover(-failed)?|node-(lost|shutdown|fenced|fencing-started)|replication-)/;
 
-/** What went wrong on the way. */
-function otherLines({ news, state }: Incident): readonly string[] {
-  return news
-    .filter(({ kind, phase }) => phase !== 'note' && !SAID.test(kind) && !(phase === 'ends' && state === 'resolved'))
-    .slice(-4)
-    .flatMap(({ text }) => text.split('\n').slice(0, 1))
-    .filter((line, n, all) => !all.slice(n + 1).some((later) => later.startsWith(line)));
+/** Says what else went wrong during the failover. */
+function otherNewsLines({ news, state }: Incident): readonly string[] {
+  const others = news.filter(({ kind, phase }) => {
+    if (phase === 'note' || KINDS_SHOWN_ELSEWHERE.test(kind)) return false;
+    return phase !== 'ends' || state !== 'resolved';
+  });
+  const titles = others.slice(-4).map(({ text }) => titleLineOf(text));
+  return titles.filter((title, index) => !titles.slice(index + 1).some((later) => later.startsWith(title)));
 }
 
-/** Six at most, so that acknowledging stays in sight; the card names them all. */
-export function disableOffers(incident: Incident, since: Since): readonly Offer[] {
+/** Returns the buttons that stop replication and failback from deleting the changes which only the failed node has. */
+export function disableOffers(incident: Incident, safeguards: Since): readonly Offer[] {
   if (incident.state === 'resolved') return [];
-  const jobs = jobsToDisable(incident, since)
-    .slice(0, 6)
-    .map((job) => ({
-      label: `Disable replication ${job}`,
-      style: 'danger' as const,
-      command: 'replication disable',
-      options: { job },
-    }));
-  return [...jobs, ...failbackOffers(incident, since)];
+  const jobs = jobsToDisable(incident, safeguards).slice(0, MAX_DISABLE_BUTTONS);
+  return [...jobs.map(disableJobOffer), ...failbackOffers(incident, safeguards)];
+}
+
+function disableJobOffer(job: string): Offer {
+  return { label: `Disable replication ${job}`, style: 'danger', command: 'replication disable', options: { job } };
 }

@@ -5,65 +5,64 @@ import { clock, count, duration } from '../core/text/format.ts';
 import { guestName } from '../monitoring/detectors/guest-names.ts';
 import { type Failover, isByHand, isFailed, isShutDown, movesOf } from './failover-card.ts';
 
-/** What a failover cost, guest by guest, as a picture and in the same words. */
+/** The picture shows what a failover cost each guest. Its alt text says the same in words. */
 
-/** Guests that the picture shows before it says how many are left out. */
-const ROWS = 8;
+/** The picture shows this many guests and counts the rest. */
+const MAX_ROWS = 8;
 
-/** Once nothing starts any more: until then it would be another picture every few seconds. */
+/** There is no picture while a guest is still starting: it would be another one every few seconds. */
 export function failoverPicture(incident: Incident, zone: string): FailoverTimeline | undefined {
   const moves = movesOf(incident);
-  const isOver = moves.every((move) => isFailed(move) || isByHand(move) || move.endedAt !== undefined);
-  const alive = moves.flatMap(({ dataLoss, startedAt }) => dataLoss?.lastAlive ?? startedAt ?? []);
-  if (!isOver || alive.length === 0 || isShutDown(moves)) return undefined;
-  const aliveAt = Math.min(...alive);
-  const fencedAt = moves.map(({ facts }) => facts?.['fencedAt']).find((one) => typeof one === 'number');
-  const all = moves.toSorted((a, b) => costOf(b) - costOf(a)).map((move) => rowOf(move, aliveAt));
-  const rows = all.slice(0, ROWS);
+  const isFinished = moves.every((move) => isFailed(move) || isByHand(move) || move.endedAt !== undefined);
+  const signsOfLife = moves.flatMap(({ dataLoss, startedAt }) => dataLoss?.lastAlive ?? startedAt ?? []);
+  if (!isFinished || signsOfLife.length === 0 || isShutDown(moves)) return undefined;
+
   const node = moves[0]?.from ?? incident.key.replace(/^node\//, '');
+  const aliveAt = Math.min(...signsOfLife);
+  const fencedAt = moves.map(({ facts }) => facts?.['fencedAt']).find((time) => typeof time === 'number');
+  const worstFirst = moves.toSorted((a, b) => costInSeconds(b) - costInSeconds(a));
+  const rows = worstFirst.slice(0, MAX_ROWS).map((move) => timelineRow(move, aliveAt));
+  const left = moves.length - rows.length;
+
   const fenced = fencedAt === undefined ? '' : `, fenced ${clock(fencedAt, zone)}`;
-  return {
-    kind: 'failover-timeline',
-    alt: [
-      `${node}: last sign of life ${clock(aliveAt, zone)}${fenced}.`,
-      ...rows.map((row) => inWords(row, zone)),
-      ...(all.length > ROWS ? [`And ${count(all.length - ROWS, 'more guest')}.`] : []),
-    ].join(' '),
-    zone,
-    node,
-    aliveAt,
-    ...(fencedAt === undefined ? {} : { fencedAt }),
-    rows,
-    left: all.length - rows.length,
-  };
+  const sentences = [
+    `${node}: last sign of life ${clock(aliveAt, zone)}${fenced}.`,
+    ...rows.map((row) => describeRow(row, zone)),
+  ];
+  if (left > 0) sentences.push(`And ${count(left, 'more guest')}.`);
+  return { kind: 'failover-timeline', alt: sentences.join(' '), zone, node, aliveAt, fencedAt, rows, left };
 }
 
-/** Seconds without the guest and of its changes; one that is still down comes first. */
-const costOf = ({ dataLoss, endedAt, startedAt = 0 }: Failover): number =>
-  endedAt === undefined ? Number.MAX_VALUE : (dataLoss?.seconds?.[1] ?? 0) + endedAt - startedAt;
+/** The cost is the downtime plus the lost changes. A guest that is still down costs most. */
+function costInSeconds({ dataLoss, endedAt, startedAt = 0 }: Failover): number {
+  if (endedAt === undefined) return Number.MAX_VALUE;
+  return (dataLoss?.seconds?.[1] ?? 0) + endedAt - startedAt;
+}
 
-function rowOf(move: Failover, nodeAlive: number): FailoverRow {
-  const { dataLoss, endedAt, guest, startedAt = nodeAlive } = move;
-  const aliveAt = dataLoss?.lastAlive ?? startedAt;
-  const isUp = !isFailed(move) && endedAt !== undefined;
-  const hasLost = dataLoss?.lastSync !== undefined && dataLoss.seconds?.[1] !== 0;
+function timelineRow(move: Failover, nodeAliveAt: number): FailoverRow {
+  const { dataLoss, endedAt, guest, startedAt = nodeAliveAt } = move;
+  const upAt = isFailed(move) ? undefined : endedAt;
+  const downtime = upAt === undefined ? 'still DOWN' : `down ${duration(upAt - startedAt)}`;
+  const hasLostNothing = dataLoss?.seconds?.[1] === 0;
   return {
     name: guestName(guest),
-    says: `${lossOf(dataLoss)}, ${isUp ? `down ${duration(endedAt - startedAt)}` : 'still DOWN'}`,
-    ...(hasLost ? { copiedAt: dataLoss.lastSync } : {}),
-    aliveAt,
-    ...(isUp ? { upAt: endedAt } : {}),
+    says: `${shortLossText(dataLoss)}, ${downtime}`,
+    copiedAt: hasLostNothing ? undefined : dataLoss?.lastSync,
+    aliveAt: dataLoss?.lastAlive ?? startedAt,
+    upAt,
   };
 }
 
-/** Shorter than on the card: the bar beside it says the rest. */
-function lossOf(loss: DataLoss | undefined): string {
+/** The text is shorter than on the card, since the bar beside it says the rest. */
+function shortLossText(loss: DataLoss | undefined): string {
   if (!loss?.seconds) return 'lost changes UNKNOWN';
-  return loss.seconds[1] === 0 ? 'no changes lost' : `lost up to ${duration(loss.seconds[1])}`;
+  const [, atMost] = loss.seconds;
+  return atMost === 0 ? 'no changes lost' : `lost up to ${duration(atMost)}`;
 }
 
-function inWords({ name, says, copiedAt, upAt }: FailoverRow, zone: string): string {
-  const copied = copiedAt === undefined ? '' : `last copy ${clock(copiedAt, zone)}, `;
-  const up = upAt === undefined ? '' : `, runs again ${clock(upAt, zone)}`;
-  return `${name}: ${copied}${says}${up}.`;
+function describeRow({ name, says, copiedAt, upAt }: FailoverRow, zone: string): string {
+  const parts = [says];
+  if (copiedAt !== undefined) parts.unshift(`last copy ${clock(copiedAt, zone)}`);
+  if (upAt !== undefined) parts.push(`runs again ${clock(upAt, zone)}`);
+  return `${name}: ${parts.join(', ')}.`;
 }

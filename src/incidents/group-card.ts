@@ -4,70 +4,80 @@ import { asText } from '../core/json.ts';
 import type { News, NewsKind } from '../core/news.ts';
 import { sentence } from '../core/text/format.ts';
 import { guestName, someOf } from '../monitoring/detectors/guest-names.ts';
+import { isNextStepLine, titleLineOf } from './card-text.ts';
 import { ENDING_WORDS, endingOf } from './ending.ts';
 import { badGuests, isFailedBackup } from './kinds.ts';
 import { isOfSystem } from './system-groups.ts';
 
-/** The card of many that have one cause, so far as can be seen: one title, one table. */
+/** Several problems that seem to have one cause share this card, with one title and one table. */
 
-/** Members a card names one by one; the rest is counted. */
-const ROWS = 40;
+/** The table names this many members and counts the rest. */
+const MAX_ROWS = 40;
 
 export function groupCard(
   { state }: Pick<Incident, 'state'>,
   members: readonly News[],
 ): Pick<Card, 'title' | 'lines' | 'table'> {
-  const isBad = ({ phase }: News) => phase !== 'ends';
-  const bad = members.filter(isBad).toSorted((a, b) => Number(isCause(b)) - Number(isCause(a)));
-  const over = members.filter(({ phase }) => phase === 'ends');
-  const rows = bad.flatMap(rowsOf);
-  const causes = counted(rows.map(([, cause]) => cause));
-  const step = stepOf(bad);
-  const isOver = state === 'resolved' || bad.length === 0;
-  return {
-    title: isOver ? endTitle(members) : titleOf(bad, over.filter(({ unseen }) => !unseen).length),
-    lines: isOver
-      ? []
-      : [
-          ...(causes.length === 1
-            ? [causes[0]![0]]
-            : // What only one of them has stands in the table.
-              causes.flatMap(([cause, count]) => (count > 1 ? [`${count} × ${cause}`] : [])).slice(0, 3)),
-          ...(step ? [step] : []),
-        ],
-    table: tableOf([...rows, ...over.map((news) => [rowName(news), news.unseen ? 'no longer seen' : 'OK again'])]),
-  };
+  const open = members
+    .filter(({ phase }) => phase !== 'ends')
+    .toSorted((a, b) => Number(isRootCause(b)) - Number(isRootCause(a)));
+  const ended = members.filter(({ phase }) => phase === 'ends');
+  const openRows = open.flatMap(problemRows);
+  const endedRows = ended.map((news) => [rowName(news), news.unseen ? 'no longer seen' : 'OK again']);
+  const table = tableOf([...openRows, ...endedRows]);
+  if (state === 'resolved' || open.length === 0) return { title: endTitle(members), lines: [], table };
+
+  const lines = commonReasonLines(openRows.map(([, reason]) => reason));
+  const step = commonNextStep(open);
+  if (step) lines.push(step);
+  const okAgainCount = ended.filter(({ unseen }) => !unseen).length;
+  return { title: openTitle(open, okAgainCount), lines, table };
 }
 
-/** Only those are called OK that an answer has shown so. */
+function commonReasonLines(reasons: readonly string[]): string[] {
+  const counts = new Map<string, number>();
+  for (const reason of reasons) counts.set(reason, (counts.get(reason) ?? 0) + 1);
+  if (counts.size === 1) return [...counts.keys()];
+  // A reason that only one member has stands in the table alone.
+  const shared = [...counts].filter(([, count]) => count > 1).sort(([, a], [, b]) => b - a);
+  return shared.slice(0, 3).map(([reason, count]) => `${count} × ${reason}`);
+}
+
+/** A member is called OK only when an answer of the cluster has shown that. */
 export function endTitle(members: readonly News[]): string {
-  const names = (some: readonly News[]) => someOf([...new Set(some.map(subject))], 2);
+  const listNames = (items: readonly News[]) => someOf([...new Set(items.map(subject))], 2);
   const ending = endingOf({ state: 'resolved', news: members }) ?? 'resolved';
-  if (ending === 'resolved') return `Resolved: ${names(members)} are OK again`;
-  const well = members.filter(({ phase, unseen }) => phase === 'ends' && !unseen);
-  const title = `${ENDING_WORDS[ending]}: ${names(members.filter((one) => !well.includes(one)))}`;
-  return well.length > 0 ? `${title}; OK again: ${names(well)}` : title;
+  if (ending === 'resolved') return `Resolved: ${listNames(members)} are OK again`;
+  const okAgain = members.filter(({ phase, unseen }) => phase === 'ends' && !unseen);
+  const unproven = members.filter((member) => !okAgain.includes(member));
+  const title = `${ENDING_WORDS[ending]}: ${listNames(unproven)}`;
+  if (okAgain.length === 0) return title;
+  return `${title}; OK again: ${listNames(okAgain)}`;
 }
 
-export const tableOf = (rows: Table['rows']): Table => ({
-  columns: ['What', 'State'],
-  rows: rows.slice(0, ROWS).concat(rows.length > ROWS ? [[`… ${rows.length - ROWS} more`, '']] : []),
-});
+export function tableOf(allRows: Table['rows']): Table {
+  const rows = allRows.slice(0, MAX_ROWS);
+  if (allRows.length > MAX_ROWS) rows.push([`… ${allRows.length - MAX_ROWS} more`, '']);
+  return { columns: ['What', 'State'], rows };
+}
 
-/** `Storage NOT AVAILABLE: nfs; backup FAILED: 103, 117 and 5 more`: the cause stands first. */
-function titleOf(bad: readonly News[], over: number): string {
-  const parts = [...Map.groupBy(bad, titleOfNews)].slice(0, 3).map(([what, some]) => `${what}: ${namesOf(some)}`);
-  return [...parts, ...(over > 0 ? [`${over} OK again`] : [])].join('; ');
+/** The cause stands first, as in `Storage NOT AVAILABLE: nfs; Backup FAILED: 103, 117 and 5 more`. */
+function openTitle(open: readonly News[], okAgainCount: number): string {
+  const byProblem = [...Map.groupBy(open, titleOfNews)];
+  const parts = byProblem.slice(0, 3).map(([problem, members]) => `${problem}: ${listSubjects(members)}`);
+  if (okAgainCount > 0) parts.push(`${okAgainCount} OK again`);
+  return parts.join('; ');
 }
 
 /** Jobs of one datastore have the same subject, so that only their count shows how many fail. */
-function namesOf(members: readonly News[]): string {
-  const names = [...new Set(members.flatMap(subjects))];
-  const areJobs = names.length < members.length && members.every((news) => datastoreWork(news));
-  return `${areJobs ? `${members.length} jobs of ` : ''}${someOf(names, 2)}`;
+function listSubjects(members: readonly News[]): string {
+  const names = [...new Set(members.flatMap(subjectNames))];
+  const areDatastoreJobs = names.length < members.length && members.every((news) => datastoreTask(news));
+  if (areDatastoreJobs) return `${members.length} jobs of ${someOf(names, 2)}`;
+  return someOf(names, 2);
 }
 
-const isCause = ({ kind }: News): boolean => kind.startsWith('storage-');
+const isRootCause = ({ kind }: News): boolean => kind.startsWith('storage-');
 
 const TITLES: Partial<Record<NewsKind, string>> = {
   'backup-partial': 'Backup FAILED',
@@ -102,59 +112,57 @@ export function titleOfNews({ kind, facts }: News): string {
   return TITLES[kind] ?? sentence(kind.replaceAll('-', ' '));
 }
 
-function subjects(news: News): readonly string[] {
-  if (isOfSystem(news)) return [asText(news.facts?.['subject'])];
-  if (news.kind.startsWith('link-')) return [news.incident.replace('link/', 'corosync link ')];
-  const guests = isCause(news) ? [] : badGuests(news);
-  if (guests.length > 0) return guests.map(guestName);
-  const { facts, incident, jobId, node } = news;
-  const storage = isCause(news) || news.kind.startsWith('zfs-') ? (facts?.['storage'] ?? facts?.['pool']) : undefined;
-  if (typeof storage === 'string') return [node ? `${storage} on ${node}` : storage];
-  return [datastoreWork(news)?.[1] ?? jobId ?? incident.replace(/^[a-z-]+\//, '')];
+function subjectNames(news: News): readonly string[] {
+  const { facts, incident, jobId, kind, node } = news;
+  if (isOfSystem(news)) return [asText(facts?.['subject'])];
+  if (kind.startsWith('link-')) return [incident.replace('link/', 'corosync link ')];
+  const guests = badGuests(news);
+  if (!isRootCause(news) && guests.length > 0) return guests.map(guestName);
+  const isAboutStorage = isRootCause(news) || kind.startsWith('zfs-');
+  const storage = facts?.['storage'] ?? facts?.['pool'];
+  if (isAboutStorage && typeof storage === 'string') return [node ? `${storage} on ${node}` : storage];
+  return [datastoreTask(news)?.target ?? jobId ?? incident.replace(/^[a-z-]+\//, '')];
 }
 
-export const subject = (news: News): string => someOf(subjects(news), 2);
+/** Names the guests, storage, link or job that the news is about. */
+export const subject = (news: News): string => someOf(subjectNames(news), 2);
 
-/** Of `Sync FAILED: datastore backups to offsite` the work and what it was done to. */
-function datastoreWork({ facts, text }: News): readonly [work: string, datastore: string] | undefined {
+/** In `Sync FAILED: datastore backups to offsite` the task is `Sync`, and the target is what follows the colon. */
+function datastoreTask({ facts, text }: News): { readonly task: string; readonly target: string } | undefined {
   const datastore = facts?.['datastore'];
   if (typeof datastore !== 'string') return undefined;
-  const [, work, what] = /^([A-Z][a-z ]+?) (?:FAILED|OK|done with warnings): (.+)/.exec(text) ?? [];
-  return work && what ? [work, what] : ['Backup server', `datastore ${datastore}`];
+  const [, task, target] = /^([A-Z][a-z ]+?) (?:FAILED|OK|done with warnings): (.+)/.exec(text) ?? [];
+  if (task && target) return { task, target };
+  return { task: 'Backup server', target: `datastore ${datastore}` };
 }
 
-/** One datastore may have several rows. */
+/** One datastore may have several rows, so each names its task. */
 function rowName(news: News): string {
-  const [work, what] = datastoreWork(news) ?? [];
-  if (!work || !what) return subject(news);
-  return `${news.jobId ? `${work} ${news.jobId}` : work}, ${what}`;
+  const { task, target } = datastoreTask(news) ?? {};
+  if (!task || !target) return subject(news);
+  if (news.jobId) return `${task} ${news.jobId}, ${target}`;
+  return `${task}, ${target}`;
 }
 
-/** Each guest whose backup failed has its own, with its own reason. */
-function rowsOf(news: News): readonly (readonly [name: string, cause: string])[] {
-  const guests = isFailedBackup(news.kind) ? badGuests(news) : [];
-  if (guests.length === 0) return [[rowName(news), causeOf(news)]];
-  return guests.map((guest) => [guestName(guest), guest.error ?? causeOf(news)]);
+/** Each guest whose backup failed has its own row, with its own reason. */
+function problemRows(news: News): readonly (readonly [name: string, reason: string])[] {
+  const guests = badGuests(news);
+  if (!isFailedBackup(news.kind) || guests.length === 0) return [[rowName(news), shortReason(news)]];
+  return guests.map((guest) => [guestName(guest), guest.error ?? shortReason(news)]);
 }
 
-/** What those need that only follow from the cause, where it is the same for all; else what the cause needs. */
-function stepOf(bad: readonly News[]): string | undefined {
-  const [first, ...others] = counted(bad.filter((news) => !isCause(news)).map(nextOf));
-  if (first?.[0] && others.length === 0) return first[0];
-  return bad.filter(isCause).map(nextOf).find(Boolean);
+/** If all members that merely follow from the cause ask for the same step, it is that one. Otherwise it is the cause's. */
+function commonNextStep(open: readonly News[]): string | undefined {
+  const [step, ...otherSteps] = new Set(open.filter((news) => !isRootCause(news)).map(nextStepLine));
+  if (step && otherSteps.length === 0) return step;
+  return open.filter(isRootCause).map(nextStepLine).find(Boolean);
 }
 
-/** Why, as short as it is said: the guest's own error, a reason, or else the first line. */
-function causeOf(news: News): string {
-  const error = badGuests(news).find((guest) => guest.error)?.error;
+function shortReason(news: News): string {
+  const guestError = badGuests(news).find((guest) => guest.error)?.error;
+  if (guestError) return guestError;
   const reason = news.facts?.['error'] ?? news.facts?.['reason'];
-  return error ?? (typeof reason === 'string' ? reason : news.text.split('\n')[0]!);
+  return typeof reason === 'string' ? reason : titleLineOf(news.text);
 }
 
-const nextOf = ({ text }: News): string => text.split('\n').find((line) => line.startsWith('Next: ')) ?? '';
-
-function counted(texts: readonly string[]): readonly (readonly [string, number])[] {
-  const counts = new Map<string, number>();
-  for (const text of texts) counts.set(text, (counts.get(text) ?? 0) + 1);
-  return [...counts].sort((a, b) => b[1] - a[1]);
-}
+const nextStepLine = ({ text }: News): string | undefined => text.split('\n').find(isNextStepLine);

@@ -9,105 +9,131 @@ import { followsFromFailures, haveOneCause, stateOneCause } from './causes.ts';
 import { groupOf, isDigest, isFailedBackup, isMoment, isNote } from './kinds.ts';
 import { haveOneWire, isDamage, isOfSystem, isOnWire, outgrows, saysWire, wouldHide } from './system-groups.ts';
 
-/** News become incidents: pure, and the same news twice change nothing. Times: epoch milliseconds. */
+/**
+ * News become incidents here. All functions are pure, and the same news twice change nothing. Times are epoch milliseconds.
+ *
+ * An incident is one card. Its members are the problems on that card: all news with the same `incident` key are one member.
+ */
 
-/** Opened again within this time it is the same trouble; from the third time on it is held down until it is calm. */
+/** A problem that opens again within this time is the same one. */
 export const FLAPPING = toMs(30 * MINUTE);
-const HELD_DOWN = 2;
-const CALM = toMs(30 * MINUTE);
-/** A group takes in what opens within this time of the last one, and for so long at most. */
+/** From its third opening on, a problem is muted until it has been OK for {@link CALM_MS}. */
+const FLAPS_UNTIL_MUTED = 2;
+const CALM_MS = toMs(30 * MINUTE);
+/** A group takes in a problem that opens within this time of its last change. */
 export const GROUPED = toMs(15 * MINUTE);
-const GROUP_LASTS = toMs(6 * HOUR);
-/** With so many cards of one group within an hour it is a storm, whatever its cause: what follows joins the newest. */
-const STORM = 3;
-/** What only happened, and never ends by itself. */
-const MOMENT_LASTS = toMs(DAY);
+/** An older group takes in no more problems. */
+const MAX_GROUP_AGE_MS = toMs(6 * HOUR);
+/** This many cards of one group within an hour are a storm, whatever its cause. What follows joins the newest card. */
+const STORM_CARDS = 3;
+/** A one-off event never ends by itself, so its card is closed after this time. */
+const ONE_OFF_OPEN_MS = toMs(DAY);
 
-const FIRST = 20;
-const LAST = 80;
-const MEMBERS = 600;
+const OLDEST_NEWS_KEPT = 20;
+const NEWEST_NEWS_KEPT = 80;
+const MAX_MEMBERS = 600;
 
 export interface Grouped {
-  /** Those that are new or changed. */
+  /** These incidents are new or have changed. */
   readonly changed: readonly Incident[];
-  /** By incident: what it was told now, for its thread. */
+  /** This holds the news that each incident has just received, by its id, for its thread. */
   readonly told: ReadonlyMap<string, readonly News[]>;
-  /** For the daily report. */
+  /** These news go to the daily report. */
   readonly notes: readonly News[];
 }
 
-/** `known`: every open incident of the cluster, and those resolved within {@link FLAPPING}. */
+/** `known` must hold every open incident of the cluster, and those that were resolved within {@link FLAPPING}. */
 export function fold(known: readonly Incident[], news: readonly News[], at: number): Grouped {
-  const { add, grouped } = folding(known, at);
-  for (const one of news) add(one);
-  return grouped();
+  const { add, result } = startGrouping(known, at);
+  for (const item of news) add(item);
+  return result();
 }
 
-/** The same, for news that may come by the hundred. */
+/** Does the same as {@link fold}, but lets other work run in between, since news may come by the hundred. */
 export async function foldGivingWay(known: readonly Incident[], news: readonly News[], at: number): Promise<Grouped> {
-  const { add, grouped } = folding(known, at);
-  for await (const one of eachInSlices(news)) add(one);
-  return grouped();
+  const { add, result } = startGrouping(known, at);
+  for await (const item of eachInSlices(news)) add(item);
+  return result();
 }
 
-function folding(known: readonly Incident[], at: number) {
-  const all = new Map(known.map((incident) => [incident.id, incident]));
-  const told = new Map<string, News[]>();
+function startGrouping(known: readonly Incident[], at: number) {
+  const incidents = new Map(known.map((incident) => [incident.id, incident]));
+  const changed = new Map<string, Incident>();
+  const newsById = new Map<string, News[]>();
   const notes: News[] = [];
+
+  function update(incident: Incident, added: readonly News[]): void {
+    incidents.set(incident.id, incident);
+    changed.set(incident.id, incident);
+    newsById.set(incident.id, [...(newsById.get(incident.id) ?? []), ...added]);
+  }
+
+  function add(news: News): void {
+    const current = [...incidents.values()];
+    const split = splitOffMember(current, news, at);
+    if (split) update(split.oldIncident, []);
+    const outcome = split?.newIncident ?? assignNews(current, news, at);
+    if (outcome === 'duplicate') return;
+    if (outcome === 'note' || isDigest(news)) notes.push(news);
+    if (outcome !== 'note') update(outcome, [news]);
+  }
+
+  return { add, result: (): Grouped => ({ changed: [...changed.values()], told: newsById, notes }) };
+}
+
+/** A system's problem that has become too severe for a shared card moves to another one, with all its news. */
+function splitOffMember(
+  known: readonly Incident[],
+  news: News,
+  at: number,
+): { readonly oldIncident: Incident; readonly newIncident: Incident } | undefined {
+  if (!isOfSystem(news)) return undefined;
+  const source = known.find((incident) => incident.state === 'open' && outgrows(incident, news, at));
+  if (!source || isRepeat(source, news)) return undefined;
+  const moving = source.news.filter((item) => item.incident === news.incident);
+  const staying = source.news.filter((item) => item.incident !== news.incident);
+  const [first] = staying;
+  if (!first || openMembers({ news: staying }).length === 0) return undefined;
+
+  const target = findByNetworkFault(known, news, at) ?? { ...openIncident(known, news, at, 0), news: [] };
   return {
-    add(one: News): void {
-      const [left, moved] = isOfSystem(one) ? (parted([...all.values()], one, at) ?? []) : [];
-      if (left) {
-        all.set(left.id, left);
-        told.set(left.id, told.get(left.id) ?? []);
-      }
-      const next = moved ?? take([...all.values()], one, at);
-      if (next === 'note' || (next !== 'known' && isDigest(one))) notes.push(one);
-      if (typeof next === 'string') return;
-      all.set(next.id, next);
-      told.set(next.id, [...(told.get(next.id) ?? []), one]);
-    },
-    grouped: (): Grouped => ({ changed: [...told.keys()].map((id) => all.get(id)!), told, notes }),
+    oldIncident: { ...source, ...gravest(staying, first), key: first.incident, news: staying, changedAt: at },
+    newIncident: appendNews({ ...target, news: [...target.news, ...moving] }, news, at),
   };
 }
 
-/** A member that outgrows a card of several leaves it, with all that was said of it: that card, and its new one. */
-function parted(known: readonly Incident[], news: News, at: number): readonly [Incident, Incident] | undefined {
-  const from = known.find((one) => one.state === 'open' && outgrows(one, news, at));
-  if (!from || repeats(from, news)) return undefined;
-  const { own = [], rest = [] } = Object.groupBy(from.news, (one) => (one.incident === news.incident ? 'own' : 'rest'));
-  if (openMembers({ news: rest }).length === 0) return undefined;
-  const left = { ...from, ...gravest(rest, rest[0]!), key: rest[0]!.incident, news: rest, changedAt: at };
-  const to = sameWire(known, news, at) ?? { ...opened(known, news, at, 0), news: [] };
-  return [left, appended({ ...to, news: [...to.news, ...own] }, news, at)];
-}
+/** Returns the incident that now holds the news. A `note` belongs to none, and a `duplicate` is known already. */
+function assignNews(known: readonly Incident[], news: News, at: number): Incident | 'note' | 'duplicate' {
+  const open = known.find((incident) => incident.state === 'open' && hasMember(incident, news.incident));
+  if (open) return isRepeat(open, news) ? 'duplicate' : appendNews(open, news, at);
 
-function take(known: readonly Incident[], news: News, at: number): Incident | 'note' | 'known' {
-  const open = known.find(({ state, key, news: told }) => state === 'open' && isOf(key, told, news.incident));
-  if (open) return repeats(open, news) ? 'known' : appended(open, news, at);
-  if (news.phase === 'ends' || isNote(news)) {
-    const said = known.some((one) => one.news.some((other) => alike(other, news)));
-    return said ? 'known' : 'note';
+  const holdsThisNews = (incident: Incident) => incident.news.some((other) => isSameNews(other, news));
+  if (news.phase === 'ends' || isNote(news)) return known.some(holdsThisNews) ? 'duplicate' : 'note';
+
+  const [previous] = known
+    .filter((incident) => incident.state === 'resolved' && hasMember(incident, news.incident))
+    .sort((a, b) => b.changedAt - a.changedAt);
+  let flaps = 0;
+  if (previous) {
+    if (holdsThisNews(previous)) return 'duplicate';
+    // Late news about what is resolved, such as the exact time at which a guest ran again, open nothing.
+    if (news.phase === 'goes-on') return { ...previous, news: trimHistory([...previous.news, news]), changedAt: at };
+    if (at - (previous.resolvedAt ?? previous.changedAt) <= FLAPPING) flaps = previous.flaps + 1;
+    if (flaps > FLAPS_UNTIL_MUTED && (previous.severity === 'critical' || !wouldHide(previous, news, at))) {
+      const { resolvedAt: _, ...reopened } = previous;
+      return appendNews({ ...reopened, state: 'open', flaps }, news, at);
+    }
   }
-  const before = known
-    .filter(({ state, key, news: told }) => state === 'resolved' && isOf(key, told, news.incident))
-    .sort((a, b) => b.changedAt - a.changedAt)[0];
-  if (before?.news.some((other) => alike(other, news))) return 'known';
-  // A late word about what is over, such as the exact time a guest ran again, opens nothing.
-  if (before && news.phase === 'goes-on') return { ...before, news: bounded([...before.news, news]), changedAt: at };
-  const flaps = before && at - (before.resolvedAt ?? before.changedAt) <= FLAPPING ? before.flaps + 1 : 0;
-  if (before && flaps > HELD_DOWN && (before.severity === 'critical' || !wouldHide(before, news, at))) {
-    const { resolvedAt: _, ...again } = before;
-    return appended({ ...again, state: 'open', flaps }, news, at);
-  }
+
   // What fails together a second time is one card again. The first of them brings the count of flaps.
-  const group = sameWire(known, news, at) ?? failedFor(known, news) ?? groupFor(known, news, at);
-  return group ? appended(group, news, at) : opened(known, news, at, flaps);
+  const group = findByNetworkFault(known, news, at) ?? findByFailedBackup(known, news) ?? findGroup(known, news, at);
+  if (group) return appendNews(group, news, at);
+  return openIncident(known, news, at, flaps);
 }
 
-function opened(known: readonly Incident[], news: News, at: number, flaps: number): Incident {
+function openIncident(known: readonly Incident[], news: News, at: number, flaps: number): Incident {
   return {
-    id: idOf(news, at, known),
+    id: newIncidentId(news, at, known),
     cluster: news.cluster,
     key: news.incident,
     kind: news.kind,
@@ -121,150 +147,175 @@ function opened(known: readonly Incident[], news: News, at: number, flaps: numbe
   };
 }
 
-const isOf = (key: string, told: readonly News[], incident: string): boolean =>
-  key === incident || told.some((news) => news.incident === incident);
+const hasMember = ({ key, news }: Incident, memberKey: string): boolean =>
+  key === memberKey || news.some(({ incident }) => incident === memberKey);
 
-/** Those that are members of it and not over. */
+/** Returns the newest news of each member that has not ended. */
 export function openMembers({ news }: Pick<Incident, 'news'>): readonly News[] {
   return latest(news).filter(({ phase }) => phase !== 'ends');
 }
 
-/** The newest news of each member, oldest member first; notes say nothing of how it stands. */
-export function latest(news: readonly News[]): readonly News[] {
+const isOpenBackupFailure = ({ kind, phase }: News): boolean => isFailedBackup(kind) && phase !== 'ends';
+
+/** Returns the newest news of each member, oldest member first. Notes are skipped: they say nothing about its state. */
+export function latest(history: readonly News[]): readonly News[] {
   const members = new Map<string, Map<string, News>>();
-  for (const one of news) {
-    if (one.phase === 'note') continue;
-    // Each node runs its own part of a backup job, and one that fails says nothing of the others.
-    const part = isFailedBackup(one.kind) && one.phase !== 'ends' ? (one.node ?? '') : undefined;
-    const parts = part === undefined ? undefined : members.get(one.incident);
-    const isSame = parts && [...parts.values()].every(({ kind, phase }) => isFailedBackup(kind) && phase !== 'ends');
-    members.set(one.incident, new Map([...(isSame ? parts : []), [part ?? '', one]]));
+  for (const news of history) {
+    if (news.phase === 'note') continue;
+    if (!isOpenBackupFailure(news)) {
+      members.set(news.incident, new Map([['', news]]));
+      continue;
+    }
+    // Each node runs its own part of a backup job, and one that fails says nothing about the others.
+    let byNode = members.get(news.incident);
+    if (!byNode || ![...byNode.values()].every(isOpenBackupFailure)) byNode = new Map<string, News>();
+    members.set(news.incident, byNode.set(news.node ?? '', news));
   }
-  return [...members.values()].flatMap((parts) => [...parts.values()]);
+  return [...members.values()].flatMap((byNode) => [...byNode.values()]);
 }
 
-/** A trouble with another cause gets a card of its own, which notifies and is acknowledged by itself. */
-function groupFor(known: readonly Incident[], news: News, at: number): Incident | undefined {
+/** A problem with another cause finds no group. It gets a card of its own, which notifies and is acknowledged by itself. */
+function findGroup(known: readonly Incident[], news: News, at: number): Incident | undefined {
   if (isDamage(news)) return undefined;
-  const stated = known.find(
-    (one) => takesIn(one, news, at) && openMembers(one).some((member) => stateOneCause(member, news)),
+  const withStatedCause = known.find(
+    (incident) => canJoin(incident, news, at) && openMembers(incident).some((member) => stateOneCause(member, news)),
   );
+  if (withStatedCause) return withStatedCause;
   const group = groupOf(news.kind);
-  if (stated || group === undefined) return stated;
-  const recent = known.filter(
-    (one) => at - one.changedAt <= GROUPED && at - one.openedAt <= GROUP_LASTS && takesIn(one, news, at),
+  if (group === undefined) return undefined;
+
+  const recent = known
+    .filter(({ changedAt, openedAt }) => at - changedAt <= GROUPED && at - openedAt <= MAX_GROUP_AGE_MS)
+    .filter((incident) => canJoin(incident, news, at));
+  const withLikelyCause = recent
+    .filter(({ kind }) => groupOf(kind) !== undefined)
+    .find((incident) => openMembers(incident).some((member) => haveOneCause(member, news)));
+  if (withLikelyCause) return withLikelyCause;
+  if (saysWire(news)) return undefined;
+
+  const sameGroup = recent.filter((incident) => groupOf(incident.kind) === group && !incident.news.some(saysWire));
+  const notPostedYet = sameGroup.find(({ openedAt }) => openedAt === at);
+  if (notPostedYet) return notPostedYet;
+
+  const withinHour = known.filter(
+    ({ state, kind, openedAt }) => state === 'open' && groupOf(kind) === group && at - openedAt < toMs(HOUR),
   );
-  const alike = recent.filter((one) => groupOf(one.kind) === group && !saysWire(news) && !one.news.some(saysWire));
-  const withItsCause = recent.find(
-    (one) => groupOf(one.kind) !== undefined && openMembers(one).some((member) => haveOneCause(member, news)),
-  );
-  const unposted = alike.find(({ openedAt }) => openedAt === at);
-  const ofTheHour = known.filter(
-    (one) => one.state === 'open' && groupOf(one.kind) === group && at - one.openedAt < toMs(HOUR),
-  );
-  const newest = ofTheHour.length >= STORM ? alike.toSorted((a, b) => b.openedAt - a.openedAt)[0] : undefined;
-  return withItsCause ?? unposted ?? newest;
+  if (withinHour.length < STORM_CARDS) return undefined;
+  const [newest] = sameGroup.toSorted((a, b) => b.openedAt - a.openedAt);
+  return newest;
 }
 
-const takesIn = (incident: Incident, news: News, at: number): boolean =>
-  incident.state === 'open' &&
-  incident.held === undefined &&
-  !incident.news.some(isDamage) &&
-  !wouldHide(incident, news, at) &&
-  // Of more members than are kept, the end would be missed.
-  (incident.news.length < MEMBERS || latest(incident.news).length < MEMBERS);
+function canJoin(incident: Incident, news: News, at: number): boolean {
+  if (incident.state !== 'open' || incident.held !== undefined) return false;
+  if (incident.news.some(isDamage) || wouldHide(incident, news, at)) return false;
+  // With more members than are kept, the end of one would be missed.
+  return incident.news.length < MAX_MEMBERS || latest(incident.news).length < MAX_MEMBERS;
+}
 
-function sameWire(known: readonly Incident[], news: News, at: number): Incident | undefined {
+function findByNetworkFault(known: readonly Incident[], news: News, at: number): Incident | undefined {
   if (!isOnWire(news)) return undefined;
   return known.find(
-    (incident) => takesIn(incident, news, at) && openMembers(incident).some((one) => haveOneWire(one, news)),
+    (incident) => canJoin(incident, news, at) && openMembers(incident).some((member) => haveOneWire(member, news)),
   );
 }
 
-function failedFor(known: readonly Incident[], news: News): Incident | undefined {
+function findByFailedBackup(known: readonly Incident[], news: News): Incident | undefined {
   if (news.kind !== 'backup-too-old') return undefined;
-  return known.find(
-    (one) => one.state === 'open' && one.held === undefined && followsFromFailures(news, openMembers(one)),
-  );
+  return known
+    .filter(({ state, held }) => state === 'open' && held === undefined)
+    .find((incident) => followsFromFailures(news, openMembers(incident)));
 }
 
-/** The same matter: a later word about it takes the place of the earlier one. */
-const about = ({ incident, kind, phase, guest, node, jobId, from }: News): string =>
+/** Later news with the same topic replace the earlier ones. */
+const topicOf = ({ incident, kind, phase, guest, node, jobId, from }: News): string =>
   canonical([incident, kind, phase, guest?.vmid ?? null, node ?? null, jobId ?? null, from ?? null]);
-/** The same words about it, whenever they were said. */
-const alike = (a: News, b: News): boolean =>
-  a.text === b.text && a.startedAt === b.startedAt && a.endedAt === b.endedAt && about(a) === about(b);
 
-function repeats({ news }: Incident, now: News): boolean {
-  return sinceItEnded(news, now.incident).some((other) => alike(other, now));
+/** The time at which each was reported does not count. */
+const isSameNews = (a: News, b: News): boolean =>
+  a.text === b.text && a.startedAt === b.startedAt && a.endedAt === b.endedAt && topicOf(a) === topicOf(b);
+
+function isRepeat(incident: Incident, news: News): boolean {
+  return newsSinceLastEnd(incident.news, news.incident).some((other) => isSameNews(other, news));
 }
 
-/** What was said since that member was last over; its end included, so that the same end twice is one. */
-function sinceItEnded(news: readonly News[], incident: string): readonly News[] {
-  const end = news.findLastIndex((one) => one.incident === incident && one.phase === 'ends');
-  return news.slice(Math.max(end, 0)).filter((one) => one.incident === incident);
+/** The member's last end is included, so that the same end counts once when it arrives twice. */
+function newsSinceLastEnd(history: readonly News[], memberKey: string): readonly News[] {
+  const endIndex = history.findLastIndex(({ incident, phase }) => incident === memberKey && phase === 'ends');
+  return history.slice(Math.max(endIndex, 0)).filter(({ incident }) => incident === memberKey);
 }
 
-function appended(incident: Incident, news: News, at: number): Incident {
-  const stale = news.phase === 'ends' ? [] : sinceItEnded(incident.news, news.incident);
-  const older = stale.findLast((one) => one.phase !== 'ends' && about(one) === about(news));
-  const kept = incident.news.filter((one) => one !== older && !isTakenBack(one, news));
-  const next: Incident = {
+function findReplacedNews(incident: Incident, news: News): News | undefined {
+  if (news.phase === 'ends') return undefined;
+  const topic = topicOf(news);
+  return newsSinceLastEnd(incident.news, news.incident).findLast((earlier) => topicOf(earlier) === topic);
+}
+
+function appendNews(incident: Incident, news: News, at: number): Incident {
+  const replaced = findReplacedNews(incident, news);
+  const kept = incident.news.filter((earlier) => earlier !== replaced && !isRetractedBy(earlier, news));
+  const removedCount = incident.news.length - kept.length;
+  const hasRetraction = removedCount > (replaced ? 1 : 0);
+  // An incident keeps the highest severity that it has had, unless some of its news were retracted.
+  const candidates = hasRetraction ? kept : [incident, ...kept];
+  const updated: Incident = {
     ...incident,
-    ...gravest(kept.length < incident.news.length - (older ? 1 : 0) ? kept : [incident, ...kept], news),
-    news: bounded([...kept, news]),
+    ...gravest(candidates, news),
+    news: trimHistory([...kept, news]),
     changedAt: at,
   };
-  return isCalm(next) && next.flaps < HELD_DOWN ? { ...next, state: 'resolved', resolvedAt: at } : next;
+  if (hasOpenMembers(updated) || isFlapping(updated)) return updated;
+  return { ...updated, state: 'resolved', resolvedAt: at };
 }
 
-/** News may say which kinds it stands instead of: a silent node turns out to be rebooting. */
-function isTakenBack(one: News, { incident, guest, facts }: News): boolean {
-  const instead = facts?.['instead'];
-  return (
-    Array.isArray(instead) &&
-    instead.includes(one.kind) &&
-    one.incident === incident &&
-    (guest === undefined || one.guest?.vmid === guest.vmid)
-  );
+/** News may name the kinds that they retract, as when an unreachable node turns out to be rebooting. */
+function isRetractedBy(earlier: News, { incident, guest, facts }: News): boolean {
+  const retractedKinds = facts?.['instead'];
+  if (!Array.isArray(retractedKinds) || !retractedKinds.includes(earlier.kind)) return false;
+  return earlier.incident === incident && (guest === undefined || earlier.guest?.vmid === guest.vmid);
 }
 
-type Grave = Pick<Incident, 'kind' | 'severity'> & { readonly phase?: News['phase'] };
+type Rated = Pick<Incident, 'kind' | 'severity'> & { readonly phase?: News['phase'] };
 
-export function gravest(all: readonly Grave[], news: News): Pick<Incident, 'kind' | 'severity'> {
-  const [first, ...rest] = [...all, news].filter(({ phase }) => phase !== 'ends' && phase !== 'note');
-  const { kind, severity } = rest.reduce(
-    (most, one) => (weight(one.severity) > weight(most.severity) ? one : most),
-    first ?? news,
-  );
-  return { kind, severity };
+/** Returns the kind and severity of the first of the most severe problems, or those of `news` if there is no problem. */
+export function gravest(earlier: readonly Rated[], news: News): Pick<Incident, 'kind' | 'severity'> {
+  const problems = [...earlier, news].filter(({ phase }) => phase !== 'ends' && phase !== 'note');
+  let worst: Rated = problems[0] ?? news;
+  for (const problem of problems) {
+    if (weight(problem.severity) > weight(worst.severity)) worst = problem;
+  }
+  return { kind: worst.kind, severity: worst.severity };
 }
 
-const isCalm = (incident: Incident): boolean => openMembers(incident).length === 0;
+const hasOpenMembers = (incident: Incident): boolean => openMembers(incident).length > 0;
 
-/** Whether it comes and goes, and waits for calm. */
-export const isFlapping = ({ flaps }: Pick<Incident, 'flaps'>): boolean => flaps >= HELD_DOWN;
+/** Whether the incident comes and goes, and is muted for that. */
+export const isFlapping = ({ flaps }: Pick<Incident, 'flaps'>): boolean => flaps >= FLAPS_UNTIL_MUTED;
 
-/** Time passes: what flapped is over when it was calm for long enough, and what only happened is over after a day. */
+/** A flapping incident ends when it has been OK for long enough, and a one-off event ends after a day. */
 export function settle(incident: Incident, at: number): Incident {
   if (incident.state !== 'open') return incident;
-  const over =
-    (isFlapping(incident) && isCalm(incident) && at - incident.changedAt >= CALM) ||
-    (isMoment(incident) && at - incident.changedAt >= MOMENT_LASTS);
-  return over ? { ...incident, state: 'resolved', resolvedAt: at, changedAt: at } : incident;
+  const unchangedMs = at - incident.changedAt;
+  const hasStoppedFlapping = isFlapping(incident) && !hasOpenMembers(incident) && unchangedMs >= CALM_MS;
+  const hasLapsed = isMoment(incident) && unchangedMs >= ONE_OFF_OPEN_MS;
+  if (!hasStoppedFlapping && !hasLapsed) return incident;
+  return { ...incident, state: 'resolved', resolvedAt: at, changedAt: at };
 }
 
-/** How it began, how it stands, the newest of every member, and every guest that was moved. */
-function bounded(news: readonly News[]): readonly News[] {
-  if (news.length <= FIRST + LAST) return news;
-  const members = new Set(latest(news).slice(-MEMBERS));
-  return news.filter(
-    (one, n) => n < FIRST || n >= news.length - LAST || members.has(one) || one.kind.startsWith('ha-failover'),
-  );
+/** A long history keeps its oldest and newest news, the newest of every member, and every guest that was moved. */
+function trimHistory(history: readonly News[]): readonly News[] {
+  if (history.length <= OLDEST_NEWS_KEPT + NEWEST_NEWS_KEPT) return history;
+  const members = new Set(latest(history).slice(-MAX_MEMBERS));
+  return history.filter((news, index) => {
+    const isOldestOrNewest = index < OLDEST_NEWS_KEPT || index >= history.length - NEWEST_NEWS_KEPT;
+    return isOldestOrNewest || members.has(news) || news.kind.startsWith('ha-failover');
+  });
 }
 
-/** Four letters and digits, as people type them; the same for the same news, so that a repeated take makes no second. */
-function idOf(news: News, at: number, known: readonly Incident[]): string {
+/**
+ * An id has five letters and digits, since people type it, and more only if those are taken. The same news get the same
+ * id, so that handling them twice opens no second incident.
+ */
+function newIncidentId(news: News, at: number, known: readonly Incident[]): string {
   const alphabet = '23456789abcdefghjkmnpqrstvwxyz';
   const bytes = createHash('sha256')
     .update(canonical([news.cluster, news.incident, at]))

@@ -11,6 +11,7 @@ import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { News, Severity } from '../core/news.ts';
 import { eachInSlices } from '../core/slices.ts';
 import { LostLead, type StoredOffer } from '../core/store.ts';
+import { toSeconds } from '../core/time-units.ts';
 import { messageKey, noticeOf } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
 import { postAllBack } from './all-back.ts';
@@ -21,13 +22,13 @@ import { FLAPPING, fold, foldGivingWay, settle } from './group.ts';
 import { badGuests } from './kinds.ts';
 import { replicasAtRisk } from './lost-changes.ts';
 import { IncidentMessages } from './messages.ts';
-import { hasExisted, heldSinceStart, MonitoringStarted } from './monitoring-started.ts';
+import { type Baseline, hasExisted, heldSinceStart, MonitoringStarted } from './monitoring-started.ts';
 import { OpenOrders } from './node-orders.ts';
 import type { Pagers } from './pagers.ts';
 import type { IncidentParts } from './parts.ts';
 import { QuietSummary } from './quiet-summary.ts';
 import { isReminderDue } from './reminders.ts';
-import { type GuestMarks, heldThere } from './routes.ts';
+import { type GuestMarks, heldThere, withRouteMentions } from './routes.ts';
 import { silencedBy } from './silences.ts';
 
 export interface KnownGuest extends GuestMarks {
@@ -36,23 +37,23 @@ export interface KnownGuest extends GuestMarks {
 }
 
 /**
- * News in, threads out. Everything that must hold is a row: what is open, who acknowledged, what was reminded, when the
- * next daily report is due. Each cluster's work is done one after the other, by the leader alone.
+ * Turns the news of monitoring into alerts in chat. Everything that must survive a restart is in the store: what is open,
+ * who acknowledged it, which reminders were sent, and when the next daily report is due. Only the leader does this work.
  */
 export class Incidents implements Omit<Alerts, 'systems'> {
   readonly #parts: IncidentParts;
   readonly #messages: IncidentMessages;
   readonly #orders: OpenOrders;
-  /** By cluster: one change after the other. */
-  readonly #turns = new KeyedQueue();
+  /** The changes of one cluster happen one after the other. */
+  readonly #clusterQueue = new KeyedQueue();
   readonly #monitoringStarted: MonitoringStarted;
   readonly #dailyReport: DailyReport;
   readonly #quietSummary: QuietSummary;
   readonly #nights: KeptNights;
-  /** Clusters that were looked at since this process began. */
-  readonly #looked = new Set<string>();
+  /** Monitoring has completed a check of these clusters since this process began. */
+  readonly #checkedClusters = new Set<string>();
 
-  /** Services that a test alert reaches as well. */
+  /** A test alert reaches these services as well. */
   pagers: Pick<Pagers, 'test'> | undefined;
 
   constructor(parts: IncidentParts) {
@@ -66,92 +67,104 @@ export class Incidents implements Omit<Alerts, 'systems'> {
   }
 
   /**
-   * What was seen, in order; resolves when it is stored and wished for. The same news again change nothing, so it is
-   * told before what it was seen by is remembered. Without news: the cluster was looked at.
+   * Takes news in the order in which they were seen, and resolves when they are stored and their messages are queued. The
+   * same news twice change nothing, so monitoring hands them over before it saves its own memory. An empty list means
+   * that a check of the cluster is complete.
    */
   take(cluster: string, news: readonly News[]): Promise<void> {
-    return this.#turns.run(cluster, async () => {
-      const { clock, store } = this.#parts;
-      const at = clock.now();
-      const baseline = await this.#monitoringStarted.of(cluster, at);
-      if (news.length > 0) {
-        const open = await store.incidents({ cluster, states: ['open'], limit: 5000 });
-        const over = await store.incidents({ cluster, states: ['resolved'], since: at - FLAPPING, limit: 5000 });
-        const { changed, told, notes } = await foldGivingWay([...open, ...over], news, at);
-        const silences = changed.length > 0 ? await this.silences(cluster) : [];
-        for await (const incident of eachInSlices(changed)) {
-          const before = [...open, ...over].find(({ id }) => id === incident.id);
-          const change = before && changeOf(before, incident, at);
-          const isNews = change !== undefined && at >= baseline.until;
-          const existed = isNews ? undefined : heldSinceStart(incident, before, baseline, at);
-          const next = withHeld(
-            this.#messages.withThread(incident, told.get(incident.id) ?? []),
-            existed ?? silencedBy(incident, silences),
-          );
-          await this.#save(
-            change ? escalated(before, next, change, await this.#messages.placesOf(incident), at) : next,
-          );
-        }
-        await this.#dailyReport.note(cluster, notes, at);
-        await this.#nights.note(cluster, news, at);
-        const concerned = await this.#alsoConcerned(cluster, [...open, ...over], changed);
-        for await (const { id } of eachInSlices([...changed, ...concerned])) {
-          const incident = await store.incident(id);
-          if (!incident) continue;
-          await this.#messages.show(incident);
-          await this.#messages.thread(incident, told.get(id) ?? []);
-        }
-        for (const one of notes.filter(({ kind }) => kind === 'host-back'))
-          await postAllBack(this.#parts, this.#messages, one, [...open, ...over], await this.silences(cluster));
-      }
+    return this.#clusterQueue.run(cluster, async () => {
+      const at = this.#parts.clock.now();
+      const baseline = await this.#monitoringStarted.baseline(cluster, at);
+      if (news.length > 0) await this.#handleNews(cluster, news, baseline, at);
       await this.#monitoringStarted.show(cluster, at);
       if (news.length > 0) return;
-      await this.#monitoringStarted.looked(cluster, at);
-      this.#looked.add(cluster);
+      await this.#monitoringStarted.recordFirstCheck(cluster, at);
+      this.#checkedClusters.add(cluster);
     });
   }
 
-  /** Alerts without news whose cards change all the same: an order has come or gone, or a failover has left more to do. */
-  async #alsoConcerned(cluster: string, known: readonly Incident[], changed: readonly Incident[]) {
-    const ids = new Set(changed.map(({ id }) => id));
-    const others = known.filter(({ id }) => !ids.has(id));
+  async #handleNews(cluster: string, news: readonly News[], baseline: Baseline, at: number): Promise<void> {
+    const { store } = this.#parts;
+    const open = await store.incidents({ cluster, states: ['open'], limit: 5000 });
+    const resolved = await store.incidents({ cluster, states: ['resolved'], since: at - FLAPPING, limit: 5000 });
+    const known = [...open, ...resolved];
+    const { changed, told: newsById, notes } = await foldGivingWay(known, news, at);
+
+    const silences = changed.length > 0 ? await this.silences(cluster) : [];
+    for await (const incident of eachInSlices(changed)) {
+      const before = known.find(({ id }) => id === incident.id);
+      const change = before && changeOf(before, incident, at);
+      const hasChangedSinceStart = change !== undefined && at >= baseline.until;
+      const heldAsExisting = hasChangedSinceStart ? undefined : heldSinceStart(incident, before, baseline, at);
+      const withAdvice = this.#messages.withThreadAdvice(incident, newsById.get(incident.id) ?? []);
+      let next = withHeldReason(withAdvice, heldAsExisting ?? silencedBy(incident, silences));
+      if (change) next = escalated(before, next, change, await this.#messages.postedPlaceKeys(incident), at);
+      await this.#save(next);
+    }
+    await this.#dailyReport.note(cluster, notes, at);
+    await this.#nights.note(cluster, news, at);
+
+    const alsoAffected = await this.#updateOrdersAndFindAffected(cluster, known, changed);
+    for await (const { id } of eachInSlices([...changed, ...alsoAffected])) {
+      const incident = await store.incident(id);
+      if (!incident) continue;
+      await this.#messages.show(incident);
+      await this.#messages.postInThread(incident, newsById.get(id) ?? []);
+    }
+    for (const note of notes.filter(({ kind }) => kind === 'host-back')) {
+      await postAllBack(this.#parts, this.#messages, note, known, await this.silences(cluster));
+    }
+  }
+
+  /** The card of an alert without news changes too when a keep-off order comes or goes, or a failover leaves more to do. */
+  async #updateOrdersAndFindAffected(cluster: string, known: readonly Incident[], changed: readonly Incident[]) {
+    const changedIds = new Set(changed.map(({ id }) => id));
+    const unchanged = known.filter(({ id }) => !changedIds.has(id));
     const isOpen = ({ state }: Incident) => state === 'open';
-    const hasOtherOrders = await this.#orders.update(cluster, [...changed, ...others].filter(isOpen));
-    const hasCleanup = changed.some(({ kind }) => kind === 'failover-cleanup');
-    return others.filter((one) => (isOpen(one) ? hasOtherOrders : hasCleanup && replicasAtRisk(one).length > 0));
+    const haveOrdersChanged = await this.#orders.update(cluster, [...changed, ...unchanged].filter(isOpen));
+    const hasCleanupChanged = changed.some(({ kind }) => kind === 'failover-cleanup');
+    return unchanged.filter((incident) => {
+      if (isOpen(incident)) return haveOrdersChanged;
+      return hasCleanupChanged && replicasAtRisk(incident).length > 0;
+    });
   }
 
-  /** Deadlines: silences and snoozes that end, quiet hours, reminders, flapping, daily reports. */
+  /** Handles what depends on time: the end of silences, snoozes, quiet hours and flapping, reminders and daily reports. */
   async tick(): Promise<void> {
-    for await (const cluster of eachInSlices(Object.keys(this.#parts.config.clusters)))
-      await this.#turns.run(cluster, () => this.#pass(cluster));
+    for await (const cluster of eachInSlices(Object.keys(this.#parts.config.clusters))) {
+      await this.#clusterQueue.run(cluster, () => this.#tickCluster(cluster));
+    }
   }
 
-  /** Everything is read at once: news wait meanwhile. */
-  async #pass(cluster: string): Promise<void> {
-    const at = this.#parts.clock.now();
-    const open = await this.#parts.store.incidents({ cluster, states: ['open'], limit: 5000 });
+  /** The open incidents are read once for the whole tick, since news wait in the queue meanwhile. */
+  async #tickCluster(cluster: string): Promise<void> {
+    const { clock, config, store } = this.#parts;
+    const at = clock.now();
+    const open = await store.incidents({ cluster, states: ['open'], limit: 5000 });
     await this.#orders.update(cluster, open);
     const silences = open.length > 0 ? await this.silences(cluster) : [];
-    for await (const incident of eachInSlices(open))
-      await this.#alone(incident.id, () => this.#look(incident, silences, at));
-    for await (const id of eachInSlices(this.#messages.waiting))
-      await this.#alone(id, () => this.#showResolved(id, cluster));
-    await this.#alone('the first look', () => this.#monitoringStarted.show(cluster, at));
-    await this.#alone('quiet hours', () => this.#quietSummary.pass(cluster, at));
-    await this.#alone('the backups of the night', () => this.#nights.pass(cluster, at));
-    // One that was missed while the bot was down tells of the night that it has yet to see.
-    if (this.#looked.has(cluster) || !this.#parts.config.clusters[cluster]?.watch.enabled)
-      await this.#alone('the daily report', () => this.#dailyReport.pass(cluster, at));
+    for await (const incident of eachInSlices(open)) {
+      await this.#runIsolated(incident.id, () => this.#tickIncident(incident, silences, at));
+    }
+    for await (const id of eachInSlices(this.#messages.resolvedWithWorkLeft)) {
+      await this.#runIsolated(id, () => this.#showResolved(id, cluster));
+    }
+    await this.#runIsolated('the first look', () => this.#monitoringStarted.show(cluster, at));
+    await this.#runIsolated('quiet hours', () => this.#quietSummary.postIfDue(cluster, at));
+    await this.#runIsolated('the backups of the night', () => this.#nights.pass(cluster, at));
+    // A report that was missed while the bot was down is about a night that monitoring has yet to see.
+    if (this.#checkedClusters.has(cluster) || !config.clusters[cluster]?.watch.enabled) {
+      await this.#runIsolated('the daily report', () => this.#dailyReport.postIfDue(cluster, at));
+    }
   }
 
-  async #look(before: Incident, silences: readonly Silence[], at: number): Promise<void> {
+  async #tickIncident(before: Incident, silences: readonly Silence[], at: number): Promise<void> {
     const held = hasExisted(before) ? before.held : silencedBy(before, silences);
-    let incident = withHeld(settle(before, at), held);
+    let incident = withHeldReason(settle(before, at), held);
     if (incident.state !== before.state || incident.held !== before.held) await this.#save(incident);
-    incident = await this.#remind(incident, at);
+    incident = await this.#remindIfDue(incident, at);
     await this.#messages.show(incident);
-    await this.#messages.catchUp(incident);
+    await this.#messages.postDelayedLines(incident);
   }
 
   async #showResolved(id: string, cluster: string): Promise<void> {
@@ -159,47 +172,52 @@ export class Incidents implements Omit<Alerts, 'systems'> {
     if (incident?.cluster === cluster && incident.state === 'resolved') await this.#messages.show(incident);
   }
 
-  /** One incident that breaks something of ours must not silence the others, nor end the bot again and again. */
-  async #alone(what: string, work: () => Promise<void>): Promise<void> {
+  /** An incident that hits a bug of ours must not silence the others, nor end the bot again and again. */
+  async #runIsolated(what: string, work: () => Promise<void>): Promise<void> {
     try {
       await work();
     } catch (error) {
       if (error instanceof LostLead) throw error;
-      this.#parts.log.error(
-        { what, error: String((error as Error)?.stack ?? error) },
-        'an incident could not be updated',
-      );
+      const stack = String((error as Error)?.stack ?? error);
+      this.#parts.log.error({ what, error: stack }, 'an incident could not be updated');
     }
   }
 
-  async #remind(incident: Incident, at: number): Promise<Incident> {
+  async #remindIfDue(incident: Incident, at: number): Promise<Incident> {
     if (!isReminderDue(incident, at)) return incident;
     const reminded = { ...incident, reminders: incident.reminders + 1, remindedAt: at };
-    const said = await this.#messages.remind(reminded);
-    if (said === 'later') return incident;
-    // What nobody can read yet is told once when the platform is back, and not together with its reminder.
-    const next = said === 'said' ? reminded : { ...incident, remindedAt: at };
+    const outcome = await this.#messages.remind(reminded);
+    if (outcome === 'later') return incident;
+    // An alert that nobody can read yet is posted once when the platform is back, and not together with its reminder.
+    const next = outcome === 'sent' ? reminded : { ...incident, remindedAt: at };
     await this.#save(next);
     return next;
   }
 
   acknowledge(id: string, person: string): Promise<Incident> {
-    return this.#act(id, 'acknowledged', (incident, at) => {
-      if (incident.acknowledged)
-        refuse('acknowledged', `${this.#parts.nameOf(incident.acknowledged.by)} did so already`);
+    return this.#changeOpenAlert(id, 'acknowledged', (incident, at) => {
+      const { acknowledged } = incident;
+      if (acknowledged) refuse('acknowledged', `${this.#parts.nameOf(acknowledged.by)} did so already`);
       return { ...incident, acknowledged: { by: person, at } };
     });
   }
 
   snooze(id: string, person: string, until: number, reason: string): Promise<Incident> {
-    return this.#act(id, 'snoozed', (incident, at) => ({ ...incident, snoozed: { by: person, at, until, reason } }));
+    return this.#changeOpenAlert(id, 'snoozed', (incident, at) => ({
+      ...incident,
+      snoozed: { by: person, at, until, reason },
+    }));
   }
 
-  async #act(id: string, what: string, change: (incident: Incident, at: number) => Incident): Promise<Incident> {
+  async #changeOpenAlert(
+    id: string,
+    action: 'acknowledged' | 'snoozed',
+    change: (incident: Incident, at: number) => Incident,
+  ): Promise<Incident> {
     const { cluster } = await this.get(id);
-    return this.#turns.run(cluster, async () => {
+    return this.#clusterQueue.run(cluster, async () => {
       const incident = await this.get(id);
-      if (incident.state === 'resolved') refuse(what, 'it is resolved');
+      if (incident.state === 'resolved') refuse(action, 'it is resolved');
       const at = this.#parts.clock.now();
       const next = change(withoutWaiting(incident, at), at);
       await this.#save(next);
@@ -212,26 +230,22 @@ export class Incidents implements Omit<Alerts, 'systems'> {
   async test(cluster: string, severity: Severity, person: string): Promise<readonly TestSent[]> {
     const { clock, outbox, nameOf, store } = this.#parts;
     const now = clock.now();
-    const text = `TEST ALERT, ${severity}: nothing is wrong\nAsked for by ${nameOf(person)}.`;
-    const news: News = { kind: 'test', severity, cluster, incident: 'test', phase: 'opens', at: now / 1000, text };
-    const id = `test-${now.toString(36)}`;
-    const [incident] = fold([], [news], now).changed.map((one) => ({ ...one, id }));
-    if (!incident) throw new Error('a test alert became no incident');
-    const sent: Promise<TestSent>[] = [];
+    const incident = testIncident(cluster, severity, nameOf(person), now);
+    const results: Promise<TestSent>[] = [];
     for (const route of this.#messages.routes(incident)) {
-      const quietUntil = heldThere(route, severity, this.#messages.zone(cluster), now);
       const place = placeKey(route.place);
-      const key = messageKey(id, route.place);
+      const quietUntil = heldThere(route, severity, this.#messages.zone(cluster), now);
       if (quietUntil !== undefined) {
-        sent.push(Promise.resolve({ place, quietUntil }));
+        results.push(Promise.resolve({ place, quietUntil }));
         continue;
       }
-      const mentions = route.mentions.length > 0 ? { mentions: route.mentions } : {};
-      if (!(await store.message(key)))
-        await outbox.show(key, route.place, { ...(await this.card(incident)), ...mentions });
-      sent.push(outbox.fate(key).then(({ posted, why }) => ({ place, note: posted?.note, failed: why })));
+      const key = messageKey(incident.id, route.place);
+      if (!(await store.message(key))) {
+        await outbox.show(key, route.place, withRouteMentions(await this.card(incident), route));
+      }
+      results.push(outbox.fate(key).then(({ posted, why }) => ({ place, note: posted?.note, failed: why })));
     }
-    return Promise.all([...sent, ...(this.pagers?.test(incident) ?? [])]);
+    return Promise.all([...results, ...(this.pagers?.test(incident) ?? [])]);
   }
 
   list(filter: Parameters<Alerts['list']>[0]): Promise<readonly Incident[]> {
@@ -239,8 +253,8 @@ export class Incidents implements Omit<Alerts, 'systems'> {
   }
 
   async get(id: string): Promise<Incident> {
-    const found = await this.#parts.store.incident(id.toLowerCase());
-    return found ?? this.unknown(id);
+    const incident = await this.#parts.store.incident(id.toLowerCase());
+    return incident ?? this.unknown(id);
   }
 
   unknown(id: string): never {
@@ -251,18 +265,18 @@ export class Incidents implements Omit<Alerts, 'systems'> {
     });
   }
 
-  /** The numbers of the guests that it is about. */
+  /** Returns the vmids of the guests that the incident is about. */
   guestsOf({ news }: Incident): readonly number[] {
-    return [...new Set(news.flatMap((one) => badGuests(one)).map(({ vmid }) => vmid))];
+    return [...new Set(news.flatMap(badGuests).map(({ vmid }) => vmid))];
   }
 
-  /** The guests of a cluster as monitoring saw them last. */
+  /** Returns the guests of a cluster as monitoring last saw them. */
   knownGuests(cluster: string): readonly KnownGuest[] {
     const { guests, marks } = this.#parts;
     return (guests?.(cluster) ?? []).map(({ vmid, name }) => ({ tags: [], ...marks?.(cluster, vmid), vmid, name }));
   }
 
-  /** With an escalation, it is the card of that change alone. */
+  /** Given an escalation, this returns the card of that change alone. */
   card(incident: Incident, escalation?: Escalation) {
     return this.#messages.card(incident, escalation);
   }
@@ -273,7 +287,7 @@ export class Incidents implements Omit<Alerts, 'systems'> {
 
   silences(cluster: string) {
     const { clock, store } = this.#parts;
-    return silencesOf({ entries: (shelf) => store.keptRecords(shelf) }, cluster, clock.now());
+    return silencesOf({ entries: (collection) => store.keptRecords(collection) }, cluster, clock.now());
   }
 
   systems(cluster: string) {
@@ -284,30 +298,28 @@ export class Incidents implements Omit<Alerts, 'systems'> {
     return this.#nights.of(cluster, this.#parts.clock.now());
   }
 
-  /** Whether a button is one of ours, and its message still shows it. */
+  /** Whether the button belongs to an alert, and a message still shows it. */
   async stands(offer: StoredOffer): Promise<boolean> {
-    return offer.notice.startsWith(noticeOf('')) && (await this.#messages.stands(offer));
+    return offer.notice.startsWith(noticeOf('')) && (await this.#messages.showsOffer(offer));
   }
 
-  /** After a start: threads that had fallen behind when the process before ended. */
+  /** After a start, this catches up on cards and threads that had fallen behind when the previous process ended. */
   async resume(): Promise<void> {
     const { store } = this.#parts;
     const open = await store.incidents({ states: ['open'], limit: 5000 });
-    const over = await store.incidents({ states: ['resolved'], limit: 5000 });
-    for await (const { id, cluster } of eachInSlices([
-      ...open,
-      ...over.filter((one) => replicasAtRisk(one).length > 0),
-    ]))
-      await this.#turns.run(cluster, async () => {
-        // Somebody may have acknowledged it meanwhile.
+    const resolved = await store.incidents({ states: ['resolved'], limit: 5000 });
+    const withLostChanges = resolved.filter((incident) => replicasAtRisk(incident).length > 0);
+    for await (const { id, cluster } of eachInSlices([...open, ...withLostChanges]))
+      await this.#clusterQueue.run(cluster, async () => {
+        // It is read again, since somebody may have acknowledged it meanwhile.
         const incident = await this.get(id);
         await this.#messages.show(incident);
-        if (incident.state === 'open') await this.#messages.thread(incident, incident.news);
+        if (incident.state === 'open') await this.#messages.postInThread(incident, incident.news);
       });
   }
 
   settled(): Promise<void> {
-    return this.#turns.settled();
+    return this.#clusterQueue.settled();
   }
 
   #save(incident: Incident): Promise<void> {
@@ -315,11 +327,20 @@ export class Incidents implements Omit<Alerts, 'systems'> {
   }
 }
 
-function withHeld(incident: Incident, held: string | undefined): Incident {
-  const { held: _, ...open } = incident;
-  return held === undefined ? open : { ...open, held };
+function testIncident(cluster: string, severity: Severity, askedBy: string, now: number): Incident {
+  const text = `TEST ALERT, ${severity}: nothing is wrong\nAsked for by ${askedBy}.`;
+  const news: News = { kind: 'test', severity, cluster, incident: 'test', phase: 'opens', at: toSeconds(now), text };
+  const [incident] = fold([], [news], now).changed;
+  if (!incident) throw new Error('a test alert became no incident');
+  return { ...incident, id: `test-${now.toString(36)}` };
 }
 
-function refuse(what: string, why: string): never {
-  fail('conflict', { what: `Alert not ${what}`, why, next: 'nothing to do' });
+/** `held` says why the incident is not posted. Undefined lets it be posted. */
+function withHeldReason(incident: Incident, held: string | undefined): Incident {
+  const { held: _, ...released } = incident;
+  return held === undefined ? released : { ...released, held };
+}
+
+function refuse(action: string, why: string): never {
+  fail('conflict', { what: `Alert not ${action}`, why, next: 'nothing to do' });
 }

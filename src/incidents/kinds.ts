@@ -1,13 +1,14 @@
 import type { Incident } from '../core/incident.ts';
 import type { News, NewsKind, Severity } from '../core/news.ts';
 import { weight } from '../core/severity.ts';
+import { toMs, toSeconds } from '../core/time-units.ts';
 
-/** What belongs together, what is worth a card, and how grave it is. */
+/** This file sorts the kinds of news: which belong together, which deserve a card, and which never end by themselves. */
 
-export const atLeast = (severity: Severity, least: Severity): boolean => weight(severity) >= weight(least);
+export const atLeast = (severity: Severity, minimum: Severity): boolean => weight(severity) >= weight(minimum);
 
-/** In the daily report alone, whatever their phase: what went well, and what somebody did on purpose. */
-const DIGEST: ReadonlySet<NewsKind> = new Set([
+/** What went well and what somebody did on purpose appears only in the daily report, whatever its phase. */
+const DAILY_REPORT_KINDS: ReadonlySet<NewsKind> = new Set([
   'planned-migration',
   'ha-master-changed',
   'backup-succeeded',
@@ -21,15 +22,16 @@ const DIGEST: ReadonlySet<NewsKind> = new Set([
   'updates-available',
 ]);
 
-/** A line of the daily report, also where it belongs to an incident that is open. */
-export const isDigest = ({ kind, phase }: News): boolean => phase === 'note' || DIGEST.has(kind);
+/** Such news appear in the daily report even when they belong to an open incident. */
+export const isDigest = ({ kind, phase }: News): boolean => phase === 'note' || DAILY_REPORT_KINDS.has(kind);
 
-/** Never an incident of its own; it may still be a line of one that is open. */
+/** Such news never open an incident, but they may be a line of one that is open. */
 export const isNote = (news: News): boolean => isDigest(news) || news.severity === 'info';
 
 /**
- * News of one group that open within minutes of each other have one cause more often than not: a dead storage, a full
- * pool, a cut line. They share a card with a table. Nodes and quorum never do, nor guests that run twice: each has its own thread.
+ * News of one group that open within minutes of each other have one cause more often than not: an offline storage, a full
+ * pool, a cut line. They share a card with a table. Nodes, quorum and guests that run twice are in no group: each of them
+ * has its own thread.
  */
 const GROUPS: readonly (readonly [RegExp, string])[] = [
   [/^backup-(not-covered|too-old)$/, 'backup-age'],
@@ -52,51 +54,55 @@ const GROUPS: readonly (readonly [RegExp, string])[] = [
 export const groupOf = (kind: NewsKind): string | undefined => GROUPS.find(([kinds]) => kinds.test(kind))?.[1];
 
 /** To Proxmox a share that hangs is a storage that is offline, and the errors of a drive once came only by mail. */
-const ALSO_CALLED: Partial<Record<NewsKind, NewsKind>> = {
+const KIND_ALIASES: Partial<Record<NewsKind, NewsKind>> = {
   'share-trouble': 'storage-offline',
   'drive-trouble': 'system-mail',
 };
 
-/** What channels and silences may call it. */
-export const namesOf = (kind: NewsKind): readonly string[] => [kind, ALSO_CALLED[kind] ?? []].flat();
+/** Returns the names under which channels and silences may refer to this kind. */
+export const namesOf = (kind: NewsKind): readonly string[] => [kind, KIND_ALIASES[kind] ?? []].flat();
 
 export const isFailedBackup = (kind: NewsKind): boolean => /^backup-(partial|failed|aborted|node-died)$/.test(kind);
 
-/** What stands until somebody mends it, however long it has: on the first look it is no change. */
-const STANDING =
+/** These problems last until somebody fixes them, so finding one when monitoring starts does not mean that it is new. */
+const LASTING_KINDS =
   /^(backup-(not-covered|too-old)|storage-|disk-|drive-|site-|copy-|zfs-|ceph-|(san|network|vpn|share|kubernetes|host)-|system-backup-|certificate-|updates-|replication-|votes-|qdevice-|link-|ha-disarmed|node-maintenance|guest-(down|locked|service-))/;
-/** Of these the first look sees all, so that what is first seen later has begun later. */
-const SEEN_AT_ONCE = /^(storage-|disk-|site-|guest-service-|zfs-|ceph-|\w+-trouble|certificate-|qdevice-|link-)/;
-/** Milliseconds: answers over SSH are not waited for. */
-const MARGIN = 5000;
+/** The first check finds all problems of these kinds, so one that is found later has begun later. */
+const KINDS_SEEN_IN_FIRST_CHECK =
+  /^(storage-|disk-|site-|guest-service-|zfs-|ceph-|\w+-trouble|certificate-|qdevice-|link-)/;
+/** The first check does not wait for answers over SSH, so they may come this much later. */
+const FIRST_CHECK_MARGIN_MS = toMs(5);
 
-/** Epoch milliseconds. `looked`: when everything had been asked once. */
+/** Both times are epoch milliseconds. */
 export interface Start {
+  /** Monitoring of the cluster began at this time. */
   readonly since: number;
+  /** By this time everything had been asked once. */
   readonly looked?: number | undefined;
 }
 
-/** Whether it happened before monitoring began, or cannot be told from that. */
+/** Whether the problem began before monitoring did, or may have. */
 export function stoodBefore(news: News, start: Start): boolean {
-  // Data that stand still must wake somebody, since whenever they do.
+  // Data that are stalled must wake somebody, however long ago that began.
   if (news.facts?.['nature'] === 'data' && news.severity === 'critical') return false;
-  if (STANDING.test(news.kind)) return !beganLater(news, start);
-  const when = news.endedAt ?? news.at ?? news.startedAt;
-  // Proxmox counts whole seconds: one that ended in the same second may have ended later.
-  return when !== undefined && when < Math.floor(start.since / 1000);
+  if (LASTING_KINDS.test(news.kind)) return !beganAfterFirstCheck(news, start);
+  const happenedAt = news.endedAt ?? news.at ?? news.startedAt;
+  // Proxmox counts whole seconds, so what ended in the same second may have ended after the start.
+  return happenedAt !== undefined && happenedAt < Math.floor(toSeconds(start.since));
 }
 
-function beganLater({ kind, incident, phase, startedAt, at }: News, { looked }: Start): boolean {
+function beganAfterFirstCheck({ kind, incident, phase, startedAt, at }: News, { looked }: Start): boolean {
   if (phase !== 'opens') return false;
   // Only a guest that monitoring has seen running counts as down.
   if (kind === 'guest-down' && /^guest\/\d+$/.test(incident)) return true;
-  const began = startedAt ?? at;
-  if (looked === undefined || began === undefined) return false;
-  return (SEEN_AT_ONCE.test(kind) || kind === 'guest-down') && began * 1000 > looked + MARGIN;
+  const beganAt = startedAt ?? at;
+  if (looked === undefined || beganAt === undefined) return false;
+  const isSeenInFirstCheck = KINDS_SEEN_IN_FIRST_CHECK.test(kind) || kind === 'guest-down';
+  return isSeenInFirstCheck && toMs(beganAt) > looked + FIRST_CHECK_MARGIN_MS;
 }
 
-/** Something that happened and is over in that moment; nothing will ever say that it ended. */
-const MOMENTS: ReadonlySet<NewsKind> = new Set([
+/** These events are over as soon as they have happened, and no news will ever say that they ended. */
+const ONE_OFF_KINDS: ReadonlySet<NewsKind> = new Set([
   'service-relocated-after-start-failure',
   'guest-restarted',
   'system-mail',
@@ -104,15 +110,16 @@ const MOMENTS: ReadonlySet<NewsKind> = new Set([
   'unparseable-notification',
 ]);
 
-/** Of a disk's errors the end is told, and of guests that stay down after an outage. */
+/** A disk's errors are no one-off event, and neither are guests that stay down after an outage: their end is reported. */
 export const isMoment = ({ news }: Pick<Incident, 'news'>): boolean =>
   news.every(
-    ({ kind, incident, facts }) => MOMENTS.has(kind) && !incident.startsWith('disk/') && !facts?.['stillDown'],
+    ({ kind, incident, facts }) => ONE_OFF_KINDS.has(kind) && !incident.startsWith('disk/') && !facts?.['stillDown'],
   );
 
-/** Every guest it is about that is not well, by vmid. */
+/** Returns the guests that have the problem. Those of a backup run that went well are left out. */
 export function badGuests(news: News): readonly NonNullable<News['guests']>[number][] {
   const { guest, guests = [] } = news;
-  const bad = guests.filter(({ result }) => result === undefined || !/^(ok|good|success|warnings?)/i.test(result));
-  return bad.length > 0 || !guest ? bad : [guest];
+  const affected = guests.filter(({ result }) => result === undefined || !/^(ok|good|success|warnings?)/i.test(result));
+  if (affected.length === 0 && guest) return [guest];
+  return affected;
 }

@@ -1,232 +1,252 @@
 import type { Offer } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
-import { clock, zoneName } from '../core/text/format.ts';
 import { someOf } from '../monitoring/detectors/guest-names.ts';
 import { enableOffer, failbackOffer, restoreOffer } from '../monitoring/detectors/ha/cleanup-news.ts';
+import { clockWithZone } from './card-text.ts';
 
-/** What a failed node may still hold that no replica got, what deletes it there, and how to keep it. */
+/**
+ * A failed node may still hold changes that no replica got. Once it is back, replication deletes them, and so does HA's
+ * failback. This file works out what is still at risk, and has the lines and buttons that say how to keep the changes.
+ */
 
-/** What was done about it since the node failed, in chat or in Proxmox. */
+/** This is what has been done about the lost changes since the node failed, in chat or in Proxmox. */
 export interface Since {
-  /** Replication jobs that are disabled. */
+  /** These replication jobs are disabled. */
   readonly disabled: ReadonlySet<string>;
-  /** Of those, the ones that had run already. */
+  /** These of the disabled jobs had already run, and deleted the changes. */
   readonly overwritten?: ReadonlySet<string>;
-  /** Guests whose failback was switched off. */
+  /** The failback of these guests was switched off. */
   readonly staying?: ReadonlySet<number>;
-  /** Guests that HA takes home, where monitoring has told that since their failover. */
+  /** HA will move these guests back. It is undefined unless monitoring has reported that since their failover. */
   readonly homeward?: ReadonlySet<number>;
-  /** Guests that run on the failed node again. */
+  /** These guests run on the failed node again. */
   readonly home?: ReadonlySet<number>;
 }
 
 export interface AtRisk {
-  /** `103-0`: it deletes the changes on the node once that is back. */
+  /** This replication job, such as `103-0`, deletes the changes on the node once that is back. */
   readonly job: string;
+  /** This is the name of the failed node. */
   readonly returns: string;
 }
 
-export function replicasAtRisk({ news }: Pick<Incident, 'news'>): readonly AtRisk[] {
-  const jobs = new Map<string, string>();
-  for (const { facts } of news) {
-    const rescue = facts?.['rescue'];
-    if (!Array.isArray(rescue)) continue;
-    for (const one of rescue as readonly { readonly job?: unknown; readonly returns?: unknown }[])
-      if (typeof one.job === 'string' && typeof one.returns === 'string') jobs.set(one.job, one.returns);
-  }
-  return [...jobs].map(([job, returns]) => ({ job, returns })).sort((a, b) => (a.job < b.job ? -1 : 1));
-}
+type WithNews = Pick<Incident, 'news'>;
 
-/**
- * Guests that HA takes back as soon as their node is there again. Moving replicates first, by any job to that node:
- * also by a disabled one (PVE::LXC::Migrate, PVE::QemuMigrate), so disabling alone does not keep what the node holds.
- */
-export function homeward(moves: readonly News[], since: Since): readonly number[] {
-  const guests = moves.flatMap(({ facts, guest }) => {
-    if (!guest) return [];
-    const isFollowed = since.homeward !== undefined && replicasAtRisk({ news: moves }).some(isOf(guest.vmid));
-    return (isFollowed ? since.homeward.has(guest.vmid) : facts?.['failback'] === true) ? [guest.vmid] : [];
-  });
-  return [...new Set(guests)].filter((vmid) => !since.staying?.has(vmid) && !since.home?.has(vmid));
-}
+/** A line holds this many names and counts the rest. */
+const MAX_NAMES = 8;
+const MAX_BUTTONS_PER_KIND = 3;
 
-const isOf =
-  (vmid: number) =>
-  ({ job }: AtRisk) =>
-    guestOfJob(job) === vmid;
-
-const goingHome = (incident: Pick<Incident, 'news'>, since: Since): readonly number[] =>
-  homeward(incident.news, since).filter((vmid) => replicasAtRisk(incident).some(isOf(vmid)));
-
-export const jobsToDisable = (incident: Pick<Incident, 'news'>, { disabled }: Since): readonly string[] =>
-  replicasAtRisk(incident).flatMap(({ job }) => (disabled.has(job) ? [] : [job]));
-
-/** Whether the start of the node would delete changes that only it has. */
-export const mustStayOff = (incident: Pick<Incident, 'news'>, since: Since): boolean =>
-  jobsToDisable(incident, since).length > 0 || goingHome(incident, since).length > 0;
-
-/** Epoch seconds. It is undefined while the node is away. */
-export function upSince({ news }: Pick<Incident, 'news'>): number | undefined {
-  const up = news.findLast(({ kind }) => /^node-(lost|back)$/.test(kind))?.facts?.['up'];
-  return typeof up === 'number' ? up : undefined;
-}
-
-/** The node was taken out of the cluster, so that no button can reach it. */
-export const wasRemoved = ({ news }: Pick<Incident, 'news'>): boolean =>
-  news.some(({ kind, facts }) => kind === 'node-back' && facts?.['removed'] === true);
-
-/** So that what only the failed node has is not deleted by a move there. */
-export const failbackOffers = (incident: Pick<Incident, 'news'>, since: Since): readonly Offer[] =>
-  goingHome(incident, since)
-    .slice(0, BUTTONS)
-    .map((vmid) => failbackOffer(vmid, false));
-
-/** Guests that nothing is kept of any more, and that HA still does not take home: somebody stopped that here. */
-function unreturning(incident: Pick<Incident, 'news'>, { disabled, home, staying }: Since): readonly number[] {
-  const jobs = replicasAtRisk(incident);
-  const isKept = (vmid: number) =>
-    !home?.has(vmid) && jobs.some(({ job }) => guestOfJob(job) === vmid && disabled.has(job));
-  return [...new Set(jobs.map(({ job }) => guestOfJob(job)))].filter((vmid) => staying?.has(vmid) && !isKept(vmid));
-}
-
-/** Names that a line holds; the rest is counted. */
-const MOST = 8;
-
-/** Buttons at once, of each kind. */
-const BUTTONS = 3;
-
-/** On the card of a node that is back: first what only it has is copied out, then replication runs again and deletes it. */
-export function returnOffers(incident: Pick<Incident, 'news' | 'state'>, since: Since): readonly Offer[] {
-  if (incident.state !== 'resolved' || wasRemoved(incident)) return [];
-  const paused = replicasAtRisk(incident).filter(({ job }) => since.disabled.has(job));
-  const kept = paused.filter(({ job }) => !since.home?.has(guestOfJob(job)) && !since.overwritten?.has(job));
-  const named = incident.news.flatMap(({ guest, guests = [] }) => (guest ? [guest, ...guests] : guests));
-  const isVm = (job: string) => named.some(({ vmid, type }) => vmid === guestOfJob(job) && type === 'qemu');
-  return [
-    ...(kept.length > 0 ? failbackOffers(incident, since) : []),
-    ...kept
-      .filter(({ job }) => !isVm(job))
-      .slice(0, BUTTONS)
-      .map(({ job, returns }) => restoreOffer(guestOfJob(job), returns)),
-    ...paused.slice(0, BUTTONS).map(({ job }) => enableOffer(job)),
-    ...unreturning(incident, since)
-      .slice(0, BUTTONS)
-      .map((vmid) => failbackOffer(vmid, true)),
-  ];
-}
-
-/** What a title says is left to do once the node is back: `replication 103-0 DISABLED`. */
-export function leftToDo(incident: Pick<Incident, 'news'>, since: Since): string | undefined {
-  if (wasRemoved(incident)) return undefined;
-  const paused = replicasAtRisk(incident).flatMap(({ job }) => (since.disabled.has(job) ? [job] : []));
-  if (paused.length > 0) return `replication ${someOf(paused, MOST)} DISABLED`;
-  const staying = unreturning(incident, since).map(String);
-  return staying.length > 0 ? `HA failback of ${someOf(staying, MOST)} still OFF` : undefined;
-}
+const listNames = (names: readonly (string | number)[]): string => someOf(names.map(String), MAX_NAMES);
 
 export const guestOfJob = (job: string): number => Number(job.split('-')[0]);
 
-export function keepLines(incident: Incident, node: string, zone: string, since: Since): readonly string[] {
-  const { disabled } = since;
-  const jobs = replicasAtRisk(incident).map(({ job }) => job);
-  const active = jobs.filter((job) => !disabled.has(job));
-  const stopped = jobs.filter((job) => disabled.has(job));
-  if (jobs.length === 0) return [];
+const guestsOfJobs = (jobs: readonly string[]): number[] => [...new Set(jobs.map(guestOfJob))];
+
+export function replicasAtRisk({ news }: WithNews): readonly AtRisk[] {
+  const nodesByJob = new Map<string, string>();
+  for (const { facts } of news) {
+    const rescue = facts?.['rescue'];
+    if (!Array.isArray(rescue)) continue;
+    for (const { job, returns } of rescue as readonly { readonly job?: unknown; readonly returns?: unknown }[]) {
+      if (typeof job === 'string' && typeof returns === 'string') nodesByJob.set(job, returns);
+    }
+  }
+  return [...nodesByJob].map(([job, returns]) => ({ job, returns })).sort((a, b) => (a.job < b.job ? -1 : 1));
+}
+
+const jobsAtRisk = (incident: WithNews): readonly string[] => replicasAtRisk(incident).map(({ job }) => job);
+
+const disabledJobs = (incident: WithNews, { disabled }: Since): readonly string[] =>
+  jobsAtRisk(incident).filter((job) => disabled.has(job));
+
+export const jobsToDisable = (incident: WithNews, { disabled }: Since): readonly string[] =>
+  jobsAtRisk(incident).filter((job) => !disabled.has(job));
+
+/**
+ * Returns the guests that HA moves back as soon as their node is up. A move replicates first, by any job to that node,
+ * even a disabled one (PVE::LXC::Migrate, PVE::QemuMigrate). So disabling alone does not keep what the node holds.
+ */
+export function homeward(news: readonly News[], safeguards: Since): readonly number[] {
+  const guestsAtRisk = guestsOfJobs(jobsAtRisk({ news }));
+  const vmids = new Set<number>();
+  for (const { facts, guest } of news) {
+    if (!guest) continue;
+    const isTracked = safeguards.homeward !== undefined && guestsAtRisk.includes(guest.vmid);
+    const hasFailback = isTracked ? safeguards.homeward.has(guest.vmid) : facts?.['failback'] === true;
+    if (hasFailback) vmids.add(guest.vmid);
+  }
+  return [...vmids].filter((vmid) => !safeguards.staying?.has(vmid) && !safeguards.home?.has(vmid));
+}
+
+/** Returns the guests whose failback would delete lost changes. */
+function riskyFailbacks(incident: WithNews, safeguards: Since): readonly number[] {
+  const guestsAtRisk = guestsOfJobs(jobsAtRisk(incident));
+  return homeward(incident.news, safeguards).filter((vmid) => guestsAtRisk.includes(vmid));
+}
+
+/** Whether starting the node would delete changes that only it has. */
+export const mustStayOff = (incident: WithNews, safeguards: Since): boolean =>
+  jobsToDisable(incident, safeguards).length > 0 || riskyFailbacks(incident, safeguards).length > 0;
+
+/** Returns epoch seconds, or undefined while the node is away. */
+export function upSince({ news }: WithNews): number | undefined {
+  const upAt = news.findLast(({ kind }) => /^node-(lost|back)$/.test(kind))?.facts?.['up'];
+  return typeof upAt === 'number' ? upAt : undefined;
+}
+
+/** Whether the node was taken out of the cluster, so that no button can reach it. */
+export const wasRemoved = ({ news }: WithNews): boolean =>
+  news.some(({ kind, facts }) => kind === 'node-back' && facts?.['removed'] === true);
+
+/** These buttons switch a failback off, so that the move does not delete what only the failed node has. */
+export const failbackOffers = (incident: WithNews, safeguards: Since): readonly Offer[] =>
+  riskyFailbacks(incident, safeguards)
+    .slice(0, MAX_BUTTONS_PER_KIND)
+    .map((vmid) => failbackOffer(vmid, false));
+
+/** Returns the guests whose failback is still switched off, although no lost changes of theirs are kept any more. */
+function failbacksLeftOff(incident: WithNews, safeguards: Since): readonly number[] {
+  const withDisabledJob = guestsOfJobs(disabledJobs(incident, safeguards));
+  const hasKeptChanges = (vmid: number) => !safeguards.home?.has(vmid) && withDisabledJob.includes(vmid);
+  return guestsOfJobs(jobsAtRisk(incident)).filter((vmid) => safeguards.staying?.has(vmid) && !hasKeptChanges(vmid));
+}
+
+/** Once the node is back, people first copy out what only it has. Then they enable replication, which deletes it. */
+export function returnOffers(incident: Pick<Incident, 'news' | 'state'>, safeguards: Since): readonly Offer[] {
+  if (incident.state !== 'resolved' || wasRemoved(incident)) return [];
+  const { home, overwritten } = safeguards;
+  const disabled = replicasAtRisk(incident).filter(({ job }) => safeguards.disabled.has(job));
+  const kept = disabled.filter(({ job }) => !home?.has(guestOfJob(job)) && !overwritten?.has(job));
+  const restorable = kept.filter(({ job }) => !isVm(incident, guestOfJob(job)));
+
+  const offers: Offer[] = [];
+  if (kept.length > 0) offers.push(...failbackOffers(incident, safeguards));
+  for (const { job, returns } of restorable.slice(0, MAX_BUTTONS_PER_KIND)) {
+    offers.push(restoreOffer(guestOfJob(job), returns));
+  }
+  for (const { job } of disabled.slice(0, MAX_BUTTONS_PER_KIND)) offers.push(enableOffer(job));
+  for (const vmid of failbacksLeftOff(incident, safeguards).slice(0, MAX_BUTTONS_PER_KIND)) {
+    offers.push(failbackOffer(vmid, true));
+  }
+  return offers;
+}
+
+function isVm({ news }: WithNews, vmid: number): boolean {
+  const mentioned = news.flatMap(({ guest, guests = [] }) => [guest, ...guests]);
+  return mentioned.some((guest) => guest?.vmid === vmid && guest.type === 'qemu');
+}
+
+/** Says for a title what is left to do once the node is back, such as `replication 103-0 DISABLED`. */
+export function leftToDo(incident: WithNews, safeguards: Since): string | undefined {
+  if (wasRemoved(incident)) return undefined;
+  const disabled = disabledJobs(incident, safeguards);
+  if (disabled.length > 0) return `replication ${listNames(disabled)} DISABLED`;
+  const leftOff = failbacksLeftOff(incident, safeguards);
+  if (leftOff.length > 0) return `HA failback of ${listNames(leftOff)} still OFF`;
+  return undefined;
+}
+
+/** Says whether the node still has the lost changes, and how to keep them. */
+export function keepLines(incident: Incident, node: string, zone: string, safeguards: Since): readonly string[] {
+  if (replicasAtRisk(incident).length === 0) return [];
   if (wasRemoved(incident)) return [`Only the disks of ${node} may still have the lost changes.`];
-  if (incident.state === 'resolved') return afterReturn(incident, node, zone, { active, stopped }, since);
-  const home = goingHome(incident, since);
-  const isLeaving = (job: string) => home.includes(guestOfJob(job));
-  const safe = stopped.filter((job) => !isLeaving(job) && !since.overwritten?.has(job));
-  const unsafe = stopped.filter(isLeaving);
-  const leaving = home.filter((vmid) => unsafe.some((job) => guestOfJob(job) === vmid)).map(String);
-  const late = stopped.filter((job) => since.overwritten?.has(job));
+  if (incident.state === 'resolved') return linesAfterReturn(incident, node, zone, safeguards);
+
+  const disabled = disabledJobs(incident, safeguards);
+  const failbacks = riskyFailbacks(incident, safeguards);
+  const unsafe = disabled.filter((job) => failbacks.includes(guestOfJob(job)));
+  const tooLate = disabled.filter((job) => safeguards.overwritten?.has(job));
+  const safe = disabled.filter((job) => !unsafe.includes(job) && !tooLate.includes(job));
+  const isAtRisk = mustStayOff(incident, safeguards);
+
+  const lines: string[] = [];
+  if (isAtRisk) lines.push(...atRiskLines(incident, node, zone, safeguards));
+  if (unsafe.length > 0) {
+    const guests = listNames(failbacks.filter((vmid) => guestsOfJobs(unsafe).includes(vmid)));
+    lines.push(`Disabled: ${listNames(unsafe)}, but the HA failback of ${guests} deletes them too: stop it as well.`);
+  }
+  if (safe.length > 0) lines.push(`Disabled: ${listNames(safe)}. What ${node} has of them is kept.`);
+  if (tooLate.length > 0) lines.push(`Disabled too late: ${listNames(tooLate)} had deleted them already.`);
+  if (!isAtRisk && upSince(incident) === undefined) {
+    lines.push(`${node} may be started now. Until these jobs are enabled again, they copy nothing.`);
+  }
+  return lines;
+}
+
+function atRiskLines(incident: Incident, node: string, zone: string, safeguards: Since): readonly string[] {
+  const jobs = jobsToDisable(incident, safeguards);
+  const remedy = describeRemedy(jobs, riskyFailbacks(incident, safeguards));
+  const threat = jobs.length > 0 ? 'replication' : 'the HA failback';
+  const upAt = upSince(incident);
+  if (upAt === undefined) {
+    return [
+      `Only ${node} may still have them.`,
+      `Next: keep ${node} OFF. When it starts, ${threat} deletes them.`,
+      `If it must start: first ${remedy}.`,
+    ];
+  }
   return [
-    ...(mustStayOff(incident, since) ? keepOff(incident, node, zone, active, home) : []),
-    ...(unsafe.length > 0
-      ? [
-          `Disabled: ${someOf(unsafe, MOST)}, but the HA failback of ${someOf(leaving, MOST)} deletes them too: stop it as well.`,
-        ]
-      : []),
-    ...(safe.length > 0 ? [`Disabled: ${someOf(safe, MOST)}. What ${node} has of them is kept.`] : []),
-    ...(late.length > 0 ? [`Disabled too late: ${someOf(late, MOST)} had deleted them already.`] : []),
-    ...(mustStayOff(incident, since) || upSince(incident) !== undefined
-      ? []
-      : [`${node} may be started now. Until these jobs are enabled again, they copy nothing.`]),
+    `Only ${node} may still have them. It is up since ${clockWithZone(upAt, zone)}: ${threat} deletes them within 1 min.`,
+    `Next: ${remedy} NOW.`,
   ];
 }
 
-function keepOff(
-  incident: Incident,
-  node: string,
-  zone: string,
-  jobs: readonly string[],
-  home: readonly number[],
-): readonly string[] {
-  const failback = `the HA failback of ${someOf(home.map(String), MOST)}`;
-  const both = home.length > 0 ? ` and ${failback}` : '';
-  const what = jobs.length > 0 ? `disable replication ${someOf(jobs, MOST)}${both}` : `stop ${failback}`;
-  const who = jobs.length > 0 ? 'replication' : 'the HA failback';
-  const up = upSince(incident);
-  return up === undefined
-    ? [
-        `Only ${node} may still have them.`,
-        `Next: keep ${node} OFF. When it starts, ${who} deletes them.`,
-        `If it must start: first ${what}.`,
-      ]
-    : [
-        `Only ${node} may still have them. It is up since ${clock(up, zone)} ${zoneName(up * 1000, zone)}: ${who} deletes them within 1 min.`,
-        `Next: ${what} NOW.`,
-      ];
+function describeRemedy(jobs: readonly string[], failbacks: readonly number[]): string {
+  const failback = `the HA failback of ${listNames(failbacks)}`;
+  if (jobs.length === 0) return `stop ${failback}`;
+  if (failbacks.length === 0) return `disable replication ${listNames(jobs)}`;
+  return `disable replication ${listNames(jobs)} and ${failback}`;
 }
 
-const failbackOff = (vmids: readonly number[]): readonly string[] =>
-  vmids.length === 0
-    ? []
-    : [
-        `HA failback of ${someOf(vmids.map(String), MOST)} is still OFF: HA does not move ${vmids.length === 1 ? 'it' : 'them'} home.`,
-        `Next: {root}ha set vmid:${vmids[0]!} failback:yes`,
-      ];
+function linesAfterReturn(incident: Incident, node: string, zone: string, safeguards: Since): readonly string[] {
+  const disabled = disabledJobs(incident, safeguards);
+  const movedBack = disabled.filter((job) => safeguards.home?.has(guestOfJob(job)));
+  const tooLate = disabled.filter((job) => !movedBack.includes(job) && safeguards.overwritten?.has(job));
+  const kept = disabled.filter((job) => !movedBack.includes(job) && !tooLate.includes(job));
+  const overwritten = [...jobsToDisable(incident, safeguards), ...tooLate];
+  const listGuests = (jobs: readonly string[]) => listNames(guestsOfJobs(jobs));
 
-function afterReturn(
-  incident: Incident,
-  node: string,
-  zone: string,
-  { active, stopped }: { readonly active: readonly string[]; readonly stopped: readonly string[] },
-  since: Since,
-): readonly string[] {
-  const { news } = incident;
-  const isHome = (job: string) => since.home?.has(guestOfJob(job)) === true;
-  const moved = stopped.filter(isHome);
-  const late = stopped.filter((job) => !isHome(job) && since.overwritten?.has(job));
-  const kept = stopped.filter((job) => !isHome(job) && !late.includes(job));
-  const leaving = homeward(news, since).filter((vmid) => kept.some((job) => guestOfJob(job) === vmid));
-  const paused = [...new Set(kept.map(guestOfJob))].filter((vmid) => since.staying?.has(vmid)).map(String);
-  const back = news.findLast(({ phase }) => phase === 'ends');
-  const when = back?.endedAt ?? back?.at;
-  const guests = (jobs: readonly string[]) => someOf([...new Set(jobs.map((job) => String(guestOfJob(job))))], MOST);
+  const lines: string[] = [];
+  if (overwritten.length > 0) {
+    const end = incident.news.findLast(({ phase }) => phase === 'ends');
+    const upAt = end?.endedAt ?? end?.at;
+    const since = upAt === undefined ? '' : ` since ${clockWithZone(upAt, zone)}`;
+    lines.push(`${node} is up${since}: the lost changes of ${listGuests(overwritten)} can no longer be recovered.`);
+  }
+  if (movedBack.length > 0) {
+    lines.push(
+      `${listGuests(movedBack)} moved back to ${node}, which deleted the lost changes there. ${listNames(movedBack)} is still disabled.`,
+    );
+  }
+
+  const [firstKept] = kept;
+  const [firstDisabled] = disabled;
+  if (firstKept !== undefined) {
+    const keptGuests = guestsOfJobs(kept);
+    const failbacks = homeward(incident.news, safeguards).filter((vmid) => keptGuests.includes(vmid));
+    const staying = keptGuests.filter((vmid) => safeguards.staying?.has(vmid));
+    lines.push(
+      `${node} has the lost changes of ${listGuests(kept)} until ${listNames(kept)} runs or the guest moves there.`,
+    );
+    if (failbacks.length > 0) {
+      lines.push(`HA moves ${listNames(failbacks)} there by itself. Next: stop its failback NOW.`);
+    } else {
+      lines.push(`Next: copy what you need from ${node}, then {root}replication enable job:${firstKept}`);
+    }
+    if (staying.length > 0) lines.push(`After that, allow the HA failback of ${listNames(staying)} again.`);
+  } else if (firstDisabled !== undefined) {
+    lines.push(`Next: {root}replication enable job:${firstDisabled}`);
+  }
+  return [...lines, ...failbackStillOffLines(failbacksLeftOff(incident, safeguards))];
+}
+
+function failbackStillOffLines(vmids: readonly number[]): readonly string[] {
+  const [first] = vmids;
+  if (first === undefined) return [];
+  const pronoun = vmids.length === 1 ? 'it' : 'them';
   return [
-    ...(active.length + late.length > 0
-      ? [
-          `${node} is up${when === undefined ? '' : ` since ${clock(when, zone)} ${zoneName(when * 1000, zone)}`}: ` +
-            `the lost changes of ${guests([...active, ...late])} can no longer be recovered.`,
-        ]
-      : []),
-    ...(moved.length > 0
-      ? [
-          `${guests(moved)} moved back to ${node}, which deleted the lost changes there. ${someOf(moved, MOST)} is still disabled.`,
-        ]
-      : []),
-    ...(kept.length === 0 && stopped.length > 0 ? [`Next: {root}replication enable job:${stopped[0]!}`] : []),
-    ...(kept.length > 0
-      ? [
-          `${node} has the lost changes of ${guests(kept)} until ${someOf(kept, MOST)} runs or the guest moves there.`,
-          ...(leaving.length > 0
-            ? [`HA moves ${someOf(leaving.map(String), MOST)} there by itself. Next: stop its failback NOW.`]
-            : [`Next: copy what you need from ${node}, then {root}replication enable job:${kept[0]!}`]),
-          ...(paused.length > 0 ? [`After that, allow the HA failback of ${someOf(paused, MOST)} again.`] : []),
-        ]
-      : []),
-    ...failbackOff(unreturning(incident, since)),
+    `HA failback of ${listNames(vmids)} is still OFF: HA does not move ${pronoun} home.`,
+    `Next: {root}ha set vmid:${first} failback:yes`,
   ];
 }

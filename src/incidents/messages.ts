@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Card } from '../core/card.ts';
+import type { Action, Card } from '../core/card.ts';
 import type { Place } from '../core/chat.ts';
 import type { AdvisingLine, Escalation, Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
@@ -11,6 +11,7 @@ import { messageKey, noticeOf } from '../messages/keys.ts';
 import { storedOffer } from '../messages/notices.ts';
 import { placeKey } from '../messages/places.ts';
 import { type CardScene, incidentCard, offersFor, toneOf, withoutAge } from './card.ts';
+import { linkToAlert } from './card-text.ts';
 import { headline } from './ending.ts';
 import { isAnswered } from './escalation.ts';
 import { escalationCard, outdatedCard, stillHolds } from './escalation-card.ts';
@@ -18,26 +19,26 @@ import { atLeast, groupOf } from './kinds.ts';
 import type { OpenOrders } from './node-orders.ts';
 import type { IncidentMessagesParts } from './parts.ts';
 import { READABLE, remindersLeft, unansweredFor } from './reminders.ts';
-import { heldThere, type Route, routesFor, routesOf } from './routes.ts';
+import { heldThere, type Route, routesFor, routesOf, withRouteMentions } from './routes.ts';
 import { saysWire } from './system-groups.ts';
 import { linesNow, withAdvisingLines } from './thread-lines.ts';
 
-/** A card, and what its buttons stand for. */
-interface Shown {
+/** The offers say which command each button of the card stands for. */
+interface CardWithOffers {
   readonly card: Card;
   readonly offers: readonly StoredOffer[];
 }
 
-/** An incident where it belongs: one message at each place, edited in place, and its thread. */
+/** Keeps the messages of incidents up to date: at each place one card that is edited, its thread, escalations and reminders. */
 export class IncidentMessages {
   readonly #parts: IncidentMessagesParts;
   readonly #orders: OpenOrders;
-  /** What each message was last wished to show, so that a tick asks nothing of the store for what stands still. */
-  readonly #shows = new Map<string, string>();
-  /** Resolved, but their cards still ask somebody to do something. */
-  readonly #waiting = new Set<string>();
-  /** News whose message was not there yet when they came. */
-  readonly #behind = new Map<string, News[]>();
+  /** This holds each message's last card as JSON, so that a tick need not ask the store about what has not changed. */
+  readonly #shownCards = new Map<string, string>();
+  /** The cards of these incidents still ask somebody to do something. */
+  readonly #resolvedWithWorkLeft = new Set<string>();
+  /** These thread lines came before the card of their incident was posted. The key is the incident's id. */
+  readonly #delayedLines = new Map<string, News[]>();
 
   constructor(parts: IncidentMessagesParts, orders: OpenOrders) {
     this.#parts = parts;
@@ -48,7 +49,7 @@ export class IncidentMessages {
     return this.#parts.config.clusters[cluster]?.zone ?? 'UTC';
   }
 
-  /** What a card of the incident has to know besides. */
+  /** Gathers what a card has to know besides its incident. */
   async scene(incident: Incident): Promise<CardScene> {
     const { clock, nameOf, lastGood } = this.#parts;
     const { cluster } = incident;
@@ -56,31 +57,32 @@ export class IncidentMessages {
       zone: this.zone(cluster),
       nameOf,
       now: clock.now(),
-      ...(await this.#orders.since(incident)),
+      ...(await this.#orders.safeguards(incident)),
       orders: await this.#orders.of(cluster),
       lastGood: (vmid) => lastGood?.(cluster, vmid),
     };
   }
 
-  /** Posts it where it may be told by now, and edits it wherever it was posted. */
+  /** Posts the card where it may be posted by now, and edits it wherever it was posted. */
   async show(incident: Incident): Promise<void> {
     const scene = await this.scene(incident);
-    const { now } = scene;
-    const routed = new Set(this.routes(incident).map(({ place }) => placeKey(place)));
-    for (const route of this.#all(incident.cluster)) {
+    const routedPlaces = new Set(this.routes(incident).map(({ place }) => placeKey(place)));
+    for (const route of this.#clusterRoutes(incident.cluster)) {
       const key = messageKey(incident.id, route.place);
-      const shown = this.#withOffers(incident, scene, { ...incidentCard(incident, scene), ...mentioned(route) });
-      const mayPost = routed.has(placeKey(route.place)) && this.mayPost(incident, route, now);
-      if (!(await this.#showChanged(key, shown, mayPost ? route.place : undefined))) continue;
-      for (let n = 1; n <= incident.reminders; n += 1) await this.#reminder(incident, route, n, true);
+      const shown = this.#withOffers(incident, scene, withRouteMentions(incidentCard(incident, scene), route));
+      const mayPost = routedPlaces.has(placeKey(route.place)) && this.mayPost(incident, route, scene.now);
+      const hasChanged = await this.#showIfChanged(key, shown, mayPost ? route.place : undefined);
+      if (hasChanged) await this.#editReminders(incident, route);
     }
     await this.#showEscalations(incident, scene);
     await this.#correctThread(incident, scene);
     if (incident.state !== 'resolved') return;
-    if (offersFor(incident, scene, this.#parts.known).length > 0) this.#waiting.add(incident.id);
-    else {
-      this.#waiting.delete(incident.id);
-      this.#forget(incident.id);
+
+    if (offersFor(incident, scene, this.#parts.known).length > 0) {
+      this.#resolvedWithWorkLeft.add(incident.id);
+    } else {
+      this.#resolvedWithWorkLeft.delete(incident.id);
+      this.#forgetShownCards(incident.id);
     }
   }
 
@@ -88,38 +90,38 @@ export class IncidentMessages {
    * Edits the message of this key, unless it shows that card already. Where there is none, it is posted at `postAt`, if
    * that is given. Says whether the card was handed to the outbox.
    */
-  async #showChanged(key: string, { card, offers }: Shown, postAt?: Place): Promise<boolean> {
+  async #showIfChanged(key: string, { card, offers }: CardWithOffers, postAt?: Place): Promise<boolean> {
     const { outbox, store } = this.#parts;
-    const text = JSON.stringify(card);
-    if (this.#shows.get(key) === text) return false;
+    const json = JSON.stringify(card);
+    if (this.#shownCards.get(key) === json) return false;
     const place = (await store.message(key))?.place ?? postAt;
     if (!place) return false;
     await store.saveOffers(offers);
     await outbox.show(key, place, card);
-    this.#shows.set(key, text);
+    this.#shownCards.set(key, json);
     return true;
   }
 
-  /** The keys of the places whose platform has its card, so that a change of it is only an edit there. */
-  async placesOf({ id, cluster }: Incident): Promise<readonly string[]> {
-    const places: string[] = [];
-    for (const { place } of this.#all(cluster)) {
+  /** Returns the places whose platform has the incident's card, so that a change of it is only an edit there. */
+  async postedPlaceKeys({ id, cluster }: Incident): Promise<readonly string[]> {
+    const keys: string[] = [];
+    for (const { place } of this.#clusterRoutes(cluster)) {
       const message = await this.#parts.store.message(messageKey(id, place));
-      if (message?.posted || message?.perhaps) places.push(placeKey(place));
+      if (message?.posted || message?.perhaps) keys.push(placeKey(place));
     }
-    return places;
+    return keys;
   }
 
-  /** At each place the newest one says it all, and has the buttons. */
+  /** At each place the newest escalation says it all, and has the buttons. */
   async #showEscalations(incident: Incident, scene: CardScene): Promise<void> {
     const due = (incident.escalations ?? []).filter(({ at }) => at <= scene.now);
     if (due.length === 0) return;
     for (const route of this.routes(incident)) {
-      const here = due.filter(
+      const dueHere = due.filter(
         ({ places, severity }) => places.includes(placeKey(route.place)) && atLeast(severity, route.severity),
       );
-      for (const escalation of here) {
-        const isOutdated = here.some((later) => later.number > escalation.number && covers(later, escalation));
+      for (const escalation of dueHere) {
+        const isOutdated = dueHere.some((other) => supersedes(other, escalation));
         await this.#showEscalation(incident, escalation, route, scene, isOutdated);
       }
     }
@@ -133,20 +135,20 @@ export class IncidentMessages {
     isOutdated: boolean,
   ): Promise<void> {
     const key = `${messageKey(incident.id, route.place)}/escalation/${escalation.number}`;
-    const isCurrent = !isOutdated && stillHolds(incident, escalation);
-    const plain = isOutdated ? outdatedCard(incident, escalation) : escalationCard(incident, escalation, scene);
-    const shown = isCurrent
-      ? this.#withOffers(incident, scene, { ...plain, ...mentioned(route) })
-      : { card: plain, offers: [] };
+    const card = isOutdated ? outdatedCard(incident, escalation) : escalationCard(incident, escalation, scene);
+    if (isOutdated || !stillHolds(incident, escalation)) {
+      await this.#showIfChanged(key, { card, offers: [] });
+      return;
+    }
+    const shown = this.#withOffers(incident, scene, withRouteMentions(card, route));
     const isQuiet = heldThere(route, escalation.severity, scene.zone, scene.now) !== undefined;
-    const mayPost =
-      isCurrent && incident.held === undefined && !isQuiet && !isAnswered(incident, escalation, scene.now);
-    await this.#showChanged(key, shown, mayPost ? route.place : undefined);
+    const mayPost = incident.held === undefined && !isQuiet && !isAnswered(incident, escalation, scene.now);
+    await this.#showIfChanged(key, shown, mayPost ? route.place : undefined);
   }
 
-  /** Ids of those whose card changes once somebody has done what it asks for, although they are resolved. */
-  get waiting(): readonly string[] {
-    return [...this.#waiting];
+  /** Returns the ids of resolved incidents whose card will change once somebody has done what it asks for. */
+  get resolvedWithWorkLeft(): readonly string[] {
+    return [...this.#resolvedWithWorkLeft];
   }
 
   async card(incident: Incident, escalation?: Escalation): Promise<Card> {
@@ -154,7 +156,7 @@ export class IncidentMessages {
     return escalation ? escalationCard(incident, escalation, scene) : incidentCard(incident, scene);
   }
 
-  /** Where it belongs, quiet or not. */
+  /** Returns the routes that the incident belongs to, whether they have quiet hours now or not. */
   routes(incident: Incident): readonly Route[] {
     const { config, marks } = this.#parts;
     return routesFor(routesOf(config, incident.cluster), incident, (vmid) => marks?.(incident.cluster, vmid));
@@ -166,166 +168,182 @@ export class IncidentMessages {
     return heldThere(route, severity, this.zone(cluster), now) === undefined;
   }
 
-  /** What came after the first word goes below the card; what comes and goes in numbers stands in its table instead. */
-  async thread(incident: Incident, news: readonly News[]): Promise<void> {
-    const all = [...(this.#behind.get(incident.id) ?? []), ...linesOf(incident, news)];
-    this.#behind.delete(incident.id);
-    if (all.length === 0) return;
-    let late = false;
+  async postInThread(incident: Incident, news: readonly News[]): Promise<void> {
+    const { outbox, store } = this.#parts;
+    const lines = [...(this.#delayedLines.get(incident.id) ?? []), ...newsForThread(incident, news)];
+    this.#delayedLines.delete(incident.id);
+    if (lines.length === 0) return;
+
+    let isCardPending = false;
     const scene = await this.scene(incident);
     for (const { place } of this.routes(incident)) {
-      const message = await this.#parts.store.message(messageKey(incident.id, place));
-      const { posted } = message ?? {};
-      if (message && !posted) late = true;
-      if (!posted) continue;
-      const below: Place = { ...place, thread: posted.thread ?? posted.message };
-      for (const one of all)
-        await this.#parts.outbox.show(
-          `${messageKey(incident.id, place)}/${printOf(one)}`,
-          below,
-          threadLine(incident, one, scene),
-        );
+      const cardKey = messageKey(incident.id, place);
+      const message = await store.message(cardKey);
+      if (!message) continue;
+      if (!message.posted) {
+        isCardPending = true;
+        continue;
+      }
+      const thread: Place = { ...place, thread: message.posted.thread ?? message.posted.message };
+      for (const line of lines) {
+        await outbox.show(`${cardKey}/${threadLineHash(line)}`, thread, threadLineCard(incident, line, scene));
+      }
     }
-    if (late) this.#behind.set(incident.id, all);
+    if (isCardPending) this.#delayedLines.set(incident.id, lines);
   }
 
-  /** Posts what could not be posted below a message that was not there yet. */
-  async catchUp(incident: Incident): Promise<void> {
-    if (this.#behind.has(incident.id)) await this.thread(incident, []);
+  /** Posts the thread lines that had to wait for their card. */
+  async postDelayedLines(incident: Incident): Promise<void> {
+    if (this.#delayedLines.has(incident.id)) await this.postInThread(incident, []);
   }
 
-  /** The incident with what its thread is about to ask for, so that this can be corrected later. */
-  withThread(incident: Incident, news: readonly News[]): Incident {
-    const lines = linesOf(incident, news).map((one) => {
-      const { text, severity, phase, unseen, node, nodes } = one;
-      return { print: printOf(one), text, severity, phase, unseen, node, nodes };
+  /** Returns the incident with the advice that its thread is about to give, so that this can be corrected later. */
+  withThreadAdvice(incident: Incident, news: readonly News[]): Incident {
+    const lines = newsForThread(incident, news).map((line) => {
+      const { text, severity, phase, unseen, node, nodes } = line;
+      return { print: threadLineHash(line), text, severity, phase, unseen, node, nodes };
     });
     return withAdvisingLines(incident, lines);
   }
 
-  /** Edits the lines of its thread whose advice is no longer right, or is right again. */
+  /** Edits the thread lines whose advice is no longer right, or is right again. */
   async #correctThread(incident: Incident, scene: CardScene): Promise<void> {
     for (const line of incident.advising ?? []) {
-      const shown = { card: threadLine(incident, line, scene), offers: [] };
-      for (const { place } of this.#all(incident.cluster))
-        await this.#showChanged(`${messageKey(incident.id, place)}/${line.print}`, shown);
+      const shown = { card: threadLineCard(incident, line, scene), offers: [] };
+      for (const { place } of this.#clusterRoutes(incident.cluster)) {
+        await this.#showIfChanged(`${messageKey(incident.id, place)}/${line.print}`, shown);
+      }
     }
   }
 
   /**
-   * A message of its own, since nobody hears an edit. `later`: every place is quiet, or was told only just now; `unread`:
-   * no platform has taken the message yet.
+   * A reminder is a message of its own, since an edit notifies nobody. `later` means that every place has quiet hours or
+   * got the card only just now. `undelivered` means that no platform has taken the card yet.
    */
-  async remind(incident: Incident): Promise<'said' | 'later' | 'unread'> {
+  async remind(incident: Incident): Promise<'sent' | 'later' | 'undelivered'> {
     const now = this.#parts.clock.now();
-    const told: { route: Route; age: number; posted: boolean }[] = [];
+    const cards: { route: Route; ageMs: number; isPosted: boolean }[] = [];
     for (const route of this.routes(incident)) {
       const message = await this.#parts.store.message(messageKey(incident.id, route.place));
-      if (message && this.mayPost(incident, route, now))
-        told.push({ route, age: now - message.at, posted: message.posted !== undefined });
+      if (message && this.mayPost(incident, route, now)) {
+        cards.push({ route, ageMs: now - message.at, isPosted: message.posted !== undefined });
+      }
     }
-    if (!told.some(({ age }) => age >= READABLE)) return 'later';
-    // Where it came a little later, since it was not critical at first, it is called again with the others.
-    const read = told.filter(({ age, posted }) => posted && age >= READABLE / 3);
-    for (const { route } of read) await this.#reminder(incident, route, incident.reminders, false);
-    return read.length > 0 ? 'said' : 'unread';
+    if (!cards.some(({ ageMs }) => ageMs >= READABLE)) return 'later';
+    // A place that got the card a little later, since it was not critical at first, is reminded with the others.
+    const toRemind = cards.filter(({ ageMs, isPosted }) => isPosted && ageMs >= READABLE / 3);
+    if (toRemind.length === 0) return 'undelivered';
+    for (const { route } of toRemind) await this.#showReminder(incident, route, incident.reminders);
+    return 'sent';
   }
 
-  async #reminder(incident: Incident, route: Route, n: number, editOnly: boolean): Promise<void> {
-    const key = `${messageKey(incident.id, route.place)}/reminder/${n}`;
-    if (editOnly && !(await this.#parts.store.message(key))) return;
-    const { state, acknowledged } = incident;
-    const { nameOf } = this.#parts;
-    const left = remindersLeft(incident);
+  async #editReminders(incident: Incident, route: Route): Promise<void> {
+    for (let number = 1; number <= incident.reminders; number += 1) {
+      const message = await this.#parts.store.message(reminderKey(incident.id, route.place, number));
+      if (message) await this.#showReminder(incident, route, number);
+    }
+  }
+
+  async #showReminder(incident: Incident, route: Route, number: number): Promise<void> {
+    const { outbox, store } = this.#parts;
     const scene = await this.scene(incident);
-    const { title, tone } = incidentCard(incident, scene);
-    const over = tone === 'warning' ? ['It is over, but something is left to do'] : [];
-    const lines =
-      state === 'resolved'
-        ? over
-        : acknowledged
-          ? [`Acknowledged by ${nameOf(acknowledged.by)}`]
-          : [
-              'Nobody has acknowledged it yet.',
-              left > 0 ? `${count(left, 'more reminder')} will follow.` : 'This is the last reminder.',
-            ];
-    const open = duration(unansweredFor(incident));
-    const quiet = state === 'resolved' || acknowledged !== undefined;
-    const alert = { says: `alert ${incident.id}`, to: { alert: incident.id } };
-    const card: Card = {
-      title: quiet ? title : `STILL OPEN after ${open}: ${withoutAge(title)}`,
-      tone,
-      lines: [...lines, said`Details: ${alert}`],
-      ...mentioned(route),
-    };
-    const shown = quiet ? { card, offers: [] } : this.#withOffers(incident, scene, card);
-    await this.#parts.store.saveOffers(shown.offers);
-    await this.#parts.outbox.show(key, route.place, shown.card);
+    const card = withRouteMentions(reminderCard(incident, scene), route);
+    const isUnanswered = incident.state === 'open' && incident.acknowledged === undefined;
+    const shown = isUnanswered ? this.#withOffers(incident, scene, card) : { card, offers: [] };
+    await store.saveOffers(shown.offers);
+    await outbox.show(reminderKey(incident.id, route.place, number), route.place, shown.card);
   }
 
-  #withOffers(incident: Incident, scene: CardScene, card: Card): Shown {
-    const at = scene.now;
-    const wanted = offersFor(incident, scene, this.#parts.known);
-    const offers = wanted.map((offer) => ({ ...storedOffer(incident.cluster, noticeOf(incident.id), offer), at }));
-    const actions = wanted.map(({ label, style }, n) => ({ ref: offers[n]!.ref, label, ...(style ? { style } : {}) }));
-    return { card: actions.length > 0 ? { ...card, actions } : card, offers };
+  #withOffers(incident: Incident, scene: CardScene, card: Card): CardWithOffers {
+    const offers: StoredOffer[] = [];
+    const actions: Action[] = [];
+    for (const offer of offersFor(incident, scene, this.#parts.known)) {
+      const stored = { ...storedOffer(incident.cluster, noticeOf(incident.id), offer), at: scene.now };
+      offers.push(stored);
+      actions.push({ ref: stored.ref, label: offer.label, style: offer.style });
+    }
+    if (actions.length === 0) return { card, offers };
+    return { card: { ...card, actions }, offers };
   }
 
   /** Whether a message of the incident still shows this button. */
-  async stands({ cluster, notice, ref }: StoredOffer): Promise<boolean> {
+  async showsOffer({ cluster, notice, ref }: StoredOffer): Promise<boolean> {
     const id = notice.slice(noticeOf('').length);
-    for (const { place } of this.#all(cluster)) {
-      const key = messageKey(id, place);
-      for (const one of [key, ...[1, 2, 3].map((n) => `${key}/reminder/${n}`)]) {
-        const message = await this.#parts.store.message(one);
+    for (const { place } of this.#clusterRoutes(cluster)) {
+      const reminderKeys = [1, 2, 3].map((number) => reminderKey(id, place, number));
+      for (const key of [messageKey(id, place), ...reminderKeys]) {
+        const message = await this.#parts.store.message(key);
         if (message?.card.actions?.some((action) => action.ref === ref)) return true;
       }
     }
     return false;
   }
 
-  /** Each place once. */
-  #all(cluster: string): readonly Route[] {
-    const all = routesOf(this.#parts.config, cluster);
-    return [...new Map(all.map((route) => [placeKey(route.place), route])).values()];
+  /** Returns one route for each place that gets alerts of the cluster. */
+  #clusterRoutes(cluster: string): readonly Route[] {
+    const routes = routesOf(this.#parts.config, cluster);
+    return [...new Map(routes.map((route) => [placeKey(route.place), route])).values()];
   }
 
-  #forget(id: string): void {
-    for (const key of this.#shows.keys()) if (key.startsWith(`${noticeOf(id)}/`)) this.#shows.delete(key);
+  #forgetShownCards(id: string): void {
+    for (const key of this.#shownCards.keys()) {
+      if (key.startsWith(`${noticeOf(id)}/`)) this.#shownCards.delete(key);
+    }
   }
 }
 
-const covers = (later: Escalation, earlier: Escalation): boolean =>
-  earlier.members.every((member) => later.members.includes(member));
+const supersedes = (later: Escalation, earlier: Escalation): boolean =>
+  later.number > earlier.number && earlier.members.every((member) => later.members.includes(member));
 
-/** Those of the news that are lines of its thread. */
-function linesOf(incident: Incident, news: readonly News[]): readonly News[] {
+const reminderKey = (id: string, place: Place, number: number): string => `${messageKey(id, place)}/reminder/${number}`;
+
+function reminderCard(incident: Incident, scene: CardScene): Card {
+  const { title, tone } = incidentCard(incident, scene);
+  const detailsLine = said`Details: ${linkToAlert(incident.id)}`;
+  if (incident.state === 'resolved') {
+    if (tone === 'warning') return { title, tone, lines: ['It is over, but something is left to do', detailsLine] };
+    return { title, tone, lines: [detailsLine] };
+  }
+  if (incident.acknowledged) {
+    return { title, tone, lines: [`Acknowledged by ${scene.nameOf(incident.acknowledged.by)}`, detailsLine] };
+  }
+  const left = remindersLeft(incident);
+  const outlook = left > 0 ? `${count(left, 'more reminder')} will follow.` : 'This is the last reminder.';
+  return {
+    title: `STILL OPEN after ${duration(unansweredFor(incident))}: ${withoutAge(title)}`,
+    tone,
+    lines: ['Nobody has acknowledged it yet.', outlook, detailsLine],
+  };
+}
+
+/** News after the first go into the thread. Problems that come and go in numbers stand in the card's table instead. */
+function newsForThread(incident: Incident, news: readonly News[]): readonly News[] {
+  const isSharedNetworkCard =
+    incident.news.some(saysWire) && incident.news.some((item) => item.incident !== incident.key);
+  if (groupOf(incident.kind) !== undefined || isSharedNetworkCard) return [];
   const [first] = incident.news;
-  const isFirst = (one: News) => first !== undefined && printOf(one) === printOf(first);
-  const isShared = incident.news.some(saysWire) && incident.news.some((one) => one.incident !== incident.key);
-  if (groupOf(incident.kind) !== undefined || isShared) return [];
-  return news.filter((one) => !isFirst(one) && !isEcho(incident, one));
+  const isFirst = (item: News) => first !== undefined && threadLineHash(item) === threadLineHash(first);
+  return news.filter((item) => !isFirst(item) && !isRedundantFencingMail(incident, item));
 }
 
-function threadLine(incident: Incident, line: Omit<AdvisingLine, 'print'>, scene: CardScene): Card {
+function threadLineCard(incident: Incident, line: Omit<AdvisingLine, 'print'>, scene: CardScene): Card {
   const lines = linesNow(incident, line, scene);
-  const over = line.unseen ? 'plain' : 'good';
-  const tone = line.phase === 'ends' ? over : toneOf({ state: 'open', severity: line.severity, news: [] });
-  return { title: headline(line), tone, ...(lines.length > 0 ? { lines } : {}) };
+  return { title: headline(line), tone: threadLineTone(line), lines: lines.length > 0 ? lines : undefined };
 }
 
-const mentioned = ({ mentions }: Route): Pick<Card, 'mentions'> => (mentions.length > 0 ? { mentions } : {});
+function threadLineTone({ phase, severity, unseen }: Omit<AdvisingLine, 'print'>): Card['tone'] {
+  if (phase !== 'ends') return toneOf({ state: 'open', severity, news: [] });
+  return unseen ? 'plain' : 'good';
+}
 
-/** The same line again is edited, not repeated: also a guest’s, when its times are known better. */
-function printOf(news: News): string {
+/** A line with the same hash is edited, not posted again. A guest's line keeps its hash when its times are known better. */
+function threadLineHash(news: News): string {
   const { kind, incident, guest, from, to, endedAt, startedAt } = news;
-  const fine = /^(ha-failover|replication-followup-)/.test(kind);
-  const line = fine
-    ? [kind, incident, guest?.vmid, from, to, endedAt === undefined, startedAt].map((one) => one ?? null)
-    : news;
-  return createHash('sha256').update(canonical(line)).digest('hex').slice(0, 12);
+  const hash = (value: unknown) => createHash('sha256').update(canonical(value)).digest('hex').slice(0, 12);
+  if (!/^(ha-failover|replication-followup-)/.test(kind)) return hash(news);
+  return hash([kind, incident, guest?.vmid, from, to, endedAt === undefined, startedAt].map((part) => part ?? null));
 }
 
-/** What Proxmox mails of a fencing, the watch tells itself, with more. */
-const isEcho = ({ news }: Incident, { kind }: News): boolean =>
-  /^node-fenc/.test(kind) && news.some((one) => one.kind === 'node-lost');
+/** Proxmox sends mails about a fencing, but monitoring reports that itself, with more detail. */
+const isRedundantFencingMail = ({ news }: Incident, { kind }: News): boolean =>
+  /^node-fenc/.test(kind) && news.some((item) => item.kind === 'node-lost');

@@ -4,7 +4,9 @@ import type { Incident } from '../core/incident.ts';
 import { heededCard } from '../core/keep-off.ts';
 import type { News } from '../core/news.ts';
 import { count } from '../core/text/format.ts';
+import { toMs } from '../core/time-units.ts';
 import { placeKey } from '../messages/places.ts';
+import { titleLineOf } from './card-text.ts';
 import { openMembers } from './group.ts';
 import { badGuests, type Start, stoodBefore } from './kinds.ts';
 import type { OpenOrders } from './node-orders.ts';
@@ -13,129 +15,137 @@ import { routesOf } from './routes.ts';
 import { isOfSystem } from './system-groups.ts';
 
 /**
- * When monitoring of a cluster starts, it finds what has been so for days. That is one card, not one each; from then on
- * only changes are posted. What happens while the first look lasts has a card of its own all the same.
+ * When monitoring of a cluster starts, it finds problems that have existed for days. They share one card, and from then
+ * on only changes are posted. What happens during this start-up phase still gets a card of its own.
  */
+
+/** The start-up phase lasts from `since` to `until`, in epoch milliseconds. */
 const baselineSchema = z.strictObject({ since: z.number(), until: z.number() });
 export type Baseline = z.infer<typeof baselineSchema> & Start;
 
-/** Every endpoint was asked twice by then. */
-const FIRST_LOOK = 150_000;
-/** Why such an incident is not posted; kept with it. */
+/** Within this time every endpoint is asked twice. */
+const START_UP_MS = toMs(150);
+/** This is stored with an incident, as the reason why it is not posted. */
 export const EXISTED = 'existed when monitoring started';
-/** What earlier releases kept instead. */
-const EXISTED_ONCE = 'as found at the first look';
+/** Earlier releases stored this reason instead. */
+const EXISTED_IN_EARLIER_RELEASES = 'as found at the first look';
 
-export const hasExisted = ({ held }: Pick<Incident, 'held'>): boolean => held === EXISTED || held === EXISTED_ONCE;
+export const hasExisted = ({ held }: Pick<Incident, 'held'>): boolean =>
+  held === EXISTED || held === EXISTED_IN_EARLIER_RELEASES;
 
-const ROWS = 30;
+const MAX_ROWS = 30;
 
-function existed({ news }: Incident, baseline: Baseline, at: number): boolean {
-  return at < baseline.until && news.every((one) => stoodBefore(one, baseline));
-}
-
-/** It stays quiet until it gets worse, something happens to it, or somebody else is in it too. */
+/**
+ * Returns the reason to hold back an incident that existed when monitoring started. It is held until it gets worse,
+ * something happens to it, or it affects another guest.
+ */
 export function heldSinceStart(
-  now: Incident,
+  incident: Incident,
   before: Incident | undefined,
   baseline: Baseline,
   at: number,
 ): string | undefined {
-  if (!before) return existed(now, baseline, at) ? EXISTED : undefined;
-  if (!hasExisted(before) || before.severity !== now.severity) return undefined;
-  const late = at >= baseline.until;
-  const happened = now.news.some(
-    (one) => !before.news.includes(one) && (!stoodBefore(one, baseline) || (late && addsTo(before, one))),
-  );
-  return happened && now.state === 'open' ? undefined : EXISTED;
+  const isStartingUp = at < baseline.until;
+  if (!before) {
+    const isOld = isStartingUp && incident.news.every((news) => stoodBefore(news, baseline));
+    return isOld ? EXISTED : undefined;
+  }
+  if (!hasExisted(before) || before.severity !== incident.severity) return undefined;
+  const added = incident.news.filter((news) => !before.news.includes(news));
+  const hasChanged = added.some((news) => !stoodBefore(news, baseline) || (!isStartingUp && widens(before, news)));
+  if (hasChanged && incident.state === 'open') return undefined;
+  return EXISTED;
 }
 
-/** Whether it begins anew or names a guest that was not in it: what many share can grow for as long as it stands. */
-function addsTo(before: Incident, one: News): boolean {
-  if (one.phase === 'ends' || one.phase === 'note') return false;
-  const stood = openMembers(before).some(({ incident }) => incident === one.incident);
-  const guests = new Set(before.news.flatMap(badGuests).map(({ vmid }) => vmid));
-  return !stood || badGuests(one).some(({ vmid }) => !guests.has(vmid));
+/** Whether the news begins anew or names another guest. A problem that many share can grow for as long as it is open. */
+function widens(before: Incident, news: News): boolean {
+  if (news.phase === 'ends' || news.phase === 'note') return false;
+  const wasOpen = openMembers(before).some(({ incident }) => incident === news.incident);
+  const knownVmids = new Set(before.news.flatMap(badGuests).map(({ vmid }) => vmid));
+  return !wasOpen || badGuests(news).some(({ vmid }) => !knownVmids.has(vmid));
 }
 
 const ONLY_CHANGES = 'From now on, only changes are posted here.';
 
-/** For whoever reads the first message of the bot: three commands that change nothing. */
-const TRY = 'Try: {root}quorum, {root}backup list, {root}help';
+/** This is the bot's first message, so it suggests three commands that change nothing. */
+const COMMANDS_TO_TRY = 'Try: {root}quorum, {root}backup list, {root}help';
 
-type Size = ReturnType<NonNullable<IncidentParts['size']>>;
+type ClusterSize = ReturnType<NonNullable<IncidentParts['size']>>;
 
-/** Troubles of systems that share a card are different things all the same. */
+/** Problems of systems are listed one by one, even when they share a card. */
 function problemsOf(incident: Incident): readonly (Pick<Incident, 'id'> & Pick<News, 'severity' | 'text'>)[] {
-  const { id, severity, news } = incident;
+  const { id } = incident;
   const open = openMembers(incident);
-  if (open.some(isOfSystem)) return open.map((one) => ({ id, severity: one.severity, text: one.text }));
-  // A good word about another guest or node may be the last one.
-  return [{ id, severity, text: (open.at(-1) ?? news.at(-1)!).text }];
+  if (open.some(isOfSystem)) return open.map(({ severity, text }) => ({ id, severity, text }));
+  // An open member comes first, since the very last news may be good news about another guest or node.
+  const newest = open.at(-1) ?? incident.news.at(-1);
+  if (!newest) throw new Error(`alert ${id} has no news`);
+  return [{ id, severity: incident.severity, text: newest.text }];
 }
 
-function firstCard(cluster: string, incidents: readonly Incident[], size: Size): Card {
-  const found = incidents.filter(hasExisted).flatMap(problemsOf);
-  const seen = size ? [`The bot sees ${count(size.nodes, 'node')} and ${count(size.guests, 'guest')}.`] : [];
-  const [first] = found;
+function startCard(cluster: string, incidents: readonly Incident[], size: ClusterSize): Card {
+  const problems = incidents.filter(hasExisted).flatMap(problemsOf);
+  const intro = [ONLY_CHANGES];
+  if (size) intro.unshift(`The bot sees ${count(size.nodes, 'node')} and ${count(size.guests, 'guest')}.`);
+  const [first] = problems;
   if (!first) {
     const title = `Monitoring started: no problems on cluster ${cluster}`;
-    return { title, tone: 'good', lines: [...seen, ONLY_CHANGES, TRY] };
+    return { title, tone: 'good', lines: [...intro, COMMANDS_TO_TRY] };
   }
-  const title = `Monitoring started: ${count(found.length, 'existing problem')} on cluster ${cluster}`;
-  const texts = found.map(({ text }) => text.split('\n'));
-  // A single one is said whole, with its own next step.
-  if (found.length === 1) return { title, tone: 'warning', lines: [...texts[0]!, ...seen, ONLY_CHANGES, TRY] };
+
+  const title = `Monitoring started: ${count(problems.length, 'existing problem')} on cluster ${cluster}`;
+  // A single problem is shown whole, with its own next step.
+  if (problems.length === 1) {
+    return { title, tone: 'warning', lines: [...first.text.split('\n'), ...intro, COMMANDS_TO_TRY] };
+  }
+  const rows = problems.slice(0, MAX_ROWS).map(({ id, severity, text }) => [id, severity, titleLineOf(text)]);
+  if (problems.length > MAX_ROWS) rows.push([`… ${problems.length - MAX_ROWS} more`, '', '']);
   return {
     title,
     tone: 'warning',
-    lines: [...seen, ONLY_CHANGES, `Next: {root}alert show id:${first.id}`, TRY],
-    table: {
-      columns: ['Id', 'Severity', 'Problem'],
-      rows: found
-        .slice(0, ROWS)
-        .map(({ id, severity }, n) => [id, severity, texts[n]![0]!])
-        .concat(found.length > ROWS ? [[`… ${found.length - ROWS} more`, '', '']] : []),
-    },
+    lines: [...intro, `Next: {root}alert show id:${first.id}`, COMMANDS_TO_TRY],
+    table: { columns: ['Id', 'Severity', 'Problem'], rows },
   };
 }
 
 /**
- * A clock that was ahead at the start, and is set right, would make the first look last for hours, and all that happens
- * in them would count as old. Nobody knows how much of the first look is left then, so it ends at once.
+ * A clock that was ahead at the start, and is set right, would make the start-up phase last for hours, and all that
+ * happens in them would count as old. Nobody knows how much of the phase is left then, so it ends at once.
  */
-function withClockSetBack(baseline: Baseline, at: number): Baseline {
+function correctForClockSetBack(baseline: Baseline, at: number): Baseline {
   const { since, until, looked } = baseline;
   if (at >= since) return baseline;
-  const back = until - at;
-  return { since: since - back, until: at, looked: looked && looked - back };
+  const shiftMs = until - at;
+  return { since: since - shiftMs, until: at, looked: looked && looked - shiftMs };
 }
 
-/** The one card of a cluster that is looked at for the first time. */
+/** Tracks each cluster's start-up phase, and posts the one card that lists its existing problems. */
 export class MonitoringStarted {
   readonly #parts: IncidentParts;
   readonly #orders: OpenOrders;
-  readonly #known = new Map<string, Baseline>();
+  readonly #baselines = new Map<string, Baseline>();
 
   constructor(parts: IncidentParts, orders: OpenOrders) {
     this.#parts = parts;
     this.#orders = orders;
   }
 
-  /** When it began and ends; it begins with the first question. */
-  async of(cluster: string, at: number): Promise<Baseline> {
-    const known = this.#known.get(cluster) ?? (await this.#stored(cluster));
-    const baseline = known ? withClockSetBack(known, at) : { since: at, until: at + FIRST_LOOK };
+  /** Returns when the cluster's start-up phase began and ends. The very first call begins it. */
+  async baseline(cluster: string, at: number): Promise<Baseline> {
+    const known = this.#baselines.get(cluster) ?? (await this.#load(cluster));
+    const baseline = known ? correctForClockSetBack(known, at) : { since: at, until: at + START_UP_MS };
     if (baseline !== known) await this.#save(cluster, baseline);
-    this.#known.set(cluster, baseline);
+    this.#baselines.set(cluster, baseline);
     return baseline;
   }
 
-  async #stored(cluster: string): Promise<Baseline | undefined> {
+  async #load(cluster: string): Promise<Baseline | undefined> {
     const { store } = this.#parts;
     const text = await store.setting(`incidents/${cluster}/baseline`);
-    const kept = baselineSchema.safeParse(text === undefined ? undefined : JSON.parse(text)).data;
-    return kept && { ...kept, looked: Number(await store.setting(`incidents/${cluster}/looked`)) || undefined };
+    const stored = baselineSchema.safeParse(JSON.parse(text ?? 'null')).data;
+    if (!stored) return undefined;
+    const firstCheckAt = Number(await store.setting(`incidents/${cluster}/looked`));
+    return { ...stored, looked: firstCheckAt || undefined };
   }
 
   async #save(cluster: string, { since, until, looked }: Baseline): Promise<void> {
@@ -144,21 +154,23 @@ export class MonitoringStarted {
     if (looked !== undefined) await store.saveSetting(`incidents/${cluster}/looked`, String(looked));
   }
 
-  /** Everything was asked once. Stored while it lasts, so that the next leader too can tell what began later. */
-  async looked(cluster: string, at: number): Promise<void> {
-    const baseline = this.#known.get(cluster);
+  /** During the start-up phase the time is stored, so that the next leader can also tell what began later. */
+  async recordFirstCheck(cluster: string, at: number): Promise<void> {
+    const baseline = this.#baselines.get(cluster);
     if (!baseline || baseline.looked !== undefined) return;
-    this.#known.set(cluster, { ...baseline, looked: at });
+    this.#baselines.set(cluster, { ...baseline, looked: at });
     if (at < baseline.until) await this.#parts.store.saveSetting(`incidents/${cluster}/looked`, String(at));
   }
 
-  /** While it lasts; from then on the card stands as it is. */
+  /** The card is updated during the start-up phase. After that it stays as it is. */
   async show(cluster: string, at: number): Promise<void> {
-    if (!this.#known.has(cluster) || at >= (await this.of(cluster, at)).until) return;
+    if (!this.#baselines.has(cluster)) return;
+    const { until } = await this.baseline(cluster, at);
+    if (at >= until) return;
     const { config, outbox, size, store } = this.#parts;
     const open = await store.incidents({ cluster, states: ['open'] });
-    const card = heededCard(firstCard(cluster, open, size?.(cluster)), await this.#orders.of(cluster));
-    for (const { place } of new Map(routesOf(config, cluster).map((one) => [placeKey(one.place), one])).values())
-      await outbox.show(`baseline/${cluster}/${placeKey(place)}`, place, card);
+    const card = heededCard(startCard(cluster, open, size?.(cluster)), await this.#orders.of(cluster));
+    const placesByKey = new Map(routesOf(config, cluster).map(({ place }) => [placeKey(place), place]));
+    for (const [key, place] of placesByKey) await outbox.show(`baseline/${cluster}/${key}`, place, card);
   }
 }

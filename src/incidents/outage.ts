@@ -1,19 +1,20 @@
 import type { Outage } from '../core/command.ts';
 import type { News } from '../core/news.ts';
 
-/** What news of one node tell of its absence. Undefined: it has never missed it. */
+/** Reads a node's absence from the news about it. Returns undefined if monitoring has never missed the node. */
 export function outageIn(news: readonly News[]): Outage | undefined {
-  const signs = news.flatMap(signOfLife);
+  const signs = news.flatMap(signsOfLife);
   if (signs.length === 0) return undefined;
   const aliveAt = Math.max(...signs);
-  const last = news.findLast(({ kind, facts }) => kind === 'node-lost' && facts !== undefined);
-  const fenced = last?.facts?.['fencedAt'];
-  // Once it was up again, the fencing says nothing of what runs there now.
-  return { aliveAt, ...(typeof fenced === 'number' && fenced > aliveAt ? { fencedAt: fenced } : {}) };
+  const lastLoss = news.findLast(({ kind, facts }) => kind === 'node-lost' && facts !== undefined);
+  const fencedAt = lastLoss?.facts?.['fencedAt'];
+  // Once the node has been up again, an earlier fencing says nothing about what runs there now.
+  if (typeof fencedAt === 'number' && fencedAt > aliveAt) return { aliveAt, fencedAt };
+  return { aliveAt };
 }
 
-/** When the node was surely there, epoch seconds. */
-function signOfLife({ kind, startedAt, endedAt, facts }: News): readonly number[] {
+/** Returns the times at which the node was certainly up, in epoch seconds. */
+function signsOfLife({ kind, startedAt, endedAt, facts }: News): readonly number[] {
   if (!/^node-(?:lost|shutdown|reboot|back|unreachable-brief)$/.test(kind)) return [];
   return [startedAt, endedAt, facts?.['up']].filter((time) => typeof time === 'number');
 }

@@ -2,74 +2,78 @@ import type { Config } from '../config/schema.ts';
 import { requestStatus } from '../core/http.ts';
 import type { Severity } from '../core/news.ts';
 import { cut, visibleBlock } from '../core/text/untrusted.ts';
+import { toMs } from '../core/time-units.ts';
 
 export type Pager = Config['pagers'][string];
 
-/** One call of a pager or phone service. */
+/** This is what one call sends to a pager or phone service. */
 export interface Page {
   readonly id: string;
   readonly state: 'alerting' | 'acknowledged' | 'ok';
-  /** The number of the escalation that last woke somebody, or 0. */
+  /** This is the number of the escalation that last woke somebody, or 0. */
   readonly round: number;
-  /** The round that the service still has open. */
+  /** The service still has this earlier round open. */
   readonly replaces?: number;
   readonly title: string;
   readonly message: string;
   readonly severity: Severity;
   readonly cluster: string;
-  /** Epoch milliseconds. */
+  /** The alert opened or escalated at this time, in epoch milliseconds. */
   readonly at: number;
 }
 
-const TIMEOUT = 10_000;
+const TIMEOUT_MS = toMs(10);
 
-/** Why it did not arrive; undefined: the service took it. The address may hold a key, so it is never named. */
+/** Returns why the page did not arrive, or undefined if the service took it. The URL may hold a key, so it is never named. */
 export async function callPager(
   { url, fields }: Pick<Pager, 'url' | 'fields'>,
   page: Page,
   signal?: AbortSignal,
 ): Promise<string | undefined> {
-  if (!('routing_key' in fields)) return post(url, plain(fields, page), signal);
-  const failed = await post(url, pagerDuty(fields, page), signal);
-  if (failed !== undefined || page.replaces === undefined) return failed;
-  return post(url, pagerDuty(fields, { ...page, state: 'ok', round: page.replaces }), signal);
+  if (!('routing_key' in fields)) return postJson(url, genericPayload(fields, page), signal);
+  const problem = await postJson(url, pagerDutyEvent(fields, page), signal);
+  if (problem !== undefined || page.replaces === undefined) return problem;
+  return postJson(url, pagerDutyEvent(fields, { ...page, state: 'ok', round: page.replaces }), signal);
 }
 
-async function post(url: string, json: object, signal: AbortSignal | undefined): Promise<string | undefined> {
-  const ends = [AbortSignal.timeout(TIMEOUT), ...(signal ? [signal] : [])];
+async function postJson(url: string, json: object, signal: AbortSignal | undefined): Promise<string | undefined> {
+  const signals = [AbortSignal.timeout(TIMEOUT_MS)];
+  if (signal) signals.push(signal);
   try {
     const status = await requestStatus(url, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify(json),
-      signal: AbortSignal.any(ends),
+      signal: AbortSignal.any(signals),
     });
     return status < 300 ? undefined : `it answered HTTP ${status}`;
   } catch (error) {
     const { code, name } = error as { code?: string; name?: string };
-    return name === 'TimeoutError'
-      ? 'it did not answer within 10 s'
-      : `it cannot be reached (${code ?? name ?? 'no reason given'})`;
+    if (name === 'TimeoutError') return 'it did not answer within 10 s';
+    return `it cannot be reached (${code ?? name ?? 'no reason given'})`;
   }
 }
 
-/** Only a new alert has a `priority`: that something is over must wake nobody. */
-function plain({ priority, ...fields }: Pager['fields'], { round: _, replaces: __, ...page }: Page): object {
-  const loud = page.state === 'alerting' && priority !== undefined ? { priority } : {};
-  return { ...page, message: visibleBlock(page.message), at: new Date(page.at).toISOString(), ...fields, ...loud };
+/** Only a new alert has a `priority`: that something is resolved must wake nobody. */
+function genericPayload({ priority, ...fields }: Pager['fields'], { round: _, replaces: __, ...page }: Page): object {
+  const payload = { ...page, message: visibleBlock(page.message), at: new Date(page.at).toISOString(), ...fields };
+  if (page.state === 'alerting' && priority !== undefined) return { ...payload, priority };
+  return payload;
 }
 
 const ACTIONS = { alerting: 'trigger', acknowledged: 'acknowledge', ok: 'resolve' } as const;
 
 /**
- * An event of PagerDuty's Events API v2, which other on-call services take as well. A second trigger with the
- * same key wakes nobody there, so each round has its own.
+ * Builds an event of PagerDuty's Events API v2, which other on-call services take as well. A second trigger with the
+ * same key wakes nobody there, so each round has its own key.
  */
-function pagerDuty(fields: Pager['fields'], { id, state, round, title, message, severity, cluster, at }: Page): object {
+function pagerDutyEvent(fields: Pager['fields'], page: Page): object {
+  const { id, state, round, title, message, severity, cluster, at } = page;
+  const roundSuffix = round === 0 ? '' : `/${round}`;
   return {
     ...fields,
     event_action: ACTIONS[state],
-    dedup_key: `bascule/${cluster}/${id}${round === 0 ? '' : `/${round}`}`,
+    dedup_key: `bascule/${cluster}/${id}${roundSuffix}`,
     payload: {
       summary: cut(title, 1024),
       source: cluster,

@@ -7,23 +7,23 @@ import type { Outbox } from '../messages/outbox.ts';
 import type { OldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
 import type { GuestMarks } from './routes.ts';
 
-/** What the parts of incidents need of the bot. */
+/** These types say what the classes of this folder need from the rest of the bot. */
 
 export interface IncidentMessagesParts {
   readonly config: Pick<Config, 'clusters' | ChatService>;
   readonly store: Pick<Store, 'message' | 'saveOffers' | 'requests' | 'incidents'>;
   readonly outbox: Pick<Outbox, 'show' | 'fate'>;
   readonly clock: { now(): number };
-  /** Whether there is such a command. */
+  /** Whether the bot has a command of this name. */
   readonly known: (command: string) => boolean;
   readonly nameOf: (person: string) => string;
-  /** Its last successful backup, epoch seconds. */
+  /** Returns the time of a guest's last successful backup, in epoch seconds. */
   readonly lastGood?: (cluster: string, vmid: number) => number | undefined;
-  /** Of a guest, as last seen. */
+  /** Returns a guest's tags, pool and node as monitoring last saw them. */
   readonly marks?: (cluster: string, vmid: number) => GuestMarks | undefined;
 }
 
-/** The oldest copies there are of what should have one; epoch seconds. */
+/** These are the oldest replica and the oldest backup among the guests that should have one. Times are epoch seconds. */
 export interface Vitals {
   readonly replication?: { readonly job: string; readonly lastSync: number };
   readonly backup?: OldestBackup;
@@ -32,11 +32,11 @@ export interface Vitals {
 export interface IncidentParts extends IncidentMessagesParts {
   readonly store: Store;
   readonly log: Log;
-  /** Without templates, as last seen. */
+  /** Returns the guests as monitoring last saw them, without templates. */
   readonly guests?: (cluster: string) => readonly { readonly vmid: number; readonly name?: string }[];
-  /** The oldest copies of a cluster, as monitoring knows them. */
+  /** Returns the oldest copies of a cluster, as monitoring knows them. */
   readonly vitals?: (cluster: string) => Vitals | undefined;
   readonly systems?: (cluster: string) => readonly SystemReport[] | undefined;
-  /** How many there are; undefined before the first look has ended. */
+  /** Returns undefined until monitoring has completed its first check. */
   readonly size?: (cluster: string) => { readonly nodes: number; readonly guests: number } | undefined;
 }

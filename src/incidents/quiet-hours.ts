@@ -1,48 +1,52 @@
 import { DateTime } from 'luxon';
+import { HOUR, toMs } from '../core/time-units.ts';
 
-/** `from` and `to` as `22:00`, local to the cluster; over midnight where `to` is not later. `days`: those it begins on. */
+/** `from` and `to` are times such as `22:00` in the cluster's zone. If `to` is not later, the hours span midnight. */
 export interface QuietHours {
   readonly from: string;
   readonly to: string;
-  /** 1 (Monday) to 7; undefined: every day. */
+  /** The quiet hours begin on these days, from 1 (Monday) to 7. Undefined means every day. */
   readonly days?: readonly number[] | undefined;
-  /** Criticals are told all the same. */
+  /** Whether critical alerts are posted all the same. */
   readonly breakThrough: boolean;
 }
 
 /**
- * When the quiet of `now` ends, epoch milliseconds; undefined: it is not quiet. They hold through both changes of the
- * clocks: a time that is skipped in spring is the moment of the jump, one that comes twice in autumn begins with the
- * first and ends with the second.
+ * Returns when the current quiet hours end, in epoch milliseconds, or undefined if it is not quiet now. They hold through
+ * both changes of the clocks. A time that is skipped in spring is the moment of the jump. With a time that comes twice in
+ * autumn, they begin at the first and end at the second.
  */
 export function quietUntil({ from, to, days }: QuietHours, zone: string, now: number): number | undefined {
   const today = DateTime.fromMillis(now, { zone }).startOf('day');
-  for (const back of [1, 0]) {
-    const day = today.minus({ days: back });
-    if (days && !days.includes(day.weekday)) continue;
-    const [start] = moments(day, from);
-    const [, end] = moments(to > from ? day : day.plus({ days: 1 }), to);
+  for (const daysAgo of [1, 0]) {
+    const startDay = today.minus({ days: daysAgo });
+    if (days && !days.includes(startDay.weekday)) continue;
+    const endDay = to > from ? startDay : startDay.plus({ days: 1 });
+    const start = occurrences(startDay, from).first;
+    const end = occurrences(endDay, to).last;
     if (start <= now && now < end) return end;
   }
   return undefined;
 }
 
-/** The first and the last moment at which clocks show that time of that day. */
-function moments(day: DateTime, time: string): readonly [number, number] {
+/** Returns the first and the last moment at which clocks show that time on that day. */
+function occurrences(day: DateTime, time: string): { readonly first: number; readonly last: number } {
   const [hour = 0, minute = 0] = time.split(':').map(Number);
   const { year, month, day: date } = day;
   const at = DateTime.fromObject({ year, month, day: date, hour, minute }, { zone: day.zone });
-  if (at.hour !== hour || at.minute !== minute) {
-    const jump = jumpBefore(at);
-    return [jump, jump];
+  const isSkipped = at.hour !== hour || at.minute !== minute;
+  if (isSkipped) {
+    const jump = findClockJumpBefore(at);
+    return { first: jump, last: jump };
   }
-  const all = at.getPossibleOffsets().map((one) => one.toMillis());
-  return [Math.min(...all), Math.max(...all)];
+  const moments = at.getPossibleOffsets().map((moment) => moment.toMillis());
+  return { first: Math.min(...moments), last: Math.max(...moments) };
 }
 
-/** The jump of the clocks in the three hours before: luxon moves a time that is skipped on by as much. */
-function jumpBefore(at: DateTime): number {
-  let [before, after] = [at.toMillis() - 3 * 3_600_000, at.toMillis()];
+/** Luxon moves a skipped time forward by the length of the jump, so this searches the three hours before it. */
+function findClockJumpBefore(at: DateTime): number {
+  let before = at.toMillis() - toMs(3 * HOUR);
+  let after = at.toMillis();
   while (after - before > 1) {
     const middle = Math.floor((before + after) / 2);
     if (DateTime.fromMillis(middle, { zone: at.zone }).offset === at.offset) after = middle;
@@ -51,11 +55,11 @@ function jumpBefore(at: DateTime): number {
   return after;
 }
 
-/** The next time clocks show that time, epoch milliseconds. */
+/** Returns the next moment at which clocks show that time, in epoch milliseconds. */
 export function nextTime(time: string, zone: string, now: number): number {
   const today = DateTime.fromMillis(now, { zone }).startOf('day');
   for (let day = today; ; day = day.plus({ days: 1 })) {
-    const [at] = moments(day, time);
-    if (at > now) return at;
+    const { first } = occurrences(day, time);
+    if (first > now) return first;
   }
 }

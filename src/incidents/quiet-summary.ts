@@ -2,6 +2,7 @@ import type { Card } from '../core/card.ts';
 import type { Place } from '../core/chat.ts';
 import type { Incident } from '../core/incident.ts';
 import { dayAndTime } from '../core/text/format.ts';
+import { DAY, toMs } from '../core/time-units.ts';
 import { messageKey } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
 import { isUnseen } from './ending.ts';
@@ -11,70 +12,76 @@ import type { IncidentParts } from './parts.ts';
 import { heldThere, routesOf } from './routes.ts';
 
 /** Quiet hours last a day at most, and the bot may have been away at their end. */
-const LOOKS_BACK = 48 * 3_600_000;
+const LOOK_BACK_MS = toMs(2 * DAY);
 
-/** What was critical in quiet hours and is over at their end: one card at each place, which mentions nobody. */
+/** These critical incidents were never posted at this place, because of its quiet hours. */
+interface MissedAlerts {
+  readonly place: Place;
+  readonly incidents: [Incident, ...Incident[]];
+}
+
+/** When quiet hours end, each place gets one card about the critical alerts that came and went. It mentions nobody. */
 export class QuietSummary {
   readonly #parts: IncidentParts;
   readonly #messages: IncidentMessages;
-  /** By cluster: until when each place is quiet. When that changes, quiet hours may have ended. */
-  readonly #quiet = new Map<string, string>();
+  /** For each cluster, this says until when each place is quiet. When that changes, quiet hours may have ended. */
+  readonly #quietEnds = new Map<string, string>();
 
   constructor(parts: IncidentParts, messages: IncidentMessages) {
     this.#parts = parts;
     this.#messages = messages;
   }
 
-  async pass(cluster: string, now: number): Promise<void> {
+  async postIfDue(cluster: string, now: number): Promise<void> {
     const { config, outbox, store } = this.#parts;
     const zone = this.#messages.zone(cluster);
-    const quiet = routesOf(config, cluster).map((route) => heldThere(route, 'critical', zone, now));
-    if (this.#quiet.get(cluster) === quiet.join()) return;
-    for (const [key, { place, incidents }] of await this.#untold(cluster, now))
-      if (!(await store.message(key))) await outbox.show(key, place, await this.#card(incidents));
-    this.#quiet.set(cluster, quiet.join());
+    const quietEnds = routesOf(config, cluster)
+      .map((route) => heldThere(route, 'critical', zone, now))
+      .join();
+    if (this.#quietEnds.get(cluster) === quietEnds) return;
+    for (const [key, { place, incidents }] of await this.#findMissedAlerts(cluster, now)) {
+      if (!(await store.message(key))) await outbox.show(key, place, await this.#summaryCard(incidents));
+    }
+    this.#quietEnds.set(cluster, quietEnds);
   }
 
-  /** By message: each place has one for each of its quiet hours. */
-  async #untold(cluster: string, now: number): Promise<ReadonlyMap<string, Untold>> {
+  /** The result is keyed by message: each place has one for each period of quiet hours. */
+  async #findMissedAlerts(cluster: string, now: number): Promise<ReadonlyMap<string, MissedAlerts>> {
     const { store } = this.#parts;
     const zone = this.#messages.zone(cluster);
-    const untold = new Map<string, Untold>();
-    const over = await store.incidents({ cluster, states: ['resolved'], since: now - LOOKS_BACK });
-    for (const incident of over.toReversed()) {
+    const byMessage = new Map<string, MissedAlerts>();
+    const resolved = await store.incidents({ cluster, states: ['resolved'], since: now - LOOK_BACK_MS });
+    for (const incident of resolved.toReversed()) {
       const { id, severity, held, resolvedAt } = incident;
       if (severity !== 'critical' || held !== undefined || resolvedAt === undefined) continue;
       for (const route of this.#messages.routes(incident)) {
         const { place } = route;
-        const until = heldThere(route, severity, zone, resolvedAt);
-        if (until === undefined || until > now || (await store.message(messageKey(id, place)))) continue;
-        const key = `quiet/${cluster}/${until}/${placeKey(place)}`;
-        untold.set(key, { place, incidents: [...(untold.get(key)?.incidents ?? []), incident] });
+        const quietEnd = heldThere(route, severity, zone, resolvedAt);
+        if (quietEnd === undefined || quietEnd > now || (await store.message(messageKey(id, place)))) continue;
+        const key = `quiet/${cluster}/${quietEnd}/${placeKey(place)}`;
+        const missed = byMessage.get(key);
+        if (missed) missed.incidents.push(incident);
+        else byMessage.set(key, { place, incidents: [incident] });
       }
     }
-    return untold;
+    return byMessage;
   }
 
-  async #card(incidents: readonly Incident[]): Promise<Card> {
-    const cards = await Promise.all(incidents.map((incident) => this.#messages.card(incident)));
-    if (cards.length === 1) return cards[0]!;
-    const { id, cluster } = incidents[0]!;
-    const zone = this.#messages.zone(cluster);
-    const unseen = incidents.filter(isUnseen).length;
-    const alerts = `${cards.length} critical alerts during quiet hours`;
-    return {
-      title: unseen === 0 ? `Resolved: ${alerts}` : `Ended: ${alerts}, ${unseen} not known to be resolved`,
-      tone: unseen === 0 ? 'good' : 'plain',
-      lines: incidents.flatMap((incident, n) => [
-        `${incident.id} ${dayAndTime(incident.openedAt, zone)}: ${cards[n]!.title.replace(/^Resolved: /, '')}`,
-        ...costLines(incident),
-      ]),
-      footer: `Cluster ${cluster} · more about one: {root}alert show id:${id}`,
-    };
+  async #summaryCard(incidents: MissedAlerts['incidents']): Promise<Card> {
+    const [first] = incidents;
+    if (incidents.length === 1) return this.#messages.card(first);
+    const linesByIncident = await Promise.all(incidents.map((incident) => this.#summaryLines(incident)));
+    const lines = linesByIncident.flat();
+    const footer = `Cluster ${first.cluster} · more about one: {root}alert show id:${first.id}`;
+    const alerts = `${incidents.length} critical alerts during quiet hours`;
+    const unprovenCount = incidents.filter(isUnseen).length;
+    if (unprovenCount === 0) return { title: `Resolved: ${alerts}`, tone: 'good', lines, footer };
+    return { title: `Ended: ${alerts}, ${unprovenCount} not known to be resolved`, tone: 'plain', lines, footer };
   }
-}
 
-interface Untold {
-  readonly place: Place;
-  readonly incidents: readonly Incident[];
+  async #summaryLines(incident: Incident): Promise<readonly string[]> {
+    const { title } = await this.#messages.card(incident);
+    const opened = dayAndTime(incident.openedAt, this.#messages.zone(incident.cluster));
+    return [`${incident.id} ${opened}: ${title.replace(/^Resolved: /, '')}`, ...costLines(incident)];
+  }
 }

@@ -1,30 +1,36 @@
 import type { Incident } from '../core/incident.ts';
+import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 import { isCriticalNow } from './escalation.ts';
 
-/** Minutes after it opened, and then after the reminder before; no more than these. */
-const AFTER = [15, 45, 180] as const;
-/** Nobody is reminded of what no place has shown for so long, milliseconds. */
-export const READABLE = AFTER[0] * 60_000;
+const FIRST_DELAY = 15 * MINUTE;
+/** The first delay counts from the opening of the alert, and each other from the reminder before. No more follow. */
+const REMINDER_DELAYS = [FIRST_DELAY, 45 * MINUTE, 180 * MINUTE];
+/** Nobody is reminded of an alert until some place has shown it for this long. */
+export const READABLE = toMs(FIRST_DELAY);
 
-/** Whether somebody must be reminded now: critical, open, not held back, and nobody has taken it up. */
+/** People are reminded only of an open, critical alert that is not held back, acknowledged or snoozed. */
 export function isReminderDue(incident: Incident, now: number): boolean {
   const { state, severity, acknowledged, snoozed, held, remindedAt, openedAt } = incident;
   if (state !== 'open' || severity !== 'critical' || acknowledged || held !== undefined) return false;
   if ((snoozed && snoozed.until > now) || !isCriticalNow(incident)) return false;
-  const wait = AFTER[AFTER.length - remindersLeft(incident)];
-  const toldAt = Math.max(openedAt, remindedAt ?? 0, snoozed?.until ?? 0, newestCritical(incident)?.at ?? 0);
-  return wait !== undefined && now - toldAt >= wait * 60_000;
+  const delay = REMINDER_DELAYS[remindersSent(incident)];
+  if (delay === undefined) return false;
+  const escalatedAt = newestCriticalEscalation(incident)?.at;
+  const waitingSince = Math.max(openedAt, remindedAt ?? 0, snoozed?.until ?? 0, escalatedAt ?? 0);
+  return now - waitingSince >= toMs(delay);
 }
 
-/** Each critical change has its own reminders. */
-export const remindersLeft = (incident: Incident): number =>
-  AFTER.length - (incident.reminders - (newestCritical(incident)?.reminders ?? 0));
+/** The count begins anew with each critical escalation. */
+const remindersSent = (incident: Incident): number =>
+  incident.reminders - (newestCriticalEscalation(incident)?.reminders ?? 0);
 
-const newestCritical = ({ escalations = [] }: Incident) =>
+export const remindersLeft = (incident: Incident): number => REMINDER_DELAYS.length - remindersSent(incident);
+
+const newestCriticalEscalation = ({ escalations = [] }: Incident) =>
   escalations.findLast(({ severity }) => severity === 'critical');
 
-/** Seconds for which nobody had answered at the last reminder. A disk may have been a warning for days before. */
+/** Counts up to the last reminder, from when the alert became critical: a disk may have been a warning for days before. */
 export function unansweredFor({ openedAt, remindedAt = openedAt, escalations = [] }: Incident): number {
   const critical = escalations.findLast(({ severity, at }) => severity === 'critical' && at < remindedAt);
-  return (remindedAt - (critical?.at ?? openedAt)) / 1000;
+  return toSeconds(remindedAt - (critical?.at ?? openedAt));
 }

@@ -1,4 +1,5 @@
 import type { Config } from '../config/schema.ts';
+import type { Card } from '../core/card.ts';
 import type { Place } from '../core/chat.ts';
 import type { Incident } from '../core/incident.ts';
 import type { Severity } from '../core/news.ts';
@@ -7,105 +8,103 @@ import { alertPlace, placeKey, places } from '../messages/places.ts';
 import { atLeast, badGuests, namesOf } from './kinds.ts';
 import { type QuietHours, quietUntil } from './quiet-hours.ts';
 
-/** Where incidents of a cluster go, from `alerts:` of the config. */
+/** A route is one entry of a cluster's `alerts:` in the config. It says which incidents go to which place. */
 export interface Route {
   readonly place: Place;
-  /** The least it must be. */
+  /** An incident must have at least this severity. */
   readonly severity: Severity;
-  /** `backup-failed`, `backup-*`; empty: all. */
+  /** These are patterns such as `backup-failed` or `backup-*`. An empty list accepts every kind. */
   readonly kinds: readonly string[];
   readonly tags: readonly string[];
   readonly pools: readonly string[];
-  /** Platform ids, as {@link Card.mentions} has them. */
+  /** These are ids of the platform, as in {@link Card.mentions}. */
   readonly mentions: readonly string[];
   readonly quiet?: QuietHours;
+  /** Whether the place gets the daily report. */
   readonly digest: boolean;
 }
 
-/** What routes want to know of a guest. */
+/** This is what routing needs to know about a guest. */
 export interface GuestMarks {
   readonly tags: readonly string[];
   readonly pool?: string;
   readonly node?: string;
 }
 
+type GuestLookup = (vmid: number) => GuestMarks | undefined;
+
+const DEFAULT_RULES = { severity: 'warning', kinds: [], tags: [], pools: [], mentions: [], digest: true } as const;
+
 export function routesOf(config: Pick<Config, 'clusters' | ChatService>, cluster: string): readonly Route[] {
   const { alerts = [] } = config.clusters[cluster] ?? {};
-  const plain = { severity: 'warning', kinds: [], tags: [], pools: [], mentions: [], digest: true } as const;
-  if (alerts.length === 0) return places(config, cluster).map((place) => ({ place, ...plain }));
+  if (alerts.length === 0) return places(config, cluster).map((place) => ({ place, ...DEFAULT_RULES }));
   return alerts.map((alert) => {
     const { severity, kinds, tags, pools, mentions, quiet, digest } = alert;
-    return { place: alertPlace(alert), severity, kinds, tags, pools, mentions, digest, ...(quiet ? { quiet } : {}) };
+    return { place: alertPlace(alert), severity, kinds, tags, pools, mentions, digest, quiet };
   });
 }
 
-/**
- * Those an incident goes to. One that no rule names and that is an error or worse goes to the first place all the same:
- * rules sort alerts, they lose none.
- */
-export function routesFor(
-  routes: readonly Route[],
-  incident: Incident,
-  marks: (vmid: number) => GuestMarks | undefined,
-): readonly Route[] {
-  const named = oncePerPlace(routes.filter((route) => takes(route, incident, marks)));
-  if (named.length > 0 || !atLeast(incident.severity, 'error')) return named;
+/** An error or worse that no route accepts goes to the first place all the same: routes sort alerts, and lose none. */
+export function routesFor(routes: readonly Route[], incident: Incident, findGuest: GuestLookup): readonly Route[] {
+  const accepting = mergeByPlace(routes.filter((route) => whyNotThere(route, incident, findGuest) === undefined));
+  if (accepting.length > 0 || !atLeast(incident.severity, 'error')) return accepting;
   return routes.slice(0, 1);
 }
 
-/** Two rules for one channel make one message; the one that lets more through says when. */
-function oncePerPlace(routes: readonly Route[]): readonly Route[] {
+/** Two routes to one channel make one message. If one of them has no quiet hours, the message has none. */
+function mergeByPlace(routes: readonly Route[]): readonly Route[] {
   const byPlace = new Map<string, Route>();
   for (const route of routes) {
     const key = placeKey(route.place);
-    const other = byPlace.get(key);
-    if (!other) byPlace.set(key, route);
-    else {
-      const { quiet: _, ...open } = other;
-      const mentions = [...new Set([...other.mentions, ...route.mentions])];
-      byPlace.set(key, { ...(route.quiet ? other : open), mentions });
+    const earlier = byPlace.get(key);
+    if (!earlier) {
+      byPlace.set(key, route);
+      continue;
     }
+    const mentions = [...new Set([...earlier.mentions, ...route.mentions])];
+    byPlace.set(key, { ...earlier, mentions, quiet: route.quiet ? earlier.quiet : undefined });
   }
   return [...byPlace.values()];
 }
 
-/** Why that place is not told of it; undefined: it is. */
-export function whyNotThere(
-  route: Route,
-  incident: Incident,
-  marks: (vmid: number) => GuestMarks | undefined,
-): string | undefined {
-  if (takes(route, incident, marks)) return undefined;
-  if (!atLeast(incident.severity, route.severity))
+/** Says why the route does not accept the incident, or returns undefined if it does. */
+export function whyNotThere(route: Route, incident: Incident, findGuest: GuestLookup): string | undefined {
+  if (!atLeast(incident.severity, route.severity)) {
     return `${incident.severity} is below the severity of this channel, ${route.severity}`;
-  const everyKind = { ...route, kinds: [] };
-  return takes(everyKind, incident, marks)
-    ? 'the kinds of this channel do not name it'
-    : 'no guest of it has the tags or pools of this channel';
+  }
+  if (!acceptsGuests(route, incident, findGuest)) return 'no guest of it has the tags or pools of this channel';
+  if (!acceptsKinds(route, incident)) return 'the kinds of this channel do not name it';
+  return undefined;
 }
 
-function takes(route: Route, incident: Incident, marks: (vmid: number) => GuestMarks | undefined): boolean {
-  if (!atLeast(incident.severity, route.severity)) return false;
+function acceptsKinds(route: Route, incident: Incident): boolean {
+  if (route.kinds.length === 0) return true;
   const kinds = [incident.kind, ...incident.news.map(({ kind }) => kind)].flatMap(namesOf);
-  if (route.kinds.length > 0 && !kinds.some((kind) => route.kinds.some((pattern) => matches(pattern, kind))))
-    return false;
-  if (route.tags.length + route.pools.length === 0) return true;
-  const guests = incident.news.flatMap((news) => badGuests(news)).map(({ vmid }) => marks(vmid));
-  // Of a guest nobody can look up just now the rule may be the right one: better twice than never.
-  return guests.some(
-    (guest) =>
-      guest === undefined ||
-      guest.tags.some((tag) => route.tags.includes(tag.toLowerCase())) ||
-      (guest.pool !== undefined && route.pools.includes(guest.pool)),
-  );
+  return kinds.some((kind) => route.kinds.some((pattern) => matchesPattern(pattern, kind)));
 }
 
-function matches(pattern: string, kind: string): boolean {
-  return pattern.endsWith('*') ? kind.startsWith(pattern.slice(0, -1)) : pattern === kind;
+function acceptsGuests({ tags, pools }: Route, incident: Incident, findGuest: GuestLookup): boolean {
+  if (tags.length + pools.length === 0) return true;
+  return incident.news.flatMap(badGuests).some(({ vmid }) => {
+    const guest = findGuest(vmid);
+    // For a guest that cannot be looked up just now, this route may be the right one: better twice than never.
+    if (guest === undefined) return true;
+    if (guest.tags.some((tag) => tags.includes(tag.toLowerCase()))) return true;
+    return guest.pool !== undefined && pools.includes(guest.pool);
+  });
 }
 
-/** Until when that place is quiet for that severity; undefined: it may be told. */
+function matchesPattern(pattern: string, kind: string): boolean {
+  if (pattern.endsWith('*')) return kind.startsWith(pattern.slice(0, -1));
+  return pattern === kind;
+}
+
+/** Returns until when the route's quiet hours hold back that severity, or undefined if it may be posted now. */
 export function heldThere({ quiet }: Route, severity: Severity, zone: string, now: number): number | undefined {
   if (!quiet || (severity === 'critical' && quiet.breakThrough)) return undefined;
   return quietUntil(quiet, zone, now);
+}
+
+export function withRouteMentions(card: Card, { mentions }: Route): Card {
+  return mentions.length > 0 ? { ...card, mentions } : card;
 }

@@ -2,7 +2,7 @@ import { guestsToBackUp, lastBackup, oldestBackup } from '../monitoring/detector
 import type { Poller } from '../monitoring/poller.ts';
 import type { IncidentParts } from './parts.ts';
 
-/** What incidents ask of monitoring, besides its news. */
+/** Incidents ask monitoring for these facts, besides getting its news. */
 export type Seen = Required<Pick<IncidentParts, 'lastGood' | 'marks' | 'size' | 'guests' | 'vitals' | 'systems'>>;
 
 export const seenBy = (poller: Poller): Seen => ({

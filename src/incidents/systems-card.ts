@@ -5,114 +5,161 @@ import { weight } from '../core/severity.ts';
 import { SITE_LINK_CUT, SYSTEM_NAMES, type SystemName } from '../core/systems.ts';
 import { count } from '../core/text/format.ts';
 import { someOf } from '../monitoring/detectors/guest-names.ts';
+import { isNextStepLine } from './card-text.ts';
 import { headline } from './ending.ts';
 import { endTitle, subject, tableOf } from './group-card.ts';
 import { isEverywhere, isOnWire } from './system-groups.ts';
 
-/** The card of several troubles of the systems under the guests: their likely cause, what they mean, what to do. */
+/** Several problems of the systems under the guests share this card: their likely cause, what they mean, and what to do. */
 
-/** So many are said one by one; of more, the gravest of each kind. */
-const WHOLE = 3;
+/** Up to this many problems are described one by one. Of more, only the most severe of each kind is. */
+const MAX_DESCRIBED = 3;
+
+interface LikelyCause {
+  readonly title: string;
+  readonly explanation: string;
+  readonly nextStep: string;
+}
 
 export function systemsCard(members: readonly News[]): Pick<Card, 'title' | 'lines' | 'table' | 'code'> {
-  const bad = inOrder(members.filter(({ phase }) => phase !== 'ends'));
-  const over = members.filter(({ phase }) => phase === 'ends');
-  const table = tableOf([...bad, ...over].map((news) => [subject(news), headline(news)]));
-  if (bad.length === 0 && over.some(({ unseen }) => unseen)) return { title: endTitle(inOrder(over)), table };
-  if (bad.length === 0) return { title: `Resolved: ${someOf([...new Set(inOrder(over).map(subject))], 2)}`, table };
-  const isFew = bad.length <= WHOLE;
-  const sorts = isFew ? bad.map((news) => [news]) : [...Map.groupBy(bad, ({ kind }) => kind).values()];
-  const said = sorts.map(([first, ...others]) => ({ ...partsOf(first!), more: others.length }));
-  const gravest = bad.reduce((most, one) => (weight(one.severity) > weight(most.severity) ? one : most));
-  const cause = causeOf(bad);
-  const urgent = new Set([...(gravest.severity === 'critical' ? [gravest] : []), ...bad.filter(isEverywhere)]);
-  const steps = (cause ? [...urgent].filter((one) => !isSiteLink(one)).map(partsOf) : said).slice(0, WHOLE);
-  const commands = [...new Set(steps.flatMap((one) => one.commands))];
-  const more = bad.length > 1 ? `, and ${count(bad.length - 1, 'more problem')}` : '';
+  const open = sortCausesFirst(members.filter(({ phase }) => phase !== 'ends'));
+  const ended = members.filter(({ phase }) => phase === 'ends');
+  const table = tableOf([...open, ...ended].map((news) => [subject(news), headline(news)]));
+  if (open.length === 0) return { title: endedTitle(sortCausesFirst(ended)), table };
+
+  const isFew = open.length <= MAX_DESCRIBED;
+  const described = isFew ? open : firstOfEachKind(open);
+  const worst = open.reduce((most, news) => (weight(news.severity) > weight(most.severity) ? news : most));
+  const cause = findLikelyCause(open);
+  const withOwnSteps = cause ? urgentProblems(open, worst) : described;
+  const steps = withOwnSteps.slice(0, MAX_DESCRIBED).map(splitText);
+  const stepLines = steps.flatMap(({ nextSteps }) => nextSteps);
+  const commands = [...new Set(steps.flatMap((step) => step.commands))];
+
+  const lines = meaningLines(described, open);
+  if (cause) {
+    lines.unshift(`These began together. Likely cause: ${cause.explanation}.`);
+    lines.push(`Next: ${cause.nextStep}`, ...stepLines.map((line) => line.replace('Next', 'Then')));
+  } else {
+    lines.push(...stepLines);
+  }
+
+  let { title } = splitText(worst);
+  if (cause && !isSiteLink(worst)) title = `${cause.title}: ${title}`;
+  if (open.length > 1) title += `, and ${count(open.length - 1, 'more problem')}`;
   return {
-    title: `${cause && !isSiteLink(gravest) ? `${cause.title}: ` : ''}${partsOf(gravest).title}${more}`,
-    lines: [
-      ...(cause ? [cause.why] : []),
-      ...(bad.length === 1
-        ? said[0]!.means
-        : said.map(({ title, means, more }) =>
-            [`${title}${more > 0 ? ` (and ${more} more)` : ''}.`, ...(isFew ? means : means.slice(0, 1))].join(' '),
-          )),
-      ...(cause ? [`Next: ${cause.next}`] : []),
-      ...steps.flatMap(({ next }) => next).map((line) => (cause ? line.replace('Next', 'Then') : line)),
-    ],
-    ...(commands.length > 0 ? { code: [commands.join('\n')] } : {}),
-    ...(isFew && over.length === 0 ? {} : { table }),
+    title,
+    lines,
+    code: commands.length > 0 ? [commands.join('\n')] : undefined,
+    table: isFew && ended.length === 0 ? undefined : table,
   };
 }
 
-const texts = z.array(z.string()).catch([]);
+function endedTitle(ended: readonly News[]): string {
+  if (ended.some(({ unseen }) => unseen)) return endTitle(ended);
+  return `Resolved: ${someOf([...new Set(ended.map(subject))], 2)}`;
+}
 
-function partsOf({ text, facts }: News) {
-  const commands = texts.parse(facts?.['commands']);
+function firstOfEachKind(problems: readonly News[]): readonly News[] {
+  const byKind = Map.groupBy(problems, ({ kind }) => kind);
+  return [...byKind.values()].flatMap((sameKind) => sameKind.slice(0, 1));
+}
+
+/** These problems keep their own next step beside that of the likely cause. */
+function urgentProblems(open: readonly News[], worst: News): readonly News[] {
+  const urgent = open.filter(isEverywhere);
+  if (worst.severity === 'critical') urgent.unshift(worst);
+  return [...new Set(urgent)].filter((news) => !isSiteLink(news));
+}
+
+function meaningLines(described: readonly News[], open: readonly News[]): string[] {
+  if (open.length === 1) return open.flatMap((news) => splitText(news).meaning);
+  return described.map((news) => {
+    const { title, meaning } = splitText(news);
+    if (open.length <= MAX_DESCRIBED) return [`${title}.`, ...meaning].join(' ');
+    const moreCount = open.filter(({ kind }) => kind === news.kind).length - 1;
+    const more = moreCount > 0 ? ` (and ${moreCount} more)` : '';
+    return [`${title}${more}.`, ...meaning.slice(0, 1)].join(' ');
+  });
+}
+
+const textsFact = z.array(z.string()).catch([]);
+
+function splitText({ text, facts }: News) {
+  const commands = textsFact.parse(facts?.['commands']);
   const [title = '', ...lines] = text.split('\n').filter((line) => !commands.includes(line));
-  const isNext = (line: string) => line.startsWith('Next: ');
-  return { title, means: lines.filter((line) => !isNext(line)), next: lines.filter(isNext), commands };
+  const meaning = lines.filter((line) => !isNextStepLine(line));
+  return { title, meaning, nextSteps: lines.filter(isNextStepLine), commands };
 }
 
-/** What carries the others comes first. */
-const CARRIERS = ['network', 'vpn', 'link'];
+/** Other systems depend on these, so their problems come first. Each is the first word of a kind of news. */
+const NETWORK_LAYERS = ['network', 'vpn', 'link'];
 
-function rank({ kind }: News): number {
-  const found = CARRIERS.indexOf(kind.split('-')[0]!);
-  return found < 0 ? CARRIERS.length : found;
+function layerRank({ kind }: News): number {
+  const index = NETWORK_LAYERS.findIndex((layer) => kind.startsWith(`${layer}-`));
+  return index < 0 ? NETWORK_LAYERS.length : index;
 }
 
-const inOrder = (all: readonly News[]): News[] =>
-  all.toSorted((a, b) => rank(a) - rank(b) || weight(b.severity) - weight(a.severity));
+const sortCausesFirst = (problems: readonly News[]): News[] =>
+  problems.toSorted((a, b) => layerRank(a) - layerRank(b) || weight(b.severity) - weight(a.severity));
 
-const nodesOf = (all: readonly News[]): string[] =>
-  [...new Set(all.flatMap(({ node, facts }) => node ?? texts.parse(facts?.['nodes'])))].sort();
+const affectedNodes = (problems: readonly News[]): string[] =>
+  [...new Set(problems.flatMap(({ node, facts }) => node ?? textsFact.parse(facts?.['nodes'])))].sort();
 
 const isSiteLink = ({ incident }: News): boolean => incident === SITE_LINK_CUT;
 
-/** None where nothing points at the wire: three Ceph disks may as well have one controller. */
-function causeOf(bad: readonly News[]): { title: string; why: string; next: string } | undefined {
-  const wired = bad.filter(isOnWire);
-  if (wired.length < 2) return undefined;
-  const why = (cause: string) => `These began together. Likely cause: ${cause}.`;
-  if (wired.some(isSiteLink))
+/** Returns undefined where nothing points at the network: three Ceph disks may as well have one controller. */
+function findLikelyCause(open: readonly News[]): LikelyCause | undefined {
+  const suspects = open.filter(isOnWire);
+  const [first] = suspects;
+  if (!first || suspects.length < 2) return undefined;
+  if (suspects.some(isSiteLink)) {
     return {
       title: 'Likely the site link',
-      why: why('the link between the sites'),
-      next: 'check the line between the sites first, or call its provider.',
+      explanation: 'the link between the sites',
+      nextStep: 'check the line between the sites first, or call its provider.',
     };
-  const isOneKind = wired.every(({ kind }) => kind === wired[0]!.kind);
-  // Addresses and links fall silent behind a cut tunnel too; the leg of a bond does not.
-  const legs = wired.filter(({ incident, node }) => incident.startsWith(`network/${node ?? ''}/`));
-  if (legs.length === 0 && wired.some(({ kind }) => kind === 'vpn-trouble'))
+  }
+
+  // Addresses and links become unreachable behind a cut tunnel too, but the leg of a bond does not.
+  const bondLegs = suspects.filter(({ incident, node }) => incident.startsWith(`network/${node ?? ''}/`));
+  if (bondLegs.length === 0 && suspects.some(({ kind }) => kind === 'vpn-trouble')) {
     return {
       title: 'Likely the VPN',
-      why: why('the VPN, or the line below it'),
-      next: 'check the line and the VPN service at both ends first.',
+      explanation: 'the VPN, or the line below it',
+      nextStep: 'check the line and the VPN service at both ends first.',
     };
-  const nodes = nodesOf(legs.length > 0 ? legs : wired);
-  if (rank(wired[0]!) === CARRIERS.length && (isOneKind || nodes.length < 2)) return undefined;
-  if (nodes.length === 1 && wired.some(isEverywhere)) return undefined;
-  if (nodes.length === 1)
+  }
+
+  const nodes = affectedNodes(bondLegs.length > 0 ? bondLegs : suspects);
+  const hasNetworkProblem = layerRank(first) < NETWORK_LAYERS.length;
+  const isOneKind = suspects.every(({ kind }) => kind === first.kind);
+  if (!hasNetworkProblem && (isOneKind || nodes.length < 2)) return undefined;
+
+  const [node] = nodes;
+  if (node !== undefined && nodes.length === 1) {
+    if (suspects.some(isEverywhere)) return undefined;
     return {
-      title: `Likely the network of ${nodes[0]!}`,
-      why: why(`a cable, network card or switch port of ${nodes[0]!}`),
-      next: `check the cables and switch ports of ${nodes[0]!} first.`,
+      title: `Likely the network of ${node}`,
+      explanation: `a cable, network card or switch port of ${node}`,
+      nextStep: `check the cables and switch ports of ${node} first.`,
     };
+  }
   return {
     title: 'Likely the network',
-    why: why(`a switch or line that ${someOf(nodes, 3) || 'the nodes'} share`),
-    next: 'check that switch or line first. Do not reboot nodes or replace disks for this.',
+    explanation: `a switch or line that ${someOf(nodes, 3) || 'the nodes'} share`,
+    nextStep: 'check that switch or line first. Do not reboot nodes or replace disks for this.',
   };
 }
 
-const CALLED: Partial<Record<SystemName, string>> = { ceph: 'Ceph', san: 'SAN', vpn: 'VPN', kubernetes: 'Kubernetes' };
+const LABELS: Partial<Record<SystemName, string>> = { ceph: 'Ceph', san: 'SAN', vpn: 'VPN', kubernetes: 'Kubernetes' };
 
-/** Two at most, the likely cause first. */
+/** Returns buttons that show the affected systems. They are two at most, and the likely cause comes first. */
 export function systemOffers(open: readonly News[]): readonly Offer[] {
-  const systems = inOrder(open).flatMap(({ facts }) => SYSTEM_NAMES.filter((name) => name === facts?.['system']));
+  const systems = sortCausesFirst(open).flatMap(({ facts }) =>
+    SYSTEM_NAMES.filter((name) => name === facts?.['system']),
+  );
   return [...new Set(systems)]
     .slice(0, 2)
-    .map((system) => ({ label: `Show ${CALLED[system] ?? system}`, command: 'system show', options: { system } }));
+    .map((system) => ({ label: `Show ${LABELS[system] ?? system}`, command: 'system show', options: { system } }));
 }

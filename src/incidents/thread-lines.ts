@@ -2,53 +2,55 @@ import type { AdvisingLine, Incident } from '../core/incident.ts';
 import { hasStep, heededNews, NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
 import { jobsToDisable, mustStayOff, replicasAtRisk, type Since, upSince } from './lost-changes.ts';
 
-/** A line of a thread tells what happened then. What it asks for, or warns of, must still be right now. */
+/** A thread line reports what happened at the time. What it asks for or warns of must still be right now. */
 
-/** So many lines of one thread are kept true, the newest. */
-const MOST = 20;
+/** Only this many of a thread's newest lines are kept up to date. */
+const MAX_ADVISING_LINES = 20;
 
-/** `When ovh2 starts, it deletes …` is no step, and yet is outdated like one. */
-const advises = (line: string): boolean => hasStep(line) || /\bdeletes\b/.test(line);
+/** `When ovh2 starts, it deletes …` is no step, but it becomes outdated like one. */
+const isAdvice = (line: string): boolean => hasStep(line) || /\bdeletes\b/.test(line);
 
-/** The incident with those of its new thread lines that may need correcting: later news take the place of theirs. */
+/** Records in the incident those new thread lines that may need correcting, since later news replace theirs. */
 export function withAdvisingLines(incident: Incident, lines: readonly AdvisingLine[]): Incident {
-  const newest = [...new Map(lines.map((line) => [line.print, line])).values()];
-  const fresh = newest.filter(({ text }) => text.split('\n').slice(1).some(advises));
-  if (fresh.length === 0 && !incident.advising) return incident;
-  const older = (incident.advising ?? []).filter(({ print }) => newest.every((line) => line.print !== print));
-  return { ...incident, advising: [...older, ...fresh].slice(-MOST) };
+  const newestByHash = new Map(lines.map((line) => [line.print, line]));
+  const added = [...newestByHash.values()].filter(({ text }) => text.split('\n').slice(1).some(isAdvice));
+  if (added.length === 0 && !incident.advising) return incident;
+  const older = (incident.advising ?? []).filter(({ print }) => !newestByHash.has(print));
+  return { ...incident, advising: [...older, ...added].slice(-MAX_ADVISING_LINES) };
 }
 
-/** What stands below the title of a thread line now. */
+/** Returns what should now stand below the title of a thread line. */
 export function linesNow(
   incident: Incident,
   line: Omit<AdvisingLine, 'print'>,
   scene: Since & { readonly orders?: NodeOrders },
 ): readonly string[] {
-  const [, ...said] = line.text.split('\n');
-  if (incident.key.startsWith('node/') && replicasAtRisk(incident).length > 0) {
-    const facts = said.filter((one) => !advises(one));
-    return said.some(advises) ? [...facts, ...stepNow(incident, scene)] : said;
+  const [, ...original] = line.text.split('\n');
+  const isAboutNode = incident.key.startsWith('node/');
+  if (isAboutNode && replicasAtRisk(incident).length > 0) {
+    if (!original.some(isAdvice)) return original;
+    return [...original.filter((text) => !isAdvice(text)), ...currentStep(incident, scene)];
   }
-  const [, ...heeded] = heededNews(line, ordersOfOthers(incident, scene.orders)).text.split('\n');
-  if (incident.state === 'open') return heeded;
-  // Nobody edits the thread of an alert that is over, so an order must not be left in it.
-  const isOutdated = (one: string) => incident.key.startsWith('node/') && advises(one);
-  return said.filter((one, n) => one === heeded[n] && !isOutdated(one));
+  const [, ...withOrders] = heededNews(line, ordersOfOthers(incident, scene.orders)).text.split('\n');
+  if (incident.state === 'open') return withOrders;
+  // The thread of a resolved alert is never edited again, so no order may be left in it.
+  return original.filter((text, index) => text === withOrders[index] && !(isAboutNode && isAdvice(text)));
 }
 
-function stepNow(incident: Incident, since: Since): readonly string[] {
-  const node = incident.key.slice('node/'.length);
-  const jobs = jobsToDisable(incident, since).join(', ');
+function currentStep(incident: Incident, safeguards: Since): readonly string[] {
   if (incident.state === 'resolved') return [];
-  if (upSince(incident) !== undefined)
-    return jobs ? [`Next: disable replication ${jobs} NOW, or it deletes the lost changes on ${node}.`] : [];
-  if (!mustStayOff(incident, since)) return [];
-  const what = jobs ? `replication ${jobs}` : 'the HA failback';
-  return [`Next: keep ${node} OFF. When it starts, ${what} deletes the lost changes there.`];
+  const node = incident.key.slice('node/'.length);
+  const jobs = jobsToDisable(incident, safeguards).join(', ');
+  if (upSince(incident) !== undefined) {
+    if (!jobs) return [];
+    return [`Next: disable replication ${jobs} NOW, or it deletes the lost changes on ${node}.`];
+  }
+  if (!mustStayOff(incident, safeguards)) return [];
+  const threat = jobs ? `replication ${jobs}` : 'the HA failback';
+  return [`Next: keep ${node} OFF. When it starts, ${threat} deletes the lost changes there.`];
 }
 
-/** The alert that gives an order has its own words for it. */
+/** Leaves out the order that this alert gives itself, since it has its own words for that. */
 export const ordersOfOthers = ({ id }: Pick<Incident, 'id'>, orders = NO_ORDERS): NodeOrders => ({
   ...orders,
   keepOff: orders.keepOff.filter(({ alert }) => alert !== id),

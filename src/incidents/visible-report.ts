@@ -2,56 +2,62 @@ import { namesHidden, type Sight, withoutHidden } from '../core/sight.ts';
 import type { GuestMarks, SystemName, SystemReport, SystemTrouble } from '../core/systems.ts';
 import { count } from '../core/text/format.ts';
 
-/** The report of a system as it is for somebody who may see only some guests. */
+/** The reports of these systems speak of guests throughout. In others, a number such as 104 is more likely a disk or a count. */
+const SYSTEMS_ABOUT_GUESTS: readonly SystemName[] = ['space', 'web', 'services', 'copies'];
 
-/** These speak of guests throughout. In the others a number such as 104 is more likely a disk or a count. */
-const ABOUT_GUESTS: readonly SystemName[] = ['space', 'web', 'services', 'copies'];
-
+/** Trims the report of a system for a person who may see only some guests. */
 export function visibleReport(report: SystemReport, sight: Sight): SystemReport {
   if (!sight.isLimited) return report;
   const { marks = {}, table, copies, ...rest } = report;
-  const copied = Object.entries(copies?.guests ?? {});
-  const isAboutGuests = ABOUT_GUESTS.includes(report.system);
+  const isAboutGuests = SYSTEMS_ABOUT_GUESTS.includes(report.system);
   const isHidden = (vmid: number | null | undefined) => typeof vmid === 'number' && sight.hides(vmid);
-  const isFree = (text: string) => !isAboutGuests || !namesHidden(text, sight);
-  const own = (texts: readonly string[] | undefined, whose: GuestMarks = []) =>
-    texts?.filter((text, n) => (whose[n] ? !isHidden(whose[n]) : isFree(text)));
-  const troubles = report.troubles
-    .filter(({ guest }) => !isHidden(guest?.vmid))
-    .map((trouble) => (isAboutGuests ? withOwnGuests(trouble, sight) : trouble));
-  const isStateOfAll = isAboutGuests || troubles.length < report.troubles.length;
-  const rows = table?.rows.filter((_, n) => !isHidden(marks.rows?.[n])) ?? [];
+  /** A text that is marked with a guest is judged by that guest, and any other by its words. */
+  const mayShow = (text: string, vmid: number | null | undefined): boolean => {
+    if (vmid) return !isHidden(vmid);
+    return !isAboutGuests || !namesHidden(text, sight);
+  };
+  const visibleTexts = (texts: readonly string[] | undefined, vmids: GuestMarks = []) =>
+    texts?.filter((text, index) => mayShow(text, vmids[index]));
+
+  let troubles = report.troubles.filter(({ guest }) => !isHidden(guest?.vmid));
+  let rows = table?.rows.filter((_, index) => !isHidden(marks.rows?.[index])) ?? [];
+  if (isAboutGuests) {
+    troubles = troubles.map((trouble) => withoutHiddenGuests(trouble, sight));
+    rows = rows.filter((row) => !isOverflowRow(row));
+  }
+  const visibleCopies = Object.entries(copies?.guests ?? {}).filter(([vmid]) => !sight.hides(Number(vmid)));
+  // The system's own summary counts everybody's guests.
+  const needsOwnSummary = isAboutGuests || troubles.length < report.troubles.length;
   return {
     ...rest,
-    state: isStateOfAll ? stateOf(troubles) : report.state,
+    state: needsOwnSummary ? summarize(troubles) : report.state,
     troubles,
-    copies: copies && { ...copies, guests: Object.fromEntries(copied.filter(([vmid]) => !sight.hides(Number(vmid)))) },
-    lines: own(report.lines, marks.lines),
-    unknown: own(report.unknown, marks.unknown),
-    recovery: own(report.recovery, marks.recovery),
-    commands: own(report.commands),
-    advice: report.advice?.filter(({ vmid, says }) => (vmid ? !isHidden(vmid) : isFree(says))),
-    table: table && { ...table, rows: isAboutGuests ? rows.filter((row) => !isRest(row)) : rows },
+    copies: copies && { ...copies, guests: Object.fromEntries(visibleCopies) },
+    lines: visibleTexts(report.lines, marks.lines),
+    unknown: visibleTexts(report.unknown, marks.unknown),
+    recovery: visibleTexts(report.recovery, marks.recovery),
+    commands: visibleTexts(report.commands),
+    advice: report.advice?.filter(({ vmid, says }) => mayShow(says, vmid)),
+    table: table && { ...table, rows },
   };
 }
 
-/** The last row of a table that was cut says how many there are. */
-const isRest = ([first = '']: readonly string[]): boolean => first.startsWith('… ');
+/** The last row of a table that was cut says how many more there are. */
+const isOverflowRow = ([first = '']: readonly string[]): boolean => first.startsWith('… ');
 
-/** The system’s own words count the guests of everybody. */
-const stateOf = (troubles: readonly SystemTrouble[]): string =>
+const summarize = (troubles: readonly SystemTrouble[]): string =>
   troubles.length > 0 ? count(troubles.length, 'problem') : 'OK';
 
-/** The trouble of a pool or node is everybody's, but its lines may name guests. */
-function withOwnGuests(trouble: SystemTrouble, sight: Sight): SystemTrouble {
+/** Everybody may see the problem of a pool or node, but its lines may name guests. */
+function withoutHiddenGuests(trouble: SystemTrouble, sight: Sight): SystemTrouble {
   const { title, means, next, commands, guests } = trouble;
-  const isFree = (text: string) => !namesHidden(text, sight);
+  const mayShow = (text: string) => !namesHidden(text, sight);
   return {
     ...trouble,
     title: withoutHidden(title, sight),
-    means: means.filter(isFree),
+    means: means.filter(mayShow),
     next: withoutHidden(next, sight),
-    commands: commands?.filter(isFree),
+    commands: commands?.filter(mayShow),
     guests: guests && { ...guests, all: guests.all.filter(({ vmid }) => !sight.hides(vmid)) },
   };
 }

@@ -1,0 +1,69 @@
+import type { Offer } from '../core/card.ts';
+import type { Incident } from '../core/incident.ts';
+import { asText } from '../core/json.ts';
+import type { News } from '../core/news.ts';
+import { backupOffers, withoutBackedUp } from './failed-backups.ts';
+import { disableOffers } from './failover-card.ts';
+import { openMembers } from './group.ts';
+import { badGuests } from './kinds.ts';
+import type { Since } from './lost-changes.ts';
+import { recoverOffers } from './recovered-card.ts';
+
+/** These are the buttons of an open alert that help to fix its problem. */
+
+/** More buttons of one kind would push Acknowledge out of sight. */
+const MAX_BUTTONS = 3;
+
+/** Returns the buttons that detectors have attached to their news. */
+export function offersFromDetectors(open: readonly News[]): readonly Offer[] {
+  const byLabel = new Map(open.flatMap(({ offers = [] }) => offers).map((offer) => [offer.label, offer]));
+  return [...byLabel.values()].slice(0, MAX_BUTTONS);
+}
+
+export function offersToFix(incident: Incident, safeguards: Since): readonly Offer[] {
+  const forFailedNode = [...disableOffers(incident, safeguards), ...recoverOffers(incident)];
+  if (forFailedNode.length > 0) return forFailedNode;
+
+  const open = withoutBackedUp(openMembers(incident), incident.news);
+  if (incident.kind === 'backup-not-covered') return addToBackupJobOffers(open);
+  if (/^replication-(failed|overdue|never-run)$/.test(incident.kind)) return replicationOffers(open);
+
+  const offline = open.filter((news) => news.kind === 'storage-offline' && !news.incident.includes('/pbs:'));
+  if (offline.length > 0) return offline.slice(0, MAX_BUTTONS).map(silenceStorageOffer);
+
+  const forBackups = backupOffers(open);
+  if (forBackups.length > 0) return forBackups;
+
+  const isAboutQuorum = /^(quorum|qdevice|votes|link)-/.test(incident.kind);
+  if (isAboutQuorum) return [{ label: 'Show quorum', command: 'quorum', options: {} }];
+  return [];
+}
+
+function addToBackupJobOffers(open: readonly News[]): readonly Offer[] {
+  const vmids = [...new Set(open.flatMap(badGuests).map(({ vmid }) => vmid))];
+  if (vmids.length === 0) return [];
+  const vmid = vmids.join(',');
+  const guests = vmids.length === 1 ? vmid : `all ${vmids.length}`;
+  return [{ label: `Add ${guests} to a backup job`, style: 'primary', command: 'backup cover', options: { vmid } }];
+}
+
+function replicationOffers(open: readonly News[]): readonly Offer[] {
+  const causesByJob = new Map<string, string>();
+  for (const { facts, jobId } of open) {
+    if (jobId) causesByJob.set(jobId, asText(facts?.['rootCause']));
+  }
+  return [...causesByJob].slice(0, MAX_BUTTONS).map(([job, cause]) => {
+    // Without a common snapshot, another run would only fail again.
+    const verb = cause.startsWith('no common snapshot') ? 'Renew' : 'Run';
+    const command = `replication ${verb.toLowerCase()}`;
+    return { label: `${verb} replication ${job}`, style: 'primary', command, options: { job } };
+  });
+}
+
+/** A storage may be off on purpose. Only it is silenced: other alerts of its node and of backups are still posted. */
+function silenceStorageOffer({ incident, node }: News): Offer {
+  const storage = incident.replace(/^.*\//, '');
+  const command = 'alert silence';
+  if (node) return { label: `Silence ${storage} on ${node}…`, command, options: { storage, node, reason: '' } };
+  return { label: `Silence ${storage}…`, command, options: { storage, reason: '' } };
+}
