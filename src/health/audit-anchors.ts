@@ -11,15 +11,16 @@ import { requestStatus } from '../core/http.ts';
 import type { Log } from '../core/log.ts';
 import type { Store } from '../core/store.ts';
 import { fileProblem } from '../core/text/file-problem.ts';
+import { MINUTE, toMs } from '../core/time-units.ts';
 import type { Notices } from '../messages/notices.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import { alertPlace } from '../messages/places.ts';
 
 /** Anchors say outside the store where the audit ends, so that nobody can remove its last records unnoticed. */
 
-const TIMEOUT = 10_000;
-/** Milliseconds after which what could not be written is tried again. */
-const RETRY = 60_000;
+const TIMEOUT_MS = toMs(10);
+/** An anchor that could not be written is tried again after this time. */
+const RETRY_MS = toMs(MINUTE);
 
 export interface AuditAnchorsParts {
   readonly config: Pick<Config, 'audit' | 'clusters'>;
@@ -31,9 +32,9 @@ export interface AuditAnchorsParts {
 }
 
 interface Target {
-  /** For people and for what is remembered; holds no secret. */
+  /** The name is shown to people and stored, so it holds no secret. */
   readonly name: string;
-  tell(head: Head, at: number): Promise<void>;
+  write(head: Head, at: number): Promise<void>;
 }
 
 export class AuditAnchors {
@@ -41,11 +42,11 @@ export class AuditAnchors {
   readonly #file: Target | undefined;
   readonly #targets: readonly Target[];
   readonly #stop = new AbortController();
-  /** Ends the pause of the loop. */
+  /** Aborting this ends the pause of the loop. */
   #wake = new AbortController();
-  /** When each is written to next: one that fails must neither hold up nor hasten the others. */
-  readonly #due = new Map<Target, number>();
-  /** By target: the head at the first of the failures that still go on. */
+  /** Each target has its own due time, since one that fails must neither hold up nor hasten the others. */
+  readonly #dueAt = new Map<Target, number>();
+  /** For each target that is failing, this holds the audit's last record number at its first failure. */
   readonly #failing = new Map<string, number>();
   #loop: Promise<void> | undefined;
 
@@ -53,69 +54,69 @@ export class AuditAnchors {
     this.#parts = parts;
     const { anchor } = parts.config.audit;
     this.#file = anchor.file === undefined ? undefined : fileTarget(anchor.file);
-    this.#targets = [
-      ...(this.#file ? [this.#file] : []),
-      ...(anchor.webhook ? [webhookTarget(anchor.webhook)] : []),
-      ...(anchor.chat ? [chatTarget(alertPlace(anchor.chat), parts.outbox)] : []),
-    ];
+    const targets: Target[] = [];
+    if (this.#file) targets.push(this.#file);
+    if (anchor.webhook) targets.push(webhookTarget(anchor.webhook));
+    if (anchor.chat) targets.push(chatTarget(alertPlace(anchor.chat), parts.outbox));
+    this.#targets = targets;
   }
 
   start(): void {
     if (this.#targets.length > 0) this.#loop = this.#run();
   }
 
-  /** Something was decided, which nobody may cut off: into the file at once. Messages so often would only be noise. */
+  /** A decision must not be cut off the audit, so it is anchored in the file at once. Messages so often would be noise. */
   soon(): void {
     this.#wake.abort();
   }
 
-  /** The last one is written here. */
+  /** Stopping writes one last anchor. */
   async stop(): Promise<void> {
     this.#stop.abort();
     if (!this.#loop) return;
     await this.#loop;
-    await this.#try(() => this.#write(this.#targets));
+    await this.#tryOrWarn(() => this.#write(this.#targets));
   }
 
-  /** Once wherever something has changed since. */
+  /** Writes an anchor to each of these targets that does not have the current head yet. */
   async #write(targets: readonly Target[]): Promise<void> {
     const { clock, config, store } = this.#parts;
     const now = clock.now();
-    for (const target of targets) this.#due.set(target, now + RETRY);
+    for (const target of targets) this.#dueAt.set(target, now + RETRY_MS);
     const head = await store.auditHead();
     for (const target of targets) {
       const key = `anchored/${target.name}`;
       const isNew = (await store.setting(key)) !== `${head.seq}:${head.hash}`;
       try {
         if (isNew) {
-          await target.tell(head, clock.now());
+          await target.write(head, clock.now());
           await store.saveSetting(key, `${head.seq}:${head.hash}`);
-          await this.#works(target);
+          await this.#recordSuccess(target);
         }
-        this.#due.set(target, now + config.audit.anchor.every * 1000);
+        this.#dueAt.set(target, now + toMs(config.audit.anchor.every));
       } catch (error) {
-        await this.#fails(target, head, error as Error);
+        await this.#recordFailure(target, head, error as Error);
       }
     }
   }
 
   async #run(): Promise<void> {
     const { clock } = this.#parts;
-    await this.#try(() => this.#compare());
-    const dueAt = (target: Target) => this.#due.get(target) ?? 0;
+    await this.#tryOrWarn(() => this.#compareWithLastAnchor());
+    const dueAt = (target: Target) => this.#dueAt.get(target) ?? 0;
     while (!this.#stop.signal.aborted) {
       const due = this.#targets.filter((target) => dueAt(target) <= clock.now());
-      if (due.length > 0) await this.#try(() => this.#write(due));
+      if (due.length > 0) await this.#tryOrWarn(() => this.#write(due));
       const next = Math.min(...this.#targets.map(dueAt));
       await clock.wait(next - clock.now(), AbortSignal.any([this.#stop.signal, this.#wake.signal]));
       if (!this.#wake.signal.aborted) continue;
       this.#wake = new AbortController();
-      if (this.#file && !this.#failing.has(this.#file.name)) this.#due.set(this.#file, clock.now());
+      if (this.#file && !this.#failing.has(this.#file.name)) this.#dueAt.set(this.#file, clock.now());
     }
   }
 
-  /** A store that does not answer ends the bot by its journal; here it is only tried again. */
-  async #try(work: () => Promise<void>): Promise<void> {
+  /** If the store does not answer, the journal ends the bot. Here the work is only tried again. */
+  async #tryOrWarn(work: () => Promise<void>): Promise<void> {
     try {
       await work();
     } catch (error) {
@@ -124,56 +125,59 @@ export class AuditAnchors {
   }
 
   /** The store may have been cut or exchanged while the bot was down. */
-  async #compare(): Promise<void> {
+  async #compareWithLastAnchor(): Promise<void> {
     const { file } = this.#parts.config.audit.anchor;
     if (file === undefined || !existsSync(file)) return;
     const anchor = readAnchors(file).at(-1);
-    const [entry] = anchor ? await this.#parts.store.auditFrom(anchor.seq - 1, 1) : [];
-    if (!anchor || (entry?.seq === anchor.seq && entry.hash === anchor.hash)) return;
+    if (!anchor) return;
+    const [entry] = await this.#parts.store.auditFrom(anchor.seq - 1, 1);
+    if (entry?.seq === anchor.seq && entry.hash === anchor.hash) return;
     this.#parts.log.error(
       { seq: anchor.seq, file },
       'the audit does not match its last anchor: records were removed or changed',
     );
-    await this.#alarm(`cut/${anchor.seq}`, 'Audit CHANGED: records are missing or different', [
+    await this.#postNotice(`cut/${anchor.seq}`, 'Audit CHANGED: records are missing or different', [
       `Record ${anchor.seq} in the store does not match its anchor in ${file}.`,
       'If you restored a backup, this is expected: move that file away, and the bot starts a new one.',
       'Otherwise somebody changed the store. Next: run bascule audit verify on the machine of the bot',
     ]);
   }
 
-  async #fails(target: Target, head: Head, error: Error): Promise<void> {
+  async #recordFailure(target: Target, head: Head, error: Error): Promise<void> {
     const why = (error as NodeJS.ErrnoException).code ?? error.message;
     this.#parts.log.warn({ target: target.name, why }, 'the audit anchor was not written; it is tried again');
     if (this.#failing.has(target.name)) return;
     this.#failing.set(target.name, head.seq);
-    await this.#alarm(`${target.name}/${head.seq}`, 'Audit anchor NOT written', [
+    await this.#postNotice(`${target.name}/${head.seq}`, 'Audit anchor NOT written', [
       `${target.name}: ${why}`,
       'Until it is, nobody can prove that the newest audit records are complete. The bot tries again every minute.',
     ]);
   }
 
-  async #works({ name }: Target): Promise<void> {
+  async #recordSuccess({ name }: Target): Promise<void> {
     const since = this.#failing.get(name);
     if (since === undefined) return;
     this.#failing.delete(name);
-    await this.#alarm(`${name}/${since}`, 'Resolved: audit anchors are written again', [name], 'good');
+    await this.#postNotice(`${name}/${since}`, 'Resolved: audit anchors are written again', [name], 'good');
   }
 
-  /** Where alerts go; the audit is of all clusters, so the first that has a channel does. */
-  async #alarm(key: string, title: string, lines: readonly string[], tone: 'bad' | 'good' = 'bad'): Promise<void> {
+  /** The audit covers all clusters, so the notice goes where the alerts of the first cluster with a channel go. */
+  async #postNotice(key: string, title: string, lines: readonly string[], tone: 'bad' | 'good' = 'bad'): Promise<void> {
     const { clusters } = this.#parts.config;
-    const [told] =
-      Object.entries(clusters).find(([, { alerts, channels }]) => alerts.length + channels.length > 0) ?? [];
-    if (told !== undefined)
-      await this.#parts.notices.post(told, { key: `anchor/${key}`, card: { title, tone, lines } });
+    const withChannel = Object.entries(clusters).find(
+      ([, { alerts, channels }]) => alerts.length + channels.length > 0,
+    );
+    if (!withChannel) return;
+    const [cluster] = withChannel;
+    await this.#parts.notices.post(cluster, { key: `anchor/${key}`, card: { title, tone, lines } });
   }
 }
 
-/** `2026-12-17T03:00:00.000Z 1234:<hash>`, one a line; only ever added to. */
+/** The file is only ever appended to. Each line is an anchor such as `2026-12-17T03:00:00.000Z 1234:<hash>`. */
 function fileTarget(path: string): Target {
   return {
     name: `file ${path}`,
-    async tell({ seq, hash }, at) {
+    async write({ seq, hash }, at) {
       const file = await open(path, 'a', 0o600);
       try {
         await file.write(`${new Date(at).toISOString()} ${seq}:${hash}\n`);
@@ -185,20 +189,20 @@ function fileTarget(path: string): Target {
   };
 }
 
-/** Signed as GitHub signs its webhooks: `X-Bascule-Signature: sha256=<hmac of the body>`. */
+/** The request is signed as GitHub signs its webhooks: `X-Bascule-Signature: sha256=<hmac of the body>`. */
 function webhookTarget({ url, secret }: { readonly url: string; readonly secret: string }): Target {
   return {
     name: `webhook ${new URL(url).host}`,
-    async tell({ seq, hash }, at) {
-      const sent = JSON.stringify({ at: new Date(at).toISOString(), head: `${seq}:${hash}` });
+    async write({ seq, hash }, at) {
+      const payload = JSON.stringify({ at: new Date(at).toISOString(), head: `${seq}:${hash}` });
       const status = await requestStatus(url, {
         method: 'POST',
         headers: {
           'content-type': 'application/json',
-          'x-bascule-signature': `sha256=${createHmac('sha256', secret).update(sent).digest('hex')}`,
+          'x-bascule-signature': `sha256=${createHmac('sha256', secret).update(payload).digest('hex')}`,
         },
-        body: sent,
-        signal: AbortSignal.timeout(TIMEOUT),
+        body: payload,
+        signal: AbortSignal.timeout(TIMEOUT_MS),
       });
       if (status >= 300) throw new Error(`it answered ${status}`);
     },
@@ -209,7 +213,7 @@ function webhookTarget({ url, secret }: { readonly url: string; readonly secret:
 function chatTarget(place: Place, outbox: Pick<Outbox, 'show'>): Target {
   return {
     name: `${place.platform} ${place.channel}`,
-    async tell({ seq, hash }) {
+    async write({ seq, hash }) {
       const lines = [
         'It proves that no earlier record is missing. To check: bascule audit verify --head and this line',
       ];
@@ -223,11 +227,11 @@ function chatTarget(place: Place, outbox: Pick<Outbox, 'show'>): Target {
   };
 }
 
-const HEAD = /^([1-9]\d{0,14}):([0-9a-f]{64})$/;
+const HEAD_PATTERN = /^([1-9]\d{0,14}):([0-9a-f]{64})$/;
 
-/** `SEQ:HASH`, as messages and webhooks have it. */
+/** Parses `SEQ:HASH`, as messages and webhooks have it. `from` names its source for people. */
 export function readHead(text: string, from: string): Anchor {
-  const [, seq, hash] = HEAD.exec(text.trim()) ?? [];
+  const [, seq, hash] = HEAD_PATTERN.exec(text.trim()) ?? [];
   if (seq !== undefined && hash !== undefined) return { seq: Number(seq), hash, from };
   return fail('bad-input', {
     what: 'The audit was not checked',
@@ -236,7 +240,7 @@ export function readHead(text: string, from: string): Anchor {
   });
 }
 
-/** In the order they were written. Throws Failed for a file that cannot be read or holds something else. */
+/** Returns the anchors in the order of writing. Throws Failed for a file that cannot be read or holds something else. */
 export function readAnchors(path: string): readonly Anchor[] {
   let text: string;
   try {

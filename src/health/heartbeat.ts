@@ -1,26 +1,30 @@
 import type { Clock } from '../core/clock.ts';
 import { requestStatus } from '../core/http.ts';
 import type { Log } from '../core/log.ts';
+import { MINUTE, toMs } from '../core/time-units.ts';
 
 export interface HeartbeatParts {
-  /** Of an outside monitor that raises the alarm when nothing comes. Its path may be a secret: it is never logged. */
+  /** The outside monitor at this URL raises the alarm when no call comes. Its path may be a secret, so it is never logged. */
   readonly url: string;
   readonly clock: Clock;
   readonly log: Log;
   /** Whether this process leads and is connected to its chats, and no other bot has stopped monitoring its clusters. */
   readonly leading: () => boolean;
-  /** Checks of clusters since the start; undefined: none is monitored. */
+  /** Counts the checks of clusters since the start. It returns undefined if no cluster is monitored. */
   readonly looks: () => number | undefined;
 }
 
-const EVERY = 60_000;
-const TIMEOUT = 10_000;
+const INTERVAL_MS = toMs(MINUTE);
+const TIMEOUT_MS = toMs(10);
 
-/** Calls every minute while the bot leads, monitors and can be reached in chat; otherwise it is silent, so that the outside raises the alarm. */
+/**
+ * Calls an outside monitor every minute while the bot leads, monitors and can be reached in chat. Otherwise it stays
+ * silent, so that the monitor raises the alarm.
+ */
 export class Heartbeat {
   readonly #parts: HeartbeatParts;
   readonly #stop = new AbortController();
-  #looks = -1;
+  #checksAtLastPing = -1;
   #loop: Promise<void> = Promise.resolve();
 
   constructor(parts: HeartbeatParts) {
@@ -36,16 +40,16 @@ export class Heartbeat {
     await this.#loop;
   }
 
-  /** One call, if all is well; whether it arrived. */
+  /** Makes one call if the bot is healthy, and says whether it arrived. */
   async ping(): Promise<boolean> {
     const { url, log, leading, looks } = this.#parts;
-    const now = looks();
-    const idle = now !== undefined && now === this.#looks;
-    this.#looks = now ?? -1;
-    if (!leading() || idle) return false;
+    const checks = looks();
+    const isMonitoringStalled = checks !== undefined && checks === this.#checksAtLastPing;
+    this.#checksAtLastPing = checks ?? -1;
+    if (!leading() || isMonitoringStalled) return false;
     try {
       const status = await requestStatus(url, {
-        signal: AbortSignal.any([this.#stop.signal, AbortSignal.timeout(TIMEOUT)]),
+        signal: AbortSignal.any([this.#stop.signal, AbortSignal.timeout(TIMEOUT_MS)]),
       });
       if (status < 400) return true;
       log.warn({ status }, 'the heartbeat service refused the call; check deadMan.url in the config');
@@ -60,7 +64,7 @@ export class Heartbeat {
   async #run(): Promise<void> {
     while (!this.#stop.signal.aborted) {
       await this.ping();
-      await this.#parts.clock.wait(EVERY, this.#stop.signal);
+      await this.#parts.clock.wait(INTERVAL_MS, this.#stop.signal);
     }
   }
 }

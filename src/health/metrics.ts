@@ -1,13 +1,15 @@
 import { z } from 'zod';
 import type { Clock } from '../core/clock.ts';
+import type { Incident } from '../core/incident.ts';
 import type { DetectorWorld } from '../core/news.ts';
 import type { RequestState } from '../core/request.ts';
 import type { Figures, Store } from '../core/store.ts';
+import { toSeconds } from '../core/time-units.ts';
 import type { OutboxCounts } from '../messages/outbox.ts';
 import type { WebhookCounts } from '../monitoring/webhooks.ts';
 import { exposition, type Family, type Sample } from './prometheus.ts';
 
-/** What `/metrics` answers: counted at each request, from the store and from what monitoring knows now. */
+/** The answer of `/metrics` is counted at each request, from the store and from what monitoring knows now. */
 
 export interface MetricParts {
   readonly store: Pick<Store, 'figures' | 'incidents'>;
@@ -16,18 +18,18 @@ export interface MetricParts {
   readonly leading: () => boolean;
   readonly watch?: MonitoringFigures;
   readonly commands?: ReadonlyMap<string, number>;
-  /** None without `hooks:` in the config. */
+  /** It is undefined without `hooks:` in the config. */
   readonly hooks?: Readonly<WebhookCounts>;
 }
 
-/** As the poller has it. */
+/** This is the part of the poller that metrics read. */
 export interface MonitoringFigures {
   counts(): ReadonlyMap<string, PollFigures>;
-  /** Undefined before the first look. */
+  /** Returns undefined before the first check of the cluster. */
   memory(cluster: string): Remembered | undefined;
 }
 
-/** Times in milliseconds. */
+/** `looks` counts checks, `missed` those without an answer, and `broken` answers that could not be processed. Times are milliseconds. */
 export interface PollFigures {
   readonly looks: number;
   readonly missed: number;
@@ -44,14 +46,10 @@ export interface Remembered {
 
 export async function metricsText(parts: MetricParts): Promise<string> {
   const { store, outbox, clock, leading, watch, hooks, commands = new Map() } = parts;
-  const now = clock.now() / 1000;
+  const now = toSeconds(clock.now());
   const [figures, open] = await Promise.all([store.figures(), store.incidents({ states: ['open'], limit: 5000 })]);
-  const byIncident = Map.groupBy(open, ({ cluster, severity, acknowledged, held }) =>
-    JSON.stringify({ cluster, severity, acknowledged: acknowledged ? 'yes' : 'no', held: held ? 'yes' : 'no' }),
-  );
   const { delivered, failed, elsewhere } = outbox.counts;
-  const waiting = figures.waitingSince === undefined ? 0 : Math.max(0, now - figures.waitingSince / 1000);
-  return exposition([
+  const families = [
     family('leading', '1: this process is the active one. 0: it stands by.', [{ value: leading() ? 1 : 0 }]),
     family(
       'requests',
@@ -61,7 +59,7 @@ export async function metricsText(parts: MetricParts): Promise<string> {
     family(
       'runs',
       'Approved requests, by state. in-doubt: the result is unknown and somebody must check.',
-      runs(figures),
+      runSamples(figures),
     ),
     family(
       'commands_total',
@@ -73,37 +71,57 @@ export async function metricsText(parts: MetricParts): Promise<string> {
       'Approvals, denials, confirmations and second factors.',
       figures.votes.map(({ kind, count }) => ({ labels: { kind }, value: count })),
     ),
-    family(
-      'incidents_open',
-      'Open incidents.',
-      [...byIncident].map(([labels, list]) => ({ labels: JSON.parse(labels), value: list.length })),
-    ),
+    family('incidents_open', 'Open incidents.', incidentSamples(open)),
     family('outbox_backlog', 'Messages that are not posted yet, or not up to date.', [{ value: figures.backlog }]),
     family('outbox_oldest_seconds', 'Age of the oldest message that is not posted yet. 0: there is none.', [
-      { value: waiting },
+      { value: oldestMessageAge(figures, now) },
     ]),
-    family('deliveries_total', 'Messages posted or edited since the start.', platforms(delivered)),
-    family('delivery_failures_total', 'Failed attempts to post or edit a message since the start.', platforms(failed)),
-    family('deliveries_elsewhere_total', 'Alerts posted on the other platform since the start.', platforms(elsewhere)),
-    family('webhooks_total', 'Webhooks of PVE and PBS since the start, by result.', webhooks(hooks)),
-    ...(watch ? watched(watch, now) : []),
-  ]);
+    family('deliveries_total', 'Messages posted or edited since the start.', platformSamples(delivered)),
+    family(
+      'delivery_failures_total',
+      'Failed attempts to post or edit a message since the start.',
+      platformSamples(failed),
+    ),
+    family(
+      'deliveries_elsewhere_total',
+      'Alerts posted on the other platform since the start.',
+      platformSamples(elsewhere),
+    ),
+    family('webhooks_total', 'Webhooks of PVE and PBS since the start, by result.', webhookSamples(hooks)),
+  ];
+  if (watch) families.push(...monitoringFamilies(watch, now));
+  return exposition(families);
 }
 
-const RUNS: ReadonlySet<RequestState> = new Set(['approved', 'running', 'undoing', 'in-doubt', 'done', 'failed']);
+const yesOrNo = (value: unknown): string => (value ? 'yes' : 'no');
 
-/** Also those that are none now: an alarm needs the zero before the one. */
-function runs({ requests }: Figures): readonly Sample[] {
-  return [...new Set(requests.map(({ cluster }) => cluster))].flatMap((cluster) =>
-    [...RUNS].map((state) => {
-      const same = requests.filter((one) => one.cluster === cluster && one.state === state);
-      return { labels: { cluster, state }, value: same.reduce((sum, { count }) => sum + count, 0) };
+function incidentSamples(open: readonly Incident[]): readonly Sample[] {
+  const byLabels = Map.groupBy(open, ({ cluster, severity, acknowledged, held }) =>
+    JSON.stringify({ cluster, severity, acknowledged: yesOrNo(acknowledged), held: yesOrNo(held) }),
+  );
+  return [...byLabels].map(([labels, incidents]) => ({ labels: JSON.parse(labels), value: incidents.length }));
+}
+
+function oldestMessageAge({ waitingSince }: Figures, now: number): number {
+  if (waitingSince === undefined) return 0;
+  return Math.max(0, now - toSeconds(waitingSince));
+}
+
+const RUN_STATES: readonly RequestState[] = ['approved', 'running', 'undoing', 'in-doubt', 'done', 'failed'];
+
+/** States without any run are included, since an alarm needs the zero before the one. */
+function runSamples({ requests }: Figures): readonly Sample[] {
+  const clusters = new Set(requests.map(({ cluster }) => cluster));
+  return [...clusters].flatMap((cluster) =>
+    RUN_STATES.map((state) => {
+      const rows = requests.filter((row) => row.cluster === cluster && row.state === state);
+      return { labels: { cluster, state }, value: rows.reduce((sum, { count }) => sum + count, 0) };
     }),
   );
 }
 
-/** Never by address: a stranger could make up as many as they like. */
-const webhooks = (counts: MetricParts['hooks']): readonly Sample[] =>
+/** Webhooks are never counted by address: a stranger could make up any number of those. */
+const webhookSamples = (counts: MetricParts['hooks']): readonly Sample[] =>
   Object.entries(counts ?? {}).map(([name, value]) => ({
     labels: { result: name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`) },
     value,
@@ -115,115 +133,118 @@ const family = (name: string, help: string, samples: readonly Sample[]): Family 
   samples,
 });
 
-const platforms = (counts: ReadonlyMap<string, number>): readonly Sample[] =>
+const platformSamples = (counts: ReadonlyMap<string, number>): readonly Sample[] =>
   [...counts].map(([platform, value]) => ({ labels: { platform }, value }));
 
-function watched(watch: MonitoringFigures, now: number): readonly Family[] {
-  const counts = [...watch.counts()];
-  const known = counts.flatMap(([cluster]) => {
-    const memory = watch.memory(cluster);
-    return memory ? [{ cluster, memory }] : [];
-  });
-  const polls = (pick: (figures: PollFigures) => number) =>
+function monitoringFamilies(monitoring: MonitoringFigures, now: number): readonly Family[] {
+  const counts = [...monitoring.counts()];
+  const memories: ClusterMemory[] = [];
+  for (const [cluster] of counts) {
+    const memory = monitoring.memory(cluster);
+    if (memory) memories.push({ cluster, memory });
+  }
+  const perCluster = (pick: (figures: PollFigures) => number) =>
     counts.map(([cluster, figures]) => ({ labels: { cluster }, value: pick(figures) }));
   const seen = counts.filter(([, { seenAt }]) => seenAt > 0);
   return [
     family(
       'polls_total',
       'Checks of a cluster since the start.',
-      polls(({ looks }) => looks),
+      perCluster(({ looks }) => looks),
     ),
     family(
       'polls_missed_total',
       'Checks without any answer since the start.',
-      polls(({ missed }) => missed),
+      perCluster(({ missed }) => missed),
     ),
     family(
       'poll_lag_seconds',
       'How late the last check began.',
-      polls(({ lag }) => lag / 1000),
+      perCluster(({ lag }) => toSeconds(lag)),
     ),
     family(
       'watch_defects_total',
       'Answers of Proxmox that Bascule could not process. Please report them.',
-      polls(({ broken }) => broken),
+      perCluster(({ broken }) => broken),
     ),
     family(
       'news_total',
       'News that monitoring found since the start.',
-      polls(({ news }) => news),
+      perCluster(({ news }) => news),
     ),
     family(
       'poll_age_seconds',
       'Time since the cluster last answered.',
-      seen.map(([cluster, { seenAt }]) => ({ labels: { cluster }, value: Math.max(0, now - seenAt / 1000) })),
+      seen.map(([cluster, { seenAt }]) => ({ labels: { cluster }, value: Math.max(0, now - toSeconds(seenAt)) })),
     ),
     family(
       'replication_age_seconds',
       'Time since the last successful run of a replication job.',
-      known.flatMap(replicas(now)),
+      memories.flatMap((memory) => replicationAgeSamples(memory, now)),
     ),
     family(
       'backup_last_good_timestamp_seconds',
       'Time of the last successful backup of a guest.',
-      known.flatMap(backups),
+      memories.flatMap(lastBackupSamples),
     ),
     family(
       'quorum_margin_votes',
       'Votes that the cluster can still lose without losing quorum.',
-      known.flatMap(margin),
+      memories.flatMap(quorumMarginSamples),
     ),
   ];
 }
 
-interface Known {
+interface ClusterMemory {
   readonly cluster: string;
   readonly memory: Remembered;
 }
 
-/** What the detectors remember, as far as it is needed here; another shape is nothing known. */
-const replication = z.object({ jobs: z.record(z.string(), z.unknown()) });
-/** Smaller epochs are no time of a sync: jobs that fail or never ran have 0, 1 or 300 there. */
-const REAL_TIME = 1_000_000_000;
-
-/** Of jobs that still are: the last sync of a removed one is remembered, and would grow old for ever. */
-const replicas =
-  (now: number) =>
-  ({ cluster, memory }: Known): readonly Sample[] => {
-    const jobs = replication.safeParse(memory.parts['replication']).data?.jobs;
-    return Object.entries(memory.world.syncs)
-      .filter(([job, { lastSync }]) => lastSync >= REAL_TIME && (!jobs || job in jobs))
-      .map(([job, { guest, lastSync, target }]) => ({
-        labels: { cluster, job, vmid: String(guest), target },
-        value: Math.max(0, now - lastSync),
-      }));
-  };
-
-const coverage = z.object({ good: z.record(z.string(), z.number()) });
-
-function backups({ cluster, memory }: Known): readonly Sample[] {
-  const read = coverage.safeParse(memory.parts['coverage']);
-  const good = Object.entries(read.data?.good ?? {});
-  return good
-    .filter(([vmid]) => Number(vmid) in memory.world.guests)
-    .map(([vmid, value]) => ({ labels: { cluster, vmid }, value }));
-}
-
-const ha = z.object({ nodes: z.record(z.string(), z.object({ online: z.boolean().optional() })) });
-const quorum = z.object({
+/** These schemas read the little that is needed of the detectors' memory. Any other shape counts as unknown. */
+const replicationMemory = z.object({ jobs: z.record(z.string(), z.unknown()) });
+const coverageMemory = z.object({ good: z.record(z.string(), z.number()) });
+const haMemory = z.object({ nodes: z.record(z.string(), z.object({ online: z.boolean().optional() })) });
+const quorumMemory = z.object({
   qdevice: z.object({ state: z.string() }).optional(),
   votes: z.object({ expected: z.record(z.string(), z.number()) }),
 });
 
-/** A QDevice has one vote, as with an even number of nodes (ffsplit); unknown votes are no margin. */
-function margin({ cluster, memory }: Known): readonly Sample[] {
-  const [nodes, votes] = [ha.safeParse(memory.parts['ha']).data?.nodes, quorum.safeParse(memory.parts['quorum']).data];
-  if (!nodes || !votes) return [];
-  const each = Object.entries(votes.votes.expected);
-  const sum = (list: typeof each) => list.reduce((total, [, count]) => total + count, 0);
-  const device = votes.qdevice ? 1 : 0;
-  const present =
-    sum(each.filter(([node]) => nodes[node]?.online === true)) + (votes.qdevice?.state === 'connected' ? 1 : 0);
-  const needed = Math.floor((sum(each) + device) / 2) + 1;
+/** A smaller epoch is not the time of a sync: jobs that fail or never ran have 0, 1 or 300 there. */
+const EARLIEST_REAL_SYNC = 1_000_000_000;
+
+/** Only existing jobs count. The last sync of a removed one is remembered, and would grow old for ever. */
+function replicationAgeSamples({ cluster, memory }: ClusterMemory, now: number): readonly Sample[] {
+  const jobs = replicationMemory.safeParse(memory.parts['replication']).data?.jobs;
+  return Object.entries(memory.world.syncs)
+    .filter(([job, { lastSync }]) => lastSync >= EARLIEST_REAL_SYNC && (!jobs || job in jobs))
+    .map(([job, { guest, lastSync, target }]) => ({
+      labels: { cluster, job, vmid: String(guest), target },
+      value: Math.max(0, now - lastSync),
+    }));
+}
+
+function lastBackupSamples({ cluster, memory }: ClusterMemory): readonly Sample[] {
+  const lastBackups = coverageMemory.safeParse(memory.parts['coverage']).data?.good ?? {};
+  return Object.entries(lastBackups)
+    .filter(([vmid]) => Number(vmid) in memory.world.guests)
+    .map(([vmid, value]) => ({ labels: { cluster, vmid }, value }));
+}
+
+/** There is no sample while the votes are unknown. */
+function quorumMarginSamples({ cluster, memory }: ClusterMemory): readonly Sample[] {
+  const nodes = haMemory.safeParse(memory.parts['ha']).data?.nodes;
+  const quorum = quorumMemory.safeParse(memory.parts['quorum']).data;
+  if (!nodes || !quorum) return [];
+
+  let expected = 0;
+  let present = 0;
+  for (const [node, votes] of Object.entries(quorum.votes.expected)) {
+    expected += votes;
+    if (nodes[node]?.online === true) present += votes;
+  }
+  // A QDevice counts as one vote, which it has with an even number of nodes (ffsplit).
+  if (quorum.qdevice) expected += 1;
+  if (quorum.qdevice?.state === 'connected') present += 1;
+  const needed = Math.floor(expected / 2) + 1;
   return [{ labels: { cluster }, value: present - needed }];
 }

@@ -1,7 +1,7 @@
-/** The text format of Prometheus, version 0.0.4: what a scrape of `/metrics` answers. */
+/** This file writes the text format of Prometheus, version 0.0.4, which `/metrics` answers with. */
 
 export interface Family {
-  /** `bascule_polls_total`; ends in `_total` when it only grows. */
+  /** The name ends in `_total` when the value only grows, as in `bascule_polls_total`. */
   readonly name: string;
   readonly help: string;
   readonly samples: readonly Sample[];
@@ -21,25 +21,30 @@ export function exposition(families: readonly Family[]): string {
     .map(({ name, help, samples }) => {
       const type = name.endsWith('_total') ? 'counter' : 'gauge';
       // One series written twice makes Prometheus refuse the whole answer; foreign names may become the same text.
-      const series = new Map(samples.map(({ labels = {}, value }) => [`${name}${labelText(labels)}`, value]));
-      const lines = [...series].map(([text, value]) => `${text} ${numberText(value)}`);
+      const series = new Map(samples.map(({ labels = {}, value }) => [`${name}${formatLabels(labels)}`, value]));
+      const lines = [...series].map(([text, value]) => `${text} ${formatNumber(value)}`);
       return [`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`, ...lines, ''].join('\n');
     })
     .join('');
 }
 
-function labelText(labels: Readonly<Record<string, string>>): string {
-  const pairs = Object.entries(labels).map(([name, value]) => `${name}="${escaped(value)}"`);
+function formatLabels(labels: Readonly<Record<string, string>>): string {
+  const pairs = Object.entries(labels).map(([name, value]) => `${name}="${escapeLabel(value)}"`);
   return pairs.length === 0 ? '' : `{${pairs.join(',')}}`;
 }
 
-/** Characters of a name that Proxmox or a node made up; its own are shorter. */
-const LONGEST = 200;
+/** This cuts a name that came from Proxmox or a node. Real names are shorter. */
+const MAX_LABEL_LENGTH = 200;
 
-const escaped = (value: string): string =>
-  value.slice(0, LONGEST).toWellFormed().replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n');
+const escapeLabel = (value: string): string =>
+  value
+    .slice(0, MAX_LABEL_LENGTH)
+    .toWellFormed()
+    .replaceAll('\\', '\\\\')
+    .replaceAll('"', '\\"')
+    .replaceAll('\n', '\\n');
 
-function numberText(value: number): string {
+function formatNumber(value: number): string {
   if (Number.isNaN(value)) return 'NaN';
   if (!Number.isFinite(value)) return value > 0 ? '+Inf' : '-Inf';
   return String(value);

@@ -14,6 +14,7 @@ import { type Json, stamp } from '../core/plan.ts';
 import type { Schedule, ScheduleContext } from '../core/schedule.ts';
 import { LostLead } from '../core/store.ts';
 import { count, dateTimeWithZone } from '../core/text/format.ts';
+import { DAY, toMs } from '../core/time-units.ts';
 import type { Notices } from '../messages/notices.ts';
 import { places } from '../messages/places.ts';
 import { newId } from '../requests/draft.ts';
@@ -23,21 +24,20 @@ export interface ScheduleParts extends Omit<ChatParts, 'aliases'> {
   readonly notices: Notices;
 }
 
-const DAY = 24 * 3_600_000;
-
-/** One run on one cluster. A failure is posted once, and its end too; only what breaks the bot is thrown. */
-export async function workOf(automation: Schedule, cluster: string, parts: ScheduleParts): Promise<void> {
-  const work = new Work(automation, cluster, parts);
+/** Runs a schedule once on one cluster. A failure is posted once, and so is its end. Only what breaks the bot is thrown. */
+export async function workOf(schedule: Schedule, cluster: string, parts: ScheduleParts): Promise<void> {
+  const run = new ScheduleRun(schedule, cluster, parts);
   try {
-    await automation.run(work.context());
+    await schedule.run(run.context());
   } catch (error) {
     if (error instanceof LostLead) throw error;
-    return work.failed(error instanceof Failed ? error.failure : broken(automation, error, parts));
+    const problem = error instanceof Failed ? error.failure : logDefect(schedule, error, parts);
+    return run.reportFailure(problem);
   }
-  await work.worked();
+  await run.reportSuccess();
 }
 
-function broken({ name }: Schedule, error: unknown, { log }: ScheduleParts): Failure {
+function logDefect({ name }: Schedule, error: unknown, { log }: ScheduleParts): Failure {
   const reference = newId();
   log.error(
     { reference, automation: name, error: String((error as Error)?.stack ?? error) },
@@ -50,23 +50,26 @@ function broken({ name }: Schedule, error: unknown, { log }: ScheduleParts): Fai
   });
 }
 
-/** Since when it fails, and the key of the message that says so. */
-const failing = z.strictObject({ key: z.string(), since: z.number(), why: z.string() });
+/** While a schedule fails, the store holds the key of the message that says so, since when it fails, and why. */
+const storedFailure = z.strictObject({ key: z.string(), since: z.number(), why: z.string() });
 
-class Work {
-  readonly #automation: Schedule;
+/** A schedule has two stored values: `kept` is its own memory, and `failing` is its {@link storedFailure}. */
+type Slot = 'kept' | 'failing';
+
+class ScheduleRun {
+  readonly #schedule: Schedule;
   readonly #cluster: string;
   readonly #parts: ScheduleParts;
   readonly #person: Person;
   readonly #place: Place;
 
-  constructor(automation: Schedule, cluster: string, parts: ScheduleParts) {
-    this.#automation = automation;
+  constructor(schedule: Schedule, cluster: string, parts: ScheduleParts) {
+    this.#schedule = schedule;
     this.#cluster = cluster;
     this.#parts = parts;
-    this.#person = schedulePerson(automation.name);
+    this.#person = schedulePerson(schedule.name);
     const [place] = places(parts.config, cluster);
-    if (!place) throw new Error(`${cluster} has no channel where ${automation.name} could post`);
+    if (!place) throw new Error(`${cluster} has no channel where ${schedule.name} could post`);
     this.#place = place;
   }
 
@@ -79,7 +82,7 @@ class Work {
     return {
       cluster,
       clock,
-      zone: config.clusters[cluster]?.zone ?? 'UTC',
+      zone: this.#zone(),
       root: rootOf(this.#place, config),
       reader: planning.viewFor(this.#person, this.#place, connection.reader()),
       nodes: planning.nodes(cluster),
@@ -93,8 +96,8 @@ class Work {
       people: () => everybody(people, kept),
       ask: (command, options) => this.#ask(command, options),
       heldBack: planning.heldBack(this.#person, this.#place, cluster),
-      recall: () => this.#recall('kept'),
-      remember: (value) => this.#remember('kept', value),
+      recall: () => this.#load('kept'),
+      remember: (value) => this.#save('kept', value),
       tell: (notice) => this.#parts.notices.post(cluster, notice),
     };
   }
@@ -102,7 +105,7 @@ class Work {
   async #ask(command: string, options: Readonly<Record<string, string>>): ReturnType<ScheduleContext['ask']> {
     const { log } = this.#parts;
     try {
-      if (await this.#usedUp()) return { refused: 'its budget for today is used up' };
+      if (await this.#checkBudgetUsedUp()) return { refused: 'its budget for today is used up' };
       const { request, refused } = await this.#submit(command, options);
       if (request) return { request };
       const why = refused?.why ?? '';
@@ -110,7 +113,7 @@ class Work {
       return { refused: why };
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      await this.#audit(command, options, error.failure);
+      await this.#auditRefusal(command, options, error.failure);
       return { refused: error.failure.why || error.failure.what };
     }
   }
@@ -119,27 +122,27 @@ class Work {
     const { clusters, planning, registry, requests } = this.#parts;
     const parsed = parseStructured(name, options, registry, '');
     const { command } = parsed;
-    if (!('plan' in command)) throw new Error(`${this.#automation.name} asks for ${name}, which changes nothing`);
+    if (!('plan' in command)) throw new Error(`${this.#schedule.name} asks for ${name}, which changes nothing`);
     const values = checkOptions(parsed, '');
-    const who = { person: this.#person, place: this.#place, cluster: this.#cluster };
-    const plan = await planning.plan(command, values, who);
-    const named = clusters.size < 2 ? parsed.options : { ...parsed.options, [CLUSTER_OPTION]: this.#cluster };
-    const actor = { platform: 'bot', id: this.#automation.name, name: this.#automation.name } as const;
-    return requests.submit(command, named, plan, { person: this.#person, actor, place: this.#place });
+    const asker = { person: this.#person, place: this.#place, cluster: this.#cluster };
+    const plan = await planning.plan(command, values, asker);
+    let shownOptions = parsed.options;
+    if (clusters.size > 1) shownOptions = { ...shownOptions, [CLUSTER_OPTION]: this.#cluster };
+    const actor = { platform: 'bot', id: this.#schedule.name, name: this.#schedule.name } as const;
+    return requests.submit(command, shownOptions, plan, { person: this.#person, actor, place: this.#place });
   }
 
-  /** Counted from what is stored, so that neither a restart nor a second process gives it more. */
-  async #usedUp(): Promise<boolean> {
+  /** Posts a notice if the budget is used up. Stored requests are counted, so neither a restart nor a second process adds to it. */
+  async #checkBudgetUsedUp(): Promise<boolean> {
     const { clock, config, notices, store } = this.#parts;
-    const { name, budget: usual } = this.#automation;
-    const budget = config.automations[name]?.budget ?? usual;
-    const since = clock.now() - DAY;
-    const filter = { requester: this.#person.id, cluster: this.#cluster, since };
-    const made = budget === 0 ? [] : await store.requests({ ...filter, limit: budget });
-    if (made.length < budget) return false;
-    const zone = config.clusters[this.#cluster]?.zone ?? 'UTC';
+    const { name, budget: defaultBudget } = this.#schedule;
+    const budget = config.automations[name]?.budget ?? defaultBudget;
+    const filter = { requester: this.#person.id, cluster: this.#cluster, since: clock.now() - toMs(DAY) };
+    const recentRequests = budget === 0 ? [] : await store.requests({ ...filter, limit: budget });
+    if (recentRequests.length < budget) return false;
+    const today = DateTime.fromMillis(clock.now(), { zone: this.#zone() }).toFormat('yyyy-MM-dd');
     await notices.post(this.#cluster, {
-      key: `automation/${name}/budget/${DateTime.fromMillis(clock.now(), { zone }).toFormat('yyyy-MM-dd')}`,
+      key: `automation/${name}/budget/${today}`,
       card: {
         title: `Schedule PAUSED: ${name} on cluster ${this.#cluster}`,
         tone: 'warning',
@@ -152,67 +155,75 @@ class Work {
     return true;
   }
 
-  async #audit(command: string, options: Readonly<Record<string, string>>, why: Failure): Promise<void> {
+  async #auditRefusal(command: string, options: Readonly<Record<string, string>>, why: Failure): Promise<void> {
     const { clock, store } = this.#parts;
     const body = { command, options, cluster: this.#cluster, failure: { ...why } };
     await store.audit([{ at: clock.now(), id: this.#person.id, kind: 'not-planned', who: this.#person.id, body }]);
   }
 
-  /** Posted when it begins to fail; the same message then shows another reason, and in the end that it works again. */
-  async failed(why: Failure): Promise<void> {
+  /** A message is posted at the first failure. Later the same message shows another reason, or that it works again. */
+  async reportFailure(problem: Failure): Promise<void> {
     const { clock, log, notices } = this.#parts;
-    const { name } = this.#automation;
-    log.warn({ automation: name, cluster: this.#cluster, failure: why }, 'a schedule failed');
+    const { name } = this.#schedule;
+    log.warn({ automation: name, cluster: this.#cluster, failure: problem }, 'a schedule failed');
     const now = clock.now();
-    const known = await this.#failing();
-    const state = { since: now, key: `automation/${name}/${stamp(now)}`, ...known, why: why.why };
-    if (known?.why === why.why) return;
-    await this.#remember('failing', state);
+    const previous = await this.#loadFailure();
+    if (previous?.why === problem.why) return;
+    const state = { since: now, key: `automation/${name}/${stamp(now)}`, ...previous, why: problem.why };
+    await this.#save('failing', state);
     await notices.post(this.#cluster, {
       key: state.key,
       card: {
         title: `Schedule FAILED: ${name} on cluster ${this.#cluster}`,
         tone: 'warning',
-        lines: [why.what, ...why.why.split('\n'), `Next: ${why.next}`],
+        lines: [problem.what, ...problem.why.split('\n'), `Next: ${problem.next}`],
         details: [
-          `Since ${this.#time(state.since)}. It runs again when it is due; this message then shows the result.`,
+          `Since ${this.#formatTime(state.since)}. It runs again when it is due; this message then shows the result.`,
         ],
       },
     });
   }
 
-  async worked(): Promise<void> {
-    const known = await this.#failing();
-    if (!known) return;
+  async reportSuccess(): Promise<void> {
+    const previous = await this.#loadFailure();
+    if (!previous) return;
     const { clock, notices } = this.#parts;
     await notices.post(this.#cluster, {
-      key: known.key,
+      key: previous.key,
       card: {
-        title: `Resolved: schedule ${this.#automation.name} works again on cluster ${this.#cluster}`,
+        title: `Resolved: schedule ${this.#schedule.name} works again on cluster ${this.#cluster}`,
         tone: 'good',
-        lines: [`It failed from ${this.#time(known.since)} to ${this.#time(clock.now())}: ${known.why}`],
+        lines: [
+          `It failed from ${this.#formatTime(previous.since)} to ${this.#formatTime(clock.now())}: ${previous.why}`,
+        ],
       },
     });
-    await this.#remember('failing', null);
+    await this.#save('failing', null);
   }
 
-  async #failing(): Promise<z.infer<typeof failing> | undefined> {
-    return failing.safeParse(await this.#recall('failing')).data;
+  async #loadFailure(): Promise<z.infer<typeof storedFailure> | undefined> {
+    return storedFailure.safeParse(await this.#load('failing')).data;
   }
 
-  async #recall(what: 'kept' | 'failing'): Promise<Json | undefined> {
-    const text = await this.#parts.store.setting(this.#setting(what));
-    return text === undefined ? undefined : (JSON.parse(text) as Json);
+  async #load(slot: Slot): Promise<Json | undefined> {
+    const text = await this.#parts.store.setting(this.#settingKey(slot));
+    if (text === undefined) return undefined;
+    return JSON.parse(text) as Json;
   }
 
-  #remember(what: 'kept' | 'failing', value: Json): Promise<void> {
-    return this.#parts.store.saveSetting(this.#setting(what), JSON.stringify(value));
+  #save(slot: Slot, value: Json): Promise<void> {
+    return this.#parts.store.saveSetting(this.#settingKey(slot), JSON.stringify(value));
   }
 
-  readonly #setting = (what: string): string => `automation/${this.#cluster}/${this.#automation.name}/${what}`;
+  #settingKey(slot: Slot): string {
+    return `automation/${this.#cluster}/${this.#schedule.name}/${slot}`;
+  }
 
-  #time(at: number): string {
-    const zone = this.#parts.config.clusters[this.#cluster]?.zone ?? 'UTC';
-    return dateTimeWithZone(at, zone);
+  #zone(): string {
+    return this.#parts.config.clusters[this.#cluster]?.zone ?? 'UTC';
+  }
+
+  #formatTime(at: number): string {
+    return dateTimeWithZone(at, this.#zone());
   }
 }

@@ -4,142 +4,152 @@ import { fail } from '../core/failure.ts';
 import { giveWay } from '../core/give-way.ts';
 import type { Schedule } from '../core/schedule.ts';
 import { nearest } from '../core/text/nearest.ts';
+import { HOUR, MINUTE, toMs } from '../core/time-units.ts';
 import { places } from '../messages/places.ts';
 import { type ScheduleParts, workOf } from './run.ts';
 
 export interface SchedulesParts extends ScheduleParts {
   readonly automations: readonly Schedule[];
-  /** The store is out of reach, or another process leads. */
+  /** This is called when the store is out of reach, or another process leads. */
   readonly onBroken: (error: unknown) => void;
 }
 
-/** Sooner than this nothing is worth a second look, milliseconds. */
-const LONG = 3_600_000;
-/** How long a row is believed without reading it again. */
-const BELIEVED = 60_000;
+/** A stored due time that is nearer than this is trusted without working it out again. */
+const TRUSTED_WITHIN_MS = toMs(HOUR);
+/** A due time is read from the store again after this time at the latest. */
+const CACHE_MS = toMs(MINUTE);
 
 /**
- * The bot's own schedules. When each is due is a row, advanced by compare-and-set, so that a restart neither repeats nor
- * loses a run, and what was missed while the bot was down runs once. One runs at a time.
+ * Runs the bot's own schedules, one at a time. Each due time is a row that is advanced by compare-and-set, so that a
+ * restart neither repeats nor loses a run, and what was missed while the bot was down runs once.
  */
 export class Schedules {
   readonly #parts: SchedulesParts;
   #stopped = false;
-  #round: Promise<void> | undefined;
-  /** Names of those that look again before they are due. */
-  readonly #soon = new Set<string>();
-  /** By row: between which times it was found not to be due, so that most ticks ask nothing of the store. */
-  readonly #rests = new Map<string, { readonly from: number; readonly until: number }>();
+  #running: Promise<void> | undefined;
+  /** These schedules run before they are due. Each entry is `cluster/name`. */
+  readonly #triggered = new Set<string>();
+  /** For each row, this says between which times it is known not to be due, so that most ticks need not ask the store. */
+  readonly #notDue = new Map<string, { readonly from: number; readonly until: number }>();
 
   /** Throws Failed bad-input for names in the config that do not exist. */
   constructor(parts: SchedulesParts) {
     this.#parts = parts;
-    const { automations, config, log } = parts;
-    checkNames(config, automations);
-    for (const cluster of Object.keys(config.clusters))
-      if (automations.length > 0 && places(config, cluster).length === 0)
+    const { automations: schedules, config, log } = parts;
+    checkNames(config, schedules);
+    for (const cluster of Object.keys(config.clusters)) {
+      if (schedules.length > 0 && places(config, cluster).length === 0) {
         log.warn({ cluster }, 'no schedule runs here: set alerts:, so that somebody hears when one fails');
+      }
+    }
   }
 
-  /** Runs what is due, unless it is at that already. Returns at once. */
+  /** Starts what is due, unless something is running already. It returns at once. */
   tick(): void {
-    this.#round ??= this.#runDue()
+    this.#running ??= this.#runDue()
       .catch((error: unknown) => this.#parts.onBroken(error))
       .finally(() => {
-        this.#round = undefined;
+        this.#running = undefined;
       });
   }
 
-  /** A request went on: the schedules that wait for it run soon. */
+  /** When the request of this id is done, the schedules that wait for its command run at the next tick. */
   async changed(id: string): Promise<void> {
-    const { automations, clusters, store } = this.#parts;
+    const { automations: schedules, clusters, store } = this.#parts;
     const request = await store.request(id);
     if (request?.state !== 'done') return;
-    for (const { name, after } of automations)
-      if (after?.includes(request.command)) for (const cluster of clusters.keys()) this.#soon.add(`${cluster}/${name}`);
+    for (const { name, after } of schedules) {
+      if (!after?.includes(request.command)) continue;
+      for (const cluster of clusters.keys()) this.#triggered.add(`${cluster}/${name}`);
+    }
   }
 
-  /** Resolves when none is running. */
+  /** Resolves when no schedule is running. */
   async settled(): Promise<void> {
-    await this.#round;
+    await this.#running;
   }
 
-  /** What is running comes to its end; nothing more begins. */
+  /** The running schedule finishes, and no other begins. */
   async stop(): Promise<void> {
     this.#stopped = true;
-    await this.#round;
+    await this.#running;
   }
 
-  /** Runs one now, whenever it is due. */
+  /** Runs a schedule now, whether it is due or not. */
   async run(cluster: string, name: string): Promise<void> {
-    const automation = this.#parts.automations.find((one) => one.name === name);
-    if (!automation) throw new Error(`there is no schedule ${name}`);
-    // Two at once would both ask for what is missing.
-    while (this.#round) await this.#round;
-    const work = workOf(automation, cluster, this.#parts);
-    this.#round = work
+    const schedule = this.#parts.automations.find((candidate) => candidate.name === name);
+    if (!schedule) throw new Error(`there is no schedule ${name}`);
+    // Two runs at once would both ask for what is missing.
+    while (this.#running) await this.#running;
+    const run = workOf(schedule, cluster, this.#parts);
+    this.#running = run
       .catch(() => undefined)
       .finally(() => {
-        this.#round = undefined;
+        this.#running = undefined;
       });
-    await work;
+    await run;
   }
 
   async #runDue(): Promise<void> {
-    const { automations, clock, clusters, config } = this.#parts;
+    const { automations: schedules, clock, clusters, config } = this.#parts;
     let now = clock.now();
     for (const cluster of clusters.keys()) {
       if (places(config, cluster).length === 0) continue;
-      for (const automation of automations) {
+      for (const schedule of schedules) {
         if (this.#stopped) return;
-        const enabled = config.automations[automation.name]?.enabled ?? !automation.optIn;
-        if (!enabled) continue;
-        const soon = this.#soon.delete(`${cluster}/${automation.name}`);
-        if (!(await this.#isDue(automation, cluster, now)) && !soon) continue;
-        await workOf(automation, cluster, this.#parts);
+        const isEnabled = config.automations[schedule.name]?.enabled ?? !schedule.optIn;
+        if (!isEnabled) continue;
+        const isTriggered = this.#triggered.delete(`${cluster}/${schedule.name}`);
+        const isDue = await this.#claimIfDue(schedule, cluster, now);
+        if (!isDue && !isTriggered) continue;
+        await workOf(schedule, cluster, this.#parts);
         now = clock.now();
       }
     }
   }
 
-  /** True for one process and once for each time; another pattern or zone is another schedule. */
-  async #isDue(automation: Schedule, cluster: string, now: number): Promise<boolean> {
+  /** Returns true once for each due time, and to one process only. Another pattern or zone counts as another schedule. */
+  async #claimIfDue(schedule: Schedule, cluster: string, now: number): Promise<boolean> {
     const { config, store } = this.#parts;
-    const pattern = config.automations[automation.name]?.schedule ?? automation.schedule;
+    const pattern = config.automations[schedule.name]?.schedule ?? schedule.schedule;
     const zone = config.clusters[cluster]?.zone ?? 'UTC';
-    const name = `automation/${cluster}/${automation.name}/${pattern}/${zone}`;
-    const rest = this.#rests.get(name);
-    if (rest && rest.from <= now && now < rest.until) return false;
-    // Each row that is written waits for the disk.
+    const key = `automation/${cluster}/${schedule.name}/${pattern}/${zone}`;
+    const notDue = this.#notDue.get(key);
+    if (notDue && notDue.from <= now && now < notDue.until) return false;
+
+    // Each row that is written waits for the disk, so other work gets its turn first.
     await giveWay();
-    const due = await store.due(name);
-    if (due !== undefined && due > now && due - now < LONG) return this.#rest(name, now, due);
-    const next = nextDue(pattern, zone, now);
-    if (due === undefined || due <= now) return store.advance(name, due ?? now, next);
-    // Further ahead than any next time: our clock was, when this one was last due.
-    if (due > next) await store.advance(name, due, next);
-    return this.#rest(name, now, Math.min(due, next));
+    const dueAt = await store.due(key);
+    if (dueAt !== undefined && dueAt > now && dueAt - now < TRUSTED_WITHIN_MS) {
+      this.#cacheNotDue(key, now, dueAt);
+      return false;
+    }
+    const nextAt = nextDue(pattern, zone, now);
+    if (dueAt === undefined || dueAt <= now) return store.advance(key, dueAt ?? now, nextAt);
+    // A stored time beyond the next one means that our clock was ahead when the schedule last ran.
+    if (dueAt > nextAt) await store.advance(key, dueAt, nextAt);
+    this.#cacheNotDue(key, now, Math.min(dueAt, nextAt));
+    return false;
   }
 
-  #rest(name: string, from: number, until: number): false {
-    this.#rests.set(name, { from, until: Math.min(until, from + BELIEVED) });
-    return false;
+  #cacheNotDue(key: string, from: number, until: number): void {
+    this.#notDue.set(key, { from, until: Math.min(until, from + CACHE_MS) });
   }
 }
 
-/** Throws Failed for a schedule that is not there: whoever turns one off must not be left believing so. */
-export function checkNames(config: Pick<Config, 'automations'>, automations: readonly Schedule[]): void {
-  const known = automations.map(({ name }) => name);
-  const wrong = Object.keys(config.automations).filter((name) => !known.includes(name));
-  if (wrong.length === 0) return;
+/** Throws Failed for a schedule that does not exist: a person who mistypes its name must not believe that it is off. */
+export function checkNames(config: Pick<Config, 'automations'>, schedules: readonly Schedule[]): void {
+  const knownNames = schedules.map(({ name }) => name);
+  const unknownNames = Object.keys(config.automations).filter((name) => !knownNames.includes(name));
+  if (unknownNames.length === 0) return;
+  const problems = unknownNames.map((name) => {
+    const suggestion = nearest(name, knownNames);
+    const hint = suggestion ? `, did you mean ${suggestion}?` : '';
+    return `automations: there is no schedule ${name}${hint}`;
+  });
   fail('bad-input', {
     what: 'The config was refused',
-    why: wrong
-      .map((name) => {
-        const near = nearest(name, known);
-        return `automations: there is no schedule ${name}${near ? `, did you mean ${near}?` : ''}`;
-      })
-      .join('\n'),
-    next: `use one of ${known.join(', ') || 'none'}`,
+    why: problems.join('\n'),
+    next: `use one of ${knownNames.join(', ') || 'none'}`,
   });
 }

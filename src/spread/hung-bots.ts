@@ -3,6 +3,7 @@ import type { Card } from '../core/card.ts';
 import type { Clock } from '../core/clock.ts';
 import type { Roster } from '../core/spread.ts';
 import type { Store } from '../core/store.ts';
+import { toMs } from '../core/time-units.ts';
 import type { Notices } from '../messages/notices.ts';
 
 export interface HungParts {
@@ -12,63 +13,66 @@ export interface HungParts {
   readonly clusters: ReadonlyMap<string, unknown>;
 }
 
-/** Without a sign of life for so long, a bot hangs. Milliseconds. */
-const SILENT = 30_000;
-/** It keeps its clusters for so long after we saw that: perhaps all stood still, and we only woke first. */
-const GRACE = 5000;
+/** A bot that gives no sign of life for this long counts as hung. */
+const HUNG_AFTER_MS = toMs(30);
+/** It keeps its clusters for this long after we saw that: perhaps all bots stood still, and we only woke first. */
+const GRACE_MS = toMs(5);
 
-/** Messages that stand open: the cluster, and the bot that hung. */
-const openSchema = z.array(z.object({ cluster: z.string(), member: z.number(), key: z.string() }));
-type Open = z.infer<typeof openSchema>;
-const SETTING = 'spread/hung';
+/** Each unresolved notice is stored with its cluster, the id of the bot that hung, and the key of its message. */
+const openNoticesSchema = z.array(z.object({ cluster: z.string(), member: z.number(), key: z.string() }));
+type OpenNotices = z.infer<typeof openNoticesSchema>;
+const SETTING_KEY = 'spread/hung';
 
-/** Other bots whose session lives while they do nothing. Only when to take over is decided here; the store keeps it safe. */
+/** Finds other bots whose session lives while they do nothing. It only decides when to take over; the store makes that safe. */
 export class HungBots {
   readonly #parts: HungParts;
-  /** By id: when we first saw it hang. */
-  #since: ReadonlyMap<number, number> = new Map();
-  #open: Open | undefined;
+  /** This says for each bot's id when we first saw it hang. */
+  #hungSince: ReadonlyMap<number, number> = new Map();
+  #openNotices: OpenNotices | undefined;
 
   constructor(parts: HungParts) {
     this.#parts = parts;
   }
 
   get any(): boolean {
-    return this.#since.size > 0;
+    return this.#hungSince.size > 0;
   }
 
-  /** Returns the ids of those that are to lose their clusters. */
-  look({ members }: Roster, own: number): ReadonlySet<number> {
+  /** Returns the ids of the bots that are to lose their clusters. */
+  look({ members }: Roster, ownId: number): ReadonlySet<number> {
     const now = this.#parts.clock.now();
-    const silent = members.filter(({ id, silentFor = 0 }) => id !== own && silentFor > SILENT);
-    this.#since = new Map(silent.map(({ id }) => [id, this.#since.get(id) ?? now]));
-    return new Set([...this.#since].flatMap(([id, since]) => (now - since >= GRACE ? [id] : [])));
+    const hung = members.filter(({ id, silentFor = 0 }) => id !== ownId && silentFor > HUNG_AFTER_MS);
+    this.#hungSince = new Map(hung.map(({ id }) => [id, this.#hungSince.get(id) ?? now]));
+    const pastGrace = [...this.#hungSince].filter(([, since]) => now - since >= GRACE_MS);
+    return new Set(pastGrace.map(([id]) => id));
   }
 
-  /** (leader) After `look`: one message for each cluster of a bot that hangs, which later says how that ended. */
+  /** The leader calls this after {@link look}. Each cluster of a hung bot gets one message, which later says how that ended. */
   async report({ members, owners }: Roster): Promise<void> {
     const { clock, clusters, notices, store } = this.#parts;
-    const known = this.#open ?? openSchema.parse(JSON.parse((await store.setting(SETTING)) ?? '[]'));
-    const fresh = [...owners]
-      .filter(([cluster, member]) => this.#since.has(member) && !known.some((one) => one.cluster === cluster))
+    const known = this.#openNotices ?? openNoticesSchema.parse(JSON.parse((await store.setting(SETTING_KEY)) ?? '[]'));
+    const added = [...owners]
+      .filter(([cluster, member]) => this.#hungSince.has(member) && !known.some((notice) => notice.cluster === cluster))
       .map(([cluster, member]) => ({ cluster, member, key: `bot-hangs/${clock.now()}` }));
-    // Stored first, so that the next leader posts under the same key.
-    if (fresh.length > 0) await store.saveSetting(SETTING, JSON.stringify([...known, ...fresh]));
-    const open: Open = [];
-    for (const one of [...known, ...fresh]) {
-      const { cluster, key, member } = one;
-      const owner = members.find(({ id }) => id === owners.get(cluster) && !this.#since.has(id));
-      if (!owner) open.push(one);
-      const isNews = owner || !this.#open?.includes(one);
-      if (isNews && clusters.has(cluster))
-        await notices.post(cluster, { key, card: owner ? resolved(cluster, owner.id !== member) : hangs(cluster) });
+    const all = [...known, ...added];
+    // They are stored before they are posted, so that the next leader posts under the same key.
+    if (added.length > 0) await store.saveSetting(SETTING_KEY, JSON.stringify(all));
+
+    const stillOpen: OpenNotices = [];
+    for (const notice of all) {
+      const { cluster, key, member } = notice;
+      const workingOwner = members.find(({ id }) => id === owners.get(cluster) && !this.#hungSince.has(id));
+      if (!workingOwner) stillOpen.push(notice);
+      if (!clusters.has(cluster)) continue;
+      if (workingOwner) await notices.post(cluster, { key, card: resolvedCard(cluster, workingOwner.id !== member) });
+      else if (!this.#openNotices?.includes(notice)) await notices.post(cluster, { key, card: hungCard(cluster) });
     }
-    if (open.length < known.length + fresh.length) await store.saveSetting(SETTING, JSON.stringify(open));
-    this.#open = open;
+    if (stillOpen.length < all.length) await store.saveSetting(SETTING_KEY, JSON.stringify(stillOpen));
+    this.#openNotices = stillOpen;
   }
 }
 
-const hangs = (cluster: string): Card => ({
+const hungCard = (cluster: string): Card => ({
   title: `Cluster ${cluster} is NOT MONITORED: its bot hangs`,
   tone: 'bad',
   lines: [
@@ -77,13 +81,12 @@ const hangs = (cluster: string): Card => ({
   ],
 });
 
-const resolved = (cluster: string, moved: boolean): Card => ({
-  title: `Resolved: cluster ${cluster} is monitored again`,
-  tone: 'good',
-  lines: moved
-    ? [
-        'Its bot hung, and another has taken over.',
-        'Next: if /healthz of a bot still does not answer, restart that bot.',
-      ]
-    : ['Its bot hung for a while, and works again.'],
-});
+function resolvedCard(cluster: string, wasTakenOver: boolean): Card {
+  const title = `Resolved: cluster ${cluster} is monitored again`;
+  if (!wasTakenOver) return { title, tone: 'good', lines: ['Its bot hung for a while, and works again.'] };
+  const lines = [
+    'Its bot hung, and another has taken over.',
+    'Next: if /healthz of a bot still does not answer, restart that bot.',
+  ];
+  return { title, tone: 'good', lines };
+}

@@ -3,6 +3,7 @@ import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { Log } from '../core/log.ts';
 import type { Address } from '../core/spread.ts';
 import { LostLead, type Store } from '../core/store.ts';
+import { toMs } from '../core/time-units.ts';
 
 export interface InboxParts {
   readonly store: Pick<Store, 'letters'>;
@@ -11,51 +12,52 @@ export interface InboxParts {
   readonly onBroken: (error: unknown) => void;
 }
 
-/** A letter that could not be dealt with is read again after this, milliseconds. */
-const AGAIN = 10_000;
+/** A letter that could not be handled is read again after this time. */
+const RETRY_MS = toMs(10);
 
-/** Reads the letters of each address in order, and forgets each once it was dealt with. */
+/** Reads the letters of each address in order, and deletes each once it has been handled. */
 export class Inbox<Letter> {
   readonly #parts: InboxParts;
-  readonly #deal: (cluster: string, letter: Letter) => Promise<void>;
-  readonly #turns = new KeyedQueue();
-  /** Addresses whose next turn has not begun yet. */
+  readonly #handle: (cluster: string, letter: Letter) => Promise<void>;
+  readonly #queue = new KeyedQueue();
+  /** A read of these addresses is queued and has not begun yet. */
   readonly #queued = new Set<string>();
   readonly #failedAt = new Map<string, number>();
   #stopped = false;
 
-  constructor(parts: InboxParts, deal: (cluster: string, letter: Letter) => Promise<void>) {
+  constructor(parts: InboxParts, handle: (cluster: string, letter: Letter) => Promise<void>) {
     this.#parts = parts;
-    this.#deal = deal;
+    this.#handle = handle;
   }
 
-  /** Never rejects. */
+  /** It never rejects: errors go to `onBroken`. */
   async read(address: Address): Promise<void> {
     const key = `${address.cluster}/${address.topic}`;
     if (this.#queued.has(key)) return;
     this.#queued.add(key);
-    await this.#turns.run(key, () => this.#empty(key, address)).catch(this.#parts.onBroken);
+    await this.#queue.run(key, () => this.#drain(key, address)).catch(this.#parts.onBroken);
   }
 
-  /** Letters in hand are finished; the rest wait for the next reader. */
+  /** Letters that are being handled are finished. The rest wait for the next reader. */
   async stop(): Promise<void> {
     this.#stopped = true;
-    await this.#turns.settled();
+    await this.#queue.settled();
   }
 
-  async #empty(key: string, address: Address): Promise<void> {
+  async #drain(key: string, address: Address): Promise<void> {
     const { store, clock, log } = this.#parts;
     this.#queued.delete(key);
-    if (Math.abs(clock.now() - (this.#failedAt.get(key) ?? Number.NEGATIVE_INFINITY)) < AGAIN) return;
+    const failedAt = this.#failedAt.get(key);
+    if (failedAt !== undefined && Math.abs(clock.now() - failedAt) < RETRY_MS) return;
     this.#failedAt.delete(key);
     while (!this.#stopped) {
       const letter = await store.letters.next(address);
       if (!letter) return;
       try {
-        await this.#deal(address.cluster, letter.body as Letter);
+        await this.#handle(address.cluster, letter.body as Letter);
       } catch (error) {
         if (error instanceof LostLead) throw error;
-        // If it ended this process, it would end every one that takes over.
+        // A letter that ended this process would also end every process that takes over.
         log.error(
           { ...address, error: String((error as Error)?.stack ?? error) },
           'a message between bots could not be processed; it is kept',

@@ -3,13 +3,13 @@ import type { ChangedKey } from '../core/nodes.ts';
 import type { Store } from '../core/store.ts';
 import type { RunnerSide } from '../runs/parts.ts';
 import { Inbox, type InboxParts } from './inbox.ts';
-import type { ToLeader, ToOwner } from './letters.ts';
+import type { Checked, ToLeader, ToOwner } from './letters.ts';
 
-/** What only the leader can do, since it alone is in the chats. */
+/** Only the leader can do these things, since it alone is connected to the chats. */
 export interface LeaderSide extends Pick<RunnerSide, 'lastCheck' | 'changed' | 'stepEnded'> {
   news(cluster: string, news: readonly News[]): Promise<void>;
   hostKey(cluster: string, changed: ChangedKey): Promise<void>;
-  /** Draws the cards of its requests again. */
+  /** Draws the cards of the cluster's requests again. */
   redraw(cluster: string): Promise<void>;
 }
 
@@ -18,7 +18,7 @@ export interface LeaderParts extends InboxParts {
   readonly leader: LeaderSide;
 }
 
-/** Does what owners ask of the leader. Without `answer` nobody waits for a last check any more. */
+/** The inbox does what owners ask of the leader. Without `answer` it skips last checks, since nobody waits for them any more. */
 export function leaderInbox(
   parts: LeaderParts,
   answer?: (cluster: string, letter: ToOwner) => Promise<void>,
@@ -32,7 +32,7 @@ export function leaderInbox(
         return leader.changed(letter.run, letter.line);
       case 'host-key':
         return leader.hostKey(cluster, letter.changed);
-      // The one before may have died between a change and its letter.
+      // The previous owner may have died between a change and its letter.
       case 'new-owner':
         return leader.redraw(cluster);
       case 'step-ended': {
@@ -42,14 +42,15 @@ export function leaderInbox(
       case 'check': {
         if (!answer) return;
         const request = await store.request(letter.run);
-        const checked = request?.state === 'approved' ? await leader.lastCheck(request) : ({ go: false } as const);
+        let checked: Checked = { go: false };
+        if (request?.state === 'approved') checked = await leader.lastCheck(request);
         return answer(cluster, { kind: 'checked', question: letter.question, answer: checked });
       }
     }
   });
 }
 
-/** For a bot that leads alone: what was on its way when `spread` was switched off, or when a backup was made. */
+/** A bot that leads alone reads the letters that were on their way when `spread` was switched off, or a backup was made. */
 export async function readLeftLetters(
   parts: LeaderParts,
   hear: (observation: Observation) => Promise<void>,
@@ -58,7 +59,7 @@ export async function readLeftLetters(
   const asOwner = new Inbox<ToOwner>(parts, async (_, letter) => {
     if (letter.kind === 'webhook') await hear(letter.observation);
   });
-  const left = await parts.store.letters.addresses();
-  for (const address of left) if (address.reader === 'leader') await asLeader.read(address);
-  for (const address of left) if (address.reader === 'owner') await asOwner.read(address);
+  const addresses = await parts.store.letters.addresses();
+  for (const address of addresses.filter(({ reader }) => reader === 'leader')) await asLeader.read(address);
+  for (const address of addresses.filter(({ reader }) => reader === 'owner')) await asOwner.read(address);
 }

@@ -5,13 +5,13 @@ import type { Address } from '../core/spread.ts';
 import type { Store, StoredStep } from '../core/store.ts';
 import type { RunnerSide } from '../runs/parts.ts';
 
-/** What the owner of a cluster and the leader tell each other. Letters rest in the store: they are part of its format. */
+/** Letters are what the owner of a cluster and the leader send each other. They lie in the store, and are part of its format. */
 
 export type Checked = Awaited<ReturnType<RunnerSide['lastCheck']>>;
 
 export type ToLeader =
   | { readonly kind: 'news'; readonly news: readonly News[] }
-  /** Answered with `checked` and the same `question`. */
+  /** The leader answers this with `checked` and the same `question`. */
   | { readonly kind: 'check'; readonly run: string; readonly question: string }
   | { readonly kind: 'changed'; readonly run: string; readonly line?: string | undefined }
   | { readonly kind: 'step-ended'; readonly run: string; readonly step: StoredStep; readonly log: readonly string[] }
@@ -34,15 +34,15 @@ export const toOwner = (cluster: string, letter: ToOwner): [Address, ToOwner] =>
   letter,
 ];
 
-const LOOK = 250;
+const POLL_MS = 250;
 
-/** Waits until the leader has dealt with all news of the cluster. False: `signal` came first. */
+/** Waits until the leader has handled all news of the cluster. Returns false if `signal` aborts first. */
 export async function newsAreRead(
   cluster: string,
   { store, clock }: { readonly store: Pick<Store, 'letters'>; readonly clock: Clock },
   signal: AbortSignal,
 ): Promise<boolean> {
   const [address] = toLeader(cluster, { kind: 'news', news: [] });
-  while (!signal.aborted && (await store.letters.next(address))) await clock.wait(LOOK, signal);
+  while (!signal.aborted && (await store.letters.next(address))) await clock.wait(POLL_MS, signal);
   return !signal.aborted;
 }

@@ -4,6 +4,7 @@ import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { News } from '../core/news.ts';
 import type { Ownership } from '../core/spread.ts';
 import type { Store } from '../core/store.ts';
+import { toMs } from '../core/time-units.ts';
 import type { PollerParts } from '../monitoring/parts.ts';
 import { Poller } from '../monitoring/poller.ts';
 import { LOG_EDIT, LOG_LINES } from '../requests/messages.ts';
@@ -17,13 +18,13 @@ import { summaryOf } from './summaries.ts';
 
 export interface OwnerParts extends Omit<PollerParts, 'onNews'>, Pick<RunnerParts, 'ssh'> {
   readonly side: Pick<RunnerSide, 'mayRunAgain' | 'nameOf'>;
-  /** Reads the names that the leader has learnt: a run signs with them. */
+  /** Loads the names of people that the leader has learnt, since a run signs with them. */
   readonly loadNames: () => Promise<void>;
   readonly polls?: 'always' | 'by hand';
 }
 
-/** Milliseconds between two summaries, while there are no news. */
-const PUBLISHED = 10_000;
+/** A summary is published this often while there are no news. */
+const PUBLISH_INTERVAL_MS = toMs(10);
 const HANDED_OVER = 'the cluster is handed over; its next owner asks again';
 
 /** Monitors one cluster and runs its requests, for as long as this bot has it. What people must see goes to the leader. */
@@ -34,15 +35,15 @@ export class OwnedCluster {
   readonly #cluster: string;
   readonly #ownership: Ownership<Store>;
   readonly #parts: OwnerParts;
-  /** Last checks that wait for the leader, by question; undefined ends the wait. */
-  readonly #asked = new Map<string, (answer: Checked | undefined) => void>();
-  /** By run: whether a line of its log would be shown by now. */
-  readonly #showsLine = new Map<string, () => boolean>();
+  /** These last checks wait for the leader, keyed by their question. An answer of undefined ends the wait. */
+  readonly #pendingChecks = new Map<string, (answer: Checked | undefined) => void>();
+  /** Each run has a function that says whether a line of its log would be shown by now. */
+  readonly #logThrottles = new Map<string, () => boolean>();
   readonly #writes = new KeyedQueue();
   readonly #stop = new AbortController();
   #published: ReturnType<typeof summaryOf>;
   #publishing: Promise<void> = Promise.resolve();
-  #looked = false;
+  #hasCompletedCheck = false;
   #released: Promise<void> | undefined;
 
   constructor(cluster: string, ownership: Ownership<Store>, parts: OwnerParts) {
@@ -50,21 +51,21 @@ export class OwnedCluster {
     this.#ownership = ownership;
     this.#parts = parts;
     const clusters = new Map([...parts.clusters].filter(([name]) => name === cluster));
-    const own = { ...parts, clusters, store: ownership.store };
-    this.poller = new Poller({ ...own, onNews: (_, news) => this.#tell(news) });
+    const clusterParts = { ...parts, clusters, store: ownership.store };
+    this.poller = new Poller({ ...clusterParts, onNews: (_, news) => this.#sendNews(news) });
     const side: RunnerSide = {
-      mayRunAgain: async (...asked) => {
-        // That a node was there again is known from incidents, which the leader writes.
-        if (await newsAreRead(cluster, parts, this.#stop.signal)) return parts.side.mayRunAgain(...asked);
+      mayRunAgain: async (...args) => {
+        // Only incidents show that a node was up again, and the leader writes those from our news.
+        if (await newsAreRead(cluster, parts, this.#stop.signal)) return parts.side.mayRunAgain(...args);
         throw new Interrupted(HANDED_OVER);
       },
       nameOf: parts.side.nameOf,
-      lastCheck: ({ id }) => this.#lastCheck(id),
-      changed: (run, line) => this.#changed(run, line),
+      lastCheck: ({ id }) => this.#askForLastCheck(id),
+      changed: (run, line) => this.#sendProgress(run, line),
       stepEnded: ({ id }, step, log) => this.#send({ kind: 'step-ended', run: id, step, log: log.slice(-LOG_LINES) }),
     };
-    this.runner = new Runner({ ...own, side, cluster });
-    this.inbox = new Inbox({ ...parts, store: ownership }, (_, letter) => this.#read(letter));
+    this.runner = new Runner({ ...clusterParts, side, cluster });
+    this.inbox = new Inbox({ ...parts, store: ownership }, (_, letter) => this.#handleLetter(letter));
   }
 
   async start(): Promise<void> {
@@ -88,48 +89,53 @@ export class OwnedCluster {
 
   async #release(): Promise<void> {
     this.#stop.abort();
-    for (const end of this.#asked.values()) end(undefined);
+    for (const end of this.#pendingChecks.values()) end(undefined);
     await Promise.all([this.runner.stop(), this.inbox.stop(), this.#publishing]);
     await this.poller.stop();
     await this.#writes.settled();
     await this.#ownership.release();
   }
 
-  async #read(letter: ToOwner): Promise<void> {
-    if (letter.kind === 'webhook') await this.poller.hear(letter.observation);
-    // An answer that the owner before asked for is too old to act on.
-    else if (letter.kind === 'checked') this.#asked.get(letter.question)?.(letter.answer);
-    // A leader writes no daily report before it has heard of a first look.
-    else if (this.#looked) await this.#tell([]);
+  async #handleLetter(letter: ToOwner): Promise<void> {
+    if (letter.kind === 'webhook') {
+      await this.poller.hear(letter.observation);
+    } else if (letter.kind === 'checked') {
+      // An answer that the previous owner asked for finds nobody waiting here. It is too old to act on.
+      this.#pendingChecks.get(letter.question)?.(letter.answer);
+    } else if (this.#hasCompletedCheck) {
+      // A new leader writes no daily report until empty news tell it that a check is complete.
+      await this.#sendNews([]);
+    }
   }
 
-  /** Waits also through a change of the leader: the next one finds the letter. */
-  async #lastCheck(run: string): Promise<Checked> {
+  /** The wait outlasts a change of the leader, since the next one finds the letter. */
+  async #askForLastCheck(run: string): Promise<Checked> {
     const question = randomUUID();
     const { promise, resolve } = Promise.withResolvers<Checked | undefined>();
-    this.#asked.set(question, resolve);
+    this.#pendingChecks.set(question, resolve);
     if (this.#stop.signal.aborted) resolve(undefined);
     else await this.#send({ kind: 'check', run, question });
     const answer = await promise;
-    this.#asked.delete(question);
+    this.#pendingChecks.delete(question);
     if (!answer) throw new Interrupted(HANDED_OVER);
     await this.#parts.loadNames();
     return answer;
   }
 
-  async #changed(run: string, line?: string): Promise<void> {
-    if (line === undefined) this.#showsLine.delete(run);
-    else {
-      const shows = this.#showsLine.get(run) ?? seldom(() => this.#parts.clock.now(), LOG_EDIT);
-      this.#showsLine.set(run, shows);
-      if (!shows()) return;
+  async #sendProgress(run: string, line?: string): Promise<void> {
+    if (line === undefined) {
+      this.#logThrottles.delete(run);
+    } else {
+      const isLineDue = this.#logThrottles.get(run) ?? seldom(() => this.#parts.clock.now(), LOG_EDIT);
+      this.#logThrottles.set(run, isLineDue);
+      if (!isLineDue()) return;
     }
     await this.#send({ kind: 'changed', run, line });
   }
 
   /** The summary goes first: tags and pools of guests say where an alert is posted. */
-  async #tell(news: readonly News[]): Promise<void> {
-    if (news.length === 0) this.#looked = true;
+  async #sendNews(news: readonly News[]): Promise<void> {
+    if (news.length === 0) this.#hasCompletedCheck = true;
     await this.#publish();
     await this.#send({ kind: 'news', news });
   }
@@ -141,18 +147,19 @@ export class OwnedCluster {
   async #keepPublishing(): Promise<void> {
     while (!this.#stop.signal.aborted) {
       await this.#publish();
-      await this.#parts.clock.wait(PUBLISHED, this.#stop.signal);
+      await this.#parts.clock.wait(PUBLISH_INTERVAL_MS, this.#stop.signal);
     }
   }
 
   #publish(): Promise<void> {
     return this.#writes.run('summary', async () => {
-      const now = summaryOf(this.poller, this.#cluster);
-      if (!now) return;
-      const guests = now.guests === this.#published?.guests ? undefined : now.guests;
-      if (guests !== undefined || now.pulse !== this.#published?.pulse)
-        await this.#ownership.publish(now.pulse, guests);
-      this.#published = now;
+      const summary = summaryOf(this.poller, this.#cluster);
+      if (!summary) return;
+      const changedGuests = summary.guests === this.#published?.guests ? undefined : summary.guests;
+      if (changedGuests !== undefined || summary.pulse !== this.#published?.pulse) {
+        await this.#ownership.publish(summary.pulse, changedGuests);
+      }
+      this.#published = summary;
     });
   }
 }

@@ -1,32 +1,36 @@
 import type { Roster } from '../core/spread.ts';
 
 /**
- * Who should have which cluster: even shares, with as few moves as can be. Every bot works it out by itself, and gets
- * the same from the same roster. A bot gets only clusters of its own config, which differs while a change is rolled out.
+ * Returns the id of the bot that should have each cluster: even shares, with as few moves as possible. Every bot works
+ * this out by itself, and gets the same result from the same roster. A bot gets only clusters of its own config, which
+ * differs from the others' while a change is rolled out.
  */
 export function shares({ members, owners }: Roster): ReadonlyMap<string, number> {
   const bots = members.map(({ id, clusters }) => ({ id, knows: new Set(clusters), load: 0 }));
   type Bot = (typeof bots)[number];
   const clusters = [...new Set(members.flatMap((member) => member.clusters))].sort();
-  const given = new Map<string, Bot>();
-  const give = (cluster: string, bot: Bot) => {
-    const before = given.get(cluster);
+  const assigned = new Map<string, Bot>();
+  const assign = (cluster: string, bot: Bot) => {
+    const before = assigned.get(cluster);
     if (before) before.load -= 1;
     bot.load += 1;
-    given.set(cluster, bot);
+    assigned.set(cluster, bot);
   };
-  const idlest = (cluster: string) =>
+  const leastLoadedBot = (cluster: string) =>
     bots.filter(({ knows }) => knows.has(cluster)).reduce((best, bot) => (bot.load < best.load ? bot : best));
 
   for (const cluster of clusters) {
     const owner = bots.find(({ id }) => id === owners.get(cluster));
-    if (owner) give(cluster, owner);
+    if (owner) assign(cluster, owner);
   }
-  for (const cluster of clusters) if (!given.has(cluster)) give(cluster, idlest(cluster));
+  for (const cluster of clusters) {
+    if (!assigned.has(cluster)) assign(cluster, leastLoadedBot(cluster));
+  }
+  // Clusters move one by one, until no move would make the shares more even.
   for (;;) {
-    const busiestFirst = [...given].sort(([, a], [, b]) => b.load - a.load);
-    const [moves] = busiestFirst.find(([cluster, { load }]) => load - idlest(cluster).load > 1) ?? [];
-    if (moves === undefined) return new Map([...given].map(([cluster, { id }]) => [cluster, id]));
-    give(moves, idlest(moves));
+    const busiestFirst = [...assigned].sort(([, a], [, b]) => b.load - a.load);
+    const [clusterToMove] = busiestFirst.find(([cluster, { load }]) => load - leastLoadedBot(cluster).load > 1) ?? [];
+    if (clusterToMove === undefined) return new Map([...assigned].map(([cluster, { id }]) => [cluster, id]));
+    assign(clusterToMove, leastLoadedBot(clusterToMove));
   }
 }

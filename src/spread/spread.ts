@@ -2,6 +2,7 @@ import type { Observation } from '../core/news.ts';
 import type { ChangedKey } from '../core/nodes.ts';
 import type { Bell, Membership } from '../core/spread.ts';
 import { LostLead, type Store } from '../core/store.ts';
+import { toMs } from '../core/time-units.ts';
 import { HungBots, type HungParts } from './hung-bots.ts';
 import type { Inbox } from './inbox.ts';
 import { type LeaderSide, leaderInbox } from './leader.ts';
@@ -11,28 +12,28 @@ import { shares } from './shares.ts';
 import { Summaries } from './summaries.ts';
 
 export interface SpreadParts extends OwnerParts, Pick<HungParts, 'notices'> {
-  /** Of the store. */
+  /** This is the URL of the store. */
   readonly url: string;
-  /** Asked only while this bot leads. */
+  /** It is used only while this bot leads. */
   readonly leader: LeaderSide;
 }
 
-/** How often it looks who lives and what waits, if no bell rings. Milliseconds. */
-const LOOK = 1000;
+/** If no bell rings, the bot checks this often which bots live and what work waits. */
+const POLL_MS = toMs(1);
 
-/** This bot among those that share the clusters: it takes its share, gives up what is too much, and reads its letters. */
+/** This bot is one of several that share the clusters. It claims its share, hands over the excess, and reads its letters. */
 export class Spread {
   readonly summaries: Summaries;
   readonly #parts: SpreadParts;
   readonly #hung: HungBots;
   readonly #owned = new Map<string, OwnedCluster>();
-  /** By cluster, the hung bot from which it could not be taken. */
-  readonly #keptBy = new Map<string, number | undefined>();
-  readonly #naps = new Map<Bell, AbortController>();
+  /** For each cluster, this is the hung bot from which it could not be taken. */
+  readonly #blockedBy = new Map<string, number | undefined>();
+  readonly #pauses = new Map<Bell, AbortController>();
   #joined: Membership<Store> | undefined;
-  #asLeader: Inbox<ToLeader> | undefined;
-  /** In the config of any bot. */
-  #configured: ReadonlySet<string> | undefined;
+  #leaderInbox: Inbox<ToLeader> | undefined;
+  /** These clusters are in the config of at least one bot. */
+  #configuredClusters: ReadonlySet<string> | undefined;
   #loops: Promise<unknown> = Promise.resolve();
   #stopped = false;
 
@@ -42,7 +43,7 @@ export class Spread {
     this.summaries = new Summaries(parts.clock);
   }
 
-  /** Begins to work, if it has not yet. False while a bot leads that does everything alone. */
+  /** Joins the other bots, if this one has not yet. Returns false while a bot leads that does everything alone. */
   async join(): Promise<boolean> {
     if (this.#joined) return true;
     const { store, url, clusters, onBroken } = this.#parts;
@@ -50,32 +51,35 @@ export class Spread {
       url,
       clusters: [...clusters.keys()],
       lost: (why) => onBroken(new Error(`this process no longer has its clusters: ${why}`)),
-      rung: (bell) => this.#naps.get(bell)?.abort(),
+      rung: (bell) => this.#pauses.get(bell)?.abort(),
     });
     if (!this.#joined) return false;
-    const loops = [this.#loop('work', () => this.#work()), this.#loop('letters', () => this.#readLetters())];
+    const loops = [
+      this.#loop('work', () => this.#rebalanceAndWakeRuns()),
+      this.#loop('letters', () => this.#readLetters()),
+    ];
     this.#loops = Promise.all(loops.map((loop) => loop.catch(onBroken)));
     return true;
   }
 
-  /** From now on it reads the letters to the leader too. */
+  /** From now on this bot also reads the letters to the leader. */
   async lead(): Promise<void> {
     const { leader, clusters } = this.#parts;
-    const news: LeaderSide['news'] = async (cluster, told) => {
+    const news: LeaderSide['news'] = async (cluster, items) => {
       await this.refresh(cluster);
-      await leader.news(cluster, told);
+      await leader.news(cluster, items);
     };
     const send = (cluster: string, letter: ToOwner) => this.#membership.send(...toOwner(cluster, letter));
-    this.#asLeader = leaderInbox({ ...this.#parts, leader: { ...leader, news } }, send);
+    this.#leaderInbox = leaderInbox({ ...this.#parts, leader: { ...leader, news } }, send);
     for (const cluster of clusters.keys()) await send(cluster, { kind: 'new-leader' });
   }
 
-  /** (leader) Reads what owners have published. */
+  /** The leader calls this to read what the owners have published. */
   refresh(cluster?: string): Promise<void> {
     return this.summaries.refresh(this.#membership, cluster);
   }
 
-  /** Some request may run now. */
+  /** Tells all bots that some request may run now. */
   wake(): Promise<void> {
     return this.#membership.ring('work').catch(this.#parts.onBroken);
   }
@@ -88,12 +92,12 @@ export class Spread {
     return this.#membership.send(...toLeader(cluster, { kind: 'host-key', changed }));
   }
 
-  /** No bot has it in its config any more. */
+  /** Whether no bot has the cluster in its config any more. */
   isGone(cluster: string): boolean {
-    return !this.#parts.clusters.has(cluster) && this.#configured?.has(cluster) === false;
+    return !this.#parts.clusters.has(cluster) && this.#configuredClusters?.has(cluster) === false;
   }
 
-  /** Of its own clusters, for `/metrics`. */
+  /** Returns the counts of this bot's own clusters, for `/metrics`. */
   counts() {
     return new Map([...this.#owned.values()].flatMap(({ poller }) => [...poller.counts()]));
   }
@@ -102,28 +106,29 @@ export class Spread {
     return this.#owned.get(cluster)?.poller.memory(cluster);
   }
 
-  /** Clusters that nobody has looked at for minutes; only the leader knows of them. */
+  /** Returns the clusters that nobody has checked for minutes. Only the leader knows of them. */
   get stalled(): readonly string[] {
     return Object.entries(this.#parts.config.clusters)
       .filter(([cluster, { watch }]) => watch.enabled && this.summaries.isStalled(cluster))
       .map(([cluster]) => cluster);
   }
 
-  /** For `/healthz`. */
+  /** Returns lines for `/healthz`. */
   status(): readonly string[] {
     if (!this.#joined) return ['has no clusters while a bot without spread: true leads'];
-    return [
-      `clusters of this bot: ${[...this.#owned.keys()].sort().join(', ') || 'none'}`,
-      ...(this.#hung.any
-        ? ['another bot HANGS. Next: kill the one whose /healthz does not answer, and start it again']
-        : []),
-      ...this.stalled.map((cluster) => `cluster ${cluster} is NOT MONITORED. Next: restart the bot that has it`),
-    ];
+    const lines = [`clusters of this bot: ${[...this.#owned.keys()].sort().join(', ') || 'none'}`];
+    if (this.#hung.any) {
+      lines.push('another bot HANGS. Next: kill the one whose /healthz does not answer, and start it again');
+    }
+    for (const cluster of this.stalled) {
+      lines.push(`cluster ${cluster} is NOT MONITORED. Next: restart the bot that has it`);
+    }
+    return lines;
   }
 
   async stop(): Promise<void> {
     this.#stopped = true;
-    for (const nap of this.#naps.values()) nap.abort();
+    for (const pause of this.#pauses.values()) pause.abort();
     await this.#loops;
     const released = [...this.#owned.values()].map((owned) =>
       owned.release().catch((error: unknown) => {
@@ -131,7 +136,7 @@ export class Spread {
         if (!(error instanceof LostLead)) throw error;
       }),
     );
-    await Promise.all([...released, this.#asLeader?.stop()]);
+    await Promise.all([...released, this.#leaderInbox?.stop()]);
   }
 
   get #membership(): Membership<Store> {
@@ -141,44 +146,48 @@ export class Spread {
 
   async #loop(bell: Bell, work: () => Promise<void>): Promise<void> {
     while (!this.#stopped) {
-      const nap = new AbortController();
-      this.#naps.set(bell, nap);
+      const pause = new AbortController();
+      this.#pauses.set(bell, pause);
       await work();
-      await this.#parts.clock.wait(LOOK, nap.signal);
+      await this.#parts.clock.wait(POLL_MS, pause.signal);
     }
   }
 
-  async #work(): Promise<void> {
+  async #rebalanceAndWakeRuns(): Promise<void> {
     const { id } = this.#membership;
     const roster = await this.#membership.roster();
     // A session can end without a word reaching us.
     if (!roster.members.some((member) => member.id === id))
       throw new LostLead('PostgreSQL has ended the session of this process; it stops writing');
-    for (const [cluster, { leaving }] of this.#owned)
-      if (!leaving && roster.owners.get(cluster) !== id)
+    for (const [cluster, { leaving }] of this.#owned) {
+      if (!leaving && roster.owners.get(cluster) !== id) {
         throw new LostLead(`this process hung, and another has cluster ${cluster} now; it stops writing`);
-    this.#configured = new Set(roster.members.flatMap(({ clusters }) => clusters));
+      }
+    }
+    this.#configuredClusters = new Set(roster.members.flatMap(({ clusters }) => clusters));
     const hung = this.#hung.look(roster, id);
-    if (this.#asLeader) await this.#hung.report(roster);
-    const members = roster.members.filter((member) => !hung.has(member.id));
-    const withRuns = await this.#membership.withRuns();
-    for (const [cluster, member] of shares({ ...roster, members })) {
+    if (this.#leaderInbox) await this.#hung.report(roster);
+    const workingMembers = roster.members.filter((member) => !hung.has(member.id));
+    const clustersWithRuns = await this.#membership.withRuns();
+    for (const [cluster, assignedId] of shares({ ...roster, members: workingMembers })) {
       if (this.#stopped) return;
       const owned = this.#owned.get(cluster);
-      const owner = roster.members.find((one) => one.id === roster.owners.get(cluster));
-      if (!owned && member === id && (!owner || hung.has(owner.id))) await this.#take(cluster, owner?.id);
-      // Even shares are no reason to cut a run.
-      if (owned && member !== id && !withRuns.includes(cluster)) this.#giveUp(cluster, owned);
+      const owner = roster.members.find((member) => member.id === roster.owners.get(cluster));
+      const isAvailable = !owner || hung.has(owner.id);
+      if (!owned && assignedId === id && isAvailable) await this.#claim(cluster, owner?.id);
+      // Even shares are no reason to interrupt a run.
+      if (owned && assignedId !== id && !clustersWithRuns.includes(cluster)) this.#handOver(cluster, owned);
     }
-    for (const cluster of withRuns) await this.#owned.get(cluster)?.runner.wake();
+    for (const cluster of clustersWithRuns) await this.#owned.get(cluster)?.runner.wake();
   }
 
-  async #take(cluster: string, hung?: number): Promise<void> {
-    const ownership = await this.#membership.claim(cluster, hung);
+  async #claim(cluster: string, hungOwnerId?: number): Promise<void> {
+    const ownership = await this.#membership.claim(cluster, hungOwnerId);
     if (!ownership) {
-      if (hung !== undefined && this.#keptBy.get(cluster) !== hung)
+      if (hungOwnerId !== undefined && this.#blockedBy.get(cluster) !== hungOwnerId) {
         this.#parts.log.warn({ cluster }, 'the cluster stays with a bot that hangs in the middle of a call or a write');
-      this.#keptBy.set(cluster, hung);
+      }
+      this.#blockedBy.set(cluster, hungOwnerId);
       return;
     }
     const owned = new OwnedCluster(cluster, ownership, this.#parts);
@@ -187,8 +196,8 @@ export class Spread {
     this.#parts.log.info({ cluster }, 'this bot monitors and changes the cluster now');
   }
 
-  /** Not waited for: its last look may be slow. */
-  #giveUp(cluster: string, owned: OwnedCluster): void {
+  /** Nobody waits for the release, since the cluster's last check may be slow. */
+  #handOver(cluster: string, owned: OwnedCluster): void {
     if (owned.leaving) return;
     owned.release().then(() => {
       this.#owned.delete(cluster);
@@ -201,7 +210,7 @@ export class Spread {
     for (const address of await store.letters.addresses()) {
       // News of a cluster that is new in the config wait for a leader that knows where to post them.
       if (!clusters.has(address.cluster)) continue;
-      const inbox = address.reader === 'leader' ? this.#asLeader : this.#owned.get(address.cluster)?.inbox;
+      const inbox = address.reader === 'leader' ? this.#leaderInbox : this.#owned.get(address.cluster)?.inbox;
       void inbox?.read(address);
     }
   }

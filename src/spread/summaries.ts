@@ -1,13 +1,18 @@
 import type { Clock } from '../core/clock.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { Membership } from '../core/spread.ts';
+import { MINUTE, toMs } from '../core/time-units.ts';
 import type { GuestMarks } from '../incidents/routes.ts';
 import { type Seen, seenBy } from '../incidents/seen.ts';
 import type { Poller } from '../monitoring/poller.ts';
 
-/** The little that the leader needs of what an owner remembers: guests, which seldom change, and a pulse, which always does. */
+/**
+ * A summary is the little that the leader needs of an owner's memory: the guests, which seldom change, and a pulse, which
+ * always does. Both are stored as JSON.
+ */
 
 interface Pulse {
+  /** This counts monitoring's checks of the cluster. */
   readonly looks?: number;
   readonly size?: ReturnType<Seen['size']>;
   readonly systems?: ReturnType<Seen['systems']>;
@@ -17,55 +22,55 @@ interface Pulse {
 interface Guest extends GuestMarks {
   readonly vmid: number;
   readonly name?: string;
+  /** The last successful backup was made at this time, in epoch seconds. */
   readonly lastGood?: number;
   readonly template?: true;
 }
 
-/** As JSON; undefined while nothing is remembered. */
+/** Returns both halves as JSON, or undefined while monitoring remembers nothing. */
 export function summaryOf(poller: Poller, cluster: string): { pulse: string; guests: string } | undefined {
   const memory = poller.memory(cluster);
   if (!memory) return undefined;
-  const seen = seenBy(poller);
-  const backedUp = new Set(seen.guests(cluster).map(({ vmid }) => vmid));
+  const facts = seenBy(poller);
+  const nonTemplates = new Set(facts.guests(cluster).map(({ vmid }) => vmid));
   const guests = Object.values(memory.world.guests).map(({ vmid, name, node, tags, pool }): Guest => {
-    const template = backedUp.has(vmid) ? undefined : true;
-    return { vmid, name, node, tags, pool, lastGood: seen.lastGood(cluster, vmid), template };
+    const template = nonTemplates.has(vmid) ? undefined : true;
+    return { vmid, name, node, tags, pool, lastGood: facts.lastGood(cluster, vmid), template };
   });
-  const looks = poller.counts().get(cluster)?.looks;
   const pulse: Pulse = {
-    looks,
-    size: seen.size(cluster),
-    vitals: seen.vitals(cluster),
-    systems: seen.systems(cluster),
+    looks: poller.counts().get(cluster)?.looks,
+    size: facts.size(cluster),
+    vitals: facts.vitals(cluster),
+    systems: facts.systems(cluster),
   };
   return { pulse: JSON.stringify(pulse), guests: JSON.stringify(guests) };
 }
 
-/** Without a new look for so long, a cluster counts as not monitored. Milliseconds. */
-const STALLED = 180_000;
+/** A cluster that has had no new check for this long counts as not monitored. */
+const STALLED_AFTER_MS = toMs(3 * MINUTE);
 
-interface Known {
+interface ClusterSummary {
   readonly pulse: Pulse;
-  /** When its count of looks last changed, by our clock. */
-  readonly lookedAt: number;
+  /** The count of checks last changed at this time, by our clock. */
+  readonly checkedAt: number;
   readonly edition: number;
   readonly guests: ReadonlyMap<number, Guest>;
 }
 
-/** The leader's copies. */
+/** Holds the leader's copies of the summaries. */
 export class Summaries {
   readonly #clock: Pick<Clock, 'now'>;
-  readonly #known = new Map<string, Known>();
-  readonly #turns = new KeyedQueue();
-  #since: number | undefined;
+  readonly #byCluster = new Map<string, ClusterSummary>();
+  readonly #queue = new KeyedQueue();
+  #firstRefreshAt: number | undefined;
 
   readonly seen: Seen = {
-    lastGood: (cluster, vmid) => this.#known.get(cluster)?.guests.get(vmid)?.lastGood,
-    marks: (cluster, vmid) => this.#known.get(cluster)?.guests.get(vmid),
-    size: (cluster) => this.#known.get(cluster)?.pulse.size,
-    guests: (cluster) => [...(this.#known.get(cluster)?.guests.values() ?? [])].filter(({ template }) => !template),
-    systems: (cluster) => this.#known.get(cluster)?.pulse.systems,
-    vitals: (cluster) => this.#known.get(cluster)?.pulse.vitals,
+    lastGood: (cluster, vmid) => this.#byCluster.get(cluster)?.guests.get(vmid)?.lastGood,
+    marks: (cluster, vmid) => this.#byCluster.get(cluster)?.guests.get(vmid),
+    size: (cluster) => this.#byCluster.get(cluster)?.pulse.size,
+    guests: (cluster) => [...(this.#byCluster.get(cluster)?.guests.values() ?? [])].filter(({ template }) => !template),
+    systems: (cluster) => this.#byCluster.get(cluster)?.pulse.systems,
+    vitals: (cluster) => this.#byCluster.get(cluster)?.pulse.vitals,
   };
 
   constructor(clock: Pick<Clock, 'now'>) {
@@ -73,25 +78,26 @@ export class Summaries {
   }
 
   /** Reads what has changed, of one cluster or of all. */
-  refresh(from: Pick<Membership<unknown>, 'pulses' | 'guests'>, only?: string): Promise<void> {
-    return this.#turns.run('all', async () => {
+  refresh(source: Pick<Membership<unknown>, 'pulses' | 'guests'>, onlyCluster?: string): Promise<void> {
+    return this.#queue.run('all', async () => {
       const now = this.#clock.now();
-      this.#since ??= now;
-      for (const { cluster, edition, pulse: text } of await from.pulses(only)) {
-        const before = this.#known.get(cluster);
+      this.#firstRefreshAt ??= now;
+      for (const { cluster, edition, pulse: text } of await source.pulses(onlyCluster)) {
+        const before = this.#byCluster.get(cluster);
         const pulse = JSON.parse(text) as Pulse;
-        const guests = before?.edition === edition ? before.guests : byVmid(JSON.parse(await from.guests(cluster)));
-        const lookedAt = before && before.pulse.looks === pulse.looks ? before.lookedAt : now;
-        this.#known.set(cluster, { pulse, lookedAt, edition, guests });
+        const guests =
+          before?.edition === edition ? before.guests : indexByVmid(JSON.parse(await source.guests(cluster)));
+        const checkedAt = before && before.pulse.looks === pulse.looks ? before.checkedAt : now;
+        this.#byCluster.set(cluster, { pulse, checkedAt, edition, guests });
       }
     });
   }
 
-  /** Its owner hangs, or it has none. */
+  /** Whether the cluster's owner hangs, or it has none. */
   isStalled(cluster: string): boolean {
-    const last = this.#known.get(cluster)?.lookedAt ?? this.#since;
-    return last !== undefined && this.#clock.now() - last > STALLED;
+    const last = this.#byCluster.get(cluster)?.checkedAt ?? this.#firstRefreshAt;
+    return last !== undefined && this.#clock.now() - last > STALLED_AFTER_MS;
   }
 }
 
-const byVmid = (guests: readonly Guest[]) => new Map(guests.map((guest) => [guest.vmid, guest]));
+const indexByVmid = (guests: readonly Guest[]) => new Map(guests.map((guest) => [guest.vmid, guest]));
