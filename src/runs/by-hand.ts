@@ -1,22 +1,28 @@
 import { isNodeCall, type PlannedStep } from '../core/plan.ts';
 import type { StoredStep } from '../core/store.ts';
 
-/** What to type, and where to look: the node agent writes down every call of a run and how it ended. */
+/** The commands to type after a step went wrong. The node program logs every call of a run and how it ended. */
 export function linesByHand({ byHand = [], call }: PlannedStep, run: string): readonly string[] {
   const lines = byHand.map((line) => line.replaceAll('{run}', run));
-  return isNodeCall(call) ? [...lines, `ssh root@${call.node} journalctl -t bascule-node -g ${run}`] : lines;
+  if (isNodeCall(call)) lines.push(`ssh root@${call.node} journalctl -t bascule-node -g ${run}`);
+  return lines;
 }
 
-/** Undefined: nothing is said of it, or what it made is not known. */
+/** Describes what a step leaves on purpose. It is undefined if the plan says nothing, or what the step made is not known. */
 export function staying({ stays }: PlannedStep, { result }: StoredStep): string | undefined {
   if (!stays?.includes('{made}')) return stays;
-  return typeof result === 'string' ? stays.replaceAll('{made}', () => result) : undefined;
+  if (typeof result !== 'string') return undefined;
+  return stays.replaceAll('{made}', () => result);
 }
 
-/** What earlier steps made, such as the backup that brings back what a later one may have destroyed. */
+/** Describes what earlier steps made, such as the backup that brings back what a later step may have destroyed. */
 export function madeBefore(steps: readonly PlannedStep[], rows: readonly StoredStep[]): readonly string[] {
-  return steps.flatMap((step, n) => {
-    const row = rows.find((one) => one.n === n && one.state === 'done');
-    return step.stays?.includes('{made}') && row ? (staying(step, row) ?? []) : [];
-  });
+  const lines: string[] = [];
+  for (const [n, step] of steps.entries()) {
+    const doneRow = rows.find((row) => row.n === n && row.state === 'done');
+    if (!doneRow || !step.stays?.includes('{made}')) continue;
+    const line = staying(step, doneRow);
+    if (line !== undefined) lines.push(line);
+  }
+  return lines;
 }

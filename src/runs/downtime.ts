@@ -2,66 +2,77 @@ import type { Clock } from '../core/clock.ts';
 import type { Notice } from '../core/schedule.ts';
 import type { Store } from '../core/store.ts';
 import { clock, duration } from '../core/text/format.ts';
+import { HOUR, MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 
-const SIGN_EVERY = 60_000;
-/** Cut off for longer, a run begins nothing more, milliseconds: people have gone on by hand since, and nobody saw the rest coming. */
-const LONG = 3_600_000;
+const SIGN_EVERY_MS = toMs(MINUTE);
+/** After a longer absence a run begins nothing more: people have gone on by hand since, and nobody expects the rest. */
+const LONG_ABSENCE_MS = toMs(HOUR);
+/** A shorter gap is a restart, after which monitoring catches up by itself. */
+const REPORTED_GAP_MS = toMs(5 * MINUTE);
 
-/** A shorter gap is a restart, and monitoring catches up by itself. Milliseconds. */
-const WORTH_TELLING = 5 * 60_000;
-
-/** While nobody led for long. */
+/** A long time in which no bot was the leader. It is stored as JSON. */
 export interface Absence {
-  /** When somebody led again, epoch milliseconds. */
+  /** When a bot led again, in epoch milliseconds. */
   readonly until: number;
+  /** How long it lasted. */
   readonly ms: number;
 }
 
-/** A time in which nothing was monitored. Nobody could be told then: every message goes through the store. Epoch milliseconds. */
+/**
+ * A time in which nothing was monitored, in epoch milliseconds. Nobody could be notified then, since every message goes
+ * through the store.
+ */
 export interface Gap {
   readonly from: number;
   readonly until: number;
   readonly cause: 'stopped' | 'crashed' | 'stalled';
 }
 
-/** Tells a restart from a long absence: whoever leads leaves a sign in the store every minute and when it stops. */
+/** Tells a restart from a long absence. The leader writes a sign of life to the store every minute and when it stops. */
 export class Alive {
   readonly #store: Pick<Store, 'setting' | 'saveSetting'>;
   readonly #clock: Clock;
-  #signed = Number.NEGATIVE_INFINITY;
-  #ticked: { readonly at: number; readonly steady: number } | undefined;
+  #signedAt = Number.NEGATIVE_INFINITY;
+  #lastTick: { readonly at: number; readonly monotonicMs: number } | undefined;
 
   constructor(store: Pick<Store, 'setting' | 'saveSetting'>, clock: Clock) {
     this.#store = store;
     this.#clock = clock;
   }
 
-  /** The last long absence, kept for the starts after it: an outage often ends in several. Ask once, before the first `sign`. */
+  /**
+   * Resolves the last long absence. It stays stored for later starts, since an outage often ends in several. Ask once,
+   * before the first sign of life is written.
+   */
   async absence(): Promise<Absence | undefined> {
     const until = this.#clock.now();
-    const last = Number(await this.#store.setting('alive'));
-    if (last > 0 && until - last > LONG)
-      await this.#store.saveSetting('absence', JSON.stringify({ until, ms: until - last } satisfies Absence));
-    const kept = await this.#store.setting('absence');
-    return kept === undefined ? undefined : (JSON.parse(kept) as Absence);
+    const aliveAt = Number(await this.#store.setting('alive'));
+    if (aliveAt > 0 && until - aliveAt > LONG_ABSENCE_MS)
+      await this.#store.saveSetting('absence', JSON.stringify({ until, ms: until - aliveAt } satisfies Absence));
+    const stored = await this.#store.setting('absence');
+    if (stored === undefined) return undefined;
+    return JSON.parse(stored) as Absence;
   }
 
   /**
-   * The time since somebody last monitored, if that is long. A start that fails does not end it, so it is kept until
-   * {@link started}. Ask once, before the first `sign`.
+   * Resolves the time since a bot last monitored, if that is long. A start that fails does not end the gap, so it stays
+   * stored until {@link started}. Ask once, before the first sign of life is written.
    */
   async gapBeforeStart(): Promise<Gap | undefined> {
     const until = this.#clock.now();
-    const kept = await this.#store.setting('gap');
-    const { from, cause } = kept ? (JSON.parse(kept) as Omit<Gap, 'until'>) : await this.#lastEnd();
+    const { from, cause } = await this.#gapBeginning();
     if (from > 0) await this.#store.saveSetting('gap', JSON.stringify({ from, cause }));
     await this.#store.saveSetting('leading', 'yes');
-    return from > 0 && until - from > WORTH_TELLING ? { from, until, cause } : undefined;
+    if (from > 0 && until - from > REPORTED_GAP_MS) return { from, until, cause };
+    return undefined;
   }
 
-  async #lastEnd(): Promise<Omit<Gap, 'until'>> {
+  async #gapBeginning(): Promise<Omit<Gap, 'until'>> {
+    const stored = await this.#store.setting('gap');
+    if (stored) return JSON.parse(stored) as Omit<Gap, 'until'>;
     const from = Number(await this.#store.setting('alive'));
-    return { from, cause: (await this.#store.setting('leading')) === 'yes' ? 'crashed' : 'stopped' };
+    const neverSignedOff = (await this.#store.setting('leading')) === 'yes';
+    return { from, cause: neverSignedOff ? 'crashed' : 'stopped' };
   }
 
   async started(): Promise<void> {
@@ -69,14 +80,15 @@ export class Alive {
   }
 
   /**
-   * The time since the last call, if that is long: the process was paused, or waited for its store. A clock that was
-   * set forward is no such time.
+   * Returns the time since the last call, if that is long: the process was paused, or waited for its store. The monotonic
+   * clock must agree, since a clock that was set forward is no gap.
    */
   standstill(): Gap | undefined {
-    const [until, steady] = [this.#clock.now(), performance.now()];
-    const last = this.#ticked;
-    this.#ticked = { at: until, steady };
-    if (!last || Math.min(until - last.at, steady - last.steady) <= WORTH_TELLING) return undefined;
+    const until = this.#clock.now();
+    const monotonicMs = performance.now();
+    const last = this.#lastTick;
+    this.#lastTick = { at: until, monotonicMs };
+    if (!last || Math.min(until - last.at, monotonicMs - last.monotonicMs) <= REPORTED_GAP_MS) return undefined;
     return { from: last.at, until, cause: 'stalled' };
   }
 
@@ -85,32 +97,32 @@ export class Alive {
     await this.#store.saveSetting('leading', 'no');
   }
 
-  async sign(every = SIGN_EVERY): Promise<void> {
+  /** Writes a sign of life, unless the last one is younger than `everyMs`. */
+  async sign(everyMs = SIGN_EVERY_MS): Promise<void> {
     const now = this.#clock.now();
-    if (Math.abs(now - this.#signed) < every) return;
-    this.#signed = now;
+    if (Math.abs(now - this.#signedAt) < everyMs) return;
+    this.#signedAt = now;
     await this.#store.saveSetting('alive', String(now));
   }
 }
 
 export function gapNotice(cluster: string, { from, until, cause }: Gap, zone: string): Notice {
-  const began = clock(from / 1000, zone, until);
-  const ended = clock(until / 1000, zone, until);
-  const what = {
+  const began = clock(toSeconds(from), zone, until);
+  const ended = clock(toSeconds(until), zone, until);
+  const minutes = Math.round((until - from) / toMs(MINUTE));
+  const explanations = {
     stopped: `Bascule was stopped at ${began}, and runs again since ${ended}.`,
     crashed: `Bascule ended without being stopped at about ${began}, and runs again since ${ended}.`,
     stalled: `Bascule stood still from ${began} to ${ended}: it was paused, or waited for its store.`,
   };
+  const lines = [explanations[cause], 'What failed and recovered in between may never be posted.'];
+  if (cause === 'crashed') lines.push('Next: ask an admin to read the cause in the bot’s log, such as a full disk.');
   return {
     key: `gap/${from}`,
     card: {
-      title: `NOT monitored for ${duration(Math.round((until - from) / 60_000) * 60)}: cluster ${cluster}`,
+      title: `NOT monitored for ${duration(minutes * MINUTE)}: cluster ${cluster}`,
       tone: cause === 'stopped' ? 'plain' : 'warning',
-      lines: [
-        what[cause],
-        'What failed and recovered in between may never be posted.',
-        ...(cause === 'crashed' ? ['Next: ask an admin to read the cause in the bot’s log, such as a full disk.'] : []),
-      ],
+      lines,
     },
   };
 }

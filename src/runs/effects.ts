@@ -8,39 +8,41 @@ import { noNodes } from './no-nodes.ts';
 
 export interface WriterParts {
   readonly store: Pick<Store, 'keptRecord' | 'keepRecord'>;
-  /** By our name of the cluster; a cluster without SSH access has none. */
+  /** The key is our name of the cluster. A cluster without SSH access has no entry. */
   readonly ssh: ReadonlyMap<string, SshConnection>;
   readonly clock: Clock;
 }
 
-/** What one run does things with: the API of its cluster, the nodes of any cluster, and the bot's own records. */
+/** Hands each effect of a run to what can do it: the API of its cluster, the nodes of any cluster, or the bot's own records. */
 export function runWriter(
   { writer, reader }: Pick<ClusterConnection, 'writer' | 'reader'>,
   run: string,
   parts: WriterParts,
 ): Cluster {
-  const nodes = (call: NodeCall): NodeWriter => parts.ssh.get(call.cluster)?.writer ?? noSsh(call);
-  const read = ({ cluster, archive }: NodeCall): AsyncIterable<Uint8Array> | undefined =>
-    archive?.kind === 'node'
-      ? (parts.ssh.get(cluster)?.reader ?? noNodes(cluster)).pack(archive.node, archive.args)
-      : archive && reader().backupArchive(archive);
+  const nodeWriterFor = (call: NodeCall): NodeWriter => parts.ssh.get(call.cluster)?.writer ?? failWithoutSsh(call);
+  const openArchive = ({ cluster, archive }: NodeCall): AsyncIterable<Uint8Array> | undefined => {
+    if (!archive) return undefined;
+    if (archive.kind !== 'node') return reader().backupArchive(archive);
+    const nodes = parts.ssh.get(cluster)?.reader ?? noNodes(cluster);
+    return nodes.pack(archive.node, archive.args);
+  };
   return {
     name: writer.name,
     followTask: (upid, onLog) => writer.followTask(upid, onLog),
     async send(effect, onLog) {
       if (isApiCall(effect)) return writer.send(effect, onLog);
-      if (isNodeCall(effect)) return nodes(effect).send(effect, run, onLog, read(effect));
-      return write(effect, run, parts);
+      if (isNodeCall(effect)) return nodeWriterFor(effect).send(effect, run, onLog, openArchive(effect));
+      return writeRecord(effect, run, parts);
     },
     async probe(probe, trace) {
-      if (probe.kind === 'node-verb') return nodes(probe.call).probe(probe.call, run);
-      if (probe.kind === 'book') return written(probe.call, run, parts);
+      if (probe.kind === 'node-verb') return nodeWriterFor(probe.call).probe(probe.call, run);
+      if (probe.kind === 'book') return probeRecord(probe.call, run, parts);
       return writer.probe(probe, trace);
     },
   };
 }
 
-function noSsh({ cluster, node, verb }: NodeCall): never {
+function failWithoutSsh({ cluster, node, verb }: NodeCall): never {
   return fail('unavailable', {
     what: `${verb} was not done on ${node}`,
     why: `there is no SSH access to the nodes of ${cluster}`,
@@ -49,15 +51,17 @@ function noSsh({ cluster, node, verb }: NodeCall): never {
   });
 }
 
-/** An entry that is so already stays whose it is. */
-async function write({ shelf, key, value }: KeepRecord, run: string, { store, clock }: WriterParts): Promise<Answer> {
+/** A record that has this value already is not written again, so it still names the run that wrote it. */
+async function writeRecord(
+  { shelf, key, value }: KeepRecord,
+  run: string,
+  { store, clock }: WriterParts,
+): Promise<Answer> {
   const before = await store.keptRecord(shelf, key);
   if (canonical(before?.value ?? null) === canonical(value)) {
     if (before?.run === run) return { says: 'noted' };
-    return {
-      says: value === null ? 'there was no entry' : `noted by run ${before?.run ?? 'of an earlier version'}`,
-      already: true,
-    };
+    if (value === null) return { says: 'there was no entry', already: true };
+    return { says: `noted by run ${before?.run ?? 'of an earlier version'}`, already: true };
   }
   const at = clock.now();
   await store.keepRecord({ shelf, key, value, run, at }, [
@@ -66,7 +70,11 @@ async function write({ shelf, key, value }: KeepRecord, run: string, { store, cl
   return { says: value === null ? 'entry removed' : 'noted' };
 }
 
-async function written({ shelf, key, value }: KeepRecord, run: string, { store }: WriterParts): Promise<ProbeAnswer> {
+async function probeRecord(
+  { shelf, key, value }: KeepRecord,
+  run: string,
+  { store }: WriterParts,
+): Promise<ProbeAnswer> {
   const entry = await store.keptRecord(shelf, key);
   const name = `entry ${key} of ${shelf}`;
   if (!entry) return { state: value === null ? 'done' : 'absent', evidence: `there is no ${name}` };

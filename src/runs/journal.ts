@@ -1,15 +1,16 @@
-import type { Cluster } from '../core/cluster.ts';
+import type { Cluster, ProbeAnswer, Trace } from '../core/cluster.ts';
 import { Failed } from '../core/failure.ts';
 import type { PlannedStep } from '../core/plan.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { NewAudit, StoredStep } from '../core/store.ts';
+import type { StepWork } from './journaled-step.ts';
 import type { RunnerParts } from './parts.ts';
 import type { SameGuest } from './same-guest.ts';
-import { performStep, type StepWork } from './step.ts';
+import { performStep } from './step.ts';
 
-/** Undo rows are kept behind the plan's own steps, ten for each. */
+/** The rows of undo calls are numbered from here on, behind the plan's own steps. Each step has room for ten. */
 export const UNDO_FROM = 1000;
-export const undoRow = (n: number, k: number): number => UNDO_FROM + n * 10 + k;
+export const undoRow = (stepNumber: number, undoIndex: number): number => UNDO_FROM + stepNumber * 10 + undoIndex;
 
 /** What the parts of one run share. */
 export interface RunScene {
@@ -18,21 +19,24 @@ export interface RunScene {
   readonly writer: Cluster;
   readonly sameGuest: SameGuest;
   readonly signal: AbortSignal;
-  /** Why what has not begun yet no longer may; what is under way is still followed to its end. */
+  /** Why nothing more may begin, if the bot was away for long. What is under way is still followed to its end. */
   readonly cutOff: string | undefined;
 }
 
-/** The rows of one run, and the only way to a call: each is written down before and after. */
+/**
+ * The stored rows of one run, and the only way to a call: each call is written down before and after it is sent. A row's
+ * number `n` is the index of its step in the plan, or the number of an undo row.
+ */
 export class Journal {
   readonly #parts: RunnerParts;
   readonly #request: RequestRecord;
-  readonly #scene: RunScene;
+  readonly #context: RunScene;
   #rows: readonly StoredStep[] = [];
 
-  constructor(scene: RunScene) {
-    this.#parts = scene.parts;
-    this.#request = scene.request;
-    this.#scene = scene;
+  constructor(context: RunScene) {
+    this.#parts = context.parts;
+    this.#request = context.request;
+    this.#context = context;
   }
 
   async load(): Promise<void> {
@@ -47,74 +51,69 @@ export class Journal {
     return this.#rows.find((row) => row.n === n);
   }
 
-  begun(n: number): boolean {
+  hasBegun(n: number): boolean {
     return this.#rows.some((row) => row.n === n && row.state !== 'pending');
   }
 
-  worked(name: string): boolean {
+  isDone(name: string): boolean {
     return this.#rows.some((row) => row.n < UNDO_FROM && row.name === name && row.state === 'done');
   }
 
+  /** Sends the call, or goes on with it where an earlier process has left it. */
   async perform(n: number, name: string, says: string, work: StepWork): Promise<StoredStep> {
-    const known = this.row(n);
-    const fresh = this.#freshRow(n, name, says);
+    const stored = this.row(n);
+    const allowedWork: StepWork = this.#context.cutOff ? { ...work, repeat: 'never' } : work;
     const log: string[] = [];
-    const row = await performStep(this.#scene.cutOff ? { ...work, repeat: 'never' } : work, known ?? fresh, {
-      writer: this.#scene.writer,
+    const row = await performStep(allowedWork, stored ?? this.#pendingRow(n, name, says), {
+      writer: this.#context.writer,
       clock: this.#parts.clock,
       run: this.#request.id,
-      signal: this.#scene.signal,
+      signal: this.#context.signal,
       write: (step, kind) => this.write(step, kind),
       hasTask: (upid) => this.#parts.store.hasTask(upid),
-      interruptions: (startedAt) => this.#scene.sameGuest.interruptions(n, startedAt),
+      interruptions: (startedAt) => this.#context.sameGuest.interruptions(n, startedAt),
       onLog: (line) => {
         log.push(line);
         this.#parts.side.changed(this.#request.id, line).catch(this.#parts.onBroken);
       },
     });
-    if (row !== known) await this.#parts.side.stepEnded(this.#request, row, log);
+    if (row !== stored) await this.#parts.side.stepEnded(this.#request, row, log);
     return row;
   }
 
-  /** The step fails without its call. */
+  /** Ends the step as failed without sending its call. */
   async refuse(n: number, { name, says }: PlannedStep, note: string): Promise<void> {
     const endedAt = this.#parts.clock.now();
-    await this.write({ ...this.#freshRow(n, name, says), state: 'failed', note, endedAt }, 'result');
+    await this.write({ ...this.#pendingRow(n, name, says), state: 'failed', note, endedAt }, 'result');
   }
 
-  #freshRow(n: number, name: string, says: string): StoredStep {
+  #pendingRow(n: number, name: string, says: string): StoredStep {
     return { request: this.#request.id, n, name, says, state: 'pending', note: '', sent: 0, ours: false };
   }
 
-  async write(step: StoredStep, kind: string): Promise<void> {
+  async write(step: StoredStep, auditKind: string): Promise<void> {
     const { name, state, upid, note, result, sent, ours } = step;
-    const entry: NewAudit = {
-      at: this.#parts.clock.now(),
-      id: this.#request.id,
-      kind,
-      who: 'bot',
-      body: { step: name, state, upid: upid ?? null, note, sent, ours, ...(result === undefined ? {} : { result }) },
-    };
+    const body: Record<string, unknown> = { step: name, state, upid: upid ?? null, note, sent, ours };
+    if (result !== undefined) body['result'] = result;
+    const entry = this.auditEntry(auditKind, body);
     await this.#parts.store.writeStep(step, [entry]);
     this.#rows = [...this.#rows.filter((row) => row.n !== step.n), step];
     await this.#parts.side.changed(this.#request.id);
   }
 
-  async probe(probe: PlannedStep['probe'], row?: StoredStep) {
+  /** Asks the cluster what is so now. A cluster that does not answer gives `unknown`. */
+  async probe(probe: PlannedStep['probe'], row?: StoredStep): Promise<ProbeAnswer> {
+    let trace: Trace = { run: this.#request.id, intentAt: row?.startedAt ?? this.#request.startedAt ?? 0 };
+    if (row?.upid) trace = { ...trace, upid: row.upid };
     try {
-      const trace = {
-        run: this.#request.id,
-        intentAt: row?.startedAt ?? this.#request.startedAt ?? 0,
-        ...(row?.upid ? { upid: row.upid } : {}),
-      };
-      return await this.#scene.writer.probe(probe, trace);
+      return await this.#context.writer.probe(probe, trace);
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      return { state: 'unknown' as const, evidence: error.failure.why };
+      return { state: 'unknown', evidence: error.failure.why };
     }
   }
 
-  entry(kind: string, body: NewAudit['body']): NewAudit {
+  auditEntry(kind: string, body: NewAudit['body']): NewAudit {
     return { at: this.#parts.clock.now(), id: this.#request.id, kind, who: 'bot', body };
   }
 }

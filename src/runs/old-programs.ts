@@ -14,22 +14,22 @@ import {
 import { zfsVolumeOf } from '../core/pve/zfs-volumes.ts';
 
 /**
- * Keeps a node program from before 1.5.0 away from volumes that it would mix up. Every look and every step passes here,
+ * Keeps a node program from before 1.5.0 away from volumes that it would mix up. Every read and every step passes here,
  * so it also holds for a run that was approved before the bot was updated.
  */
 export function guardingOldPrograms(ssh: SshConnection, cluster: Pick<ClusterConnection, 'reader'>): SshConnection {
-  const guard = new Guard(ssh.reader, cluster);
+  const guard = new OldProgramGuard(ssh.reader, cluster);
   return { ...ssh, reader: guardedReader(ssh.reader, guard), writer: guardedWriter(ssh.writer, guard) };
 }
 
-/** Which file of which guest a look is about. */
-interface Asked {
+/** Which volume of which guest a read is about. `from` names a snapshot. */
+interface VolumeQuery {
   readonly vmid: number;
   readonly volume?: string | undefined;
   readonly from?: string | undefined;
 }
 
-class Guard {
+class OldProgramGuard {
   readonly #nodes: NodeReader;
   readonly #cluster: Pick<ClusterConnection, 'reader'>;
 
@@ -40,81 +40,94 @@ class Guard {
 
   async zfsSnapshots(node: string, vmid: number) {
     const zfs = await this.#nodes.zfsSnapshots(node, vmid);
+    // A current program names the storage of each volume. Where there is no volume, it has to be asked.
     const [first] = zfs.volumes;
-    if (first ? first.storage !== undefined : await this.#nodes.knowsStorages(node)) return zfs;
+    const isCurrentProgram = first ? first.storage !== undefined : await this.#nodes.knowsStorages(node);
+    if (isCurrentProgram) return zfs;
     const listing = await oldListing(node, zfs, { reader: this.#cluster.reader(), nodes: this.#nodes });
-    if (zfs.here) mustAllBeListed(node, listing);
+    if (zfs.here) assertAllVolumesListed(node, listing);
     return corrected(listing);
   }
 
   /** Does `work` with the volume as that node's program wants it named. */
-  async look<T>(node: string, asked: Asked, work: (volume: string | undefined) => Promise<T>): Promise<T> {
-    const listing = await this.#unambiguous(node, asked);
-    if (!listing) return work(asked.volume);
+  async withVolumeName<T>(
+    node: string,
+    query: VolumeQuery,
+    work: (volume: string | undefined) => Promise<T>,
+  ): Promise<T> {
+    const listing = await this.#checkedOldListing(node, query);
+    if (!listing) return work(query.volume);
     try {
-      return await work(lastName(asked.volume));
+      return await work(shortVolumeName(query.volume));
     } catch (error) {
-      // That it finds nothing proves nothing while a disk of the guest is out of its sight.
+      // "Not found" proves nothing while the program cannot see one of the guest's disks.
       if (error instanceof Failed && error.failure.kind === 'not-found' && listing.zfs.here)
-        mustAllBeListed(node, listing);
+        assertAllVolumesListed(node, listing);
       throw error;
     }
   }
 
-  async mayChange({ node, verb, args }: Pick<NodeCall, 'node' | 'verb' | 'args'>): Promise<void> {
+  async assertSafeToChange({ node, verb, args }: Pick<NodeCall, 'node' | 'verb' | 'args'>): Promise<void> {
     const vmid = Number(args['vmid']);
-    // It looks at every data set of the guest's names, so only one that it cannot see misleads it.
+    // This verb checks every dataset with one of the guest's names, so only a dataset that it cannot see misleads it.
     if (verb === 'guest.return') {
-      const listing = await this.#ifOld(node, vmid);
-      if (listing) mustAllBeListed(node, listing);
+      const listing = await this.#listingIfOldProgram(node, vmid);
+      if (listing) assertAllVolumesListed(node, listing);
     }
-    if (verb.startsWith('file.') || verb === 'ct.quota') await this.#unambiguous(node, { vmid, from: fromOf(args) });
+    if (verb.startsWith('file.') || verb === 'ct.quota')
+      await this.#checkedOldListing(node, { vmid, from: snapshotArgument(args) });
   }
 
-  /** The `volume` for arguments that are sent as they are. */
+  /** Resolves the name of the volume for arguments that are passed on to the program as they are. */
   async volumeFor(node: string, args: NodeCall['args']): Promise<string | undefined> {
     const volume = typeof args['volume'] === 'string' ? args['volume'] : undefined;
-    return this.look(node, { vmid: Number(args['vmid']), volume, from: fromOf(args) }, async (named) => named);
+    return this.withVolumeName(
+      node,
+      { vmid: Number(args['vmid']), volume, from: snapshotArgument(args) },
+      async (name) => name,
+    );
   }
 
-  async #unambiguous(node: string, { vmid, from }: Asked): Promise<OldListing | undefined> {
-    const listing = await this.#ifOld(node, vmid);
+  /** Resolves undefined for a current program. Throws Failed where an old one would get the volume or snapshot wrong. */
+  async #checkedOldListing(node: string, { vmid, from }: VolumeQuery): Promise<OldListing | undefined> {
+    const listing = await this.#listingIfOldProgram(node, vmid);
     if (!listing) return undefined;
     const ambiguity = ambiguityIn(listing);
-    if (ambiguity) tooOld(node, `could take one disk of ${vmid} for another: ${ambiguity}`);
-    if (from !== undefined && !/^\w[\w.:-]*$/.test(from)) tooOld(node, `cannot use a snapshot called "${from}"`);
+    if (ambiguity) failAsTooOld(node, `could take one disk of ${vmid} for another: ${ambiguity}`);
+    if (from !== undefined && !/^\w[\w.:-]*$/.test(from)) failAsTooOld(node, `cannot use a snapshot called "${from}"`);
     return listing;
   }
 
-  async #ifOld(node: string, vmid: number): Promise<OldListing | undefined> {
+  async #listingIfOldProgram(node: string, vmid: number): Promise<OldListing | undefined> {
     try {
       if (!this.#nodes.has(node) || (await this.#nodes.knowsStorages(node))) return undefined;
-      return await this.#listing(node, vmid);
+      return await this.#readListing(node, vmid);
     } catch (error) {
-      // Whatever became of these looks, nothing of the call itself was sent.
+      // Whatever became of these reads, the call itself was not sent.
       if (error instanceof Failed) throw new Failed({ ...error.failure, sent: 'no' }, { cause: error });
       throw error;
     }
   }
 
-  async #listing(node: string, vmid: number): Promise<OldListing> {
+  async #readListing(node: string, vmid: number): Promise<OldListing> {
     const sources = { reader: this.#cluster.reader(), nodes: this.#nodes };
     try {
       return await oldListing(node, await this.#nodes.zfsSnapshots(node, vmid), sources);
     } catch (error) {
       const isForbidden = error instanceof Failed && error.failure.kind === 'forbidden';
-      const listing = isForbidden ? await oldListingByFiles(node, vmid, sources) : undefined;
+      if (!isForbidden) throw error;
+      const listing = await oldListingByFiles(node, vmid, sources);
       if (!listing) throw error;
       return listing;
     }
   }
 }
 
-const lastName = (volume: string | undefined) => volume && (zfsVolumeOf(volume)?.volume ?? volume);
+const shortVolumeName = (volume: string | undefined) => volume && (zfsVolumeOf(volume)?.volume ?? volume);
 
-const fromOf = ({ from }: NodeCall['args']) => (typeof from === 'string' ? from : undefined);
+const snapshotArgument = ({ from }: NodeCall['args']) => (typeof from === 'string' ? from : undefined);
 
-function tooOld(node: string, harm: string): never {
+function failAsTooOld(node: string, harm: string): never {
   return fail('conflict', {
     what: `Nothing was done on ${node}`,
     // Some cards show only the reason, so it names the way out too.
@@ -124,7 +137,7 @@ function tooOld(node: string, harm: string): never {
   });
 }
 
-function mustAllBeListed(node: string, listing: OldListing): void {
+function assertAllVolumesListed(node: string, listing: OldListing): void {
   const [dataset] = unlistedIn(listing);
   if (dataset === undefined) return;
   fail('unavailable', {
@@ -135,40 +148,41 @@ function mustAllBeListed(node: string, listing: OldListing): void {
   });
 }
 
-function guardedReader(nodes: NodeReader, guard: Guard): NodeReader {
+function guardedReader(nodes: NodeReader, guard: OldProgramGuard): NodeReader {
   return {
     ...nodes,
     zfsSnapshots: (node, vmid) => guard.zfsSnapshots(node, vmid),
     versions: (node, vmid, path, volume) =>
-      guard.look(node, { vmid, volume }, (named) => nodes.versions(node, vmid, path, named)),
+      guard.withVolumeName(node, { vmid, volume }, (name) => nodes.versions(node, vmid, path, name)),
     stat: (node, vmid, path, from, volume) =>
-      guard.look(node, { vmid, volume, from }, (named) => nodes.stat(node, vmid, path, from, named)),
+      guard.withVolumeName(node, { vmid, volume, from }, (name) => nodes.stat(node, vmid, path, from, name)),
     show: (node, vmid, path, from, volume) =>
-      guard.look(node, { vmid, volume, from }, (named) => nodes.show(node, vmid, path, from, named)),
+      guard.withVolumeName(node, { vmid, volume, from }, (name) => nodes.show(node, vmid, path, from, name)),
     below: (node, vmid, path, from, volume) =>
-      guard.look(node, { vmid, volume, from }, (named) => nodes.below(node, vmid, path, from, named)),
-    packed: (node, of) => guard.look(node, of, (named) => nodes.packed(node, { ...of, volume: named ?? of.volume })),
+      guard.withVolumeName(node, { vmid, volume, from }, (name) => nodes.below(node, vmid, path, from, name)),
+    packed: (node, source) =>
+      guard.withVolumeName(node, source, (name) => nodes.packed(node, { ...source, volume: name ?? source.volume })),
     async *pack(node, args) {
       const volume = await guard.volumeFor(node, args);
       yield* nodes.pack(node, volume === undefined ? args : { ...args, volume });
     },
     async dryRun(call) {
-      await guard.mayChange(call);
+      await guard.assertSafeToChange(call);
       return nodes.dryRun(call);
     },
   };
 }
 
-function guardedWriter(writer: NodeWriter, guard: Guard): NodeWriter {
+function guardedWriter(writer: NodeWriter, guard: OldProgramGuard): NodeWriter {
   return {
     async send(call, ...rest) {
-      await guard.mayChange(call);
+      await guard.assertSafeToChange(call);
       return writer.send(call, ...rest);
     },
     async probe(call, run) {
       try {
         // The probe of guest.return looks at no volume.
-        if (call.verb !== 'guest.return') await guard.mayChange(call);
+        if (call.verb !== 'guest.return') await guard.assertSafeToChange(call);
       } catch (error) {
         if (!(error instanceof Failed) || error.failure.kind !== 'conflict') throw error;
         return { state: 'unknown', evidence: error.failure.why };

@@ -7,39 +7,44 @@ import type { OffNode } from '../core/plan.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { Store, StoredStep } from '../core/store.ts';
 
-/** What the runner asks of the rest before the first step, and tells it while it goes. */
+export type LastCheckResult =
+  | { readonly go: true }
+  | {
+      readonly go: false;
+      /** The request ends with it, and nothing was changed. */
+      readonly failure?: Failure;
+      /** `superseded`: a new card was made. `waiting`: it needs votes again. */
+      readonly became?: 'superseded' | 'waiting';
+    };
+
+/** What the runner asks of the rest of the bot, and reports to it. */
 export interface RunnerSide {
-  /** Plans again, checks guards and votes once more. A failure ends the request with nothing changed; `superseded` means a new card was made; `waiting`: votes fell away. */
-  lastCheck(
-    request: RequestRecord,
-  ): Promise<
-    | { readonly go: true }
-    | { readonly go: false; readonly failure?: Failure; readonly became?: 'superseded' | 'waiting' }
-  >;
-  /** Something people see has changed. */
+  /** Plans again, and checks guards and votes once more, right before the first step. */
+  lastCheck(request: RequestRecord): Promise<LastCheckResult>;
+  /** Reports that something on the card of the request has changed. */
   changed(id: string, log?: string): Promise<void>;
-  /** A step or an undo ended. */
+  /** Reports that a step or an undo has ended. */
   stepEnded(request: RequestRecord, step: StoredStep, log: readonly string[]): Promise<void>;
   /**
-   * Why guests of that node may run there by now; undefined: it is still off. `unseen`: seconds in which no bot watched it.
+   * Says why guests of that node may be running there by now, or undefined if it is still off. No bot has monitored the
+   * node for `unmonitoredSeconds`.
    */
-  mayRunAgain(cluster: string, off: OffNode, unseen: number): Promise<string | undefined>;
-  /** Of a person, by id. */
-  nameOf(id: string): string;
+  mayRunAgain(cluster: string, off: OffNode, unmonitoredSeconds: number): Promise<string | undefined>;
+  nameOf(personId: string): string;
 }
 
 export interface RunnerParts {
   readonly store: Store;
   readonly clusters: ReadonlyMap<string, ClusterConnection>;
-  /** By our name of the cluster; only those whose nodes can be reached over SSH. */
+  /** The key is our name of the cluster. Only clusters whose nodes can be reached over SSH have an entry. */
   readonly ssh: ReadonlyMap<string, SshConnection>;
   readonly clock: Clock;
   readonly log: Log;
   readonly side: RunnerSide;
-  /** Only the requests of this cluster are looked at. */
+  /** If it is set, the runner takes only the requests of this cluster. */
   readonly cluster?: string;
-  /** Whether the requests of a cluster are left to another runner. */
+  /** Says whether the requests of a cluster are left to another runner. */
   readonly leaves?: (cluster: string) => boolean;
-  /** The journal can no longer be written (another leader, disk gone): the process must end. */
+  /** It is called when the journal can no longer be written (another leader, disk gone). The process must then end. */
   readonly onBroken: (error: unknown) => void;
 }

@@ -1,17 +1,21 @@
 import type { StoredStep } from '../core/store.ts';
+import { toSeconds } from '../core/time-units.ts';
 
-/** How long a run has stood still, by its journal. */
+/** These functions read from the journal how long a run has stood still. */
 
-/** Seconds since the last sign of the process that worked on it; undefined: none has begun. */
+/** The seconds since a step last began or ended. It is undefined if no step has begun. */
 export function sinceLastSign(rows: readonly StoredStep[], now: number): number | undefined {
   if (rows.length === 0) return undefined;
-  const signs = rows.flatMap(({ startedAt = 0, endedAt = 0 }) => [startedAt, endedAt]);
-  return Math.max(0, now - Math.max(...signs)) / 1000;
+  const times = rows.flatMap(({ startedAt = 0, endedAt = 0 }) => [startedAt, endedAt]);
+  return toSeconds(Math.max(0, now - Math.max(...times)));
 }
 
-/** Longer than a step takes that is answered at once, milliseconds. */
-const LONG = 20_000;
+/** A step that is answered at once takes less than this. */
+const QUICK_STEP_MS = 20_000;
 
-/** Whether the last step that was begun has waited, as for an answer that was lost: what was checked then is old. */
-export const hasWaited = (rows: readonly StoredStep[], now: number): boolean =>
-  rows.length > 0 && now - Math.max(...rows.map(({ startedAt = 0 }) => startedAt)) > LONG;
+/** Says whether the latest step had to wait, as for a lost answer. What was checked before that step is then out of date. */
+export function hasWaited(rows: readonly StoredStep[], now: number): boolean {
+  if (rows.length === 0) return false;
+  const lastStartedAt = Math.max(...rows.map(({ startedAt = 0 }) => startedAt));
+  return now - lastStartedAt > QUICK_STEP_MS;
+}

@@ -4,18 +4,24 @@ import type { StoredStep } from '../core/store.ts';
 import { approvedWriter } from './approved-effects.ts';
 import { linesByHand, madeBefore } from './by-hand.ts';
 import { runWriter } from './effects.ts';
+import { throwIfInterrupted } from './interrupted.ts';
 import { Journal, UNDO_FROM } from './journal.ts';
 import type { RunnerParts } from './parts.ts';
 import { hasWaited, sinceLastSign } from './pauses.ts';
 import { SameGuest } from './same-guest.ts';
 import { groupsOf, type Numbered, sideBySide } from './side-by-side.ts';
 import { signature } from './signature.ts';
-import { stopHere } from './step.ts';
 import { Undoing } from './undoing.ts';
 
-type End = () => Promise<void>;
+/** Ends the run. It is called only once the steps that run beside each other have ended. */
+type EndRun = () => Promise<void>;
 
-/** One run from wherever its journal stands to its end. */
+interface StepInDoubt {
+  readonly planned: PlannedStep;
+  readonly row: StoredStep;
+}
+
+/** Takes one run from wherever its journal stands to its end. */
 export class Run {
   readonly #parts: RunnerParts;
   readonly #request: RequestRecord;
@@ -24,14 +30,16 @@ export class Run {
   readonly #sameGuest: SameGuest;
   readonly #signal: AbortSignal;
   readonly #cutOff: string | undefined;
-  readonly #failed: string[] = [];
-  readonly #doubts: (readonly [PlannedStep, StoredStep])[] = [];
-  /** Names of steps that run beside each other and have not ended. */
-  readonly #undecided = new Set<string>();
-  /** Another process began it, and ended so long ago, seconds. */
-  #unseen: number | undefined;
+  /** A line for each step that failed or was skipped while the run went on. */
+  readonly #failureLines: string[] = [];
+  /** Steps whose result is unknown, and without which the run went on. */
+  readonly #stepsInDoubt: StepInDoubt[] = [];
+  /** The names of steps that run beside each other and have not ended. */
+  readonly #unfinished = new Set<string>();
+  /** If another process began this run: the seconds for which nobody has worked on it. */
+  #unattendedSeconds: number | undefined;
 
-  /** `cutOff`: why what has not begun yet no longer may; what is under way is still followed to its end. */
+  /** `cutOff` says why nothing more may begin. What is under way is still followed to its end. */
   constructor(parts: RunnerParts, request: RequestRecord, signal: AbortSignal, cutOff?: string) {
     this.#cutOff = cutOff;
     this.#parts = parts;
@@ -41,149 +49,185 @@ export class Run {
     if (!connection)
       throw new Error(`run ${request.id} is for cluster ${request.cluster}, which is no longer in the config`);
     const { id, plan, approvedAt } = request;
-    const yes = request.votes.filter(
-      ({ kind, fingerprint }) => kind === 'approve' && fingerprint === request.fingerprint,
-    );
-    const by = signature(
-      parts.side.nameOf(request.requester),
-      yes.map(({ person }) => parts.side.nameOf(person)),
-    );
-    const writer = approvedWriter(runWriter(connection, id, parts), plan, { run: id, approvedAt }, by);
+    const approvers = request.votes
+      .filter(({ kind, fingerprint }) => kind === 'approve' && fingerprint === request.fingerprint)
+      .map(({ person }) => parts.side.nameOf(person));
+    const signedBy = signature(parts.side.nameOf(request.requester), approvers);
+    const writer = approvedWriter(runWriter(connection, id, parts), plan, { run: id, approvedAt }, signedBy);
     this.#sameGuest = new SameGuest(request, connection.lookout, parts, signal);
-    const scene = { parts, request, writer, sameGuest: this.#sameGuest, signal, cutOff };
-    this.#journal = new Journal(scene);
-    this.#undoing = new Undoing(scene, this.#journal, connection.lookout);
+    const context = { parts, request, writer, sameGuest: this.#sameGuest, signal, cutOff };
+    this.#journal = new Journal(context);
+    this.#undoing = new Undoing(context, this.#journal, connection.lookout);
   }
 
   async finish(): Promise<void> {
+    const { plan } = this.#request;
     await this.#journal.load();
-    this.#unseen = sinceLastSign(this.#journal.rows, this.#parts.clock.now());
-    if (this.#request.state === 'undoing') return this.#undo(this.#failedNote());
-    for (const group of groupsOf(this.#request.plan.steps)) {
-      const end = await (group.length === 1 ? this.#step(group[0]!) : this.#together(group));
-      if (end) return end();
+    this.#unattendedSeconds = sinceLastSign(this.#journal.rows, this.#parts.clock.now());
+    if (this.#request.state === 'undoing') return this.#undo(this.#whyUndoing());
+    for (const group of groupsOf(plan.steps)) {
+      const endRun = await this.#performGroup(group);
+      if (endRun) return endRun();
     }
-    // Asked for while the last step ran; one without a way back is done all the same.
-    if (canTurnBack(this.#request.plan) && (await this.#parts.store.stopAsked(this.#request.id)))
-      return this.#startUndo(STOPPED_ON_REQUEST);
-    if (this.#doubts.length > 0) return this.#someInDoubt(this.#doubts, this.#failed);
-    if (this.#failed.length === 0) return this.#end('done', '', []);
-    const count = `${this.#failed.length} of ${this.#request.plan.steps.length} steps did not work`;
-    await this.#end('failed', [count, ...this.#failed].join('\n'), await this.#undoing.unclear());
+    // Somebody may have cancelled while the last step ran. A run that cannot be undone counts as done all the same.
+    if (canTurnBack(plan) && (await this.#isCancelled())) return this.#startUndo(STOPPED_ON_REQUEST);
+    if (this.#stepsInDoubt.length > 0) return this.#endWithStepsInDoubt();
+    if (this.#failureLines.length === 0) return this.#end('done', '', []);
+    const summary = `${this.#failureLines.length} of ${plan.steps.length} steps did not work`;
+    const note = [summary, ...this.#failureLines].join('\n');
+    await this.#end('failed', note, await this.#undoing.leftByIndependentSteps());
   }
 
-  /** Returns how the run ends, where it goes no further. */
-  async #step({ n, planned }: Numbered): Promise<End | undefined> {
-    // What has begun is followed to its end, also after a cancel and a restart.
-    if (!this.#journal.begun(n) && (await this.#parts.store.stopAsked(this.#request.id)))
-      return () => this.#startUndo(STOPPED_ON_REQUEST);
-    const lacks = planned.needs?.some((name) => !this.#journal.worked(name) && !this.#undecided.has(name));
-    if (lacks) {
-      this.#failed.push(`${planned.says}: not tried, since an earlier step did not work`);
+  #isCancelled(): Promise<boolean> {
+    return this.#parts.store.stopAsked(this.#request.id);
+  }
+
+  /** Steps that have begun come first, and are followed to their end even when nothing more may begin. */
+  async #performGroup(group: readonly Numbered[]): Promise<EndRun | undefined> {
+    const [first] = group;
+    if (first && group.length === 1) return this.#performStep(first);
+
+    for (const { planned } of group) this.#unfinished.add(planned.name);
+    const begun = group.filter(({ n }) => this.#journal.hasBegun(n));
+    const notBegun = group.filter(({ n }) => !this.#journal.hasBegun(n));
+    let endRun: EndRun | undefined;
+    await sideBySide([...begun, ...notBegun], async (step) => {
+      if (endRun && !this.#journal.hasBegun(step.n)) return;
+      endRun = (await this.#performStep(step)) ?? endRun;
+      this.#unfinished.delete(step.planned.name);
+    });
+    return endRun;
+  }
+
+  /** Resolves how the run ends if it goes no further, and otherwise undefined. */
+  async #performStep({ n, planned }: Numbered): Promise<EndRun | undefined> {
+    // A step that has begun is followed to its end, even after a cancel and a restart.
+    const isNew = !this.#journal.hasBegun(n);
+    if (isNew && (await this.#isCancelled())) return () => this.#startUndo(STOPPED_ON_REQUEST);
+    if (this.#lacksEarlierStep(planned)) {
+      this.#failureLines.push(`${planned.says}: not tried, since an earlier step did not work`);
       return undefined;
     }
-    const cutOff = this.#cutOff;
-    if (cutOff && !this.#journal.begun(n)) return () => this.#tooLate(cutOff);
-    const stranger = planned.own && !this.#journal.begun(n) ? await this.#undoing.notOurs(planned) : undefined;
-    if (stranger) return () => this.#startUndo(`${planned.says}: not done, ${stranger.why}`);
-    const successor = n > 0 && !this.#journal.begun(n) ? await this.#successor(planned, n) : undefined;
-    // Nothing is undone: what was done before was for a guest that is gone, and would now be done to another one.
-    if (successor) {
-      const left = [...(await this.#undoing.unclear()), ...madeBefore(this.#request.plan.steps, this.#journal.rows)];
-      return () => this.#end('failed', `${planned.says}: not done, ${successor}`, left);
+    if (isNew) {
+      const endRun = await this.#checkBeforeStep(n, planned);
+      if (endRun) return endRun;
     }
-    const danger = await this.#mayRunTwice(n, planned);
-    if (danger && !this.#journal.begun(n)) return () => this.#startUndo(`${planned.says}: not done, ${danger}`);
-    if (!this.#journal.begun(n)) {
-      const objection = await this.#sameGuest.againstStep(n);
-      stopHere(this.#signal);
-      // The look may have waited for a node.
-      if (await this.#parts.store.stopAsked(this.#request.id)) return () => this.#startUndo(STOPPED_ON_REQUEST);
+    const danger = await this.#whyGuestMayRunTwice(n, planned);
+    if (isNew) {
+      if (danger) return () => this.#startUndo(`${planned.says}: not done, ${danger}`);
+      const objection = await this.#sameGuest.objectionToStep(n);
+      throwIfInterrupted(this.#signal);
+      // That check may have waited for a node, and somebody may have cancelled meanwhile.
+      if (await this.#isCancelled()) return () => this.#startUndo(STOPPED_ON_REQUEST);
+      // The row is then failed already, so `perform` below sends nothing.
       if (objection !== undefined) await this.#journal.refuse(n, planned, objection);
     }
-    const repeat = danger ? 'never' : planned.repeat;
-    const againstRepeat = () => this.#againstRepeat(n);
-    const row = await this.#journal.perform(n, planned.name, planned.says, { ...planned, repeat, againstRepeat });
-    if (row.state === 'failed' && row.sent > 0) await this.#undoing.dropPending(n, planned);
-    if (row.state === 'in-doubt' && !planned.alone) return () => this.#inDoubt(planned, row);
+    const row = await this.#journal.perform(n, planned.name, planned.says, {
+      ...planned,
+      repeat: danger ? 'never' : planned.repeat,
+      againstRepeat: () => this.#objectionToRepeat(n),
+    });
+    if (row.state === 'failed' && row.sent > 0) await this.#undoing.dropPendingSettings(n, planned);
+    return this.#afterStep(planned, row);
+  }
+
+  #lacksEarlierStep({ needs = [] }: PlannedStep): boolean {
+    return needs.some((name) => !this.#journal.isDone(name) && !this.#unfinished.has(name));
+  }
+
+  /** Ends the run if the bot was away for too long, or if the step would touch a guest that it must not. */
+  async #checkBeforeStep(n: number, planned: PlannedStep): Promise<EndRun | undefined> {
+    const cutOff = this.#cutOff;
+    if (cutOff) return () => this.#endAfterAbsence(cutOff);
+    if (planned.own) {
+      const notOurs = await this.#undoing.whyNotOurs(planned);
+      if (notOurs) return () => this.#startUndo(`${planned.says}: not done, ${notOurs.why}`);
+    }
+    if (n === 0) return undefined;
+    const objection = await this.#objectionToDestroying(planned, n);
+    if (!objection) return undefined;
+    // Nothing is undone: the earlier steps were for a guest that is gone, and their undo would now hit another one.
+    const left = [
+      ...(await this.#undoing.leftByIndependentSteps()),
+      ...madeBefore(this.#request.plan.steps, this.#journal.rows),
+    ];
+    return () => this.#end('failed', `${planned.says}: not done, ${objection}`, left);
+  }
+
+  #afterStep(planned: PlannedStep, row: StoredStep): EndRun | undefined {
     if (row.state === 'done') return undefined;
-    // Whoever answers in riddles, such as root of one container, must not keep a leaver in all the others.
-    if (row.state === 'in-doubt') this.#doubts.push([planned, row]);
-    else if (!planned.alone) return () => this.#startUndo(`${planned.says} failed: ${row.note}`);
-    else this.#failed.push(`${planned.says}: ${row.note}`);
+    if (!planned.alone) {
+      if (row.state === 'in-doubt') return () => this.#endInDoubt(planned, row);
+      return () => this.#startUndo(`${planned.says} failed: ${row.note}`);
+    }
+    // The run goes on even in doubt. Otherwise root of one container could, by an unclear answer, keep the access of
+    // somebody who has left in all the others.
+    if (row.state === 'in-doubt') this.#stepsInDoubt.push({ planned, row });
+    else this.#failureLines.push(`${planned.says}: ${row.note}`);
     return undefined;
   }
 
-  async #againstRepeat(n: number): Promise<string | undefined> {
-    const objection = await this.#sameGuest.againstMore(n);
-    return (await this.#parts.store.stopAsked(this.#request.id)) ? 'the run was cancelled' : objection;
+  async #objectionToRepeat(n: number): Promise<string | undefined> {
+    const objection = await this.#sameGuest.objectionToRepeatOrUndo(n);
+    if (await this.#isCancelled()) return 'the run was cancelled';
+    return objection;
   }
 
-  /** What has begun is followed to its end, also when nothing more may begin. */
-  async #together(group: readonly Numbered[]): Promise<End | undefined> {
-    for (const { planned } of group) this.#undecided.add(planned.name);
-    let end: End | undefined;
-    await sideBySide(
-      group.toSorted((a, b) => Number(this.#journal.begun(b.n)) - Number(this.#journal.begun(a.n)) || a.n - b.n),
-      async (one) => {
-        if (end && !this.#journal.begun(one.n)) return;
-        end = (await this.#step(one)) ?? end;
-        this.#undecided.delete(one.planned.name);
-      },
-    );
-    return end;
-  }
-
-  /** Neither continued nor undone: nobody would expect either any more. */
-  async #tooLate(why: string): Promise<void> {
-    const { steps } = this.#request.plan;
+  /** After a long absence of the bot, the run is neither continued nor undone: nobody would expect either any more. */
+  async #endAfterAbsence(why: string): Promise<void> {
     const begun = this.#journal.rows.filter(({ n, state }) => n < UNDO_FROM && state !== 'pending');
-    const ended = begun.map(
-      ({ says, state, note }) => `${says}: ${state === 'done' ? 'done' : note.replaceAll('\n', '; ')}`,
-    );
-    const open = steps.filter((_, n) => !this.#journal.begun(n)).map(({ says }) => says);
-    const left = [...ended, ...(await this.#undoing.unclear()), `Not begun: ${open.join('; ')}`];
+    const results = begun.map(({ says, state, note }) => {
+      if (state === 'done') return `${says}: done`;
+      return `${says}: ${note.replaceAll('\n', '; ')}`;
+    });
+    const notBegun = this.#request.plan.steps.filter((_, n) => !this.#journal.hasBegun(n)).map(({ says }) => says);
+    const left = [...results, ...(await this.#undoing.leftByIndependentSteps()), `Not begun: ${notBegun.join('; ')}`];
     await this.#end('failed', `${why}, so the rest was not begun: ask for it again if it is still wanted`, left);
   }
 
-  /** What people saw before a restart or a long wait may no longer be so, and nothing else stands between one guest and two. */
-  async #mayRunTwice(n: number, { whileOff }: PlannedStep): Promise<string | undefined> {
+  /**
+   * A node that people saw to be off may be on again after a restart of the bot or a long wait. Only this check then
+   * keeps its guest from running twice.
+   */
+  async #whyGuestMayRunTwice(n: number, { whileOff }: PlannedStep): Promise<string | undefined> {
     const row = this.#journal.row(n);
-    const isOver = row !== undefined && row.state !== 'pending' && row.state !== 'intent';
-    if (!whileOff || isOver) return undefined;
-    if (this.#unseen === undefined && !hasWaited(this.#journal.rows, this.#parts.clock.now())) return undefined;
-    return this.#parts.side.mayRunAgain(this.#request.cluster, whileOff, this.#unseen ?? 0);
+    const hasEnded = row !== undefined && row.state !== 'pending' && row.state !== 'intent';
+    if (!whileOff || hasEnded) return undefined;
+    const wasResumed = this.#unattendedSeconds !== undefined;
+    if (!wasResumed && !hasWaited(this.#journal.rows, this.#parts.clock.now())) return undefined;
+    return this.#parts.side.mayRunAgain(this.#request.cluster, whileOff, this.#unattendedSeconds ?? 0);
   }
 
-  #failedNote(): string {
+  #whyUndoing(): string {
     const failed = this.#journal.rows.find((row) => row.n < UNDO_FROM && row.state === 'failed');
-    return failed ? `${failed.says} failed: ${failed.note}` : this.#request.note || STOPPED_ON_REQUEST;
+    if (failed) return `${failed.says} failed: ${failed.note}`;
+    return this.#request.note || STOPPED_ON_REQUEST;
   }
 
   async #startUndo(note: string): Promise<void> {
     await this.#parts.store.move(this.#request.id, ['running'], 'undoing', { note }, [
-      this.#journal.entry('undo', { why: note }),
+      this.#journal.auditEntry('undo', { why: note }),
     ]);
     await this.#parts.side.changed(this.#request.id);
     return this.#undo(note);
   }
 
   /** Earlier steps may have taken minutes: the guest to be destroyed can be another by now, or newer than its backup. */
-  async #successor({ probe }: PlannedStep, n: number): Promise<string | undefined> {
+  async #objectionToDestroying({ probe }: PlannedStep, n: number): Promise<string | undefined> {
     if (probe.kind !== 'guest-gone' && probe.kind !== 'guest-replaced') return undefined;
     const seen = await this.#journal.probe({ ...probe, kind: 'guest-gone' });
     if (seen.state === 'already') return seen.evidence;
     if (probe.kind === 'guest-gone') return undefined;
-    const backup = this.#journal.row(n - 1);
-    const { evidence, state } = await this.#journal.probe({ ...probe, kind: 'guest-unused' }, backup);
+    const backupRow = this.#journal.row(n - 1);
+    const { evidence, state } = await this.#journal.probe({ ...probe, kind: 'guest-unused' }, backupRow);
     return state === 'done' ? undefined : evidence;
   }
 
   async #undo(note: string): Promise<void> {
-    await this.#end('failed', note, await this.#undoing.all());
+    await this.#end('failed', note, await this.#undoing.undoAll());
   }
 
-  async #inDoubt(planned: PlannedStep, row: StoredStep): Promise<void> {
+  async #endInDoubt(planned: PlannedStep, row: StoredStep): Promise<void> {
     const left = [`${planned.says}: ${row.note}`, ...linesByHand(planned, this.#request.id)];
     left.push(...madeBefore(this.#request.plan.steps.slice(0, row.n), this.#journal.rows));
     const later = this.#request.plan.steps.slice(row.n + 1).map((step) => step.says);
@@ -191,29 +235,21 @@ export class Run {
     await this.#end('in-doubt', `it is unknown whether "${planned.name}" took effect`, left);
   }
 
-  /** All that stands for itself was tried; of these nobody knows. */
-  async #someInDoubt(
-    doubts: readonly (readonly [PlannedStep, StoredStep])[],
-    failed: readonly string[],
-  ): Promise<void> {
-    const named = doubts.map(([{ name }]) => `"${name}"`).join(', ');
-    const left = doubts.flatMap(([{ says, byHand = [] }, { note }]) => [`${says}: ${note}`, ...byHand]);
-    await this.#end('in-doubt', `it is unknown whether ${named} took effect`, [
-      ...left,
-      ...failed,
-      ...this.#undoing.staying(),
-    ]);
+  /** Every step was tried, and the result of some is unknown. */
+  async #endWithStepsInDoubt(): Promise<void> {
+    const names = this.#stepsInDoubt.map(({ planned }) => `"${planned.name}"`).join(', ');
+    const left: string[] = [];
+    for (const { planned, row } of this.#stepsInDoubt)
+      left.push(`${planned.says}: ${row.note}`, ...(planned.byHand ?? []));
+    left.push(...this.#failureLines, ...this.#undoing.leftOnPurpose());
+    await this.#end('in-doubt', `it is unknown whether ${names} took effect`, left);
   }
 
   async #end(state: 'done' | 'failed' | 'in-doubt', note: string, left: readonly string[]): Promise<void> {
     const endedAt = this.#parts.clock.now();
+    const upids = this.#journal.rows.map(({ upid }) => upid).filter(Boolean);
     await this.#parts.store.move(this.#request.id, ['running', 'undoing'], state, { endedAt, note, left }, [
-      this.#journal.entry('outcome', {
-        state,
-        note,
-        left,
-        upids: this.#journal.rows.flatMap((row) => (row.upid ? [row.upid] : [])),
-      }),
+      this.#journal.auditEntry('outcome', { state, note, left, upids }),
     ]);
     await this.#parts.side.changed(this.#request.id);
   }

@@ -2,20 +2,22 @@ import { fingerprint } from '../core/plan.ts';
 import type { RequestRecord } from '../core/request.ts';
 import { LostLead, type NewAudit } from '../core/store.ts';
 import { duration } from '../core/text/format.ts';
+import { toSeconds } from '../core/time-units.ts';
 import type { Absence } from './downtime.ts';
+import { Interrupted } from './interrupted.ts';
 import type { RunnerParts } from './parts.ts';
-import { type Admitted, HOLDING, laneOf, overtakes, rivalsOf, waitsForPlace, waitsForRun } from './queue.ts';
+import { type Admitted, HOLDING, type Lane, laneOf, overtakes, rivalsOf, waitsForPlace, waitsForRun } from './queue.ts';
 import { Run } from './run.ts';
-import { Interrupted } from './step.ts';
 
-const CHANGED = 'the stored plan is not the one that was approved: somebody changed the store. Check the audit';
+const PLAN_WAS_ALTERED =
+  'the stored plan is not the one that was approved: somebody changed the store. Check the audit';
 
-/** Runs approved requests, one at a time per guest, and resumes what an earlier process left. Never plans. */
+/** Runs approved requests, one at a time for each guest, and resumes what an earlier process left. It never plans. */
 export class Runner {
   readonly #parts: RunnerParts;
   readonly #running = new Map<string, Admitted & { readonly ended: Promise<void> }>();
   readonly #stop = new AbortController();
-  /** Runs begun before it were cut off for long. Known before the first `wake`. */
+  /** The bot's last long absence. Runs that began before it begin no further step. It is set before the first `wake`. */
   absence: Absence | undefined;
   #waking: Promise<void> = Promise.resolve();
 
@@ -23,7 +25,7 @@ export class Runner {
     this.#parts = parts;
   }
 
-  /** Looks for requests that may run now. Cheap; call it whenever something may have become ready. */
+  /** Starts the requests that may run now. It is cheap: call it whenever something may have become ready. */
   wake(): Promise<void> {
     this.#waking = this.#waking.then(() => this.#startReady()).catch((error: unknown) => this.#parts.onBroken(error));
     return this.#waking;
@@ -35,7 +37,7 @@ export class Runner {
     while (this.#running.size > 0) await Promise.allSettled([...this.#running.values()].map(({ ended }) => ended));
   }
 
-  /** Stops between looks; what is under way is in the journal. */
+  /** Interrupts each run at its next pause. What is under way is in the journal, for the next process. */
   async stop(): Promise<void> {
     this.#stop.abort();
     await this.settled();
@@ -48,86 +50,94 @@ export class Runner {
     for (const request of [...ready].reverse()) {
       if (leaves?.(request.cluster) || this.#running.has(request.id)) continue;
       const lane = laneOf(request);
-      // What an earlier process has begun goes on in any case.
-      const isNew = request.state === 'approved';
-      const full = isNew ? waitsForPlace(lane, [...this.#running.values()], clock.now()) : undefined;
-      const waits = full ?? (await this.#waitsForLock(request, lane === 'emergency' && isNew));
-      if (waits !== undefined) {
-        await this.#note(request, waits);
+      const waitNote = await this.#whyItWaits(request, lane);
+      if (waitNote !== undefined) {
+        await this.#setNote(request, waitNote);
         continue;
       }
-      // The list may be older than the end of this run, or than a last check that sent it back.
-      const now = await store.request(request.id);
-      if (now?.state !== request.state) continue;
-      this.#running.set(request.id, { lane, since: clock.now(), ended: this.#go(now) });
+      // Since the list was read, this run may have ended, or a last check may have sent it back.
+      const current = await store.request(request.id);
+      if (current?.state !== request.state) continue;
+      this.#running.set(request.id, { lane, since: clock.now(), ended: this.#run(current) });
     }
   }
 
-  /** Takes its locks, or says for whom it waits. An emergency takes those of others only after its last check. */
-  async #waitsForLock(request: RequestRecord, isEmergency: boolean): Promise<string | undefined> {
-    const { store } = this.#parts;
-    const id = await store.lock(request.id, request.plan.locks);
-    if (id === undefined) return undefined;
-    const rivals = await this.#rivals(request);
-    const holder = rivals.find((rival) => rival.id === id);
-    if (!holder) return `waits for run ${id}`;
-    if (!isEmergency || !overtakes(request, holder)) return waitsForRun(request, holder);
-    const other = rivals.find((rival) => HOLDING.includes(rival.state) && !overtakes(request, rival));
-    return other && waitsForRun(request, other);
+  /** Resolves undefined if the request may begin. It then holds its locks, unless it is an emergency that overtakes. */
+  async #whyItWaits(request: RequestRecord, lane: Lane): Promise<string | undefined> {
+    const { clock, store } = this.#parts;
+    // A run that an earlier process has begun goes on even if its lane is full.
+    const isNew = request.state === 'approved';
+    if (isNew) {
+      const laneIsFull = waitsForPlace(lane, [...this.#running.values()], clock.now());
+      if (laneIsFull !== undefined) return laneIsFull;
+    }
+    const holderId = await store.lock(request.id, request.plan.locks);
+    if (holderId === undefined) return undefined;
+    const rivals = await this.#findRivals(request);
+    const holder = rivals.find((rival) => rival.id === holderId);
+    if (!holder) return `waits for run ${holderId}`;
+    const mayOvertake = isNew && lane === 'emergency' && overtakes(request, holder);
+    if (!mayOvertake) return waitsForRun(request, holder);
+    // An emergency takes the locks of others only after its last check.
+    const blocker = rivals.find((rival) => HOLDING.includes(rival.state) && !overtakes(request, rival));
+    return blocker && waitsForRun(request, blocker);
   }
 
-  async #rivals(request: RequestRecord): Promise<readonly RequestRecord[]> {
+  async #findRivals(request: RequestRecord): Promise<readonly RequestRecord[]> {
     return rivalsOf(request, await this.#parts.store.requests({ states: ['approved', ...HOLDING], limit: 500 }));
   }
 
-  /** Resolves whether it has them all. */
+  /** Resolves whether the request now holds all its locks. An emergency takes them from the runs that it overtakes. */
   async #takeLocks(request: RequestRecord): Promise<boolean> {
-    const rivals = laneOf(request) === 'emergency' ? await this.#rivals(request) : [];
+    const rivals = laneOf(request) === 'emergency' ? await this.#findRivals(request) : [];
     const overtaken = rivals.filter((rival) => overtakes(request, rival)).map(({ id }) => id);
     return (await this.#parts.store.lock(request.id, request.plan.locks, overtaken)) === undefined;
   }
 
-  async #note(request: RequestRecord, note: string): Promise<void> {
+  async #setNote(request: RequestRecord, note: string): Promise<void> {
     if (request.note === note) return;
     await this.#parts.store.move(request.id, [request.state], request.state, { note }, []);
     await this.#parts.side.changed(request.id);
   }
 
-  async #go(request: RequestRecord): Promise<void> {
+  async #run(request: RequestRecord): Promise<void> {
     try {
-      const untouched = request.state === 'approved' || (await this.#nothingBegun(request));
-      if (untouched && !(await this.#begin(request))) return;
+      const needsLastCheck = request.state === 'approved' || (await this.#resetIfNoStepBegan(request));
+      if (needsLastCheck && !(await this.#checkAndBegin(request))) return;
       if (!this.#parts.clusters.has(request.cluster))
-        return await this.#strand(
+        return await this.#endInDoubt(
           request,
           `cluster ${request.cluster} is no longer in the config, so its result cannot be looked up`,
         );
-      // Read again: sent back and approved once more during the last look, leases begin with the later approval.
+      // The request is read again: it may have been sent back and approved once more during the last check, and time
+      // limits count from the later approval.
       const begun = (await this.#parts.store.request(request.id)) ?? request;
-      if (fingerprint(begun.plan) !== begun.fingerprint) return await this.#strand(begun, CHANGED);
-      await new Run(this.#parts, begun, this.#stop.signal, this.#cutOff(begun)).finish();
+      if (fingerprint(begun.plan) !== begun.fingerprint) return await this.#endInDoubt(begun, PLAN_WAS_ALTERED);
+      await new Run(this.#parts, begun, this.#stop.signal, this.#whyCutOff(begun)).finish();
     } catch (error) {
-      if (error instanceof LostLead) this.#parts.onBroken(error);
-      else if (!(error instanceof Interrupted)) {
+      if (error instanceof Interrupted) return;
+      if (!(error instanceof LostLead))
         this.#parts.log.error(
           { run: request.id, error: String((error as Error).stack ?? error) },
           'an error in Bascule: a run stopped; its journal is kept',
         );
-        this.#parts.onBroken(error);
-      }
+      this.#parts.onBroken(error);
     } finally {
       this.#running.delete(request.id);
       if (!this.#stop.signal.aborted) queueMicrotask(() => void this.wake());
     }
   }
 
-  #cutOff({ startedAt }: RequestRecord): string | undefined {
+  #whyCutOff({ startedAt }: RequestRecord): string | undefined {
     if (!this.absence || startedAt === undefined || startedAt >= this.absence.until) return undefined;
-    return `the bot was away for ${duration(this.absence.ms / 1000)} in the middle of this run`;
+    return `the bot was away for ${duration(toSeconds(this.absence.ms))} in the middle of this run`;
   }
 
-  /** An earlier process died before the first intent. Nobody knows how long ago, so the last look is due once more. */
-  async #nothingBegun({ cluster, id, state }: RequestRecord): Promise<boolean> {
+  /**
+   * An earlier process may have died before the first call, and nobody knows how long ago. The request then becomes
+   * approved again, so that it gets another last check. Resolves whether it did.
+   */
+  async #resetIfNoStepBegan({ cluster, id, state }: RequestRecord): Promise<boolean> {
     const { clock, clusters, store } = this.#parts;
     if (state !== 'running' || !clusters.has(cluster)) return false;
     if ((await store.steps(id)).length > 0 || (await store.stopAsked(id))) return false;
@@ -137,30 +147,29 @@ export class Runner {
     ]);
   }
 
-  /** It cannot be gone on with, and nobody can look what became of it; no other run may wait for it. */
-  async #strand(request: RequestRecord, note: string): Promise<void> {
+  /** Ends a run that cannot go on and whose result cannot be probed, rather than leave it running for ever. */
+  async #endInDoubt(request: RequestRecord, note: string): Promise<void> {
     const rows = await this.#parts.store.steps(request.id);
     const begun = rows.filter((row) => row.state !== 'pending' && row.state !== 'undone');
-    const left = [
-      ...begun.map((row) => `${row.says}: ${row.state}${row.note ? `, ${row.note}` : ''}`),
-      ...request.plan.steps.flatMap((step, n) => (begun.some((row) => row.n === n) ? (step.byHand ?? []) : [])),
-    ];
+    const left = begun.map(({ says, state, note }) => (note ? `${says}: ${state}, ${note}` : `${says}: ${state}`));
+    for (const [n, { byHand = [] }] of request.plan.steps.entries())
+      if (begun.some((row) => row.n === n)) left.push(...byHand);
     const endedAt = this.#parts.clock.now();
-    const upids = rows.flatMap((row) => (row.upid ? [row.upid] : []));
+    const upids = rows.map(({ upid }) => upid).filter(Boolean);
     await this.#parts.store.move(request.id, ['running', 'undoing'], 'in-doubt', { endedAt, note, left }, [
       { at: endedAt, id: request.id, kind: 'outcome', who: 'bot', body: { state: 'in-doubt', note, left, upids } },
     ]);
     await this.#parts.side.changed(request.id);
   }
 
-  /** The one look before the first intent. */
-  async #begin(request: RequestRecord): Promise<boolean> {
+  /** Makes the last check before the first call. Resolves whether the request is running now. */
+  async #checkAndBegin(request: RequestRecord): Promise<boolean> {
     const { store, clock, side } = this.#parts;
     const check = await side.lastCheck(request);
     const at = clock.now();
     const entry = (kind: string, body: NewAudit['body']): NewAudit => ({ at, id: request.id, kind, who: 'bot', body });
     if (check.go) {
-      // Sent back and approved again meanwhile, it has lost its guest, perhaps to another run.
+      // If the request was sent back and approved again meanwhile, it has lost its locks, perhaps to another run.
       if (!(await this.#takeLocks(request))) return false;
       const moved = await store.move(request.id, ['approved'], 'running', { startedAt: at, note: '' }, [
         entry('run', { fingerprint: request.fingerprint }),

@@ -8,19 +8,20 @@ import { hasMarker } from '../core/pve/guest-config.ts';
 import { guestLabel } from '../core/pve/operations.ts';
 import type { RequestRecord } from '../core/request.ts';
 import { fewAtOnce } from '../core/slices.ts';
+import { toMs } from '../core/time-units.ts';
 import type { RunnerParts } from './parts.ts';
 
-/** Pauses before a guest that does not answer is asked about again, milliseconds. */
-const AGAIN = [1000, 5000] as const;
+/** A guest whose node does not answer is read again after each of these pauses. */
+const RETRY_PAUSES_MS = [1000, 5000] as const;
 
 /** One change of a step, with its guest as the plan knew it. */
-interface Touch {
+interface CheckedChange {
   readonly change: GuestChange;
   readonly guest: ChangedGuest;
 }
 
 /**
- * A drain takes hours, and people work in Proxmox meanwhile. So before each call a run looks whether the number still
+ * A drain takes hours, and people work in Proxmox meanwhile. So before each call a run checks whether the number still
  * belongs to the guest that was approved, and whether that guest is as the step expects it.
  */
 export class SameGuest {
@@ -29,155 +30,171 @@ export class SameGuest {
   readonly #clock: Clock;
   readonly #store: RunnerParts['store'];
   readonly #signal: AbortSignal;
-  /** By step. Plans of earlier versions name no guests, and their runs go on as they would have. */
+  /** The changes of each step. Plans of earlier versions name no guests, so their runs go on without these checks. */
   readonly #changes: readonly (readonly GuestChange[])[];
-  /** By vmid, as it was before the latest step that changes it. */
+  /** Each guest, by vmid, as it was before the latest step that changes it. */
   readonly #before = new Map<number, GuestNow>();
 
   constructor(request: RequestRecord, lookout: GuestLookout, { clock, store }: RunnerParts, signal: AbortSignal) {
     this.#request = request;
     const { guests, steps } = request.plan;
-    this.#changes = guests ? steps.map((step) => (isKeepRecord(step.call) ? [] : guestChanges(step))) : [];
+    this.#changes = guests ? steps.map(changesToCheck) : [];
     this.#lookout = lookout;
     this.#clock = clock;
     this.#store = store;
     this.#signal = signal;
   }
 
-  /** Why step `n` may not begin. */
-  againstStep(n: number): Promise<string | undefined> {
-    return this.#firstObjection(n, async (touch) => {
-      const { change, guest } = touch;
-      const found = await this.#patiently(() => this.#now(n, guest));
-      if (!found) return endsSomething(change) ? undefined : `${guestLabel(guest)} does not exist any more`;
-      const objection = (await this.#stranger(found, guest, n)) ?? this.#otherState(found, touch, n);
+  /** Says why step `n` may not begin, if so. */
+  objectionToStep(n: number): Promise<string | undefined> {
+    return this.#firstObjection(n, async (checked) => {
+      const { change, guest } = checked;
+      const found = await this.#withRetries(() => this.#readGuest(n, guest));
+      if (!found && removesSomething(change)) return undefined;
+      if (!found) return `${guestLabel(guest)} does not exist any more`;
+      const objection = (await this.#whyAnotherGuest(found, guest, n)) ?? this.#whyUnexpectedState(found, checked, n);
       this.#before.set(guest.vmid, found);
       return objection;
     });
   }
 
-  /** Why step `n` may not be sent again or undone. It may have changed the state itself, so only the guest counts. */
-  againstMore(n: number): Promise<string | undefined> {
+  /** Says why step `n` may not be sent again or undone. The step may have changed the state, so only identity counts. */
+  objectionToRepeatOrUndo(n: number): Promise<string | undefined> {
     return this.#firstObjection(n, async ({ guest }) => {
-      // Whatever removes a guest of the run's own making looks at its mark by itself.
-      const found = guest.isNew ? undefined : await this.#unlessSilent(n, guest);
-      return found && this.#stranger(found, guest, n + 1);
+      // Whatever removes a guest that this run has made checks its marker by itself.
+      if (guest.isNew) return undefined;
+      const found = await this.#tryReadGuest(n, guest);
+      return found && this.#whyAnotherGuest(found, guest, n + 1);
     });
   }
 
-  /** What step `n` has done to running guests although it failed, in lines for its card. */
+  /** Describes what step `n` has done to running guests although it failed, in lines for its card. */
   async interruptions(n: number, startedAt: number): Promise<readonly string[]> {
-    const lines = await fewAtOnce(this.#touches(n), async ({ change, guest }) => {
+    const lines = await fewAtOnce(this.#checkedChanges(n), async ({ change, guest }) => {
       const before = this.#before.get(guest.vmid);
-      const ran = before ? before.status === 'running' : needsItRunning(change);
-      if (!ran || !mayInterrupt(change)) return [];
-      const found = await this.#unlessSilent(n, guest);
-      if (!found || found.status === 'unknown' || (await this.#stranger(found, guest, n + 1))) return [];
-      if (found.status === 'stopped') return downLines(found, change);
+      const wasRunning = before ? before.status === 'running' : impliesRunning(change);
+      if (!wasRunning || !mayInterrupt(change)) return [];
+      const found = await this.#tryReadGuest(n, guest);
+      if (!found || found.status === 'unknown' || (await this.#whyAnotherGuest(found, guest, n + 1))) return [];
+      if (found.status === 'stopped') return describeGuestDown(found, change);
       if (!wasRestarted(found, before, this.#clock.now() - startedAt)) return [];
       return [`${guestLabel(guest)} was interrupted: it was shut down, and runs again on ${found.node}.`];
     });
     return lines.flat();
   }
 
-  #touches(n: number): readonly Touch[] {
+  /** Picks the changes of step `n` whose guest can and must be checked. */
+  #checkedChanges(n: number): readonly CheckedChange[] {
     const { cluster, guests = [] } = this.#request.plan;
-    const recovered = this.#changes.flat().filter(({ kind }) => kind === 'recover');
-    const toCome = this.#changes.slice(n + 1).flatMap((later) => later.filter(({ kind }) => kind === 'create'));
-    return (this.#changes[n] ?? []).flatMap((change) => {
+    const recoveries = this.#changes.flat().filter(({ kind }) => kind === 'recover');
+    const laterCreations = this.#changes.slice(n + 1).flatMap((later) => later.filter(({ kind }) => kind === 'create'));
+    const checked: CheckedChange[] = [];
+    for (const change of this.#changes[n] ?? []) {
       // The replication job of a destroyed guest is disabled before that guest is back.
-      if (toCome.some(({ vmid }) => vmid === change.vmid)) return [];
-      const guest = guests.find((one) => one.vmid === change.vmid && one.cluster === (change.cluster ?? cluster));
-      // Of a guest on a node that is off there is nothing to compare, and nobody to ask.
-      const isOut = guest?.protected === 'unknown' || recovered.some(({ vmid }) => vmid === change.vmid);
-      return guest?.cluster === cluster && !isOut && needsLook(change) ? [{ change, guest }] : [];
-    });
+      if (laterCreations.some(({ vmid }) => vmid === change.vmid)) continue;
+      if ((change.cluster ?? cluster) !== cluster || !needsCheck(change)) continue;
+      const guest = guests.find((planned) => planned.vmid === change.vmid && planned.cluster === cluster);
+      if (!guest) continue;
+      // For a guest on a node that is off there is nothing to compare, and nobody to ask.
+      const isUnreachable = guest.protected === 'unknown' || recoveries.some(({ vmid }) => vmid === change.vmid);
+      if (!isUnreachable) checked.push({ change, guest });
+    }
+    return checked;
   }
 
-  /** A recovery has taken the guest. Even an undo could harm now: a replication that is enabled again deletes newer data. */
-  async #overtaken(n: number): Promise<string | undefined> {
+  /** Once a recovery has taken the guest, even an undo could harm: a replication that is enabled again deletes newer data. */
+  async #whyOvertaken(n: number): Promise<string | undefined> {
     const { cluster, id, plan } = this.#request;
-    const lost = await this.#store.lostLocks(id);
-    const changes = lost.length > 0 ? guestChanges(plan.steps[n]!) : [];
-    const change = changes.find((one) => lost.includes(`guest/${one.cluster ?? cluster}/${one.vmid}`));
-    return change && `the node of guest ${change.vmid} failed, and its recovery has taken over`;
+    const lostLocks = await this.#store.lostLocks(id);
+    if (lostLocks.length === 0) return undefined;
+    const step = plan.steps[n];
+    if (!step) throw new Error(`the plan of run ${id} has no step ${n}`);
+    const overtaken = guestChanges(step).find((change) =>
+      lostLocks.includes(`guest/${change.cluster ?? cluster}/${change.vmid}`),
+    );
+    return overtaken && `the node of guest ${overtaken.vmid} failed, and its recovery has taken over`;
   }
 
-  async #firstObjection(n: number, object: (touch: Touch) => Promise<string | undefined>) {
-    const overtaken = await this.#overtaken(n);
+  async #firstObjection(n: number, findObjection: (checked: CheckedChange) => Promise<string | undefined>) {
+    const overtaken = await this.#whyOvertaken(n);
     if (overtaken !== undefined) return overtaken;
-    const objections = await fewAtOnce(this.#touches(n), (touch) =>
-      object(touch).catch((error: unknown) => {
+    const objections = await fewAtOnce(this.#checkedChanges(n), (checked) =>
+      findObjection(checked).catch((error: unknown) => {
         if (!(error instanceof Failed)) throw error;
-        return `${guestLabel(touch.guest)} could not be checked first: ${error.failure.why}`;
+        return `${guestLabel(checked.guest)} could not be checked first: ${error.failure.why}`;
       }),
     );
     return objections.find((why) => why !== undefined);
   }
 
-  #now(n: number, { node, type, vmid }: ChangedGuest): Promise<GuestNow | undefined> {
-    return this.#lookout.now({ node: this.#nodeOf(n, vmid) ?? node, type, vmid });
+  #readGuest(n: number, { node, type, vmid }: ChangedGuest): Promise<GuestNow | undefined> {
+    return this.#lookout.now({ node: this.#expectedNode(n, vmid) ?? node, type, vmid });
   }
 
-  /** The node that step `n` takes a guest to be on. Steps of HA and of jobs work wherever it is. */
-  #nodeOf(n: number, vmid: number): string | undefined {
+  /** The node on which step `n` expects the guest. Steps of HA and of jobs expect none: they work wherever it is. */
+  #expectedNode(n: number, vmid: number): string | undefined {
     const probe = this.#request.plan.steps[n]?.probe;
     return probe && 'vmid' in probe && probe.vmid === vmid ? probe.node : undefined;
   }
 
-  async #patiently<T>(ask: () => Promise<T>): Promise<T> {
-    for (const pause of AGAIN) {
+  async #withRetries<T>(read: () => Promise<T>): Promise<T> {
+    for (const pauseMs of RETRY_PAUSES_MS) {
       try {
-        return await ask();
+        return await read();
       } catch (error) {
         if (!(error instanceof Failed) || this.#signal.aborted) throw error;
-        await this.#clock.wait(pause, this.#signal);
+        await this.#clock.wait(pauseMs, this.#signal);
       }
     }
-    return ask();
+    return read();
   }
 
-  async #unlessSilent(n: number, guest: ChangedGuest): Promise<GuestNow | undefined> {
+  /** Resolves undefined for a guest that cannot be read, as for one that is gone. */
+  async #tryReadGuest(n: number, guest: ChangedGuest): Promise<GuestNow | undefined> {
     try {
-      return await this.#now(n, guest);
+      return await this.#readGuest(n, guest);
     } catch (error) {
       if (error instanceof Failed) return undefined;
       throw error;
     }
   }
 
-  /** `steps`: how many of the run's steps may have changed what the guest is known by. */
-  async #stranger(found: GuestNow, guest: ChangedGuest, steps: number): Promise<string | undefined> {
+  /** The first `stepsSent` steps of this run may themselves have changed the name or the MAC address of the guest. */
+  async #whyAnotherGuest(found: GuestNow, guest: ChangedGuest, stepsSent: number): Promise<string | undefined> {
     const { id, createdAt } = this.#request;
-    const other = `another guest now has this number: ${guest.vmid} is no longer the ${guest.name} that was approved`;
-    if (found.type !== guest.type) return other;
-    if (guest.isNew) return hasMarker(found.description, fillHoles(MARKER, { run: id })) ? undefined : other;
-    const own = this.#changes
-      .slice(0, steps)
-      .flat()
-      .filter(({ vmid }) => vmid === guest.vmid);
-    // Name and network card then come from a backup or a snapshot.
-    if (own.some(({ kind }) => kind === 'replace' || kind === 'rollback')) return undefined;
-    const set = own.flatMap((change) => (change.kind === 'configure' ? Object.keys(change.values) : []));
-    if (found.identity !== guest.identity && !set.some((key) => key.startsWith('net'))) return other;
-    // A container without a network card has nothing else to know it by.
-    if (guest.identity === undefined && (await this.#lookout.wasDestroyed(guest, createdAt))) return other;
+    const isAnother = `another guest now has this number: ${guest.vmid} is no longer the ${guest.name} that was approved`;
+    if (found.type !== guest.type) return isAnother;
+    if (guest.isNew) {
+      const marker = fillHoles(MARKER, { run: id });
+      return hasMarker(found.description, marker) ? undefined : isAnother;
+    }
+    const earlierChanges = this.#changes.slice(0, stepsSent).flat();
+    const ownChanges = earlierChanges.filter(({ vmid }) => vmid === guest.vmid);
+    // After these, the name and the network card come from a backup or a snapshot.
+    if (ownChanges.some(({ kind }) => kind === 'replace' || kind === 'rollback')) return undefined;
+    const keysSet = ownChanges
+      .filter((change) => change.kind === 'configure')
+      .flatMap(({ values }) => Object.keys(values));
+    if (found.identity !== guest.identity && !keysSet.some((key) => key.startsWith('net'))) return isAnother;
+    // A container without a network card has no MAC address by which to know it.
+    if (guest.identity === undefined && (await this.#lookout.wasDestroyed(guest, createdAt))) return isAnother;
     const isRenamed = guest.name !== '' && found.name !== '' && found.name !== guest.name;
-    if (!isRenamed || set.includes('hostname') || set.includes('name')) return undefined;
+    if (!isRenamed || keysSet.includes('hostname') || keysSet.includes('name')) return undefined;
     return `${guestLabel(guest)} has another name now, so it may not be the guest that was approved`;
   }
 
   /** A guest that was stopped meanwhile is no objection to a move: it moves, and stays off. */
-  #otherState(found: GuestNow, { change, guest }: Touch, n: number): string | undefined {
+  #whyUnexpectedState(found: GuestNow, { change, guest }: CheckedChange, n: number): string | undefined {
     const label = guestLabel(guest);
-    const node = this.#nodeOf(n, guest.vmid) ?? found.node;
+    const node = this.#expectedNode(n, guest.vmid) ?? found.node;
     const hasArrived = change.kind === 'move' && change.target === found.node;
     if (hasArrived) return undefined;
     if (found.node !== node) return `${label} is on ${found.node} now, and no longer on ${node}`;
     if (found.status === 'stopped') return undefined;
     const wasOff = change.kind === 'move' ? !change.running : this.#before.get(guest.vmid)?.status === 'stopped';
     const wouldStopIt = change.kind === 'move' || change.kind === 'rollback';
-    return wasOff && wouldStopIt ? `${label} was started meanwhile, and nobody approved interrupting it` : undefined;
+    if (wasOff && wouldStopIt) return `${label} was started meanwhile, and nobody approved interrupting it`;
+    return undefined;
   }
 }
 
@@ -185,7 +202,12 @@ export class SameGuest {
 const guestChanges = ({ call, probe }: PlannedStep): readonly GuestChange[] =>
   changesOfStep({ call, probe }).filter(isGuestChange);
 
-function needsLook(change: GuestChange): boolean {
+function changesToCheck(step: PlannedStep): readonly GuestChange[] {
+  // A step that only writes a record of the bot does not touch the guest.
+  return isKeepRecord(step.call) ? [] : guestChanges(step);
+}
+
+function needsCheck(change: GuestChange): boolean {
   // Proxmox refuses a number that is taken.
   if (change.kind === 'create') return false;
   // The node program compares the MAC address itself, and ending access must not wait for the API.
@@ -194,27 +216,27 @@ function needsLook(change: GuestChange): boolean {
   return !(change.kind === 'stop' && change.how === 'with-node');
 }
 
-/** Such a step has nothing against a guest that is gone. */
-const endsSomething = (change: GuestChange): boolean =>
+/** A step that removes something may go ahead although its guest is gone. */
+const removesSomething = (change: GuestChange): boolean =>
   change.kind === 'destroy' || ((change.kind === 'replication' || change.kind === 'ha') && change.how === 'remove');
 
 const mayInterrupt = ({ kind }: GuestChange): boolean => ['move', 'stop', 'rollback', 'back-up'].includes(kind);
 
-/** After a restart of the bot only the plan tells that a guest ran before its step. */
-const needsItRunning = (change: GuestChange): boolean =>
+/** After a restart of the bot only the plan shows that a guest ran before its step. */
+const impliesRunning = (change: GuestChange): boolean =>
   change.kind === 'stop' || (change.kind === 'move' && change.running);
 
 function wasRestarted(found: GuestNow, before: GuestNow | undefined, stepMs: number): boolean {
-  // A VM that moves alive has another process on the other node.
+  // A VM that is migrated live has another process on the other node.
   if (found.type === 'qemu' && before !== undefined && before.node !== found.node) return false;
   if (before?.pid !== undefined && found.pid !== undefined) return before.pid !== found.pid;
-  return found.uptime !== undefined && found.uptime * 1000 < stepMs;
+  return found.uptime !== undefined && toMs(found.uptime) < stepMs;
 }
 
-function downLines(found: GuestNow, change: GuestChange): readonly string[] {
+function describeGuestDown(found: GuestNow, change: GuestChange): readonly string[] {
   if (change.kind === 'stop' && change.how !== 'reboot') return [];
   const down = `${guestLabel(found)} is DOWN on ${found.node}: it ran before, and does not run now.`;
-  // Half rolled back, it must not be started.
+  // A guest that is half rolled back must not be started.
   if (change.kind === 'rollback') return [down];
   const [noun, tool] = found.type === 'lxc' ? ['ct', 'pct'] : ['vm', 'qm'];
   const start = `{root}${noun} start vmid:${found.vmid}`;

@@ -16,14 +16,14 @@ export interface SettingsChange {
 }
 
 export function settingsChangeOf({ call, probe, undo = [] }: PlannedStep): SettingsChange | undefined {
-  const back = undo[0]?.probe;
-  if (!isApiCall(call) || probe.kind !== 'guest-settings' || back?.kind !== 'guest-settings') return undefined;
-  return { call, wanted: probe, old: back.values };
+  const undoProbe = undo[0]?.probe;
+  if (!isApiCall(call) || probe.kind !== 'guest-settings' || undoProbe?.kind !== 'guest-settings') return undefined;
+  return { call, wanted: probe, old: undoProbe.values };
 }
 
 /**
- * Keys that wait with the step's value, while the old one is in force. Where somebody else's value was pending before,
- * dropping ours would not bring theirs back: the undo of the step does that.
+ * Lists the keys that are pending with the step's value while the old one is in force. Where another value was pending before,
+ * dropping ours would not bring that back: the undo of the step does that.
  */
 export function leftPending({ wanted, old }: SettingsChange, settings: Settings): readonly string[] {
   return Object.keys(wanted.values).filter((key) => {
@@ -32,13 +32,22 @@ export function leftPending({ wanted, old }: SettingsChange, settings: Settings)
   });
 }
 
-/** Keys that are no longer as they were before the step, now or from the next start on. */
-export function changedSettings({ wanted, old }: SettingsChange, settings: Settings) {
-  return Object.keys(wanted.values).flatMap((key) => {
+interface ChangedSetting {
+  readonly key: string;
+  readonly value: string;
+  /** It has the value that the step asked for. */
+  readonly isWanted: boolean;
+}
+
+/** Lists the settings that are no longer as they were before the step, now or from the next start on. */
+export function changedSettings({ wanted, old }: SettingsChange, settings: Settings): readonly ChangedSetting[] {
+  const changed: ChangedSetting[] = [];
+  for (const [key, wantedValue] of Object.entries(wanted.values)) {
     const { now = '', next } = settings.get(key) ?? {};
     const value = next === undefined ? now : (next ?? '');
-    return value === old[key] ? [] : [{ key, value, isWanted: value === wanted.values[key] }];
-  });
+    if (value !== old[key]) changed.push({ key, value, isWanted: value === wantedValue });
+  }
+  return changed;
 }
 
 export function revertOf({ call, wanted, old }: SettingsChange, keys: readonly string[]): UndoCall {
@@ -50,7 +59,7 @@ export function revertOf({ call, wanted, old }: SettingsChange, keys: readonly s
   };
 }
 
-/** Whoever approved a setting has also approved that it is dropped again. */
+/** Says whether a call only drops pending settings of this step. An approval of a setting also covers dropping it again. */
 export function revertsStep({ method, path, params }: Call, step: PlannedStep): boolean {
   const change = settingsChangeOf(step);
   const { revert, ...others } = params;

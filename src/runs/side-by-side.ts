@@ -1,7 +1,7 @@
 import type { PlannedStep } from '../core/plan.ts';
-import { Interrupted } from './step.ts';
+import { Interrupted } from './interrupted.ts';
 
-/** A step with its place in the plan. */
+/** A step with its index `n` in the plan. */
 export interface Numbered {
   readonly n: number;
   readonly planned: PlannedStep;
@@ -18,28 +18,28 @@ export function groupsOf(steps: readonly PlannedStep[]): readonly (readonly Numb
   return groups;
 }
 
-/** Does all of them in their order, as many at once as each allows. A light one may overtake a heavy one. */
+/** Works through the steps in their order, as many at once as each allows. A light step may overtake a heavy one. */
 export async function sideBySide(steps: readonly Numbered[], work: (step: Numbered) => Promise<void>): Promise<void> {
-  const open = [...steps];
+  const waiting = [...steps];
   const running = new Map<Numbered, Promise<void>>();
-  const fits = ({ planned: { beside } }: Numbered) =>
-    running.size < (beside?.most ?? 1) &&
-    !(beside?.heavy && [...running.keys()].some(({ planned }) => planned.beside?.heavy));
+  const mayStart = ({ planned: { beside } }: Numbered): boolean => {
+    const isHeavyRunning = [...running.keys()].some(({ planned }) => planned.beside?.heavy);
+    if (beside?.heavy && isHeavyRunning) return false;
+    return running.size < (beside?.most ?? 1);
+  };
   try {
-    while (open.length + running.size > 0) {
-      const at = open.findIndex(fits);
-      if (at < 0) {
+    while (waiting.length + running.size > 0) {
+      const next = waiting.find(mayStart);
+      if (!next) {
         await Promise.race(running.values());
         continue;
       }
-      const [next] = open.splice(at, 1);
-      running.set(
-        next!,
-        work(next!).then(() => void running.delete(next!)),
-      );
+      waiting.splice(waiting.indexOf(next), 1);
+      const ended = work(next).then(() => void running.delete(next));
+      running.set(next, ended);
     }
   } catch (error) {
-    // Each of them has heard that the bot stops, and the journal must stay open until the last has ended.
+    // The other steps are being interrupted too, and the journal must stay open until the last of them has ended.
     if (error instanceof Interrupted) await Promise.allSettled(running.values());
     throw error;
   }

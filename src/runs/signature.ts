@@ -1,27 +1,28 @@
 import { cut } from '../core/text/untrusted.ts';
 
-const LONGEST = 40;
-const APPROVERS = 3;
+const MAX_NAME_LENGTH = 40;
+const MAX_APPROVERS = 3;
 
 /**
- * Who asked and who approved, for the notes and comments Proxmox keeps: its own task log names only the token. Names may
- * be anything, and the notes of a guest are Markdown: what is left of them is letters, digits and what stands between names.
+ * Says who asked and who approved, for the notes and comments that Proxmox keeps: its own task log names only the token.
  */
 export function signature(requester: string, approvers: readonly string[]): string {
-  const yes = approvers.slice(0, APPROVERS).map(plainName);
-  const more = approvers.length - yes.length;
-  const by = [...yes, ...(more > 0 ? [`${more} more`] : [])];
-  return `by ${plainName(requester)}${by.length > 0 ? `, approved by ${by.join(' and ')}` : ''}`;
+  const byRequester = `by ${plainName(requester)}`;
+  if (approvers.length === 0) return byRequester;
+  const names = approvers.slice(0, MAX_APPROVERS).map(plainName);
+  if (approvers.length > MAX_APPROVERS) names.push(`${approvers.length - MAX_APPROVERS} more`);
+  return `${byRequester}, approved by ${names.join(' and ')}`;
 }
 
+/** A name may be anything, and the notes of a guest are Markdown. So only letters, digits and the punctuation of names stay. */
 function plainName(name: string): string {
   const plain = name
     .normalize('NFC')
     .replaceAll(/[^\p{L}\p{M}\p{N}.'’-]/gu, ' ')
-    // No address that a browser would make a link of, no letter under a tower of accents.
+    // A dot within a word could become a link, and a tower of accents could cover other lines.
     .replaceAll(/\.(?! |$)/g, ' ')
     .replaceAll(/(\p{M}{3})\p{M}+/gu, '$1')
     .replaceAll(/ +/g, ' ')
     .trim();
-  return cut(plain, LONGEST) || 'somebody';
+  return cut(plain, MAX_NAME_LENGTH) || 'somebody';
 }

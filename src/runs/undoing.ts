@@ -7,26 +7,31 @@ import type { RequestRecord } from '../core/request.ts';
 import type { StoredStep } from '../core/store.ts';
 import { linesByHand, staying } from './by-hand.ts';
 import { type Journal, type RunScene, UNDO_FROM, undoRow } from './journal.ts';
+import type { StepWork } from './journaled-step.ts';
 import type { SameGuest } from './same-guest.ts';
 import { changedSettings, leftPending, revertOf, type SettingsChange, settingsChangeOf } from './settings-left.ts';
 
-/** The last undo row of a step is for dropping what it left pending. */
-const REVERT = 9;
+/** The last undo row of a step is kept for dropping the settings that the step left pending. */
+const REVERT_INDEX = 9;
 
-/** Whether a step has left something of ours. */
-interface There {
+/** Whether a step has left something behind that is this run's doing. */
+interface Leftover {
   readonly state: 'yes' | 'no' | 'unclear';
   readonly evidence: string;
+  /** What a person can do about it. */
   readonly next?: string | undefined;
 }
 
-/** Why a guest or snapshot is not touched; `theirs`: it is known to be somebody else's. */
+/** Why a guest or snapshot is not touched. `theirs` means that it is known to be somebody else's. */
 interface NotOurs {
   readonly why: string;
   readonly state: 'gone' | 'theirs' | 'unclear';
 }
 
-/** Takes back what a run has done, and names what stays. */
+/**
+ * Undoes what a run has done, and describes what is still there. A step with `alone` is called independent here: it is
+ * never undone because another one failed.
+ */
 export class Undoing {
   readonly #request: RequestRecord;
   readonly #journal: Journal;
@@ -44,153 +49,189 @@ export class Undoing {
     this.#cutOff = cutOff;
   }
 
-  /** Undoes, in reverse, what is known to be ours; names everything else that is still there. */
-  async all(): Promise<readonly string[]> {
+  /** Undoes, last step first, what is known to be this run's doing. Resolves lines about everything that is still there. */
+  async undoAll(): Promise<readonly string[]> {
     const left: string[] = [];
     for (const [n, planned] of [...this.#request.plan.steps.entries()].reverse()) {
       const row = this.#journal.row(n);
       if (!row || row.state === 'pending' || planned.alone || planned.goesWith !== undefined) continue;
-      const there = await this.#isThere(planned, row);
-      if (there.state === 'no') continue;
-      if (there.state === 'unclear') {
-        left.push(...this.#linesOf(planned, there));
+      const leftover = await this.#findLeftover(planned, row);
+      if (leftover.state === 'no') continue;
+      if (leftover.state === 'unclear') {
+        left.push(...this.#describeLeftover(planned, leftover));
         continue;
       }
-      const remains = await this.#takeBack(n, planned, planned.undo ?? []);
+      if (!planned.undo?.length) {
+        left.push(staying(planned, row) ?? `${planned.name} was done and cannot be undone: ${row.note}`);
+        continue;
+      }
+      const remains = await this.#sendUndoCalls(n, planned, planned.undo);
       if (remains.length > 0) left.push(...remains);
-      else if ((planned.undo ?? []).length > 0) await this.#journal.write({ ...row, state: 'undone' }, 'undone');
-      else left.push(staying(planned, row) ?? `${planned.name} was done and cannot be undone: ${row.note}`);
+      else await this.#markUndone(row);
     }
-    return [...left, ...(await this.#carried()), ...(await this.unclear())];
+    left.push(...(await this.#closeDependentSteps()));
+    left.push(...(await this.leftByIndependentSteps()));
+    return left;
   }
 
-  /** What has gone with another step's undo, and what stays since that did not work. */
-  async #carried(): Promise<readonly string[]> {
+  #markUndone(row: StoredStep): Promise<void> {
+    return this.#journal.write({ ...row, state: 'undone' }, 'undone');
+  }
+
+  /** A step with `goesWith` is undone by the undo of that other step. Resolves lines about those for which that failed. */
+  async #closeDependentSteps(): Promise<readonly string[]> {
     const left: string[] = [];
     for (const [n, planned] of this.#request.plan.steps.entries()) {
       const row = this.#journal.row(n);
       if (planned.goesWith === undefined || !row || row.state === 'pending' || row.state === 'undone') continue;
-      const taker = this.#journal.rows.find((other) => other.n < UNDO_FROM && other.name === planned.goesWith);
-      const done = row.state === 'done';
-      if (taker?.state === 'undone') {
-        if (done) await this.#journal.write({ ...row, state: 'undone' }, 'undone');
+      const parent = this.#journal.rows.find((other) => other.n < UNDO_FROM && other.name === planned.goesWith);
+      if (parent?.state === 'undone') {
+        if (row.state === 'done') await this.#markUndone(row);
         continue;
       }
-      const there = await this.#isThere(planned, row);
-      if (there.state !== 'no') left.push(`${planned.name} stays with it: ${there.evidence}`);
+      const leftover = await this.#findLeftover(planned, row);
+      if (leftover.state !== 'no') left.push(`${planned.name} stays with it: ${leftover.evidence}`);
     }
     return left;
   }
 
-  /** What steps that stand for themselves may have left half done, or leave on purpose. */
-  async unclear(): Promise<readonly string[]> {
+  /** Describes what independent steps may have left half done, and what they leave on purpose. */
+  async leftByIndependentSteps(): Promise<readonly string[]> {
     const left: string[] = [];
     for (const [n, planned] of this.#request.plan.steps.entries()) {
       const row = this.#journal.row(n);
       if (!planned.alone || !row || row.state === 'pending' || row.state === 'done') continue;
-      // A record was written or not; what did not come true afterwards is in the note.
+      // A record is never half written, and the step's note says what did not come true afterwards.
       if (planned.probe.kind === 'book' && planned.settle) continue;
-      const there = await this.#isThere(planned, row);
-      if (there.state !== 'no') left.push(...this.#linesOf(planned, there));
+      const leftover = await this.#findLeftover(planned, row);
+      if (leftover.state !== 'no') left.push(...this.#describeLeftover(planned, leftover));
     }
-    return [...left, ...this.staying()];
+    return [...left, ...this.leftOnPurpose()];
   }
 
-  #linesOf(planned: PlannedStep, { evidence, next }: There): readonly string[] {
-    const byHand = linesByHand(planned, this.#request.id);
-    return [`${planned.says}: ${evidence}`, ...(next === undefined ? [] : [`Next: ${next}`]), ...byHand];
+  /** Describes what the independent steps that are done leave on purpose. */
+  leftOnPurpose(): readonly string[] {
+    const lines: string[] = [];
+    for (const { alone, name, stays } of this.#request.plan.steps)
+      if (alone && stays !== undefined && this.#journal.isDone(name)) lines.push(stays);
+    return lines;
   }
 
-  staying(): readonly string[] {
-    return this.#request.plan.steps.flatMap(({ alone, name, stays }) =>
-      alone && stays !== undefined && this.#journal.worked(name) ? [stays] : [],
-    );
+  #describeLeftover(planned: PlannedStep, { evidence, next }: Leftover): readonly string[] {
+    const lines = [`${planned.says}: ${evidence}`];
+    if (next !== undefined) lines.push(`Next: ${next}`);
+    return [...lines, ...linesByHand(planned, this.#request.id)];
   }
 
-  /** Did this step leave something of ours? A finished step that was "so already" is not ours to take back. */
-  async #isThere(planned: PlannedStep, row: StoredStep): Promise<There> {
-    if (row.state === 'undone' || (row.state === 'failed' && row.sent === 0)) return { state: 'no', evidence: '' };
-    if (row.state === 'done' && row.ours && planned.probe.kind === 'book') return this.#stillNoted(planned, row);
-    // A lost answer, and then it was so: by our first try, or by somebody else.
-    if (row.state === 'done' && !row.ours && row.sent > 1 && isNodeCall(planned.call))
-      return { state: 'unclear', evidence: `${row.note}; it may have been this run, and was not undone` };
-    if (row.state === 'done') return { state: row.ours ? 'yes' : 'no', evidence: row.note };
+  async #findLeftover(planned: PlannedStep, row: StoredStep): Promise<Leftover> {
+    const wasNeverSent = row.state === 'failed' && row.sent === 0;
+    if (row.state === 'undone' || wasNeverSent) return { state: 'no', evidence: '' };
+    if (row.state === 'done') return this.#leftoverOfDoneStep(planned, row);
     const change = settingsChangeOf(planned);
-    if (change) return this.#settingsLeft(change, row);
-    const seen = await this.#journal.probe(planned.probe, row);
-    // Accepted, but it did not come in time (HA takes its own): nothing takes that wish back.
-    if (seen.state === 'absent' && row.ours && (planned.undo ?? []).length === 0)
+    if (change) return this.#leftoverOfSettings(change, row);
+
+    const { undo = [] } = planned;
+    const { state, evidence, next } = await this.#journal.probe(planned.probe, row);
+    // The call was accepted and did not take effect in time, as HA takes its own time. Nothing withdraws that order.
+    if (state === 'absent' && row.ours && undo.length === 0)
       return { state: 'unclear', evidence: `${row.note}; it may still take effect` };
-    if (seen.state === 'absent') return { state: 'no', evidence: seen.evidence };
-    if (seen.state === 'done' || (seen.state === 'already' && row.ours))
-      return { state: 'yes', evidence: seen.evidence };
-    // Killed half way, but it carries our marker: as good as finished, for taking it back.
-    const marked = (planned.undo ?? []).find((undo) => undo.needsMarker);
-    if (seen.state === 'partial' && marked && (await this.notOurs(marked)) === undefined)
-      return { state: 'yes', evidence: seen.evidence };
+    if (state === 'absent') return { state: 'no', evidence };
+    if (state === 'done' || (state === 'already' && row.ours)) return { state: 'yes', evidence };
     // What is there was there before, or belongs to somebody else.
-    if (seen.state === 'already') return { state: 'no', evidence: seen.evidence };
-    return { state: 'unclear', evidence: seen.evidence, next: seen.next };
+    if (state === 'already') return { state: 'no', evidence };
+    // What was killed half way can be undone like a finished step, if it carries this run's marker.
+    const undoByMarker = undo.find(({ needsMarker }) => needsMarker);
+    if (state === 'partial' && undoByMarker && (await this.whyNotOurs(undoByMarker)) === undefined)
+      return { state: 'yes', evidence };
+    return { state: 'unclear', evidence, next };
   }
 
-  /** A refused call may have set some of its values, and an accepted one others than those that were asked for. */
-  async #settingsLeft(change: SettingsChange, row: StoredStep): Promise<There> {
-    const settings = await this.#settingsNow(change);
+  async #leftoverOfDoneStep(planned: PlannedStep, row: StoredStep): Promise<Leftover> {
+    if (row.ours && planned.probe.kind === 'book') return this.#leftoverOfRecord(planned, row);
+    if (row.ours) return { state: 'yes', evidence: row.note };
+    // An answer was lost, and the repeat found nothing to do. That may be due to the first try, or to somebody else.
+    if (row.sent > 1 && isNodeCall(planned.call))
+      return { state: 'unclear', evidence: `${row.note}; it may have been this run, and was not undone` };
+    // What was so already is not this run's to undo.
+    return { state: 'no', evidence: row.note };
+  }
+
+  /** A refused call may have set some of its values, and an accepted call may have set others than it was asked to. */
+  async #leftoverOfSettings(change: SettingsChange, row: StoredStep): Promise<Leftover> {
+    const settings = await this.#readSettings(change);
     if (!settings) return { state: 'unclear', evidence: 'its settings could not be read, and some may have changed' };
     const changed = changedSettings(change, settings);
     const evidence = changed.map(({ key, value }) => `${key} is now ${value || 'the default'}`).join(', ');
-    if (changed.length === 0) return { state: this.#journal.begun(undoRow(row.n, 0)) ? 'yes' : 'no', evidence };
-    return { state: row.ours || changed.every(({ isWanted }) => isWanted) ? 'yes' : 'unclear', evidence };
+    if (changed.length === 0) return { state: this.#hasUndoBegun(row) ? 'yes' : 'no', evidence };
+    const isOurs = row.ours || changed.every(({ isWanted }) => isWanted);
+    return { state: isOurs ? 'yes' : 'unclear', evidence };
   }
 
-  /** What was there before must not be put over what another run has written since. */
-  async #stillNoted(planned: PlannedStep, row: StoredStep) {
-    if (this.#journal.begun(undoRow(row.n, 0))) return { state: 'yes', evidence: 'its undo was begun' } as const;
-    const seen = await this.#journal.probe(planned.probe, row);
-    return { state: seen.state === 'done' ? 'yes' : 'unclear', evidence: seen.evidence } as const;
+  /** The undo must not put the old value over one that another run has written since. */
+  async #leftoverOfRecord(planned: PlannedStep, row: StoredStep): Promise<Leftover> {
+    if (this.#hasUndoBegun(row)) return { state: 'yes', evidence: 'its undo was begun' };
+    const { state, evidence } = await this.#journal.probe(planned.probe, row);
+    return { state: state === 'done' ? 'yes' : 'unclear', evidence };
   }
 
-  /** What is left, with what to type; no line that would delete a guest of somebody else. */
-  async #takeBack(n: number, planned: PlannedStep, undo: readonly UndoCall[]): Promise<string[]> {
+  #hasUndoBegun({ n }: StoredStep): boolean {
+    return this.#journal.hasBegun(undoRow(n, 0));
+  }
+
+  /** Resolves no lines if the step was undone. Otherwise they say what is still there, and what to type to clear it. */
+  async #sendUndoCalls(n: number, planned: PlannedStep, undoCalls: readonly UndoCall[]): Promise<string[]> {
     const byHand = linesByHand(planned, this.#request.id);
-    for (const [k, call] of undo.entries()) {
-      const at = undoRow(n, k);
-      const name = `undo:${planned.name}:${k}`;
-      const begun = this.#journal.rows.find((row) => row.n === at && row.state !== 'pending');
-      // Begun before a restart, its guest may be somebody else's by now; a destroy looks at the marker by itself.
-      const resumed = begun?.state === 'intent' && call.probe.kind !== 'guest-gone';
-      if (call.needsMarker && (!begun || resumed)) {
-        const refusal = await this.notOurs(call);
-        const endedAt = this.#clock.now();
-        if (refusal && begun)
-          await this.#journal.write({ ...begun, state: 'failed', note: refusal.why, endedAt }, 'result');
-        if (refusal?.state === 'gone') continue;
-        const typed = refusal?.state === 'theirs' ? [] : byHand;
-        if (refusal) return [`${call.says}: ${begun ? 'not repeated' : 'not done'}, ${refusal.why}`, ...typed];
+    const againstRepeat = () => this.#sameGuest.objectionToRepeatOrUndo(n);
+    for (const [index, undo] of undoCalls.entries()) {
+      const rowNumber = undoRow(n, index);
+      const begun = this.#journal.rows.find((row) => row.n === rowNumber && row.state !== 'pending');
+
+      const notOurs = await this.#checkMarker(undo, begun);
+      if (notOurs?.state === 'gone') continue;
+      if (notOurs) {
+        const line = `${undo.says}: ${begun ? 'not repeated' : 'not done'}, ${notOurs.why}`;
+        // The lines to type would delete a guest of somebody else.
+        if (notOurs.state === 'theirs') return [line];
+        return [line, ...byHand];
       }
-      if (this.#cutOff && !begun) return [`${call.says}: not done, since ${this.#cutOff}`, ...byHand];
-      const againstRepeat = () => this.#sameGuest.againstMore(n);
-      const objection = begun ? undefined : await againstRepeat();
-      if (objection !== undefined) return [`${call.says}: not done, ${objection}`];
-      const { probe, settle } = call;
-      const own = call.needsMarker ? ({ own: true } as const) : {};
-      const work = { call: call.call, probe, repeat: 'refused', ...(settle ? { settle } : {}), ...own } as const;
-      const row = await this.#journal.perform(at, name, call.says, { ...work, undoes: true, againstRepeat });
-      if (row.state !== 'done') return [`${call.says} did not work: ${row.note}`, ...byHand];
+      if (!begun) {
+        if (this.#cutOff) return [`${undo.says}: not done, since ${this.#cutOff}`, ...byHand];
+        const objection = await againstRepeat();
+        if (objection !== undefined) return [`${undo.says}: not done, ${objection}`];
+      }
+
+      const { call, probe, settle } = undo;
+      const own = undo.needsMarker ? true : undefined;
+      const work: StepWork = { call, probe, settle, own, repeat: 'refused', undoes: true, againstRepeat };
+      const row = await this.#journal.perform(rowNumber, `undo:${planned.name}:${index}`, undo.says, work);
+      if (row.state !== 'done') return [`${undo.says} did not work: ${row.note}`, ...byHand];
     }
     return [];
   }
 
-  /** Pending settings take effect at the next start, when nobody thinks of this run any more. */
-  async dropPending(n: number, planned: PlannedStep): Promise<void> {
+  /** Says why the undo must not be sent, if it needs this run's marker and finds none. A begun undo then ends as failed. */
+  async #checkMarker(undo: UndoCall, begun: StoredStep | undefined): Promise<NotOurs | undefined> {
+    if (!undo.needsMarker) return undefined;
+    // After a restart, the guest of a begun undo may be somebody else's. A destroy checks the marker by itself.
+    const isResumed = begun?.state === 'intent' && undo.probe.kind !== 'guest-gone';
+    if (begun && !isResumed) return undefined;
+    const notOurs = await this.whyNotOurs(undo);
+    if (notOurs && begun)
+      await this.#journal.write({ ...begun, state: 'failed', note: notOurs.why, endedAt: this.#clock.now() }, 'result');
+    return notOurs;
+  }
+
+  /** Pending settings would take effect at the guest's next start, when nobody thinks of this run any more. */
+  async dropPendingSettings(n: number, planned: PlannedStep): Promise<void> {
     const change = settingsChangeOf(planned);
-    const settings = change && (await this.#settingsNow(change));
-    if (!change || !settings || (await this.#sameGuest.againstMore(n))) return;
+    if (!change) return;
+    const settings = await this.#readSettings(change);
+    if (!settings || (await this.#sameGuest.objectionToRepeatOrUndo(n))) return;
     const keys = leftPending(change, settings);
-    const at = undoRow(n, REVERT);
-    if (keys.length === 0 && !this.#journal.begun(at)) return;
+    const rowNumber = undoRow(n, REVERT_INDEX);
+    if (keys.length === 0 && !this.#journal.hasBegun(rowNumber)) return;
     const { says, call, probe } = revertOf(change, keys);
-    await this.#journal.perform(at, `undo:${planned.name}:revert`, says, {
+    await this.#journal.perform(rowNumber, `undo:${planned.name}:revert`, says, {
       call,
       probe,
       repeat: 'refused',
@@ -198,7 +239,7 @@ export class Undoing {
     });
   }
 
-  async #settingsNow({ wanted }: SettingsChange): Promise<Settings | undefined> {
+  async #readSettings({ wanted }: SettingsChange): Promise<Settings | undefined> {
     try {
       return (await this.#lookout.now(wanted))?.settings;
     } catch (error) {
@@ -207,16 +248,14 @@ export class Undoing {
     }
   }
 
-  /** The guest or snapshot an undo would touch must carry this run's marker; otherwise it is somebody else's by now. */
-  async notOurs(undo: Pick<UndoCall, 'probe'>): Promise<NotOurs | undefined> {
-    const { probe } = undo;
+  /** A guest or snapshot that this run has made carries its marker. Without it, it is somebody else's by now. */
+  async whyNotOurs({ probe }: Pick<UndoCall, 'probe'>): Promise<NotOurs | undefined> {
     if (!('vmid' in probe) || !('type' in probe)) return undefined;
     const { node, type, vmid } = probe;
-    const seen = await this.#journal.probe(
-      probe.kind === 'snapshot-gone'
-        ? { ...probe, identity: MARKER }
-        : { kind: 'guest-gone', node, type, vmid, identity: MARKER },
-    );
+    // The probe asks whether the thing with our marker is gone, so "absent" means that it is still there.
+    let isGone: UndoCall['probe'] = { kind: 'guest-gone', node, type, vmid, identity: MARKER };
+    if (probe.kind === 'snapshot-gone') isGone = { ...probe, identity: MARKER };
+    const seen = await this.#journal.probe(isGone);
     if (seen.state === 'absent') return undefined;
     if (seen.state === 'done') return { state: 'gone', why: 'it was removed meanwhile' };
     return { state: seen.state === 'already' ? 'theirs' : 'unclear', why: seen.evidence };

@@ -10,8 +10,9 @@ import type { Json, PlannedStep } from '../../src/core/plan.ts';
 import { nodeStep, recordStep } from '../../src/core/pve/node-operations.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import type { StoredStep } from '../../src/core/store.ts';
+import { Interrupted } from '../../src/runs/interrupted.ts';
 import { Runner } from '../../src/runs/runner.ts';
-import { Interrupted, performStep } from '../../src/runs/step.ts';
+import { performStep } from '../../src/runs/step.ts';
 import { hurried } from '../fakes/bot-world.ts';
 import { approvedRequest, nodeCall as call } from '../views/node-run.ts';
 

@@ -5,7 +5,8 @@ import { Failed, type Failure, failure } from '../../src/core/failure.ts';
 import { makeLog } from '../../src/core/log.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import { RequestMessages } from '../../src/requests/messages.ts';
-import { Interrupted, performStep } from '../../src/runs/step.ts';
+import { Interrupted } from '../../src/runs/interrupted.ts';
+import { performStep } from '../../src/runs/step.ts';
 import { hurried, openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
 
 /** Runs in the places where a process dies, an answer is lost, or somebody else has been there meanwhile. */

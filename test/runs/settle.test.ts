@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import type { Cluster, ProbeAnswer } from '../../src/core/cluster.ts';
 import { migrateStep } from '../../src/core/pve/migration.ts';
 import { deleteReplicaStep, startStep } from '../../src/core/pve/operations.ts';
-import { performStep, type StepWork } from '../../src/runs/step.ts';
+import type { StepWork } from '../../src/runs/journaled-step.ts';
+import { performStep } from '../../src/runs/step.ts';
 
 /** Proxmox took the call; the looks afterwards see this, for as long as the step waits. */
 async function accepted(work: StepWork, seen: ProbeAnswer) {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { PlannedStep } from '../../src/core/plan.ts';
+import { Interrupted } from '../../src/runs/interrupted.ts';
 import { groupsOf, sideBySide } from '../../src/runs/side-by-side.ts';
-import { Interrupted } from '../../src/runs/step.ts';
 
 const step = (name: string, beside?: PlannedStep['beside']) =>
   ({ name, ...(beside ? { beside } : {}) }) as unknown as PlannedStep;

@@ -1,0 +1,203 @@
+import type { Clock } from '../core/clock.ts';
+import type { Cluster, ProbeAnswer, TaskEnd, Trace } from '../core/cluster.ts';
+import { Failed } from '../core/failure.ts';
+import type { Effect, Probe } from '../core/plan.ts';
+import { withWarnings } from '../core/request.ts';
+import type { StoredStep } from '../core/store.ts';
+import { throwIfInterrupted, unlessInterrupted } from './interrupted.ts';
+
+/** The call of one step or undo, and how to check it. A step may do only what its plan holds. */
+export interface StepWork {
+  readonly call: Effect;
+  readonly probe: Probe;
+  /** `refused`: Proxmox itself refuses a second such call, so a repeat is safe. `never`: it could do the work twice. */
+  readonly repeat: 'refused' | 'never';
+  /** This must become true after the call, within so many seconds, before the step counts as done. */
+  readonly settle?: { readonly probe: Probe; readonly seconds: number };
+  /** What people should do when `settle` did not become true in time. */
+  readonly otherwise?: string;
+  /** The call is for a guest that this run has made. */
+  readonly own?: true;
+  /** The call undoes an earlier step. */
+  readonly undoes?: true;
+  /** Says why the call may not be sent once more, for example because the run was cancelled. */
+  readonly againstRepeat?: () => Promise<string | undefined>;
+}
+
+export interface StepTools {
+  readonly writer: Cluster;
+  readonly clock: Clock;
+  /** The id of the run. */
+  readonly run: string;
+  /** It is aborted when the bot stops. */
+  readonly signal: AbortSignal;
+  /** Commits the row and its audit entry in one transaction. */
+  write(row: StoredStep, kind: string): Promise<void>;
+  onLog(line: string): void;
+  /** Says whether any step in the journal has this task. */
+  hasTask?(upid: string): Promise<boolean>;
+  /** Describes what the failed step, which began at `startedAt`, has done to running guests. */
+  interruptions?(startedAt: number): Promise<readonly string[]>;
+}
+
+const MAX_SENDS = 3;
+
+/** These probes ask for a state that may hold without this run. For them, "was so already" ends the step as done. */
+export const STATE_PROBES: readonly Probe['kind'][] = [
+  'guest-running',
+  'guest-config',
+  'guest-moved',
+  'guest-settings',
+  'disk-size',
+  'template-there',
+  'replication-disabled',
+  'backup-job-takes',
+  'backup-job-keeps',
+  'replication-gone',
+  'replication-stays',
+  'ha-entry',
+  'ceph-noout',
+  'node-verb',
+  'book',
+];
+
+/**
+ * A step that is under way: its row in the journal, and what has been seen of its result so far. It sends no call and
+ * decides nothing; step.ts and lost-answer.ts do.
+ */
+export class JournaledStep {
+  readonly work: StepWork;
+  readonly tools: StepTools;
+  /** They go into the note if the step ends as done. */
+  warnings: readonly string[] = [];
+  #row: StoredStep;
+  #taskEnd: TaskEnd | undefined;
+
+  constructor(work: StepWork, row: StoredStep, tools: StepTools) {
+    this.work = work;
+    this.#row = row;
+    this.tools = tools;
+  }
+
+  get row(): StoredStep {
+    return this.#row;
+  }
+
+  /** How the task of the latest call ended, once that has been seen. */
+  get taskEnd(): TaskEnd | undefined {
+    return this.#taskEnd;
+  }
+
+  /** The call was sent more than once, so an earlier try may have got through unseen. */
+  get wasRepeated(): boolean {
+    return this.#row.sent > 1;
+  }
+
+  get isRepeatable(): boolean {
+    return this.work.repeat === 'refused' && this.#row.sent < MAX_SENDS;
+  }
+
+  /** The time since the call was first sent. */
+  get elapsedMs(): number {
+    return this.tools.clock.now() - (this.#row.startedAt ?? 0);
+  }
+
+  get #trace(): Trace {
+    const { startedAt, upid } = this.#row;
+    const trace = { run: this.tools.run, intentAt: startedAt ?? this.tools.clock.now() };
+    return upid ? { ...trace, upid } : trace;
+  }
+
+  /** Changes the row in memory only. The next write stores the change too. */
+  update(patch: Partial<StoredStep>): void {
+    this.#row = { ...this.#row, ...patch };
+  }
+
+  /** Writes down that the call is about to be sent. */
+  async writeIntent(): Promise<void> {
+    const startedAt = this.#row.startedAt ?? this.tools.clock.now();
+    this.#taskEnd = undefined;
+    await this.#write({ state: 'intent', sent: this.#row.sent + 1, startedAt, upid: undefined }, 'intent');
+  }
+
+  /** Writes down which task the call became. */
+  async writeTask(upid: string | undefined): Promise<void> {
+    await this.#write({ upid }, 'task');
+  }
+
+  /** Writes down the result. `ours` says that the effect is known to be this run's doing, so that an undo may touch it. */
+  async end(state: 'done' | 'failed' | 'in-doubt', why: string, { ours = false } = {}): Promise<StoredStep> {
+    const interruptions = state === 'failed' ? await this.#interruptions() : [];
+    const warnings = state === 'done' ? this.warnings : [];
+    const note = withWarnings([why, ...interruptions].join('\n'), warnings);
+    return this.#write({ state, note, ours, endedAt: this.tools.clock.now() }, 'result');
+  }
+
+  async #write(patch: Partial<StoredStep>, auditKind: string): Promise<StoredStep> {
+    this.update(patch);
+    await this.tools.write(this.#row, auditKind);
+    return this.#row;
+  }
+
+  async #interruptions(): Promise<readonly string[]> {
+    // Only a task can interrupt a guest.
+    const hadTask = this.#row.upid !== undefined || this.#taskEnd !== undefined;
+    if (!hadTask || !this.tools.interruptions) return [];
+    return this.tools.interruptions(this.#trace.intentAt);
+  }
+
+  /** Asks the cluster what is so now. A cluster that does not answer gives `unknown`. */
+  async probe(probe: Probe = this.work.probe): Promise<ProbeAnswer> {
+    try {
+      const seen = await this.tools.writer.probe(probe, this.#trace);
+      if (seen.result !== undefined) this.update({ result: seen.result });
+      return seen;
+    } catch (error) {
+      if (!(error instanceof Failed)) throw error;
+      return { state: 'unknown', evidence: error.failure.why, silent: true };
+    }
+  }
+
+  /** Says whether the probe found the wanted state, although not provably by this run, and that is enough for this step. */
+  isAlreadySo({ state }: ProbeAnswer): boolean {
+    return state === 'already' && STATE_PROBES.includes(this.work.probe.kind);
+  }
+
+  /**
+   * Follows a task to its end, and keeps its warnings and its result. A task may take hours. A bot that stops does not
+   * wait for it, since its UPID is in the journal.
+   */
+  async awaitTask(upid: string): Promise<TaskEnd> {
+    const following = this.tools.writer.followTask(upid, (line) => this.log(line));
+    const end = await unlessInterrupted(following, this.tools).finally(() => throwIfInterrupted(this.tools.signal));
+    this.#taskEnd = end;
+    this.warnings = taskWarnings(end);
+    if (end.ok && end.result !== undefined) this.update({ result: end.result });
+    return end;
+  }
+
+  /** Throws Interrupted if the bot stops meanwhile. */
+  async wait(ms: number): Promise<void> {
+    await this.tools.clock.wait(ms, this.tools.signal);
+    throwIfInterrupted(this.tools.signal);
+  }
+
+  /** Passes on a line that a task or a node has printed, unless the bot is stopping. */
+  log(line: string): void {
+    if (!this.tools.signal.aborted) this.tools.onLog(line);
+  }
+}
+
+/** The first line is the exit status. The others are what the task's log says of the cause. */
+export function describeTaskFailure({ cause = [], exit, killed }: TaskEnd): string {
+  if (killed) return `the task was killed: ${exit}`;
+  return [exit, ...cause].join('\n');
+}
+
+/** The failure of a task is a warning too, since its step may end as done all the same. */
+function taskWarnings(end: TaskEnd): readonly string[] {
+  if (!end.ok) return [describeTaskFailure(end)];
+  if (end.warnings === 0) return [];
+  if (end.warned?.length) return end.warned;
+  return [`its task ended with ${end.exit}: read its log in Proxmox`];
+}
