@@ -2,34 +2,41 @@ import { either, type People } from '../access/people.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { Planning } from './planning.ts';
 
-/** Whose approval would not count, whatever their role: who asked, who has approved, whose second factor it would end. */
+/** Lists the people whose approval would not count, whatever their role. */
 export function cannotApprove({ action, plan, requester, votes }: RequestRecord): readonly string[] {
-  const said = votes.filter(({ kind }) => kind === 'approve').map(({ person }) => person);
-  return [requester, ...said, ...(action === 'factor.reset' ? [plan.target.id] : [])];
+  const haveApproved = votes.filter(({ kind }) => kind === 'approve').map(({ person }) => person);
+  const excluded = [requester, ...haveApproved];
+  // Nobody approves the reset of their own second factor.
+  if (action === 'factor.reset') excluded.push(plan.target.id);
+  return excluded;
 }
 
-interface Deciders {
+interface ApproversParts {
   readonly people: People;
   readonly planning: Pick<Planning, 'mayDecide'>;
 }
 
 /**
- * The same, and those whom a policy keeps from approving this one, as for its pool. Where it keeps everybody, it is
- * rather about the time or the channel, and nobody is singled out.
+ * Lists the people whose approval would not count, and those whom a policy keeps from approving this request, as for its
+ * pool. Where a policy keeps everybody, it is rather about the time or the channel, and nobody is singled out.
  */
-export function notToCall(request: RequestRecord, role: string, { people, planning }: Deciders): readonly string[] {
+export function notToCall(
+  request: RequestRecord,
+  role: string,
+  { people, planning }: ApproversParts,
+): readonly string[] {
   const except = cannotApprove(request);
   const holders = people.mayBeHere.filter(({ id, roles }) => roles.includes(role) && !except.includes(id));
   const able = holders.filter(
-    (one) => planning.mayDecide('approve', request, one, request.place, true).answer !== 'denied',
+    (holder) => planning.mayDecide('approve', request, holder, request.place, true).answer !== 'denied',
   );
   if (able.length === 0) return except;
   const unable = new Set(holders.map(({ id }) => id)).difference(new Set(able.map(({ id }) => id)));
   return [...except, ...unable];
 }
 
-/** Who could still approve it: by name where they are known. */
-export function approversOf(request: RequestRecord, role: string, parts: Deciders): string {
+/** Says who could still approve the request: by name where they are known, and otherwise by the role. */
+export function approversOf(request: RequestRecord, role: string, parts: ApproversParts): string {
   const { people } = parts;
   const except = notToCall(request, role, parts);
   const names = people.namesWith(role, except);

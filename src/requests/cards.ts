@@ -1,23 +1,21 @@
 import { typedAgain } from '../commands/parse.ts';
-import type { Card } from '../core/card.ts';
+import type { Action, Card } from '../core/card.ts';
 import type { Answered } from '../core/command.ts';
 import { wayBack } from '../core/plan.ts';
 import { planned } from '../core/plan-title.ts';
-import {
-  type RequestRecord,
-  type RunRecord,
-  STOPPED_ON_REQUEST,
-  type StepRecord,
-  warningsOf,
-} from '../core/request.ts';
-import { duration } from '../core/text/format.ts';
+import type { RequestRecord, RunRecord } from '../core/request.ts';
 import { said } from '../core/text/said.ts';
 import { quoted } from './denial.ts';
+import { failedRunCard, unknownResultCard } from './failed-cards.ts';
 import { sentence } from './failures.ts';
 import { buttonRef, type CardScene, footer, planCard } from './plan-card.ts';
+import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
 import { waitingCard } from './waiting.ts';
 
-/** The one card of a request, in whatever state it is; what a command itself shows is in its handler. */
+/** An expired card offers its command to be typed again up to this length. A longer one is in `approval show`. */
+const MAX_COMMAND_LENGTH = 200;
+
+/** Makes the one card of a request, in whatever state it is. A command's own preview and result are in its handler. */
 export function requestCard(request: RequestRecord, scene: CardScene): Answered {
   switch (request.state) {
     case 'waiting':
@@ -30,112 +28,89 @@ export function requestCard(request: RequestRecord, scene: CardScene): Answered 
     case 'done':
       return doneCard(request, scene);
     case 'failed':
-      return failedCard(request, scene);
+      return failedRunCard(request, scene);
     case 'in-doubt':
-      return unknownCard(request, scene);
+      return unknownResultCard(request, scene);
     default:
-      return endedCard(request, scene);
+      return neverRanCard(request, scene);
   }
 }
 
 function approvedCard(request: RequestRecord, scene: CardScene): Card {
-  const card = planCard(request, scene);
+  const card: Card = { ...planCard(request, scene), tone: 'busy' };
+  if (!request.note)
+    return { ...card, title: `Approved, starts now: ${planned(request.plan)}`, footer: footer(request, scene) };
+  // The note says for which other run it waits. Only then is there time to cancel it.
   return {
     ...card,
-    title: `Approved, ${request.note ? 'not started yet' : 'starts now'}: ${planned(request.plan)}`,
-    tone: 'busy',
-    lines: [...(request.note ? request.note.split('\n').map(sentence) : []), ...(card.lines ?? [])],
-    // Only while it waits for another run is there time to change one's mind.
-    ...(request.note
-      ? { actions: [{ ref: buttonRef(request.id, 'withdraw', request.fingerprint), label: 'Cancel request' }] }
-      : {}),
+    title: `Approved, not started yet: ${planned(request.plan)}`,
+    lines: [...request.note.split('\n').map(sentence), ...(card.lines ?? [])],
+    actions: [{ ref: buttonRef(request.id, 'withdraw', request.fingerprint), label: 'Cancel request' }],
     footer: footer(request, scene),
   };
 }
-
-/** A step that runs is never cut off: the only one, without a way back, cannot be stopped. */
-const stops = ({ plan }: RequestRecord): boolean => plan.steps.length > 1 || wayBack(plan);
 
 function runningCard(request: RequestRecord, scene: CardScene): Card {
   const total = request.plan.steps.length;
-  const own = scene.steps.filter((step) => !step.name.startsWith('undo:'));
-  const done = own.filter((step) => step.state === 'done').length;
-  const current = scene.steps.filter((step) => step.state === 'intent').map(({ says }) => says);
+  const done = scene.steps.filter((step) => step.state === 'done' && !isUndoStep(step)).length;
+  const underWay = scene.steps.filter((step) => step.state === 'intent').map(({ says }) => says);
   const isUndoing = request.state === 'undoing';
-  const step = total > 1 ? `, step ${Math.min(done + 1, total)} of ${total}` : '';
-  const ends = current.length > 1 ? 'The steps that run now end first' : 'The step that runs now ends first';
-  const then = wayBack(request.plan) ? 'then what was done is undone' : 'then nothing more begins';
+
+  const lines: string[] = [];
+  if (isUndoing) lines.push(sentence(request.note));
+  if (scene.stopping) lines.push(describeStopping(request, underWay.length));
+  const details = [...begunStepLines(scene.steps)];
+  if (scene.log) details.push(scene.log);
+  const betweenSteps = isUndoing ? 'Undoing what was done' : 'Getting ready';
   return {
-    title: `${isUndoing ? 'Undoing' : scene.stopping ? 'Stopping' : `Running${step}`}: ${planned(request.plan)}`,
+    title: `${runningState(request, scene, done)}: ${planned(request.plan)}`,
     tone: 'busy',
-    lines: [...(isUndoing ? [sentence(request.note)] : []), ...(scene.stopping ? [`${ends}, ${then}.`] : [])],
-    progress: { done, total, says: currentText(current) || (isUndoing ? 'Undoing what was done' : 'Getting ready') },
-    ...(isUndoing || scene.stopping || !stops(request)
-      ? {}
-      : {
-          actions: [
-            {
-              ref: buttonRef(request.id, 'stop', request.fingerprint),
-              label: wayBack(request.plan) ? 'Stop and undo' : 'Stop here',
-              style: 'danger' as const,
-            },
-          ],
-        }),
-    details: [...stepLines(scene.steps), ...(scene.log ? [scene.log] : [])],
+    lines,
+    progress: { done, total, says: summarizeSteps(underWay) || betweenSteps },
+    actions: stopButton(request, scene),
+    details,
     footer: footer(request, scene),
   };
 }
 
-/** The details name all of them. */
-const currentText = ([first = '', ...others]: readonly string[]): string =>
-  others.length > 0 ? `${first}, and ${others.length} more` : first;
+function runningState({ plan, state }: RequestRecord, scene: CardScene, stepsDone: number): string {
+  if (state === 'undoing') return 'Undoing';
+  if (scene.stopping) return 'Stopping';
+  const total = plan.steps.length;
+  if (total > 1) return `Running, step ${Math.min(stepsDone + 1, total)} of ${total}`;
+  return 'Running';
+}
 
-const stepLines = (steps: readonly StepRecord[], said = ''): readonly string[] =>
-  steps.filter(({ state }) => state !== 'pending').map((step) => stepLine(step, said));
+function describeStopping({ plan }: RequestRecord, stepsUnderWay: number): string {
+  const first = stepsUnderWay > 1 ? 'The steps that run now end first' : 'The step that runs now ends first';
+  if (wayBack(plan)) return `${first}, then what was done is undone.`;
+  return `${first}, then nothing more begins.`;
+}
 
-const MARKS = {
-  pending: '·',
-  intent: '…',
-  done: '✓',
-  failed: '✗',
-  'in-doubt': '?',
-  undone: '↩',
-  'undo-failed': '✗',
-} as const;
+function stopButton({ fingerprint, id, plan, state }: RequestRecord, scene: CardScene): Action[] | undefined {
+  if (state === 'undoing' || scene.stopping) return undefined;
+  // A step that is under way is never cut off, so a run of one step without an undo cannot be stopped.
+  if (plan.steps.length <= 1 && !wayBack(plan)) return undefined;
+  const label = wayBack(plan) ? 'Stop and undo' : 'Stop here';
+  return [{ ref: buttonRef(id, 'stop', fingerprint), label, style: 'danger' }];
+}
 
-/** A step does not repeat a reason that is `said` already. */
-function stepLine({ endedAt, note, says, startedAt, state }: StepRecord, said: string): string {
-  const seconds = startedAt !== undefined && endedAt !== undefined ? (endedAt - startedAt) / 1000 : undefined;
-  const took = seconds === undefined ? '' : ` (${seconds < 10 ? `${seconds.toFixed(1)} s` : duration(seconds)})`;
-  const why = note.split('\n')[0] ?? '';
-  const ended = { failed: 'failed', 'in-doubt': 'result unknown', undone: 'undone' }[state as string];
-  const result = ended !== undefined && state !== 'undone' && why !== '' && !said.includes(why) ? why : ended;
-  return `${MARKS[state]} ${says}${result === undefined ? '' : `: ${result}`}${took}`;
+/** The progress names only the first step, since the details list them all. */
+function summarizeSteps([first = '', ...others]: readonly string[]): string {
+  if (others.length === 0) return first;
+  return `${first}, and ${others.length} more`;
 }
 
 function doneCard(request: RequestRecord, scene: CardScene): Answered {
   if (scene.lapse && !scene.over) return { ...scene.lapse.card, footer: footer(request, scene) };
-  const run: RunRecord = {
-    id: request.id,
-    state: request.state,
-    steps: scene.steps,
-    left: request.left,
-    approvedAt: request.approvedAt,
-    startedAt: request.startedAt,
-    endedAt: request.endedAt,
-    ...(scene.over ? { over: true } : {}),
-  };
-  const result = scene.command?.result(request.plan, run) ?? {
-    title: `Done: ${planned(request.plan)}`,
-    tone: 'good' as const,
-  };
-  const { notes } = request.plan;
-  const card = notes ? { ...result, lines: [...(result.lines ?? []), ...notes] } : result;
-  const warnings = warningLines(
-    request,
-    scene.steps,
-    (line) => scene.command?.tellsItself?.(request.plan, line) ?? false,
-  );
+  const { id, state, left, approvedAt, startedAt, endedAt, plan } = request;
+  const over = scene.over ? true : undefined;
+  const run: RunRecord = { id, state, steps: scene.steps, left, approvedAt, startedAt, endedAt, over };
+  let card: Answered = scene.command?.result(plan, run) ?? { title: `Done: ${planned(plan)}`, tone: 'good' };
+  if (plan.notes) card = { ...card, lines: [...(card.lines ?? []), ...plan.notes] };
+
+  const isShownByCommand = (line: string) => scene.command?.tellsItself?.(plan, line) ?? false;
+  const warnings = stepWarningLines(request, scene.steps, isShownByCommand);
   if (warnings.length === 0) return { ...card, footer: footer(request, scene) };
   return {
     ...card,
@@ -146,127 +121,30 @@ function doneCard(request: RequestRecord, scene: CardScene): Answered {
   };
 }
 
-const MOST_WARNINGS = 12;
-
-/** Of the steps that were done and stay. Where a run has several, each warning says of which it is. */
-function warningLines(
-  { plan }: RequestRecord,
-  steps: readonly StepRecord[],
-  isTold: (line: string) => boolean = () => false,
-): readonly string[] {
-  const lines = steps
-    .filter(({ state }) => state === 'done')
-    .flatMap((step) => {
-      const [first, ...others] = warningsOf(step).filter((line) => !isTold(line));
-      const heading = plan.steps.length > 1 ? `Warning (${step.says})` : 'Warning';
-      return first === undefined ? [] : [`${heading}: ${first}`, ...others];
-    });
-  const more = lines.length - MOST_WARNINGS;
-  return more > 1 ? [...lines.slice(0, MOST_WARNINGS), `… and ${more} more lines, in the thread`] : lines;
-}
-
-/** What to type on a node, and everything else that is still there. */
-function leftOf({ left }: RequestRecord) {
-  const code = left.filter((line) => line.startsWith('ssh '));
-  const onlyLooks = code.every((line) => / (?:journalctl|grep|ls|cat) /.test(line));
-  return { code, onlyLooks, rest: left.filter((line) => !line.startsWith('ssh ')) };
-}
-
-function failedCard(request: RequestRecord, scene: CardScene): Card {
-  const { code, onlyLooks, rest } = leftOf(request);
-  const stay = new Set(scene.steps.flatMap(({ name, state }) => (['pending', 'undone'].includes(state) ? [] : [name])));
-  const isEach = request.plan.steps.some(({ alone, name }) => alone && stay.has(name));
-  const isUndone = scene.steps.some(
-    ({ name, state }) => state === 'undone' || (state === 'done' && name.startsWith('undo:')),
-  );
-  const isStopped = request.note.startsWith(STOPPED_ON_REQUEST);
-  const begun = new Set(scene.steps.filter(({ state }) => state !== 'pending').map(({ name }) => name));
-  const open = isStopped && isEach ? request.plan.steps.filter(({ name }) => !begun.has(name)) : [];
-  // Only a person ends what nobody knew the result of.
-  const isClosed = scene.steps.some(({ name, state }) => state === 'in-doubt' && !name.startsWith('undo:'));
-  const result = isClosed
-    ? ', result unknown'
-    : scene.steps.length === 0
-      ? ', nothing changed'
-      : rest.length > 0
-        ? ', partly done'
-        : isEach
-          ? ' in part'
-          : isUndone
-            ? ', undone'
-            : '';
-  const end = isClosed
-    ? rest
-    : rest.length > 0
-      ? ['Still there:', ...rest]
-      : scene.steps.length === 0 || isUndone
-        ? []
-        : [isEach ? 'What was done stays.' : 'There is nothing to clean up.'];
-  return {
-    title: `${isClosed ? 'Closed' : isStopped ? 'Stopped' : 'FAILED'}${result}: ${planned(request.plan)}`,
-    tone: isClosed ? 'plain' : 'bad',
-    lines: [
-      ...request.note
-        .split('\n')
-        .filter((line) => !rest.some((left) => left.endsWith(`: ${line}`)))
-        .map(sentence),
-      ...end,
-      ...warningLines(request, scene.steps),
-      ...(open.length > 0 ? [`Not begun: ${open.map(({ says }) => says).join('; ')}`] : []),
-      ...(code.length > 0 ? [onlyLooks ? 'To see what happened:' : 'To clear it:'] : []),
-    ],
-    ...(code.length > 0 ? { code } : {}),
-    details: stepLines(scene.steps, [request.note, ...rest].join('\n')),
-    footer: footer(request, scene),
-  };
-}
-
-function unknownCard(request: RequestRecord, scene: CardScene): Card {
-  const { code, rest } = leftOf(request);
-  const { target } = request.plan;
-  const what = target.vmid === undefined ? target.name : `${target.vmid} ${target.name}`;
-  return {
-    title: `Result UNKNOWN: ${planned(request.plan)}`,
-    tone: 'bad',
-    lines: [
-      ...request.note.split('\n').map(sentence),
-      ...rest,
-      ...warningLines(request, scene.steps),
-      `Next: check ${what} in Proxmox, then close this: ${scene.root}run cancel id:${request.id}`,
-      ...(request.plan.locks.length > 0 ? [`Until then, other changes to ${what} wait.`] : []),
-    ],
-    ...(code.length > 0 ? { code } : {}),
-    details: stepLines(scene.steps, [request.note, ...rest].join('\n')),
-    footer: footer(request, scene),
-  };
-}
-
-/** Denied, cancelled, expired or outdated: nothing was changed, and what it would have done is only for the record. */
-function endedCard(request: RequestRecord, scene: CardScene): Card {
-  const { facts = [], lines = [], details = [] } = planCard(request, scene);
+/** The request was denied, cancelled, expired or outdated. What it would have done is kept only in the details. */
+function neverRanCard(request: RequestRecord, scene: CardScene): Card {
+  const { facts = [], lines: planLines = [], details = [] } = planCard(request, scene);
   const { note, plan, state } = request;
-  const denier = request.votes.find(({ kind }) => kind === 'deny');
-  const by = / by (.+)$/.exec(note)?.[1];
-  const result = {
-    denied: denier ? `DENIED by ${scene.nameOf(denier.person)}` : 'DENIED by policy',
-    withdrawn: by ? `Cancelled by ${by}` : 'Cancelled',
-    expired: 'Expired',
-    superseded: 'Outdated, see the newer card',
-  }[state as string];
-  const again = `${scene.root}${typedAgain(request.command, request.options)}`;
+  const denial = request.votes.find(({ kind }) => kind === 'deny');
+  const endedBy = / by (.+)$/.exec(note)?.[1];
+
+  let result: string = state;
+  if (state === 'denied') result = denial ? `DENIED by ${scene.nameOf(denial.person)}` : 'DENIED by policy';
+  if (state === 'withdrawn') result = endedBy ? `Cancelled by ${endedBy}` : 'Cancelled';
+  if (state === 'expired') result = 'Expired';
+  if (state === 'superseded') result = 'Outdated, see the newer card';
+
+  const lines = [...quoted(denial?.reason)];
+  if (note && !denial && endedBy === undefined) lines.push(sentence(note));
+  lines.push('Nothing was changed.');
+  const command = `${scene.root}${typedAgain(request.command, request.options)}`;
+  if (state === 'expired' && command.length <= MAX_COMMAND_LENGTH)
+    lines.push(`Next: if it is still needed, ${command}`);
   return {
-    title: `${result ?? state}: ${planned(plan)}`,
+    title: `${result}: ${planned(plan)}`,
     tone: 'plain',
-    lines: [
-      ...quoted(denier?.reason),
-      ...(note && !denier && by === undefined ? [sentence(note)] : []),
-      'Nothing was changed.',
-      ...(state === 'expired' && again.length <= LONGEST_AGAIN ? [`Next: if it is still needed, ${again}`] : []),
-    ],
-    details: [...lines, ...facts.map(({ label, value }) => said`${label}: ${value}`), ...details],
+    lines,
+    details: [...planLines, ...facts.map(({ label, value }) => said`${label}: ${value}`), ...details],
     footer: footer(request, scene),
   };
 }
-
-/** A command that is longer is in `approval show`. */
-const LONGEST_AGAIN = 200;

@@ -2,28 +2,29 @@ import type { Card } from '../core/card.ts';
 import type { Place } from '../core/chat.ts';
 import { planned } from '../core/plan-title.ts';
 import type { RequestRecord } from '../core/request.ts';
+import { HOUR, toMs } from '../core/time-units.ts';
 
-/** Who asked has looked away by then, and an edited card rings no phone. */
+/** A denial gets a message of its own: the requester has looked away by then, and an edited card notifies nobody. */
 
-/** After so long they know, or have asked again, milliseconds. */
-const NEWS = 3_600_000;
+/** After this time the requester knows of the denial, or has asked again. */
+const FRESH_MS = toMs(HOUR);
 
-/** Somebody else's no, which who asked has not read yet. */
+/** Says whether somebody else has denied a person's request so recently that they may not know yet. */
 export function isFreshDenial({ actor, endedAt, requester, state, votes }: RequestRecord, now: number): boolean {
-  const denier = votes.find(({ kind }) => kind === 'deny');
-  const isNews = state === 'denied' && endedAt !== undefined && now - endedAt < NEWS;
-  return isNews && actor.platform !== 'bot' && denier !== undefined && denier.person !== requester;
+  const denial = votes.find(({ kind }) => kind === 'deny');
+  const isFresh = state === 'denied' && endedAt !== undefined && now - endedAt < FRESH_MS;
+  return isFresh && actor.platform !== 'bot' && denial !== undefined && denial.person !== requester;
 }
 
 export function denialCard(request: RequestRecord, nameOf: (person: string) => string, { platform }: Place): Card {
-  const denier = request.votes.find(({ kind }) => kind === 'deny');
+  const denial = request.votes.find(({ kind }) => kind === 'deny');
   return {
-    title: `DENIED by ${nameOf(denier?.person ?? '')}: ${planned(request.plan)}`,
+    title: `DENIED by ${nameOf(denial?.person ?? '')}: ${planned(request.plan)}`,
     tone: 'warning',
-    lines: quoted(denier?.reason),
+    lines: quoted(denial?.reason),
     mentions: request.actor.platform === platform ? [request.actor.id] : [],
   };
 }
 
-/** In their own words. */
+/** A reason is shown in quotes, since it is in a person's own words. */
 export const quoted = (reason: string | undefined): readonly string[] => (reason ? [`"${reason}"`] : []);

@@ -9,14 +9,15 @@ import type { RequestRecord } from '../core/request.ts';
 import type { Button, ButtonVerb, NewAudit } from '../core/store.ts';
 import { buttonRef } from './plan-card.ts';
 
-/** A request as it is first stored: its record, its buttons, and what the audit says of it. */
+/** These functions make a request as it is first stored: its record, its buttons, and its entries in the audit. */
 
 export interface Submitter {
   readonly person: Person;
   readonly actor: Actor;
   readonly place: Place;
-  /** The request whose plan this one takes the place of, and why. */
+  /** The earlier request whose plan has changed, and which this one replaces. */
   readonly replaces?: RequestRecord;
+  /** Why people are asked again. */
   readonly note?: string;
 }
 
@@ -50,10 +51,21 @@ export function draftOf(
 
 const VERBS: readonly ButtonVerb[] = ['approve', 'deny', 'confirm', 'withdraw', 'stop', 'break-glass', 'review'];
 
-export const buttonsOf = ({ fingerprint: print, id }: RequestRecord): Button[] =>
-  VERBS.map((verb) => ({ ref: buttonRef(id, verb, print), request: id, verb, fingerprint: print }));
+export function buttonsOf(request: RequestRecord): Button[] {
+  return VERBS.map((verb) => ({
+    ref: buttonRef(request.id, verb, request.fingerprint),
+    request: request.id,
+    verb,
+    fingerprint: request.fingerprint,
+  }));
+}
 
-const entry = ({ createdAt: at, id }: RequestRecord, kind: string, who: string, body: NewAudit['body']): NewAudit => ({
+const auditEntry = (
+  { createdAt: at, id }: RequestRecord,
+  kind: string,
+  who: string,
+  body: NewAudit['body'],
+): NewAudit => ({
   at,
   id,
   kind,
@@ -61,11 +73,18 @@ const entry = ({ createdAt: at, id }: RequestRecord, kind: string, who: string, 
   body,
 });
 
-const aboutOf = ({ cluster, target: { vmid } }: Plan) => ({ cluster, ...(vmid === undefined ? {} : { vmid }) });
+function clusterAndVmid({ cluster, target: { vmid } }: Plan): NewAudit['body'] {
+  return vmid === undefined ? { cluster } : { cluster, vmid };
+}
 
 export function refusedEntry(draft: RequestRecord, verdict: Verdict): NewAudit {
   const { command, options, plan, requester } = draft;
-  return entry(draft, 'refused', requester, { command, ...aboutOf(plan), options, verdict: { ...verdict } });
+  return auditEntry(draft, 'refused', requester, {
+    command,
+    ...clusterAndVmid(plan),
+    options,
+    verdict: { ...verdict },
+  });
 }
 
 export function submittedEntries(
@@ -73,22 +92,26 @@ export function submittedEntries(
   { answer, needs, policies }: Verdict,
   replaces: RequestRecord | undefined,
 ): NewAudit[] {
-  const { actor, command, fingerprint: print, id, note, options, place, plan, requester } = record;
-  const replaced = replaces && entry(record, 'outcome', 'bot', { state: 'superseded', by: id, why: note });
-  return [
-    entry(record, 'request', requester, {
-      command,
-      version: plan.version,
-      options,
-      ...aboutOf(plan),
-      actor: { ...actor },
-      place: { ...place },
-      ...(replaces ? { replaces: replaces.id } : {}),
-    }),
-    entry(record, 'plan', 'bot', { fingerprint: print, plan: withoutScripts(plan) }),
-    entry(record, 'verdict', 'bot', { answer, needs, policies }),
-    ...(replaces && replaced ? [{ ...replaced, id: replaces.id }] : []),
+  const { actor, command, id, note, options, place, plan, requester } = record;
+  const asked: Record<string, unknown> = {
+    command,
+    version: plan.version,
+    options,
+    ...clusterAndVmid(plan),
+    actor: { ...actor },
+    place: { ...place },
+  };
+  if (replaces) asked['replaces'] = replaces.id;
+  const entries = [
+    auditEntry(record, 'request', requester, asked),
+    auditEntry(record, 'plan', 'bot', { fingerprint: record.fingerprint, plan: withoutScripts(plan) }),
+    auditEntry(record, 'verdict', 'bot', { answer, needs, policies }),
   ];
+  if (replaces) {
+    const superseded = auditEntry(record, 'outcome', 'bot', { state: 'superseded', by: id, why: note });
+    entries.push({ ...superseded, id: replaces.id });
+  }
+  return entries;
 }
 
 /**
@@ -100,11 +123,12 @@ function withoutScripts<T>(value: T): T {
   if (value === null || typeof value !== 'object') return value;
   const copy = Object.fromEntries(Object.entries(value).map(([key, item]) => [key, withoutScripts(item)]));
   const { args, asIs } = copy as Partial<NodeCall>;
-  const left = asIs && Object.fromEntries(asIs.map((name) => [name, '(left out)']));
-  return (left ? { ...copy, args: { ...args, ...left } } : copy) as T;
+  if (!asIs) return copy as T;
+  const placeholders = Object.fromEntries(asIs.map((name) => [name, '(left out)']));
+  return { ...copy, args: { ...args, ...placeholders } } as T;
 }
 
-/** Eight letters and digits without look-alikes: 40 random bits. */
+/** An id is 40 random bits, written as eight letters and digits that cannot be mistaken for each other. */
 export function newId(): string {
   const alphabet = '0123456789abcdefghjkmnpqrstvwxyz';
   return [...randomBytes(8)].map((byte) => alphabet[byte & 31]).join('');

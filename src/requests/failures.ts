@@ -3,33 +3,31 @@ import type { Failure } from '../core/failure.ts';
 import type { Person } from '../core/person.ts';
 import type { Verdict } from '../core/policy.ts';
 
-/** Cards that say why something did not happen, to whoever asked for it. */
+/** These cards say why something did not happen. Only the person who asked sees them. */
 
 export function failureCard(failure: Failure, details: readonly string[] = []): Card {
-  const tone =
-    failure.kind === 'unavailable' || failure.kind === 'internal' || failure.kind === 'in-doubt' ? 'bad' : 'warning';
+  const isSerious = failure.kind === 'unavailable' || failure.kind === 'internal' || failure.kind === 'in-doubt';
   const lines = failure.why
     .split('\n')
     .filter((line) => line !== '')
     .map(sentence);
-  return {
-    title: failure.what,
-    tone,
-    lines: [...lines, ...(failure.next ? [`Next: ${failure.next}`] : [])],
-    ...(details.length > 0 ? { details } : {}),
-    private: true,
-  };
+  if (failure.next) lines.push(`Next: ${failure.next}`);
+  let card: Card = { title: failure.what, tone: isSerious ? 'bad' : 'warning', lines };
+  if (details.length > 0) card = { ...card, details };
+  return { ...card, private: true };
 }
 
-/** How a reason may begin that is no name: `ovh2 is offline` keeps its small letter. */
-const BEGINS =
+/** These beginnings of a reason are known not to be names. */
+const PLAIN_BEGINNING =
   /^(?:(?:an?|accepted|all|another|at|cancelled|denied|for|in|it|its|most|no|nobody|none|not|nothing|only|one|other|several|somebody|stopped|the|there|they|this|what|waits|who|you|your)\b|[a-z]+(?: \S+)? failed: )/;
 
-/** With a capital where that changes no name. */
-export const sentence = (text: string): string =>
-  BEGINS.test(text) ? text.charAt(0).toUpperCase() + text.slice(1) : text;
+/** Capitalises a reason unless it may begin with a name: `ovh2 is offline` keeps its small letter. */
+export function sentence(text: string): string {
+  if (!PLAIN_BEGINNING.test(text)) return text;
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
 
-/** What policy refuses to this person, as a failure; `next` says whom to ask. */
+/** Turns the refusal of a policy into a failure. `next` says whom to ask, and `doubt` that some roles are unknown. */
 export function notAllowed(
   what: string,
   { part, unpermitted, why }: Verdict,
@@ -38,23 +36,29 @@ export function notAllowed(
   doubt?: string,
 ): Failure {
   const reason = unpermitted ? rolesInWords(roles) : (part?.why ?? why);
-  const lines = [...(part?.lines ?? []), reason, ...(doubt ? [doubt] : [])];
-  const others = part?.instead === undefined ? '' : `. For the other guests alone: ${part.instead}`;
-  return { kind: 'forbidden', what, why: lines.join('\n'), next: `${next}${others}` };
+  const lines = [...(part?.lines ?? []), reason];
+  if (doubt) lines.push(doubt);
+  let advice = next;
+  if (part?.instead !== undefined) advice += `. For the other guests alone: ${part.instead}`;
+  return { kind: 'forbidden', what, why: lines.join('\n'), next: advice };
 }
 
 function rolesInWords(roles: readonly string[]): string {
   const [role, ...others] = roles;
   if (role === undefined) return 'You have no role here.';
   if (others.length > 0) return `Your roles do not allow it: ${roles.join(', ')}.`;
-  return `You are ${/^[aeiou]/i.test(role) ? 'an' : 'a'} ${role}.`;
+  const article = /^[aeiou]/i.test(role) ? 'an' : 'a';
+  return `You are ${article} ${role}.`;
 }
 
-/** What a policy said, for those who write policies. A refused part names its action already. */
-export const decidedBy = ({ part, policies, unpermitted, why }: Verdict): readonly string[] => [
-  ...(unpermitted && !part ? [why] : []),
-  ...(policies.length > 0 ? [`Decided by ${policies.join(', ')}`] : []),
-];
+/** The details of a refusal are for those who write policies. */
+export function decidedBy({ part, policies, unpermitted, why }: Verdict): readonly string[] {
+  const details: string[] = [];
+  // A refused part names its action already.
+  if (unpermitted && !part) details.push(why);
+  if (policies.length > 0) details.push(`Decided by ${policies.join(', ')}`);
+  return details;
+}
 
 export function brokenCard(reference: string): Card {
   return {

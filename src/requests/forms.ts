@@ -5,9 +5,9 @@ import type { Need } from '../core/policy.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { ButtonVerb } from '../core/store.ts';
 
-/** What buttons of requests ask for before they count, and what of it was answered. */
+/** This file holds the forms that the buttons of a request open before a click counts, and reads their answers. */
 
-/** Names of the fields: the target's name or number, why, and the code of a second factor. */
+/** These name the fields: the target's name or number, the reason, the code of a second factor, the note of a review. */
 const TYPED = 'typed';
 const REASON = 'reason';
 const CODE = 'code';
@@ -15,34 +15,35 @@ const NOTE = 'note';
 
 /** A reason stands on cards, where nobody reads an essay. */
 const REASON_MAX = 400;
-/** {@link PromptField.label} and {@link PromptField.hint}. */
+/** These are the limits of {@link PromptField.label} and {@link PromptField.hint}. */
 const LABEL_MAX = 45;
 const HINT_MAX = 100;
 
-/** What must be typed to confirm: the number where there is one, since it is what cannot be mistaken. */
+/** People confirm by typing the vmid, since it cannot be mistaken. A target without one is confirmed by its name. */
 export function typedWord(request: Pick<RequestRecord, 'plan'>): string {
-  return request.plan.target.vmid === undefined ? request.plan.target.name : String(request.plan.target.vmid);
+  const { name, vmid } = request.plan.target;
+  return vmid === undefined ? name : String(vmid);
 }
 
-/** The form behind a button; undefined when a click is enough. `code`: that of a second factor, too. */
+const hasNeed = (needs: readonly Need[], kind: Need['kind']): boolean => needs.some((need) => need.kind === kind);
+
+/** Returns the form behind a button, or undefined when a click is enough. */
 export function promptFor(
   verb: ButtonVerb,
   request: RequestRecord,
-  asks: readonly Need[],
-  code: boolean,
+  needs: readonly Need[],
+  needsSecondFactor: boolean,
 ): Prompt | undefined {
   if (verb === 'review') return reviewForm;
-  if (verb === 'deny') return { title: 'Deny', fields: [whyNot(asks.some(({ kind }) => kind === 'reason'))] };
+  if (verb === 'deny') return { title: 'Deny', fields: [denialReasonField(hasNeed(needs, 'reason'))] };
   const isOverride = verb === 'break-glass';
-  const fields = [
-    ...(asks.some(({ kind }) => kind === 'reason')
-      ? [reasonField(isOverride ? 'What is the emergency?' : 'Why is it needed?')]
-      : []),
-    ...(asks.some(({ kind }) => kind === 'typed-confirmation') ? [wordField(request)] : []),
-    ...(code ? [codeField] : []),
-  ];
-  const title = isOverride ? 'Emergency override' : verb === 'approve' ? 'Approve' : 'Confirm';
-  return fields.length > 0 ? { title, fields } : undefined;
+  const fields: PromptField[] = [];
+  if (hasNeed(needs, 'reason')) fields.push(reasonField(isOverride ? 'What is the emergency?' : 'Why is it needed?'));
+  if (hasNeed(needs, 'typed-confirmation')) fields.push(wordField(request));
+  if (needsSecondFactor) fields.push(codeField);
+  if (fields.length === 0) return undefined;
+  if (isOverride) return { title: 'Emergency override', fields };
+  return { title: verb === 'approve' ? 'Approve' : 'Confirm', fields };
 }
 
 const codeField: PromptField = {
@@ -60,10 +61,9 @@ export const codeIn = (answers: Click['answers'] = {}): string => answers[CODE] 
 function wordField(request: RequestRecord): PromptField {
   const word = typedWord(request);
   const label = `Type ${word} to confirm`;
-  const all = { name: TYPED, most: 250 };
-  return label.length <= LABEL_MAX
-    ? { ...all, label, hint: request.plan.title.slice(0, HINT_MAX) }
-    : { ...all, label: 'Type its name to confirm', hint: word.slice(0, HINT_MAX) };
+  const field = { name: TYPED, most: 250 };
+  if (label.length <= LABEL_MAX) return { ...field, label, hint: request.plan.title.slice(0, HINT_MAX) };
+  return { ...field, label: 'Type its name to confirm', hint: word.slice(0, HINT_MAX) };
 }
 
 const reasonField = (label: string): PromptField => ({
@@ -74,7 +74,7 @@ const reasonField = (label: string): PromptField => ({
   most: REASON_MAX,
 });
 
-const whyNot = (isNeeded: boolean): PromptField => ({
+const denialReasonField = (isNeeded: boolean): PromptField => ({
   ...reasonField('Why not?'),
   hint: 'Whoever asked reads it, and it is kept in the audit',
   optional: !isNeeded,
@@ -85,11 +85,11 @@ const reviewForm: Prompt = {
   fields: [{ name: NOTE, label: 'What did you find?', optional: true, long: true, most: REASON_MAX }],
 };
 
-export const noteIn = (answers: Click['answers'] = {}): string => inLine(answers[NOTE] ?? '').slice(0, REASON_MAX);
+export const noteIn = (answers: Click['answers'] = {}): string => onOneLine(answers[NOTE] ?? '').slice(0, REASON_MAX);
 
-const inLine = (text: string): string => text.trim().replaceAll(/\s*\n\s*/g, ' ');
+const onOneLine = (text: string): string => text.trim().replaceAll(/\s*\n\s*/g, ' ');
 
-/** Whether the word was typed, and the reason. Throws Failed when something is not there that policy asks for. */
+/** Reads whether the word was typed, and the reason. Throws Failed when something that a policy asks for is missing. */
 export function confirmed(
   request: RequestRecord,
   needs: readonly Need[],
@@ -97,33 +97,38 @@ export function confirmed(
 ): { readonly typed: boolean; readonly reason: string } {
   const word = typedWord(request);
   const typed = answers[TYPED]?.trim() === word;
-  if (!typed && needs.some(({ kind }) => kind === 'typed-confirmation'))
+  if (!typed && hasNeed(needs, 'typed-confirmation'))
     fail('bad-input', {
       what: `Not confirmed: what you typed is not ${word}`,
       why: request.plan.title,
       next: `press the button again and type ${word}`,
       parameters: { [TYPED]: `This is not ${word}` },
     });
-  return { typed, reason: needs.some(({ kind }) => kind === 'reason') ? reasonIn(answers, 'Not confirmed') : '' };
+  if (!hasNeed(needs, 'reason')) return { typed, reason: '' };
+  return { typed, reason: requireReason(answers, 'Not confirmed') };
 }
 
-/** Why somebody denies it; empty only where no policy asks for a reason. */
-export const whyDenied = (needs: readonly Need[], answers: Click['answers'] = {}): string =>
-  inLine(answers[REASON] ?? '') === '' && !needs.some(({ kind }) => kind === 'reason')
-    ? ''
-    : reasonIn(answers, 'Not denied');
+/** Reads why somebody denies a request. It may be empty only where no policy asks for a reason. */
+export function whyDenied(needs: readonly Need[], answers: Click['answers'] = {}): string {
+  const isEmpty = onOneLine(answers[REASON] ?? '') === '';
+  if (isEmpty && !hasNeed(needs, 'reason')) return '';
+  return requireReason(answers, 'Not denied');
+}
 
-function reasonIn(answers: Readonly<Record<string, string>>, what: string): string {
-  const reason = inLine(answers[REASON] ?? '');
-  if (reason === '' || reason.length > REASON_MAX)
+function requireReason(answers: Readonly<Record<string, string>>, notDone: string): string {
+  const reason = onOneLine(answers[REASON] ?? '');
+  const refuse = (why: string, besideField: string) =>
     fail('bad-input', {
-      what: `${what}: it needs a short reason`,
-      why:
-        reason === ''
-          ? 'The reason was empty'
-          : `The reason has ${reason.length} characters, at most ${REASON_MAX} are allowed`,
+      what: `${notDone}: it needs a short reason`,
+      why,
       next: 'press the button again and say why in a few words',
-      parameters: { [REASON]: reason === '' ? 'Say why in a few words' : `At most ${REASON_MAX} characters` },
+      parameters: { [REASON]: besideField },
     });
+  if (reason === '') return refuse('The reason was empty', 'Say why in a few words');
+  if (reason.length > REASON_MAX)
+    return refuse(
+      `The reason has ${reason.length} characters, at most ${REASON_MAX} are allowed`,
+      `At most ${REASON_MAX} characters`,
+    );
   return reason;
 }

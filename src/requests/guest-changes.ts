@@ -1,36 +1,38 @@
 import type { ChangedGuest } from '../core/changes/change.ts';
 import type { Plan } from '../core/plan.ts';
 
-/** What has become of the guests of a plan since it was made, in words. `label` names none that the asker may not see. */
+/** Describes how the guests differ between two plans. `label` must not name a guest that the requester may not see. */
 export function guestChanges(before: Plan, now: Plan, label: (guest: ChangedGuest) => string): readonly string[] {
   if (!before.guests || !now.guests) return [];
-  const keyOf = ({ cluster, vmid }: ChangedGuest) => `${cluster}/${vmid}`;
-  // A guest that the run makes has no past, and the card says which number it gets.
-  const existing = (guests: readonly ChangedGuest[]) =>
-    new Map(guests.filter(({ isNew }) => !isNew).map((guest) => [keyOf(guest), guest]));
-  const [earlier, later] = [existing(before.guests), existing(now.guests)];
-  const changed = [...later].flatMap(([key, guest]) => {
+  const earlier = existingByKey(before.guests);
+  const later = existingByKey(now.guests);
+  const lines: string[] = [];
+  for (const [key, guest] of later) {
     const old = earlier.get(key);
-    return old
-      ? differences(old, guest).map((what) => `${label(guest)} ${what}`)
-      : [`it now also changes ${label(guest)}`];
-  });
-  const gone = [...earlier].flatMap(([key, guest]) => (later.has(key) ? [] : [`it no longer changes ${label(guest)}`]));
-  return [...new Set([...changed, ...gone])];
+    if (old) lines.push(...differences(old, guest).map((difference) => `${label(guest)} ${difference}`));
+    else lines.push(`it now also changes ${label(guest)}`);
+  }
+  for (const [key, guest] of earlier) if (!later.has(key)) lines.push(`it no longer changes ${label(guest)}`);
+  return [...new Set(lines)];
+}
+
+/** A guest that the run makes is left out: it has no past, and the card says which number it gets. */
+function existingByKey(guests: readonly ChangedGuest[]): ReadonlyMap<string, ChangedGuest> {
+  const existing = guests.filter(({ isNew }) => !isNew);
+  return new Map(existing.map((guest) => [`${guest.cluster}/${guest.vmid}`, guest]));
 }
 
 function differences(old: ChangedGuest, now: ChangedGuest): readonly string[] {
-  // Both its protection and its identity stand in its configuration.
+  // Protection is unknown when the guest's configuration cannot be read. Its identity is then unknown too.
   if (old.protected !== 'unknown' && now.protected === 'unknown') return ['has settings that cannot be read now'];
   if (old.protected === 'unknown' && now.protected !== 'unknown') return ['has settings that can be read again'];
   if (old.identity !== now.identity || old.type !== now.type)
     return ['is not the guest that was approved: it was made anew under this number, or has another network card'];
-  const tags = (guest: ChangedGuest) => guest.tags.join(', ');
-  return [
-    ...(old.name === now.name ? [] : ['has another name now']),
-    ...(old.node === now.node ? [] : ['is on another node now']),
-    ...(old.protected === now.protected ? [] : [now.protected ? 'is protected now' : 'is no longer protected']),
-    ...(old.pool === now.pool ? [] : ['is in another pool now']),
-    ...(tags(old) === tags(now) ? [] : ['has other tags now']),
-  ];
+  const found: string[] = [];
+  if (old.name !== now.name) found.push('has another name now');
+  if (old.node !== now.node) found.push('is on another node now');
+  if (old.protected !== now.protected) found.push(now.protected ? 'is protected now' : 'is no longer protected');
+  if (old.pool !== now.pool) found.push('is in another pool now');
+  if (old.tags.join(', ') !== now.tags.join(', ')) found.push('has other tags now');
+  return found;
 }

@@ -31,19 +31,18 @@ export interface LapsesParts {
   readonly onBroken: (error: unknown) => void;
 }
 
-type Watch = NonNullable<ChangeCommand['watch']>;
+type ResultCheck = NonNullable<ChangeCommand['watch']>;
 
-/** Milliseconds between two looks. */
-const EVERY = 15_000;
+const CHECK_EVERY_MS = 15_000;
 
 /**
- * People act on a result such as "may go off" hours after it was posted. So the bot looks again for as long as it
- * stands. Once it is not true, the card says so, and since an edit notifies nobody, a new message does too.
+ * People act on a result such as "may go off" hours after it was posted. So the bot checks it again for as long
+ * as it stands. Once it is no longer true, the card says so, and since an edit notifies nobody, a new message does too.
  */
 export class Lapses {
   readonly #parts: LapsesParts;
   #round: Promise<void> | undefined;
-  #lookedAt = Number.NEGATIVE_INFINITY;
+  #checkedAt = Number.NEGATIVE_INFINITY;
 
   constructor(parts: LapsesParts) {
     this.#parts = parts;
@@ -52,9 +51,9 @@ export class Lapses {
   /** Returns at once, since a cluster may be slow to answer. */
   tick(): void {
     const now = this.#parts.clock.now();
-    if (this.#round || Math.abs(now - this.#lookedAt) < EVERY) return;
-    this.#lookedAt = now;
-    this.#round = this.#lookAtAll()
+    if (this.#round || Math.abs(now - this.#checkedAt) < CHECK_EVERY_MS) return;
+    this.#checkedAt = now;
+    this.#round = this.#checkAll()
       .catch(this.#parts.onBroken)
       .finally(() => {
         this.#round = undefined;
@@ -65,42 +64,48 @@ export class Lapses {
     await this.#round;
   }
 
-  async #lookAtAll(): Promise<void> {
+  async #checkAll(): Promise<void> {
     const { registry, store } = this.#parts;
-    const watches = [...registry.commands.values()].flatMap((one) => ('watch' in one && one.watch) || []);
-    for (const watch of watches)
-      for (const { run } of await store.keptRecords(watch.shelf)) {
+    for (const command of registry.commands.values()) {
+      if (!('watch' in command) || !command.watch) continue;
+      for (const { run } of await store.keptRecords(command.watch.shelf)) {
         const request = await store.request(run);
-        if (request?.endedAt !== undefined) await this.#lookAt(request, watch);
+        if (request?.endedAt !== undefined) await this.#checkResult(request, command.watch);
       }
+    }
   }
 
-  async #lookAt(request: RequestRecord, watch: Watch): Promise<void> {
+  async #checkResult(request: RequestRecord, check: ResultCheck): Promise<void> {
     const { clock, messages, store } = this.#parts;
-    const kept = await keptLapse(request, store);
-    const before = kept?.run === request.id ? kept : undefined;
-    const lapse = await this.#lapseNow(request, watch, before?.lapse);
-    if (kept === before && canonical(lapse ?? null) === canonical(before?.lapse ?? null)) return;
+    const stored = await keptLapse(request, store);
+    const before = stored?.run === request.id ? stored : undefined;
+    const lapse = await this.#findLapse(request, check, before?.lapse);
+    const isUnchanged = stored === before && canonical(lapse ?? null) === canonical(before?.lapse ?? null);
+    if (isUnchanged) return;
     const standing = await standingLike(request, this.#parts);
     const at = clock.now();
     // A new reason gets a new message. Otherwise the last one is edited.
     const isKnown = before && lapse?.reasons.every((reason) => before.lapse.reasons.includes(reason));
     const message = isKnown ? before.message : `lapse/${request.id}/${at}`;
-    if (lapse && standing.length > 0) await this.#post(message, request, lapse.card);
-    if (kept && !lapse) await this.#post(kept.message, request, { title: kept.lapse.resolved, tone: 'good' });
-    await keepLapse(request, lapse && standing.length > 0 ? { run: request.id, at, lapse, message } : undefined, store);
+    if (lapse && standing.length > 0) {
+      await this.#post(message, request, lapse.card);
+      await keepLapse(request, { run: request.id, at, lapse, message }, store);
+    } else {
+      if (stored && !lapse) await this.#post(stored.message, request, { title: stored.lapse.resolved, tone: 'good' });
+      await keepLapse(request, undefined, store);
+    }
     for (const { id } of standing) await messages.draw(id);
   }
 
   /** A cluster that does not answer leaves things as they were: monitoring reports that. */
-  async #lapseNow(request: RequestRecord, watch: Watch, before: Lapse | undefined): Promise<Lapse | undefined> {
+  async #findLapse(request: RequestRecord, check: ResultCheck, before: Lapse | undefined): Promise<Lapse | undefined> {
     const { clusters, log, people, planning } = this.#parts;
     const everything = clusters.get(request.cluster)?.reader();
     if (!everything) return before;
     try {
       const { person } = await people.identify(request.actor);
       const reader = planning.viewFor(person, request.place, everything);
-      return await watch.look(request.plan, { reader, everything, before });
+      return await check.look(request.plan, { reader, everything, before });
     } catch (error) {
       if (!(error instanceof Failed))
         log.error({ run: request.id, error: String((error as Error).stack) }, 'a result could not be checked again');
@@ -108,14 +113,15 @@ export class Lapses {
     }
   }
 
-  /** Where it was asked for, and where alerts go. Whoever asked is called. */
+  /** Posts where the request was made and where alerts go, and mentions the requester. */
   async #post(message: string, request: RequestRecord, { title, tone, lines }: Card): Promise<void> {
-    const { actor, place } = request;
-    const asked: Place = { platform: place.platform, channel: place.channel };
-    const places = new Map([asked, ...calledPlaces(this.#parts.config, request)].map((one) => [placeKey(one), one]));
-    for (const [key, one] of places) {
-      const mentions = one.platform === actor.platform ? [actor.id] : [];
-      await this.#parts.outbox.show(`${message}/${key}`, one, { title, tone, lines, mentions });
+    const { actor } = request;
+    const origin: Place = { platform: request.place.platform, channel: request.place.channel };
+    const places = [origin, ...calledPlaces(this.#parts.config, request)];
+    const placesByKey = new Map(places.map((place) => [placeKey(place), place]));
+    for (const [key, place] of placesByKey) {
+      const mentions = place.platform === actor.platform ? [actor.id] : [];
+      await this.#parts.outbox.show(`${message}/${key}`, place, { title, tone, lines, mentions });
     }
   }
 }

@@ -3,24 +3,23 @@ import type { Store } from '../core/store.ts';
 import { outageIn } from '../incidents/outage.ts';
 
 /**
- * What monitoring saw of a node that is away: its last sign of life, and whether HA has fenced it since.
- * Undefined: it has never missed it.
+ * Resolves what monitoring saw of an unreachable node: its last sign of life, and whether HA has fenced it since. It is
+ * undefined if monitoring has never missed the node.
  */
 export async function outageOf(
   store: Pick<Store, 'incidents'>,
   cluster: string,
   node: string,
 ): Promise<Outage | undefined> {
-  const [open, resolved] = await Promise.all(
-    (['open', 'resolved'] as const).map(async (state) => {
-      const all = await store.incidents({ cluster, states: [state] });
-      return all.filter(({ key }) => key === `node/${node}`).flatMap(({ news }) => news);
-    }),
-  );
-  // Only a fencing of the absence that goes on counts.
-  const now = outageIn(open!);
-  const aliveAt = Math.max(now?.aliveAt ?? 0, outageIn(resolved!)?.aliveAt ?? 0);
+  const outageInIncidents = async (state: 'open' | 'resolved') => {
+    const incidents = await store.incidents({ cluster, states: [state] });
+    return outageIn(incidents.filter(({ key }) => key === `node/${node}`).flatMap(({ news }) => news));
+  };
+  const [current, earlier] = await Promise.all([outageInIncidents('open'), outageInIncidents('resolved')]);
+  const aliveAt = Math.max(current?.aliveAt ?? 0, earlier?.aliveAt ?? 0);
   if (aliveAt === 0) return undefined;
-  const fencedAt = now?.fencedAt;
-  return { aliveAt, ...(fencedAt !== undefined && fencedAt > aliveAt ? { fencedAt } : {}) };
+  // Only a fencing during the current outage counts.
+  const fencedAt = current?.fencedAt;
+  if (fencedAt !== undefined && fencedAt > aliveAt) return { aliveAt, fencedAt };
+  return { aliveAt };
 }

@@ -27,25 +27,29 @@ export interface OverrideParts {
   readonly clock: Clock;
 }
 
-const SHELF = 'glass';
+/** Reviews are stored as records of this kind. The name is from "break glass", and stays since it is stored. */
+const RECORD_KIND = 'glass';
 
-/** What is to be reviewed: who did without the approvals, and when somebody is asked about it next. */
-const review = z.object({
+/** The stored review of one emergency override. Times are epoch milliseconds. */
+const reviewSchema = z.object({
+  /** Who used the override. */
   by: z.string(),
   at: z.number(),
   reason: z.string(),
-  /** What policy still wanted, in words. */
+  /** The approvals that were still missing, in words. */
   lacked: z.string(),
+  /** When people are next asked for the review. */
   due: z.number(),
-  /** How many mornings somebody was asked. */
+  /** On how many mornings they have been asked. */
   asked: z.number(),
   signed: z.object({ by: z.string(), at: z.number(), note: z.string() }).optional(),
 });
-type Review = z.infer<typeof review>;
+type Review = z.infer<typeof reviewSchema>;
 
 /**
- * Emergencies: somebody ran what nobody was there to approve. It is posted at once, as loud as the bot can, and from the
- * next morning on somebody else is asked to review it, each morning, until one signs. All of it is rows.
+ * With an emergency override, somebody runs what nobody was there to approve. An alarm is posted at once, as loud as the
+ * bot can. From the next morning on, the others are asked each morning to review it, until one of them signs. All of this
+ * is kept in the store.
  */
 export class Override {
   readonly #parts: OverrideParts;
@@ -54,7 +58,7 @@ export class Override {
     this.#parts = parts;
   }
 
-  /** Why nobody else would see the alarm, if so: a direct message, or a channel of one's own, is no place for it. */
+  /** Says why nobody else would see the alarm, if so: a direct message, or a channel of one's own, is no place for it. */
   unheard(cluster: string): Failure | undefined {
     if (sharedPlaces(this.#parts.config, cluster).length > 0) return undefined;
     return failure('forbidden', {
@@ -64,90 +68,92 @@ export class Override {
     });
   }
 
-  /** Raises the alarm and notes the review, once, however often it is called; nothing runs before it. */
+  /** If the request has an override, raises the alarm and stores the review: once, however often it is called, and before the run. */
   async broken(request: RequestRecord): Promise<void> {
     const vote = overrideVote(request);
+    if (!vote) return;
+    const stored = await this.#readReview(request.id);
+    if (stored?.at === vote.at) return;
     const { outbox } = this.#parts;
-    const known = vote && (await this.#review(request.id));
-    if (!vote || known?.at === vote.at) return;
-    const lacked = await this.#lacked(request);
-    // First the alarm, then the note that it was raised: a crash in between repeats neither.
+    const lacked = await this.#describeMissingApprovals(request);
+    // The alarm comes before the record that it was raised. After a crash in between, its key keeps it from being repeated.
     for (const place of loudPlaces(this.#parts.config, request))
       await outbox.show(
         `glass/${request.id}/${vote.at}/${placeKey(place)}`,
         place,
-        this.#alarm(request, vote, lacked, place),
+        this.#alarmCard(request, vote, lacked, place),
       );
     const { at, person: by, reason = '' } = vote;
-    await this.#write(request.id, { by, at, reason, lacked, due: this.#morning(request, at), asked: 0 });
+    await this.#write(request.id, { by, at, reason, lacked, due: this.#nextMorning(request, at), asked: 0 });
   }
 
   /** Asks for the reviews that are due. */
   async tick(): Promise<void> {
     const { clock, outbox, store } = this.#parts;
-    for (const { key, value } of await store.keptRecords(SHELF)) {
-      const { data } = review.safeParse(value);
-      if (!data || data.signed || data.due > clock.now()) continue;
+    for (const { key, value } of await store.keptRecords(RECORD_KIND)) {
+      const review = reviewSchema.safeParse(value).data;
+      if (!review || review.signed || review.due > clock.now()) continue;
       const request = await store.request(key);
       if (!request) continue;
       for (const place of loudPlaces(this.#parts.config, request)) {
-        const message = reviewKey(request, place, data.asked);
+        const message = reviewKey(request, place, review.asked);
         await outbox.show(message, place, {
-          ...this.#card(request, data),
-          mentions: this.#called(request, place, data.by),
+          ...this.#reviewCard(request, review),
+          mentions: this.#accountsToMention(request, place, review.by),
         });
       }
-      await this.#write(key, { ...data, asked: data.asked + 1, due: this.#morning(request, clock.now()) });
+      await this.#write(key, { ...review, asked: review.asked + 1, due: this.#nextMorning(request, clock.now()) });
     }
   }
 
-  /** Why this person cannot sign the review of it, if so. */
+  /** Says why this person cannot sign the review, if so. */
   async unsignable(request: RequestRecord, person: string): Promise<Failure | undefined> {
     const { people } = this.#parts;
-    const data = await this.#review(request.id);
-    const because = (kind: Failure['kind'], why: string, next = '') =>
+    const review = await this.#readReview(request.id);
+    const refusal = (kind: Failure['kind'], why: string, next = '') =>
       failure(kind, { what: `Review not signed: ${planned(request.plan)}`, why, next });
-    if (!data) return because('not-found', 'There is nothing to review');
-    if (data.signed) return because('conflict', `${people.nameOf(data.signed.by)} has signed it already`);
-    if (people.surelyTwo(person, data.by)) return undefined;
-    const why = `${people.nameOf(data.by)} used the emergency override, so somebody else has to review it`;
-    return because('forbidden', why, `ask ${people.whoHas('operator', [person, data.by])}`);
+    if (!review) return refusal('not-found', 'There is nothing to review');
+    if (review.signed) return refusal('conflict', `${people.nameOf(review.signed.by)} has signed it already`);
+    if (people.surelyTwo(person, review.by)) return undefined;
+    const why = `${people.nameOf(review.by)} used the emergency override, so somebody else has to review it`;
+    return refusal('forbidden', why, `ask ${people.whoHas('operator', [person, review.by])}`);
   }
 
-  /** Somebody else has reviewed it. Throws Failed when it cannot be theirs to sign. */
+  /** Records that this person has reviewed the override. Throws Failed when it is not theirs to sign. */
   async sign(request: RequestRecord, person: string, note: string): Promise<void> {
     const { clock, outbox } = this.#parts;
     const refused = await this.unsignable(request, person);
     if (refused) throw new Failed(refused);
-    const data = (await this.#review(request.id))!;
+    const review = await this.#readReview(request.id);
+    if (!review) throw new Error(`the review of request ${request.id} is gone`);
     const at = clock.now();
-    const signed = { ...data, signed: { by: person, at, note } };
+    const signed = { ...review, signed: { by: person, at, note } };
     await this.#write(request.id, signed, {
       at,
       id: request.id,
       kind: 'review',
       who: person,
-      body: { note, of: data.by },
+      body: { note, of: review.by },
     });
     for (const place of loudPlaces(this.#parts.config, request))
-      for (let n = 0; n < data.asked; n += 1)
-        await outbox.show(reviewKey(request, place, n), place, this.#card(request, signed));
+      for (let n = 0; n < review.asked; n += 1)
+        await outbox.show(reviewKey(request, place, n), place, this.#reviewCard(request, signed));
   }
 
-  async #review(id: string): Promise<Review | undefined> {
-    return review.safeParse((await this.#parts.store.keptRecord(SHELF, id))?.value).data;
+  async #readReview(id: string): Promise<Review | undefined> {
+    return reviewSchema.safeParse((await this.#parts.store.keptRecord(RECORD_KIND, id))?.value).data;
   }
 
-  async #lacked(request: RequestRecord): Promise<string> {
+  async #describeMissingApprovals(request: RequestRecord): Promise<string> {
     const { people, planning } = this.#parts;
     const { person } = await people.identify(request.actor);
-    const others = request.votes.filter(({ kind }) => kind !== 'break-glass');
-    const { needs } = planning.judge(request, others, person, request.place);
+    const otherVotes = request.votes.filter(({ kind }) => kind !== 'break-glass');
+    const { needs } = planning.judge(request, otherVotes, person, request.place);
     const approvals = needs.filter(({ kind }) => kind === 'approvals');
     return approvals.map((need) => needLine(need)).join('; ');
   }
 
-  #alarm(request: RequestRecord, { person, reason = '' }: Vote, lacked: string, place: Place): Card {
+  #alarmCard(request: RequestRecord, { person, reason = '' }: Vote, lacked: string, place: Place): Card {
     const name = this.#parts.people.nameOf(person);
     return {
       title: `EMERGENCY OVERRIDE by ${name}: ${toDecide(request.plan)}`,
@@ -159,50 +165,49 @@ export class Override {
       ],
       details: [`It had ${lacked || 'not the approvals it needs'}`],
       footer: `${request.id} · ${request.cluster}`,
-      mentions: this.#called(request, place, person),
+      mentions: this.#accountsToMention(request, place, person),
     };
   }
 
-  #card(request: RequestRecord, { at, by, lacked, reason, signed }: Review): Card {
+  #reviewCard(request: RequestRecord, { at, by, lacked, reason, signed }: Review): Card {
     const { config, people } = this.#parts;
     const zone = config.clusters[request.cluster]?.zone ?? 'UTC';
     const time = dateAndTime(at, zone);
-    const note = signed?.note ? `: ${signed.note}` : '';
+    const subject = `emergency override by ${people.nameOf(by)}, ${planned(request.plan)}`;
+    let stateLine = `The request is ${stateInWords(request.state)}`;
+    if (request.note) stateLine += `: ${request.note.split('\n')[0]!}`;
+    const lines = [`Reason: ${reason}`, stateLine];
+    const details = [`${time}, with ${lacked || 'fewer approvals than it needs'}`];
+    const footer = `${request.id} · ${request.cluster}`;
+    if (signed) {
+      let signedLine = `Reviewed by ${people.nameOf(signed.by)}`;
+      if (signed.note) signedLine += `: ${signed.note}`;
+      return { title: `Reviewed: ${subject}`, tone: 'good', lines: [...lines, signedLine], details, footer };
+    }
     return {
-      title: `${signed ? 'Reviewed' : 'REVIEW needed'}: emergency override by ${people.nameOf(by)}, ${planned(request.plan)}`,
-      tone: signed ? 'good' : 'warning',
-      lines: [
-        `Reason: ${reason}`,
-        `The request is ${stateInWords(request.state)}${request.note ? `: ${request.note.split('\n')[0]!}` : ''}`,
-        signed
-          ? `Reviewed by ${people.nameOf(signed.by)}${note}`
-          : `Next: {root}run show id:${request.id} shows what it did, then sign the review.`,
-      ],
-      details: [`${time}, with ${lacked || 'fewer approvals than it needs'}`],
-      ...(signed
-        ? {}
-        : {
-            actions: [
-              { ref: buttonRef(request.id, 'review', request.fingerprint), label: 'Sign review…', style: 'primary' },
-            ],
-          }),
-      footer: `${request.id} · ${request.cluster}`,
+      title: `REVIEW needed: ${subject}`,
+      tone: 'warning',
+      lines: [...lines, `Next: {root}run show id:${request.id} shows what it did, then sign the review.`],
+      details,
+      actions: [{ ref: buttonRef(request.id, 'review', request.fingerprint), label: 'Sign review…', style: 'primary' }],
+      footer,
     };
   }
 
-  /** Everybody the config calls for the worst there, and for requests nobody answers; else those who could approve. */
-  #called({ cluster }: RequestRecord, place: Place, by: string): readonly string[] {
+  /** Lists everybody whom the config mentions there for the worst alerts or for unanswered requests, or else the operators. */
+  #accountsToMention({ cluster }: RequestRecord, place: Place, by: string): readonly string[] {
     const { config, people } = this.#parts;
     const routes = routesOf(config, cluster).filter((route) => placeKey(route.place) === placeKey(place));
-    const named = [
+    const configured = [
       ...routes.flatMap(({ mentions }) => mentions),
       ...(config.clusters[cluster]?.approvals.escalateTo ?? []),
     ];
-    const there = onPlatform([...new Set(named)], place.platform);
-    return there.length > 0 ? there : people.holders('operator', place.platform, [by]);
+    const onThisPlatform = onPlatform([...new Set(configured)], place.platform);
+    if (onThisPlatform.length > 0) return onThisPlatform;
+    return people.holders('operator', place.platform, [by]);
   }
 
-  #morning({ cluster }: RequestRecord, now: number): number {
+  #nextMorning({ cluster }: RequestRecord, now: number): number {
     const { digest, zone } = this.#parts.config.clusters[cluster] ?? { digest: { at: '08:00' }, zone: 'UTC' };
     return nextTime(digest.at, zone, now);
   }
@@ -210,7 +215,7 @@ export class Override {
   #write(key: string, value: Review, ...audit: Parameters<Store['audit']>[0]): Promise<void> {
     const plain = JSON.parse(JSON.stringify(value));
     return this.#parts.store.keepRecord(
-      { shelf: SHELF, key, value: plain, run: key, at: this.#parts.clock.now() },
+      { shelf: RECORD_KIND, key, value: plain, run: key, at: this.#parts.clock.now() },
       audit,
     );
   }

@@ -7,52 +7,58 @@ import { guestLabel } from '../core/pve/operations.ts';
 import { wordsOf } from '../core/text/said.ts';
 import { guestChanges } from './guest-changes.ts';
 
-/** What a plan does otherwise than the one before it, for people who have read that one. */
-
-/** One line each; the rest is counted. */
-const MOST = 4;
+/** Each change gets a line, up to this number. The rest is only counted. */
+const MAX_CHANGES = 4;
 /** Longer values are lists and hashes, which nobody compares by eye. */
-const LONGEST = 60;
+const MAX_VALUE_LENGTH = 60;
 
+/** Describes how a plan differs from the one before it, for people who have read that one. */
 export function planChanges(
   command: Pick<ChangeCommand, 'preview'>,
   before: Plan,
   now: Plan,
   label: (guest: ChangedGuest) => string = guestLabel,
 ): readonly string[] {
-  // Ages and free space differ each time and decide nothing.
-  const shown = (plan: Plan) => clausesOf(command.preview({ ...plan, observations: now.observations }));
-  const found = [
-    () => compared(shown(before), shown(now)),
-    // An earlier version has stored other values for the same plan.
-    () => (before.guests ? compared(intentOf(before), intentOf(now)) : []),
-    () => compared(stepsOf(before), stepsOf(now)),
-  ];
-  const onCard = found.map((look) => look()).find(({ length }) => length > 0) ?? [];
-  const changes = [...guestChanges(before, now, label), ...onCard];
-  const more = changes.length - MOST;
-  return more > 1 ? [...changes.slice(0, MOST), `and ${more} more changes`] : changes;
+  const changes = [...guestChanges(before, now, label), ...clearestDifferences(command, before, now)];
+  const surplus = changes.length - MAX_CHANGES;
+  if (surplus <= 1) return changes;
+  return [...changes.slice(0, MAX_CHANGES), `and ${surplus} more changes`];
 }
 
-function compared(before: readonly string[], now: readonly string[]): readonly string[] {
-  const added = now.filter((one) => !before.includes(one));
-  const gone = before.filter((one) => !now.includes(one));
-  if (added.length === gone.length) return added.map((one, n) => `${one} instead of ${gone[n]!}`);
-  return [...added.map((one) => `new: ${one}`), ...gone.map((one) => `no longer: ${one}`)];
+/** The words on the card come first. Where they are the same, the intents are compared, and then the steps. */
+function clearestDifferences(command: Pick<ChangeCommand, 'preview'>, before: Plan, now: Plan): readonly string[] {
+  // Both previews get the same observations, since ages and free space differ each time and decide nothing.
+  const previewClauses = (plan: Plan) => clausesOf(command.preview({ ...plan, observations: now.observations }));
+  const onCard = compare(previewClauses(before), previewClauses(now));
+  if (onCard.length > 0) return onCard;
+  // A plan without guests is from an earlier version, which stored other values for the same plan.
+  if (before.guests) {
+    const inIntent = compare(intentPhrases(before), intentPhrases(now));
+    if (inIntent.length > 0) return inIntent;
+  }
+  return compare(stepPhrases(before), stepPhrases(now));
 }
 
-/** `1 core, 8 GiB disk. No HA.` says three things. */
+function compare(before: readonly string[], now: readonly string[]): readonly string[] {
+  const added = now.filter((phrase) => !before.includes(phrase));
+  const removed = before.filter((phrase) => !now.includes(phrase));
+  if (added.length === removed.length) return added.map((phrase, index) => `${phrase} instead of ${removed[index]!}`);
+  return [...added.map((phrase) => `new: ${phrase}`), ...removed.map((phrase) => `no longer: ${phrase}`)];
+}
+
+/** Splits the words of a card into clauses: `1 core, 8 GiB disk. No HA.` has three. */
 function clausesOf({ facts = [], lines = [], title }: Card): readonly string[] {
   const texts = [title, ...lines.map(wordsOf), ...facts.map(({ label, value }) => `${label}: ${wordsOf(value)}`)];
   return texts.flatMap((text) => text.split(/, |(?<=[.;]) /)).map((clause) => clause.replace(/[.;]$/, ''));
 }
 
-function intentOf({ intent }: Plan): readonly string[] {
+function intentPhrases({ intent }: Plan): readonly string[] {
   return Object.entries(intent).flatMap(([name, value]) => {
     const text = typeof value === 'string' ? value : canonical(value);
     const words = name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
-    return text.length > LONGEST ? [] : [`${words} ${text}`];
+    if (text.length > MAX_VALUE_LENGTH) return [];
+    return [`${words} ${text}`];
   });
 }
 
-const stepsOf = ({ steps }: Plan): readonly string[] => steps.map(({ says }) => says);
+const stepPhrases = ({ steps }: Plan): readonly string[] => steps.map(({ says }) => says);

@@ -53,24 +53,24 @@ export interface PlanningParts {
   readonly judge: Judge;
   readonly checks: readonly Check[];
   readonly clusters: ReadonlyMap<string, ClusterConnection>;
-  /** Clusters without SSH access to their nodes have none. */
+  /** A cluster without SSH access to its nodes has no entry. */
   readonly ssh: ReadonlyMap<string, Pick<SshConnection, 'reader'>>;
   readonly defaults: ReadonlyMap<string, Defaults>;
   readonly github: Github;
   readonly people: People;
   readonly readOnly: ReadOnly;
   readonly clock: Clock;
-  /** As monitoring last saw them. */
+  /** Returns the systems of a cluster, such as Ceph or a SAN, as monitoring last saw them. */
   readonly systems?: (cluster: string) => readonly SystemReport[] | undefined;
   readonly orders: (cluster: string) => Promise<NodeOrders>;
-  /** Whose second factors count. */
+  /** Finds the second factor that counts for a person. */
   readonly factor: PlanContext['factor'];
 }
 
 /** No policy may ask for more approvals (policies/needs.ts). */
-const PLENTY = 9;
+const MAX_APPROVALS = 9;
 
-/** What a person may see, the plan of a command, and what policy says of both. Changes nothing. */
+/** Works out what a person may see, the plan of a command, and what the policies say of both. It changes nothing. */
 export class Planning {
   readonly #parts: PlanningParts;
 
@@ -79,15 +79,14 @@ export class Planning {
   }
 
   /** An emergency override stands for every approval a policy can ask for, and for nothing else. */
-  #inEmergency(votes: readonly Vote[], fingerprint: string): Partial<Circumstances> {
+  #grantedByOverride(votes: readonly Vote[], fingerprint: string): Partial<Circumstances> {
     const vote = overrideVote({ votes, fingerprint });
     if (!vote) return {};
     const roles = Object.keys(roleTable(this.#parts.config));
-    return {
-      approvals: Object.fromEntries(roles.map((role) => [role, PLENTY])),
-      approvers: PLENTY,
-      ...(vote.factor ? { secondFactor: true } : {}),
-    };
+    const approvals = Object.fromEntries(roles.map((role) => [role, MAX_APPROVALS]));
+    const granted = { approvals, approvers: MAX_APPROVALS };
+    // An override without a second factor leaves that answer to the other votes.
+    return vote.factor ? { ...granted, secondFactor: true } : granted;
   }
 
   scene(person: Person, place: Place, cluster: string): Scene {
@@ -101,34 +100,41 @@ export class Planning {
     };
   }
 
-  /** Whether a cluster is read-only just now. */
+  /** Says whether a cluster is read-only just now. */
   holds(cluster: string): boolean {
     return this.#parts.readOnly.of(cluster) !== undefined;
   }
 
-  /** What this person may see of a cluster. */
+  /** Narrows a reader to what this person may see of its cluster. */
   viewFor(person: Person, place: Place, reader: ClusterReader): VisibleCluster {
     const scene = this.scene(person, place, reader.name);
     const { clusters, judge } = this.#parts;
     const sees = (guest: Guest) =>
       judge.allows(question(scene, 'guest.see', 'read', guestResource(reader.name, guest)));
+    // Where no policy depends on the guest, the answer about the first one holds for all.
     let seesAll: boolean | undefined;
+    const seesLikeFirst = (guest: Guest) => (seesAll ??= sees(guest));
+    const addProtection = (guests: readonly Guest[]) => withProtection(guests, reader);
     const view = scopedView(
       reader,
-      judge.isBlind('guest.see') ? (guest) => (seesAll ??= sees(guest)) : sees,
+      judge.isBlind('guest.see') ? seesLikeFirst : sees,
       (node) => judge.allows(question(scene, 'node.see', 'read', { type: 'Node', cluster: reader.name, node })),
       (guest, where) => mayRestoreGone(judge, scene, guest, { ...where, clusters: [...clusters.keys()] }),
-      judge.asksProtection('guest.see') ? (guests) => withProtection(guests, reader) : undefined,
+      judge.asksProtection('guest.see') ? addProtection : undefined,
     );
     if (!judge.asksProtection('file.contents')) return view;
-    // Whether its files may be read is asked about the guest as it was found.
+    // The policies on a guest's files are asked about the guest as it was found, so it must carry its protection.
     return {
       ...view,
-      findGuest: async (...wanted) => (await withProtection([await view.findGuest(...wanted)], reader))[0]!,
+      async findGuest(wanted, type) {
+        const [guest] = await addProtection([await view.findGuest(wanted, type)]);
+        // One guest went in, so one comes out.
+        return guest!;
+      },
     };
   }
 
-  /** Names of the clusters this person may know of. */
+  /** Lists the names of the clusters that this person may know of. */
   clusters(person: Person, place: Place): readonly string[] {
     const { clusters, judge } = this.#parts;
     return [...clusters.keys()].filter((cluster) =>
@@ -136,7 +142,7 @@ export class Planning {
     );
   }
 
-  /** What the bot remembers, as far as this person may see it. */
+  /** Gives the stored requests and the audit, as far as this person may see them. */
   records(person: Person, place: Place): Records {
     const { judge, store } = this.#parts;
     const sees = (request: RequestRecord): boolean =>
@@ -150,37 +156,37 @@ export class Planning {
     return this.#parts.ssh.get(cluster)?.reader ?? noNodes(cluster);
   }
 
-  /** Asked before a run that another process began goes on. */
-  async mayRunAgain(cluster: string, off: OffNode, unseen: number): Promise<string | undefined> {
+  /** A run asks this after a restart or a long wait, before a step that relies on a node being off. */
+  async mayRunAgain(cluster: string, off: OffNode, unmonitoredSeconds: number): Promise<string | undefined> {
     const { clusters, config, store } = this.#parts;
     const reader = clusters.get(cluster)?.reader();
     if (!reader) return `cluster ${cluster} is no longer in the config`;
     const zone = config.clusters[cluster]?.zone ?? 'UTC';
-    return mayRunAgain(off, unseen, { store, reader, nodes: this.nodes(cluster), zone });
+    return mayRunAgain(off, unmonitoredSeconds, { store, reader, nodes: this.nodes(cluster), zone });
   }
 
   defaults(cluster: string): Defaults {
-    return (
-      this.#parts.defaults.get(cluster) ??
-      fail('internal', {
-        what: 'Nothing was done: an error in Bascule',
-        why: `there are no defaults for ${cluster}`,
-        next: 'please report this',
-      })
-    );
+    const defaults = this.#parts.defaults.get(cluster);
+    if (defaults) return defaults;
+    return fail('internal', {
+      what: 'Nothing was done: an error in Bascule',
+      why: `there are no defaults for ${cluster}`,
+      next: 'please report this',
+    });
   }
 
+  /** When a request is planned again, `except` is its id, so that it is not in its own way, and `previous` is its plan. */
   async plan(
     command: ChangeCommand,
     values: Readonly<Record<string, unknown>>,
-    who: { person: Person; place: Place; cluster: string; except?: string; previous?: Plan },
+    asking: { person: Person; place: Place; cluster: string; except?: string; previous?: Plan },
   ): Promise<Plan> {
     const { clusters, clock, config, github, people, store } = this.#parts;
-    const connection = clusters.get(who.cluster);
-    const settings = config.clusters[who.cluster];
+    const connection = clusters.get(asking.cluster);
+    const settings = config.clusters[asking.cluster];
     if (!connection || !settings)
       return fail('not-found', {
-        what: `There is no cluster ${who.cluster}`,
+        what: `There is no cluster ${asking.cluster}`,
         why: 'it is not in the config',
         next: `name one of ${[...clusters.keys()].join(', ')}`,
       });
@@ -188,39 +194,40 @@ export class Planning {
     const kept = recordsOf(store, people);
     let underWay: Promise<readonly Plan[]> | undefined;
     const context: PlanContext = {
-      asker: who.person,
+      asker: asking.person,
       clock,
-      root: rootOf(who.place, config),
+      root: rootOf(asking.place, config),
       zone: settings.zone,
-      reader: this.viewFor(who.person, who.place, everything),
+      reader: this.viewFor(asking.person, asking.place, everything),
       everything,
-      defaults: this.defaults(who.cluster),
+      defaults: this.defaults(asking.cluster),
       bot: botHome(config),
-      reserved: await store.reserved(who.cluster, who.except),
-      underWay: () => (underWay ??= plansUnderWay(store, who.cluster, who.except)),
-      ...(who.previous ? { previous: who.previous } : {}),
-      ...(who.person.automation ? { heldBack: this.heldBack(who.person, who.place, who.cluster) } : {}),
-      nodes: this.nodes(who.cluster),
-      copies: seenCopies(this.#parts.systems?.(who.cluster)),
-      outage: (node) => outageOf(store, who.cluster, node),
-      keptOff: async () => (await this.#parts.orders(who.cluster)).keepOff,
+      reserved: await store.reserved(asking.cluster, asking.except),
+      underWay: () => (underWay ??= plansUnderWay(store, asking.cluster, asking.except)),
+      previous: asking.previous,
+      heldBack: asking.person.automation ? this.heldBack(asking.person, asking.place, asking.cluster) : undefined,
+      nodes: this.nodes(asking.cluster),
+      copies: seenCopies(this.#parts.systems?.(asking.cluster)),
+      outage: (node) => outageOf(store, asking.cluster, node),
+      keptOff: async () => (await this.#parts.orders(asking.cluster)).keepOff,
       kept,
-      records: this.records(who.person, who.place),
+      records: this.records(asking.person, asking.place),
       github: { keys: (login, options) => github.keys(login, options) },
       factor: this.#parts.factor,
       rolesOf: (person) => people.sourcesOf(person),
-      findPerson: finder(people, kept, who.place.platform),
+      findPerson: finder(people, kept, asking.place.platform),
       people: () => everybody(people, kept),
-      clusters: this.clusters(who.person, who.place).flatMap((name) => {
-        const other = name === who.cluster ? everything : clusters.get(name)?.reader();
-        return other ? [{ name, reader: this.viewFor(who.person, who.place, other), nodes: this.nodes(name) }] : [];
+      clusters: this.clusters(asking.person, asking.place).flatMap((name) => {
+        const other = name === asking.cluster ? everything : clusters.get(name)?.reader();
+        if (!other) return [];
+        return [{ name, reader: this.viewFor(asking.person, asking.place, other), nodes: this.nodes(name) }];
       }),
     };
     const plan = await checkedPlan(command, values, context, this.#parts.checks);
     return withUnseenPools(plan, this.#parts.judge.pools, everything);
   }
 
-  /** Second judgement: with the plan, and with the votes there are. */
+  /** Asks the policies about the plan, with the votes there are. They were asked once before, when there was no plan yet. */
   judge(
     request: Pick<RequestRecord, 'plan' | 'action' | 'risk' | 'requester' | 'fingerprint' | 'options'>,
     votes: readonly Vote[],
@@ -236,7 +243,7 @@ export class Planning {
       const context = {
         ...asked.context,
         ...tally(counted, requester, request.fingerprint),
-        ...this.#inEmergency(counted, request.fingerprint),
+        ...this.#grantedByOverride(counted, request.fingerprint),
         reason: reasonOf({ options, requester, votes: counted }),
       };
       const { verdict, refused } = judge.decideAll({ ...asked, context }, aspects);
@@ -251,11 +258,13 @@ export class Planning {
       if (!part) return verdict;
       return { ...verdict, part: { ...part, why: verdict.why }, why: [...part.lines, verdict.why].join(' ') };
     };
-    const all = decide(votes);
-    // Where each yes takes a second factor, one without is none: what is missing is asked for as if it were not there.
-    const counted = votes.filter((vote) => vote.factor || !takesFactor(vote.kind, all.needs));
-    const verdict = counted.length < votes.length ? decide(counted) : all;
-    return provable(request) ? verdict : { ...verdict, needs: verdict.needs.map(withoutProof) };
+    let verdict = decide(votes);
+    // Where each approval needs a second factor, one without it does not count, and is asked for as if it were not there.
+    const { needs } = verdict;
+    const validVotes = votes.filter((vote) => vote.factor || !takesFactor(vote.kind, needs));
+    if (validVotes.length < votes.length) verdict = decide(validVotes);
+    if (provable(request)) return verdict;
+    return { ...verdict, needs: verdict.needs.map(withoutProof) };
   }
 
   /** A request has the risk of its effects, which may be above that of its action. */
@@ -263,7 +272,7 @@ export class Planning {
     return { action, risk: this.#parts.judge.riskOf(action) ?? risk };
   }
 
-  /** `CT 103 robotoff`, or words that name no guest. */
+  /** Names a guest as `CT 103 robotoff`, unless this person may not see it. */
   label(guest: ChangedGuest, person: Person, place: Place): string {
     const about = question(this.scene(person, place, guest.cluster), 'guest.see', 'read', changedResource(guest));
     return this.#parts.judge.allows(about) ? guestLabel(guest) : 'a guest that you may not see';
@@ -278,20 +287,25 @@ export class Planning {
       const ask = (resource: Resource) => judge.decide(question(scene, action, judge.riskOf(action) ?? '', resource));
       const { answer, policies, why } = ask(guestResource(cluster, guest));
       if (answer === 'allowed' || ask({ type: 'Cluster', cluster }).answer !== 'allowed') return undefined;
-      return answer === 'denied' ? why : `policy ${policies.join(', ')} wants a person’s yes for it`;
+      if (answer === 'denied') return why;
+      return `policy ${policies.join(', ')} wants a person’s yes for it`;
     };
   }
 
-  /** What policy says of a request as it stands; nothing once it does not wait any more. In doubt it only waits. */
+  /** Resolves what a waiting request still needs. While the requester's roles are unknown, `doubt` says so and it only waits. */
   async standing(request: RequestRecord): Promise<Pick<Verdict, 'needs' | 'why'> & { readonly doubt?: string }> {
     if (request.state !== 'waiting') return { needs: [], why: '' };
     const { person, doubt } = await this.#parts.people.identify(request.actor);
     const verdict = this.judge(request, request.votes, person, request.place);
-    if (person.automation && verdict.needs.some(ofRequester)) return { needs: [], why: NO_PERSON };
-    return doubt ? { needs: verdict.needs, why: doubt, doubt } : verdict;
+    if (person.automation && verdict.needs.some(onlyRequesterCanGive)) return { needs: [], why: SCHEDULE_CANNOT_GIVE };
+    if (doubt) return { needs: verdict.needs, why: doubt, doubt };
+    return verdict;
   }
 
-  /** May this person approve, deny, cancel or stop this request? `secondFactor`: they show theirs. `now`: at another time. */
+  /**
+   * Asks whether this person may approve, deny, cancel or stop this request. `secondFactor` says that they give theirs, and
+   * `now` asks about another time than the present.
+   */
   mayDecide(
     action: string,
     request: RequestRecord,
@@ -300,13 +314,15 @@ export class Planning {
     secondFactor = false,
     now?: number,
   ): Verdict {
-    const scene = { ...this.scene(person, place, request.cluster), ...(now === undefined ? {} : { now }) };
+    let scene = this.scene(person, place, request.cluster);
+    if (now !== undefined) scene = { ...scene, now };
     const { judge } = this.#parts;
     const asked = question(scene, action, 'control', requestResource(request), { secondFactor });
-    // A brake is one for the whole.
+    // Denying, cancelling and stopping only prevent something, so they are judged for the request as a whole.
     if (action !== 'approve' && action !== 'break-glass') return judge.decide(asked);
     const { verdict } = judge.decideAll(asked, decisionAspects(action, request, this.#ownAction(request)));
-    return verdict.answer === 'denied' || this.#seesEveryGuest(request.plan, scene) ? verdict : UNSEEN;
+    if (verdict.answer === 'denied' || this.#seesEveryGuest(request.plan, scene)) return verdict;
+    return CHANGES_HIDDEN_GUEST;
   }
 
   #seesEveryGuest(plan: Plan, scene: Scene): boolean {
@@ -314,31 +330,36 @@ export class Planning {
   }
 }
 
-const UNSEEN: Verdict = { answer: 'denied', needs: [], policies: [], why: 'It changes a guest that you may not see.' };
+const CHANGES_HIDDEN_GUEST: Verdict = {
+  answer: 'denied',
+  needs: [],
+  policies: [],
+  why: 'It changes a guest that you may not see.',
+};
 
 async function plansUnderWay(store: Store, cluster: string, except: string | undefined): Promise<readonly Plan[]> {
   const requests = await store.requests({ cluster, states: ['approved', 'running'], limit: 1000 });
   return requests.filter(({ id }) => id !== except).map(({ plan }) => plan);
 }
 
-/** What nobody but who asked can give. */
-const ofRequester = (need: Need): boolean =>
+const onlyRequesterCanGive = (need: Need): boolean =>
   need.kind !== 'approvals' && !(need.kind === 'second-factor' && need.of === 'approvers');
 
-const NO_PERSON =
+const SCHEDULE_CANNOT_GIVE =
   'a policy asks this schedule for what only people can give, such as a reason. Next: an admin adds “principal is Person” to it';
 
-/** A signature shows that an account belongs to whoever asked; it says nothing about anybody else. */
+/** A signature shows that an account belongs to the requester; it says nothing about anybody else. */
 export function provable({ plan, requester }: Pick<RequestRecord, 'plan' | 'requester'>): boolean {
   return plan.target.kind === 'person' && plan.target.id === requester;
 }
 
-const YES = { approvers: 'approve', requester: 'confirm' } as const;
+/** The second factor of the approvers goes with an approval, and that of the requester with a confirmation. */
+const VERB_WITH_FACTOR = { approvers: 'approve', requester: 'confirm' } as const;
 
-/** Whether a click of that kind counts only with a second factor. An override stands for whoever would have given one. */
+/** Says whether such a click counts only with a second factor. An override stands in for anybody who would have given one. */
 export function takesFactor(verb: string, needs: readonly Need[]): boolean {
-  const of = needs.find((need) => need.kind === 'second-factor')?.of;
-  return of !== undefined && (verb === YES[of] || verb === 'break-glass');
+  const whose = needs.find((need) => need.kind === 'second-factor')?.of;
+  return whose !== undefined && (verb === VERB_WITH_FACTOR[whose] || verb === 'break-glass');
 }
 
 function withoutProof(need: Need): Need {

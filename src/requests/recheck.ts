@@ -12,15 +12,13 @@ import { planned } from '../core/plan-title.ts';
 import type { Need } from '../core/policy.ts';
 import type { RequestRecord, Vote } from '../core/request.ts';
 import { LostLead, type Store } from '../core/store.ts';
-import type { RunnerSide } from '../runs/parts.ts';
+import type { LastCheckResult } from '../runs/parts.ts';
 import { planChanges } from './plan-changes.ts';
 import { type Planning, takesFactor } from './planning.ts';
 import type { Requests } from './requests.ts';
 
-/** Plans that a schedule may throw away for one thing that it asked for. */
-const MOST_REPLANS = 10;
-
-type Answer = Awaited<ReturnType<RunnerSide['lastCheck']>>;
+/** A schedule may throw away so many plans for one thing that it asked for. */
+const MAX_REPLANS = 10;
 
 export interface LastCheckParts {
   readonly store: Store;
@@ -33,7 +31,7 @@ export interface LastCheckParts {
   readonly factor: PlanContext['factor'];
 }
 
-/** Plan, guards, votes and roles once more, right before the first intent; resuming after a crash never comes here. */
+/** Checks plan, guards, votes and roles once more, right before the first call. A run that is resumed after a crash skips it. */
 export class LastCheck {
   readonly #parts: LastCheckParts;
 
@@ -41,7 +39,7 @@ export class LastCheck {
     this.#parts = parts;
   }
 
-  async check(request: RequestRecord): Promise<Answer> {
+  async check(request: RequestRecord): Promise<LastCheckResult> {
     try {
       return await this.#check(request);
     } catch (error) {
@@ -63,27 +61,28 @@ export class LastCheck {
     }
   }
 
-  async #check(request: RequestRecord): Promise<Answer> {
+  async #check(request: RequestRecord): Promise<LastCheckResult> {
     const { clock, people, requests } = this.#parts;
     if (requests.tooLate(request, clock.now())) {
       await requests.outdated(request);
       return { go: false, became: 'waiting' };
     }
-    const command = this.#commandOf(request);
+    const command = this.#approvedCommand(request);
     const { person, doubt } = await people.identify(request.actor);
     if (doubt) return this.#askAgain(request, [], doubt);
-    // Otherwise who asked could have approved it under the other name.
+    // If the account now belongs to another person, the requester could have approved their own request under that name.
     if (person.id !== request.requester)
       return fail('changed', {
         what: `Not run: ${planned(request.plan)}`,
         why: `the account that asked belonged to ${request.requester}, and now belongs to ${person.id}`,
         next: 'ask for it again',
       });
-    return (await this.#replaced(request, command, person)) ?? this.#count(request, person);
+    const replaced = await this.#replaceIfPlanChanged(request, command, person);
+    return replaced ?? this.#judgeAgain(request, person);
   }
 
   /** Throws Failed when what is stored is not what was approved, or would mean something else by now. */
-  #commandOf(request: RequestRecord): ChangeCommand {
+  #approvedCommand(request: RequestRecord): ChangeCommand {
     const what = `Not run: ${planned(request.plan)}`;
     if (fingerprint(request.plan) !== request.fingerprint)
       return fail('changed', {
@@ -92,8 +91,8 @@ export class LastCheck {
         next: `ask an admin to check {root}audit show id:${request.id}`,
       });
     const command = this.#parts.registry.commands.get(request.command);
-    const same = command?.action === request.action && riskOf(command.risk, request.plan) === request.risk;
-    if (!command || !('plan' in command) || !same || command.version !== request.plan.version)
+    const isSameCommand = command?.action === request.action && riskOf(command.risk, request.plan) === request.risk;
+    if (!command || !('plan' in command) || !isSameCommand || command.version !== request.plan.version)
       return fail('changed', {
         what,
         why: 'this version of Bascule plans the command differently',
@@ -102,8 +101,12 @@ export class LastCheck {
     return command;
   }
 
-  /** Plans again; where that gives another plan, or a new danger, a new card asks for approval of it. */
-  async #replaced(request: RequestRecord, command: ChangeCommand, person: Person): Promise<Answer | undefined> {
+  /** Plans again. Where that gives another plan or a new danger, a new card asks for approval of it. */
+  async #replaceIfPlanChanged(
+    request: RequestRecord,
+    command: ChangeCommand,
+    person: Person,
+  ): Promise<LastCheckResult | undefined> {
     const { planning, registry, requests } = this.#parts;
     const values = checkOptions(parseStructured(request.command, request.options, registry, ''), '');
     const plan = await planning.plan(command, values, {
@@ -113,18 +116,19 @@ export class LastCheck {
       except: request.id,
       previous: request.plan,
     });
-    const had = request.plan.risks.flatMap(riskKeys);
-    const approved = new Set(had);
-    const news = plan.risks.filter((risk) => riskKeys(risk).some((key) => !approved.has(key)));
-    if (news.length === 0 && fingerprint(plan, had) === request.fingerprint) return undefined;
-    await this.#notForEver(request);
+    // The fingerprint is made with the approved dangers, so that a danger which has vanished needs no new approval.
+    const approvedRisks = request.plan.risks.flatMap(riskKeys);
+    const approved = new Set(approvedRisks);
+    const newRisks = plan.risks.filter((risk) => riskKeys(risk).some((key) => !approved.has(key)));
+    if (newRisks.length === 0 && fingerprint(plan, approvedRisks) === request.fingerprint) return undefined;
+    await this.#assertNotReplanningForever(request);
     const { refused } = await requests.submit(command, request.options, plan, {
       person,
       actor: request.actor,
       place: request.place,
       replaces: request,
       note: [
-        whyAgain(request.plan, news),
+        whyAskedAgain(request.plan, newRisks),
         ...planChanges(command, request.plan, plan, (guest) => planning.label(guest, person, request.place)),
       ].join('\n'),
     });
@@ -133,10 +137,10 @@ export class LastCheck {
     return { go: false, became: 'superseded' };
   }
 
-  /** Judges it with the roles that everybody has now. */
-  async #count(request: RequestRecord, person: Person): Promise<Answer> {
+  /** Judges the request with the roles that everybody has now. */
+  async #judgeAgain(request: RequestRecord, person: Person): Promise<LastCheckResult> {
     const { clock, planning, store } = this.#parts;
-    const { kept, dropped, doubt } = await this.#freshVotes(request);
+    const { kept, dropped, doubt } = await this.#recheckVotes(request);
     if (doubt) return this.#askAgain(request, [], doubt);
     const verdict = planning.judge(request, kept, person, request.place);
     const { answer, needs, policies, why } = verdict;
@@ -145,44 +149,41 @@ export class LastCheck {
     if (answer === 'allowed') return { go: true };
     if (answer === 'denied')
       return fail('forbidden', { what: `Not run: ${planned(request.plan)}`, why, next: 'ask an admin' });
-    return this.#missing(request, kept, dropped, needs);
+    return this.#askForMissingVotes(request, kept, dropped, needs);
   }
 
-  /** Votes that count no more, or for less, are asked for anew, and its card says whose. */
-  #missing(
+  /** Votes that no longer count, or count for less, are asked for again. The card says whose they were. */
+  #askForMissingVotes(
     request: RequestRecord,
     kept: readonly Vote[],
     dropped: readonly Vote[],
     needs: readonly Need[],
-  ): Promise<Answer> {
+  ): Promise<LastCheckResult> {
     const { people } = this.#parts;
-    // With fewer roles than when they voted; kept, they would be counted as before and come back here for ever.
-    const fewer = request.votes.filter((vote) => {
-      const now = kept.find((other) => other.person === vote.person && other.kind === vote.kind);
-      return now !== undefined && vote.roles.some((role) => !now.roles.includes(role));
+    // If a vote were kept although its person has lost a role, it would be counted as before and come back here for ever.
+    const withFewerRoles = request.votes.filter((vote) => {
+      const current = kept.find((other) => other.person === vote.person && other.kind === vote.kind);
+      return current !== undefined && vote.roles.some((role) => !current.roles.includes(role));
     });
-    const named = (votes: readonly Vote[]) => votes.map((vote) => people.nameOf(vote.person)).join(', ');
-    const plain = kept.filter((vote) => !vote.factor && takesFactor(vote.kind, needs));
-    return this.#askAgain(
-      request,
-      [...dropped, ...fewer, ...plain],
-      plain.length > 0
-        ? `${named(plain)} approved without a second factor that still counts`
-        : `${named([...dropped, ...fewer]) || 'somebody'} may no longer approve this`,
-    );
+    const withoutRight = [...dropped, ...withFewerRoles];
+    const withoutFactor = kept.filter((vote) => !vote.factor && takesFactor(vote.kind, needs));
+    const namesOf = (votes: readonly Vote[]) => votes.map((vote) => people.nameOf(vote.person)).join(', ');
+    let note = `${namesOf(withoutRight) || 'somebody'} may no longer approve this`;
+    if (withoutFactor.length > 0) note = `${namesOf(withoutFactor)} approved without a second factor that still counts`;
+    return this.#askAgain(request, [...withoutRight, ...withoutFactor], note);
   }
 
-  async #askAgain(request: RequestRecord, dropped: readonly Vote[], note: string): Promise<Answer> {
+  async #askAgain(request: RequestRecord, dropped: readonly Vote[], note: string): Promise<LastCheckResult> {
     await this.#parts.requests.sendBack(request, dropped, note);
     return { go: false, became: 'waiting' };
   }
 
-  /** A person sees every new plan; a schedule's would be approved and planned anew as fast as the bot can. */
-  async #notForEver({ actor, id, plan }: RequestRecord): Promise<void> {
+  /** A person sees every new plan. A schedule's plan would be approved and made again as fast as the bot can. */
+  async #assertNotReplanningForever({ actor, id, plan }: RequestRecord): Promise<void> {
     if (actor.platform !== 'bot') return;
-    // They are counted however long they took: a large cluster plans slowly.
+    // The plans are counted however long they took, since a large cluster plans slowly.
     let earlier = id;
-    for (let replans = 0; replans < MOST_REPLANS; replans += 1) {
+    for (let replans = 0; replans < MAX_REPLANS; replans += 1) {
       const asked = (await this.#parts.store.auditOf(earlier)).find(({ kind }) => kind === 'request');
       const replaces = asked?.body['replaces'];
       if (typeof replaces !== 'string') return;
@@ -195,8 +196,8 @@ export class LastCheck {
     });
   }
 
-  /** Votes with the roles their people hold now; who may not approve any more loses the vote. */
-  async #freshVotes(
+  /** Gives each vote the roles that its person holds now. Somebody who may no longer approve loses their vote. */
+  async #recheckVotes(
     request: RequestRecord,
   ): Promise<{ readonly kept: readonly Vote[]; readonly dropped: readonly Vote[]; readonly doubt?: string }> {
     const kept: Vote[] = [];
@@ -204,24 +205,35 @@ export class LastCheck {
     for (const vote of request.votes) {
       const { person, doubt } = await this.#parts.people.identify(vote.actor);
       if (doubt) return { kept, dropped, doubt };
-      // A phone that was given up or exchanged since spoke for nobody.
-      const enrolled = vote.factor ? await this.#parts.factor(vote.person) : undefined;
-      const factor = enrolled !== undefined && enrolled.at <= vote.at;
-      const may =
-        (vote.kind !== 'approve' && vote.kind !== 'break-glass') ||
+      const factor = await this.#factorStillCounts(vote);
+      const needsRight = vote.kind === 'approve' || vote.kind === 'break-glass';
+      const mayVote =
+        !needsRight ||
         this.#parts.planning.mayDecide(vote.kind, request, person, vote.place, factor).answer === 'allowed';
-      // Clicks of one moment on two platforms did not see each other.
-      const said = [request.requester, ...kept.filter(({ kind }) => kind === 'approve').map((one) => one.person)];
-      const twin = vote.kind === 'approve' && said.some((id) => !this.#parts.people.surelyTwo(id, vote.person));
-      if (may && !twin && person.id === vote.person) kept.push({ ...vote, roles: person.roles, factor });
+      const stillCounts = mayVote && !this.#mayBeSecondAccount(vote, request, kept) && person.id === vote.person;
+      if (stillCounts) kept.push({ ...vote, roles: person.roles, factor });
       else dropped.push(vote);
     }
     return { kept, dropped };
   }
+
+  /** A second factor that was removed or exchanged since the vote counts for nobody. */
+  async #factorStillCounts(vote: Vote): Promise<boolean> {
+    if (!vote.factor) return false;
+    const enrolled = await this.#parts.factor(vote.person);
+    return enrolled !== undefined && enrolled.at <= vote.at;
+  }
+
+  /** One human may have clicked on two platforms at the same moment, so that neither click knew of the other. */
+  #mayBeSecondAccount(vote: Vote, { requester }: RequestRecord, counted: readonly Vote[]): boolean {
+    if (vote.kind !== 'approve') return false;
+    const approvers = counted.filter(({ kind }) => kind === 'approve').map(({ person }) => person);
+    return [requester, ...approvers].some((id) => !this.#parts.people.surelyTwo(id, vote.person));
+  }
 }
 
-function whyAgain(before: Plan, news: readonly Risk[]): string {
-  if (news.length > 0) return `new since the last plan: ${news.map((risk) => risk.says).join('; ')}`;
+function whyAskedAgain(before: Plan, newRisks: readonly Risk[]): string {
+  if (newRisks.length > 0) return `new since the last plan: ${newRisks.map((risk) => risk.says).join('; ')}`;
   if (!before.guests) return 'the plan changed with an update of Bascule, so it must be approved again';
   return 'the plan changed, so it must be approved again';
 }

@@ -12,30 +12,30 @@ export interface RefusedParts {
   readonly override: Pick<Override, 'unheard'>;
 }
 
-const DECIDES = ['approve', 'deny', 'break-glass'] as const;
+const DECISIONS = ['approve', 'deny', 'break-glass'] as const;
 
-/** Policies may look at the clock, and the card stands until the request ends. */
-const TIMES = 4;
+/** Policies may depend on the clock, and the card stays until the request expires. So they are asked about so many times. */
+const SAMPLED_TIMES = 4;
 
-/** The buttons of a waiting request that would refuse whoever presses them there, now and until it ends. */
+/** Finds the buttons of a waiting request that would refuse whoever presses them in that place, now and until it expires. */
 export function refusedToAll(
   request: RequestRecord,
   place: Place,
   now: number,
   { override, people, planning }: RefusedParts,
 ): ReadonlySet<ButtonVerb> {
-  const left = Math.max(0, request.expiresAt - now);
-  const times = Array.from({ length: TIMES }, (_, n) => now + (left * n) / TIMES);
+  const remainingMs = Math.max(0, request.expiresAt - now);
+  const times = Array.from({ length: SAMPLED_TIMES }, (_, n) => now + (remainingMs * n) / SAMPLED_TIMES);
   const everybody = people.mayBeHere;
-  const counts = (verb: (typeof DECIDES)[number]): boolean => {
+  const somebodyMay = (verb: (typeof DECISIONS)[number]): boolean => {
     if (verb === 'break-glass' && override.unheard(request.cluster)) return false;
     const except = verb === 'approve' ? cannotApprove(request) : [];
     return everybody.some(
       (person) =>
         !except.includes(person.id) &&
-        // With a second factor: whoever lacks one is told how to get it.
+        // A second factor is assumed, since somebody who lacks one is shown how to get it.
         times.some((at) => planning.mayDecide(verb, request, person, place, true, at).answer !== 'denied'),
     );
   };
-  return new Set(DECIDES.filter((verb) => !counts(verb)));
+  return new Set(DECISIONS.filter((verb) => !somebodyMay(verb)));
 }

@@ -7,6 +7,7 @@ import { toDecide } from '../core/plan-title.ts';
 import type { Need } from '../core/policy.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
+import { toSeconds } from '../core/time-units.ts';
 import { isDirect, onPlatform } from '../messages/places.ts';
 import { approversOf, notToCall } from './approvers.ts';
 import type { RequestMessages } from './messages.ts';
@@ -25,13 +26,13 @@ export interface RemindersParts {
 type Stage = 'remind' | 'escalate';
 
 /**
- * Requests that nobody answers: once a line below the card, and later the card itself where alerts go. When that is due
- * follows from the request's row, and that it was said from the message's, so a restart neither forgets nor repeats it.
+ * A request that nobody answers gets one reminder below its card, and later its card is posted where alerts go. The stored
+ * request says when each is due, and the stored message that it was posted, so a restart neither forgets nor repeats one.
  */
 export class Reminders {
   readonly #parts: RemindersParts;
-  /** Said before, so that a tick asks nothing of the store for them. */
-  #said = new Map<string, Stage>();
+  /** The stage that each request has reached, so that a tick need not ask the store again. */
+  #reached = new Map<string, Stage>();
 
   constructor(parts: RemindersParts) {
     this.#parts = parts;
@@ -39,28 +40,28 @@ export class Reminders {
 
   async tick(): Promise<void> {
     const waiting = await this.#parts.store.requests({ states: ['waiting'], limit: 500 });
-    const said = new Map<string, Stage>();
+    const reached = new Map<string, Stage>();
     for (const request of waiting) {
-      const before = this.#said.get(request.id);
-      const due = this.#due(request);
-      const stage = due === undefined || due === before || !(await this.#say(request, due)) ? before : due;
-      if (stage) said.set(request.id, stage);
+      let stage = this.#reached.get(request.id);
+      const due = this.#dueStage(request);
+      if (due !== undefined && due !== stage && (await this.#post(request, due))) stage = due;
+      if (stage) reached.set(request.id, stage);
     }
-    this.#said = said;
+    this.#reached = reached;
   }
 
-  #due({ cluster, createdAt }: RequestRecord): Stage | undefined {
+  #dueStage({ cluster, createdAt }: RequestRecord): Stage | undefined {
     const { clock, config } = this.#parts;
     const rules = config.clusters[cluster]?.approvals;
-    const waited = (clock.now() - createdAt) / 1000;
+    const waited = toSeconds(clock.now() - createdAt);
     if (!rules || waited < Math.min(rules.remind, rules.escalate)) return undefined;
     return waited >= rules.escalate ? 'escalate' : 'remind';
   }
 
-  /** False: not now, perhaps later. */
-  async #say(request: RequestRecord, stage: Stage): Promise<boolean> {
+  /** Resolves false if the stage cannot be dealt with now, so that a later tick tries again. */
+  async #post(request: RequestRecord, stage: Stage): Promise<boolean> {
     const { config, people, planning, messages } = this.#parts;
-    // Nobody could answer just now.
+    // Nobody could answer while the cluster is read-only.
     if (planning.holds(request.cluster)) return false;
     const { person, doubt } = await people.identify(request.actor);
     if (doubt) return false;
@@ -68,27 +69,27 @@ export class Reminders {
     const role = needs.find((need) => need.kind === 'approvals')?.role;
     // A plan that only its requester has to confirm is nobody else's business.
     if (role === undefined && !request.votes.some(({ kind }) => kind === 'approve')) return true;
-    const called = (place: Place) => this.#called(request, role, place);
+    const mentionsIn = (place: Place) => this.#accountsToMention(request, role, place);
     if (stage === 'remind')
-      return messages.below(request, 'reminder', (place) => this.#reminder(request, needs, called(place)));
+      return messages.below(request, 'reminder', (place) => this.#reminderCard(request, needs, mentionsIn(place)));
     if (role === undefined) return true;
-    const named = config.clusters[request.cluster]?.approvals.escalateTo ?? [];
+    const escalateTo = config.clusters[request.cluster]?.approvals.escalateTo ?? [];
     await messages.callFor(request, (place) => {
-      const there = onPlatform(named, place.platform);
-      return there.length > 0 ? there : called(place);
+      const onThisPlatform = onPlatform(escalateTo, place.platform);
+      return onThisPlatform.length > 0 ? onThisPlatform : mentionsIn(place);
     });
     return true;
   }
 
-  /** Accounts of those who could answer there; the requester's own, once only they have something left to do. */
-  #called(request: RequestRecord, role: string | undefined, place: Place): readonly string[] {
+  /** Lists the accounts of those who could approve there, or the requester's own once no approval is missing. */
+  #accountsToMention(request: RequestRecord, role: string | undefined, place: Place): readonly string[] {
     const { platform } = place;
     if (role === undefined) return request.actor.platform === platform ? [request.actor.id] : [];
     if (isDirect(place)) return [];
     return this.#parts.people.holders(role, platform, notToCall(request, role, this.#parts));
   }
 
-  #reminder(request: RequestRecord, needs: readonly Need[], mentions: readonly string[]): Card {
+  #reminderCard(request: RequestRecord, needs: readonly Need[], mentions: readonly string[]): Card {
     const { people } = this.#parts;
     const missing = waitsFor(request, {
       verdict: { needs, why: '' },

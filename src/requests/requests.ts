@@ -11,6 +11,7 @@ import { planned } from '../core/plan-title.ts';
 import type { Verdict } from '../core/policy.ts';
 import { type RequestRecord, stateInWords, type Vote } from '../core/request.ts';
 import type { NewAudit, Store } from '../core/store.ts';
+import { HOUR, MINUTE, toMs } from '../core/time-units.ts';
 import { waitedInVain } from '../runs/queue.ts';
 import { buttonsOf, draftOf, refusedEntry, type Submitter, submittedEntries } from './draft.ts';
 import type { RequestMessages } from './messages.ts';
@@ -27,56 +28,60 @@ export interface RequestsParts {
   readonly clock: Clock;
 }
 
-/** What somebody said to a request by a button or a proof. */
+/** A vote as it arrives, by a button or as a proof. */
 export interface Cast {
   readonly person: Person;
   readonly actor: Actor;
   readonly place: Place;
   readonly kind: Vote['kind'];
+  /** They typed the target's name or number to confirm. */
   readonly typed?: boolean;
   readonly reason?: string;
-  /** Those that let them. */
+  /** The ids of the policies that allowed this vote. */
   readonly policies?: readonly string[];
-  /** Their second factor. */
+  /** The checked code of their second factor. */
   readonly code?: RightCode;
 }
 
 /** An approved run starts within five minutes of the last vote or asks again: what people saw must still hold. */
-const APPROVAL_LASTS = 5 * 60_000;
+const APPROVAL_LASTS_MS = toMs(5 * MINUTE);
 const TOO_LATE = 'it was approved too long ago and needs its approvals again';
 
-/** A change on its way from its plan to its approval: stored, voted on, cancelled, expired. */
+/** Takes a change from its plan to its approval: stores the request, counts its votes, cancels it or lets it expire. */
 export class Requests {
   readonly #parts: RequestsParts;
-  /** Set by the bot once there is a runner. */
+  /** It wakes the runner. The bot sets it once there is one. */
   onApproved: () => void = () => undefined;
 
   constructor(parts: RequestsParts) {
     this.#parts = parts;
   }
 
-  /** Stores the request, reserves its names and shows its card. Returns a refusal or failure instead when it may not or cannot be. */
+  /** Stores the request, reserves its names and shows its card. Resolves `refused` if a policy denies it, and throws Failed if a name is taken. */
   async submit(
     command: ChangeCommand,
     options: Readonly<Record<string, string>>,
     plan: Plan,
-    who: Submitter & { reply?: Reply },
+    submitter: Submitter & { reply?: Reply },
   ): Promise<{ readonly request?: RequestRecord; readonly refused?: Verdict }> {
     const { clock, config, store, messages, planning } = this.#parts;
     const now = clock.now();
-    const draft = draftOf(command, options, plan, who, { now, expiresAt: now + config.requestHours * 3_600_000 });
-    const verdict = planning.judge(draft, [], who.person, who.place);
+    const draft = draftOf(command, options, plan, submitter, {
+      now,
+      expiresAt: now + toMs(config.requestHours * HOUR),
+    });
+    const verdict = planning.judge(draft, [], submitter.person, submitter.place);
     if (verdict.answer === 'denied') {
       await store.audit([refusedEntry(draft, verdict)]);
       return { refused: verdict };
     }
-    const record: RequestRecord =
-      verdict.answer === 'allowed' ? { ...draft, state: 'approved', approvedAt: now } : draft;
+    let record = draft;
+    if (verdict.answer === 'allowed') record = { ...draft, state: 'approved', approvedAt: now };
     const { taken } = await store.createRequest({
       record,
       buttons: buttonsOf(record),
-      ...(who.replaces ? { replaces: who.replaces.id } : {}),
-      audit: submittedEntries(record, verdict, who.replaces),
+      replaces: submitter.replaces?.id,
+      audit: submittedEntries(record, verdict, submitter.replaces),
     });
     if (taken) {
       const [kind = 'it', , value = ''] = taken.slot.split('/');
@@ -86,62 +91,36 @@ export class Requests {
         next: `choose another one, or cancel that request: {root}run cancel id:${taken.by}`,
       });
     }
-    await messages.show(record, [], undefined, who.reply);
+    await messages.show(record, [], undefined, submitter.reply);
     if (record.state === 'approved') this.onApproved();
     return { request: record };
   }
 
-  /** Counts one vote; the verdict after it decides what the card says next. Resolves what to tell the person who clicked, or nothing. */
+  /** Counts one vote and asks the policies again. Resolves what to show the person who clicked if it was not counted. */
   async vote(request: RequestRecord, cast: Cast): Promise<Failure | undefined> {
-    const { person, actor, place, kind, typed = false, reason = '', policies = [], code } = cast;
-    const { store, clock } = this.#parts;
+    const { person, kind, policies = [], code } = cast;
+    const { store, clock, people } = this.#parts;
     const now = clock.now();
     if (request.expiresAt <= now) {
       await this.#expireOne(request, now);
-      return overNow(await store.request(request.id));
+      return noLongerWaiting(await store.request(request.id));
     }
-    const vote: Vote = {
-      person: person.id,
-      kind,
-      actor,
-      place,
-      roles: person.roles,
-      fingerprint: request.fingerprint,
-      typed,
-      factor: code !== undefined,
-      ...(reason ? { reason } : {}),
-      at: now,
-    };
-    const audit: NewAudit = {
-      at: now,
-      id: request.id,
-      kind: kind === 'break-glass' ? kind : 'vote',
-      who: person.id,
-      body: {
-        vote: kind,
-        fingerprint: request.fingerprint,
-        actor: { ...actor },
-        place: { ...place },
-        roles: person.roles,
-        typed,
-        factor: vote.factor,
-        ...(reason ? { reason } : {}),
-        policies,
-      },
-    };
-    const denied =
-      kind === 'deny' ? { endedAt: now, note: `denied by ${this.#parts.people.nameOf(person.id)}` } : undefined;
-    const outcome: NewAudit = { at: now, id: request.id, kind: 'outcome', who: person.id, body: { state: 'denied' } };
-    const more = { ...(denied ? { denied } : {}), ...(code ? { code } : {}) };
-    if (!(await store.vote(request.id, vote, denied ? [audit, outcome] : [audit], more))) {
-      const fresh = await store.request(request.id);
-      return fresh?.state === 'waiting'
-        ? failure('conflict', {
-            what: `Already counted: your ${kind}`,
-            why: `One ${kind} per person and plan counts`,
-            next: '',
-          })
-        : overNow(fresh);
+    const vote = voteOf(request, cast, now);
+    const audit = [voteEntry(request, vote, policies)];
+    let denied: { readonly endedAt: number; readonly note: string } | undefined;
+    if (kind === 'deny') {
+      denied = { endedAt: now, note: `denied by ${people.nameOf(person.id)}` };
+      audit.push({ at: now, id: request.id, kind: 'outcome', who: person.id, body: { state: 'denied' } });
+    }
+    const isCounted = await store.vote(request.id, vote, audit, { denied, code });
+    if (!isCounted) {
+      const current = await store.request(request.id);
+      if (current?.state !== 'waiting') return noLongerWaiting(current);
+      return failure('conflict', {
+        what: `Already counted: your ${kind}`,
+        why: `One ${kind} per person and plan counts`,
+        next: '',
+      });
     }
     if (!denied) await this.reassess(request.id);
     await this.#parts.messages.changed(request.id);
@@ -149,24 +128,24 @@ export class Requests {
   }
 
   /**
-   * Counts the requester's own proof for their request as it waits now. Throws Failed when it is over, somebody else's,
+   * Counts the requester's own proof for their request as it waits now. Throws Failed when it has ended, is somebody else's,
    * not about an account of theirs, or counted already.
    */
   async prove(id: string, person: Person, { actor, place }: Pick<Cast, 'actor' | 'place'>): Promise<void> {
     const request = await this.#parts.store.request(id);
-    const wrong = (kind: 'forbidden' | 'conflict', why: string, next: string) =>
+    const refuse = (kind: 'forbidden' | 'conflict', why: string, next: string) =>
       fail(kind, { what: 'The proof was not counted', why, next });
-    if (!request) return wrong('conflict', `there is no request ${id}`, 'ask for it again');
+    if (!request) return refuse('conflict', `there is no request ${id}`, 'ask for it again');
     if (request.requester !== person.id)
-      return wrong('forbidden', `only ${this.#parts.people.nameOf(request.requester)} can prove it`, '');
+      return refuse('forbidden', `only ${this.#parts.people.nameOf(request.requester)} can prove it`, '');
     if (!provable(request))
-      return wrong(
+      return refuse(
         'forbidden',
         'a signature shows that an account is yours, and this is about something else',
         'let somebody approve it',
       );
     if (request.state !== 'waiting')
-      return wrong(
+      return refuse(
         'conflict',
         `request ${id} is ${stateInWords(request.state)}`,
         'ask for it again if it is still needed',
@@ -175,23 +154,22 @@ export class Requests {
     if (failed) throw new Failed(failed);
   }
 
-  /** Asks policy again with the votes there are now; approves the request once nothing is missing. */
+  /** Asks the policies again with the votes there are now, and approves the request once nothing is missing. */
   async reassess(id: string): Promise<void> {
     const { store, people, clock } = this.#parts;
     const request = await store.request(id);
     if (request?.state !== 'waiting') return;
     await this.#parts.override.broken(request);
     if (request.expiresAt <= clock.now()) return this.#expireOne(request, clock.now());
-    // It waits on, and its card says for what.
+    // In the next three cases the request goes on waiting, and its card says for what.
     if (this.#parts.planning.holds(request.cluster)) return this.#parts.messages.draw(id);
     const { person, doubt } = await people.identify(request.actor);
     if (doubt) return this.#parts.messages.draw(id);
     const verdict = this.#parts.planning.judge(request, request.votes, person, request.place);
     if (verdict.answer === 'needs') return this.#parts.messages.draw(id);
     const at = clock.now();
-    if (verdict.answer === 'allowed' && this.tooLate(request, at))
-      return this.sendBack(request, request.votes, TOO_LATE);
     if (verdict.answer === 'allowed') {
+      if (this.tooLate(request, at)) return this.sendBack(request, request.votes, TOO_LATE);
       const moved = await store.move(id, ['waiting'], 'approved', { approvedAt: at, note: '' }, [
         {
           at,
@@ -224,13 +202,13 @@ export class Requests {
     const { people, store, messages } = this.#parts;
     for (const request of await store.requests({ states: ['waiting'], limit: 500 })) {
       if (request.votes.length === 0 && !messages.unsure.has(request.id)) continue;
-      const who = await Promise.all([request, ...request.votes].map(({ actor }) => people.identify(actor)));
+      const identities = await Promise.all([request, ...request.votes].map(({ actor }) => people.identify(actor)));
       // While somebody's roles are unknown, the last check would only send it back again.
-      if (who.every(({ doubt }) => doubt === undefined)) await this.reassess(request.id);
+      if (identities.every(({ doubt }) => doubt === undefined)) await this.reassess(request.id);
     }
   }
 
-  /** Cancels, stops, or closes; see ControlContext.cancel. */
+  /** Cancels a request that has not begun, closes one whose result is unknown, or stops its run. See ControlContext.cancel. */
   async cancel(
     id: string,
     by: string,
@@ -240,20 +218,15 @@ export class Requests {
     const at = clock.now();
     const entry = (kind: string, state: string): NewAudit => ({ at, id, kind, who: by, body: { state, policies } });
     const name = people.nameOf(by);
-    if (
-      await store.move(id, ['waiting', 'approved'], 'withdrawn', { endedAt: at, note: `cancelled by ${name}` }, [
-        entry('outcome', 'withdrawn'),
-      ])
-    ) {
+    const cancelled = { endedAt: at, note: `cancelled by ${name}` };
+    if (await store.move(id, ['waiting', 'approved'], 'withdrawn', cancelled, [entry('outcome', 'withdrawn')])) {
       await this.#parts.messages.changed(id);
       return 'withdrawn';
     }
-    if (
-      await store.move(id, ['in-doubt'], 'failed', { note: `its result was unknown; ${name} checked and closed it` }, [
-        entry('outcome', 'closed'),
-      ])
-    ) {
+    const closed = { note: `its result was unknown; ${name} checked and closed it` };
+    if (await store.move(id, ['in-doubt'], 'failed', closed, [entry('outcome', 'closed')])) {
       await this.#parts.messages.changed(id);
+      // Its locks are free now, so a run that waited for them may start.
       this.onApproved();
       return 'closed';
     }
@@ -268,7 +241,7 @@ export class Requests {
   async expire(): Promise<void> {
     const { store, clock } = this.#parts;
     const at = clock.now();
-    // Held back by another run for so long that nobody remembers what they approved.
+    // Another run may hold a request back for so long that nobody remembers what they approved.
     for (const request of await store.requests({ states: ['approved'], limit: 500 }))
       if (this.tooLate(request, at)) await this.outdated(request);
     for (const request of await store.requests({ states: ['waiting'], limit: 500 }))
@@ -283,20 +256,23 @@ export class Requests {
     await this.#parts.messages.changed(id);
   }
 
-  /** The last vote counts, not when votes were counted: that may have had to wait for the bot or for a platform. */
+  /** An approval ages from its last vote, not from when votes were counted: that may have waited for the bot or a platform. */
   tooLate(request: RequestRecord, at: number): boolean {
     const votes = request.votes.filter((vote) => vote.fingerprint === request.fingerprint);
-    const last = votes.length > 0 ? Math.max(...votes.map((vote) => vote.at)) : request.approvedAt;
-    return last !== undefined && at - last > APPROVAL_LASTS;
+    let approvedAt = request.approvedAt;
+    if (votes.length > 0) approvedAt = Math.max(...votes.map((vote) => vote.at));
+    return approvedAt !== undefined && at - approvedAt > APPROVAL_LASTS_MS;
   }
 
   /**
-   * Approved too long ago: whoever approved is asked again. What a schedule asked for by itself ends: nobody could approve
-   * it, and it would hold its names for nothing.
+   * Deals with a request that was approved too long ago: its approvers are asked again. A schedule's request that needed no
+   * vote ends instead, since nobody could approve it and it would keep its names reserved for nothing.
    */
   async outdated(request: RequestRecord): Promise<void> {
-    if (request.actor.platform !== 'bot' || request.votes.length > 0)
-      return this.sendBack(request, request.votes, request.note === '' ? TOO_LATE : waitedInVain(request.note));
+    if (request.actor.platform !== 'bot' || request.votes.length > 0) {
+      const why = request.note === '' ? TOO_LATE : waitedInVain(request.note);
+      return this.sendBack(request, request.votes, why);
+    }
     const endedAt = this.#parts.clock.now();
     const note = 'another run was in its way for too long; the schedule asks again when it is due';
     await this.#parts.store.move(request.id, ['approved'], 'expired', { endedAt, note }, [
@@ -305,20 +281,46 @@ export class Requests {
     await this.#parts.messages.changed(request.id);
   }
 
-  /** Back to waiting, without the votes that count no more. */
+  /** Sends a request back to waiting, without the votes that no longer count. */
   async sendBack({ id }: RequestRecord, dropped: readonly Vote[], note: string): Promise<void> {
     const at = this.#parts.clock.now();
     const persons = [...new Set(dropped.map((vote) => vote.person))];
     const entry = (kind: string): NewAudit => ({ at, id, kind, who: 'bot', body: { persons, why: note } });
-    const entries = [...(persons.length > 0 ? [entry('votes-dropped')] : []), entry('asks-again')];
+    const entries: NewAudit[] = [];
+    if (persons.length > 0) entries.push(entry('votes-dropped'));
+    entries.push(entry('asks-again'));
     await this.#parts.store.move(id, ['approved', 'waiting'], 'waiting', { note, dropVotes: persons }, entries);
     await this.#parts.messages.changed(id);
   }
 }
 
-function overNow(request: RequestRecord | undefined): Failure {
+function voteOf({ fingerprint }: RequestRecord, cast: Cast, at: number): Vote {
+  const { person, actor, place, kind, typed = false, reason, code } = cast;
+  const factor = code !== undefined;
+  const vote = { person: person.id, kind, actor, place, roles: person.roles, fingerprint, typed, factor };
+  if (reason) return { ...vote, reason, at };
+  return { ...vote, at };
+}
+
+function voteEntry({ id }: RequestRecord, vote: Vote, policies: readonly string[]): NewAudit {
+  const { at, kind, person, fingerprint, actor, place, roles, typed, factor, reason } = vote;
+  const body: Record<string, unknown> = {
+    vote: kind,
+    fingerprint,
+    actor: { ...actor },
+    place: { ...place },
+    roles,
+    typed,
+    factor,
+  };
+  if (reason) body['reason'] = reason;
+  return { at, id, kind: kind === 'break-glass' ? kind : 'vote', who: person, body: { ...body, policies } };
+}
+
+function noLongerWaiting(request: RequestRecord | undefined): Failure {
+  const state = request ? stateInWords(request.state) : 'gone';
   return failure('conflict', {
-    what: request ? `Not counted: the request is ${stateInWords(request.state)}` : 'Not counted: the request is gone',
+    what: `Not counted: the request is ${state}`,
     why: request?.plan.title ?? '',
     next: '',
   });

@@ -5,10 +5,11 @@ import type { OffNode } from '../core/plan.ts';
 import { signOf } from '../core/pve/node-silence.ts';
 import type { Store } from '../core/store.ts';
 import { clock, duration } from '../core/text/format.ts';
+import { MINUTE } from '../core/time-units.ts';
 import { outageOf } from './outages.ts';
 
-/** Seconds within which no node boots, starts its guests and is away again. */
-const UNNOTICED = 60;
+/** Within this time no node can boot, start its guests and become unreachable again. */
+const TOO_SHORT_TO_BOOT = MINUTE;
 
 export interface StillOffParts {
   readonly store: Pick<Store, 'incidents'>;
@@ -18,12 +19,12 @@ export interface StillOffParts {
 }
 
 /**
- * Why guests of a node may run there although the plan relies on its being off; undefined: nothing says so.
- * `unseen`: seconds in which nobody watched it.
+ * Says why guests may be running on a node although the plan relies on its being off, or undefined if nothing points to
+ * that. No bot has monitored the node for `unmonitoredSeconds`.
  */
 export async function mayRunAgain(
   { node, since }: OffNode,
-  unseen: number,
+  unmonitoredSeconds: number,
   { store, reader, nodes, zone }: StillOffParts,
 ): Promise<string | undefined> {
   try {
@@ -36,6 +37,6 @@ export async function mayRunAgain(
   }
   const { aliveAt = 0 } = (await outageOf(store, reader.name, node)) ?? {};
   if (aliveAt > since) return `${node} was there again at ${clock(aliveAt, zone)}, and may still run`;
-  if (unseen <= UNNOTICED) return undefined;
-  return `the bot was away for ${duration(unseen)}, and ${node} may have been on meanwhile`;
+  if (unmonitoredSeconds <= TOO_SHORT_TO_BOOT) return undefined;
+  return `the bot was away for ${duration(unmonitoredSeconds)}, and ${node} may have been on meanwhile`;
 }

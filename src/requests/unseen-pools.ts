@@ -3,21 +3,25 @@ import type { Plan } from '../core/plan.ts';
 import { hasRight } from '../core/pve/rights.ts';
 
 /**
- * Proxmox tells a guest's pool only to a token with Pool.Audit on it (VE 9.2, source). So a guest that shows no pool
- * may be in any of those that policies name and our token cannot look at.
+ * Proxmox shows a guest's pool only to a token with Pool.Audit on it (VE 9.2, source). So a guest that shows no pool
+ * may be in any of those that policies name and our token cannot audit.
  */
-export async function withUnseenPools(plan: Plan, named: readonly string[], reader: ClusterReader): Promise<Plan> {
-  const inDoubt = new Set(
+export async function withUnseenPools(
+  plan: Plan,
+  policyPools: readonly string[],
+  reader: ClusterReader,
+): Promise<Plan> {
+  const withoutPool = new Set(
     plan.guests?.filter(({ cluster, pool, isNew }) => cluster === plan.cluster && !pool && !isNew),
   );
-  if (named.length === 0 || inDoubt.size === 0) return plan;
+  if (policyPools.length === 0 || withoutPool.size === 0) return plan;
   const rights = await reader.permissions();
-  const mayBeIn = named.filter((pool) => !hasRight(rights, `/pool/${pool}`, 'Pool.Audit'));
+  const mayBeIn = policyPools.filter((pool) => !hasRight(rights, `/pool/${pool}`, 'Pool.Audit'));
   if (mayBeIn.length === 0) return plan;
   const value = `the bot’s token lacks Pool.Audit, so the rules of ${mayBeIn.join(', ')} hold for every guest`;
   return {
     ...plan,
-    guests: plan.guests?.map((guest) => (inDoubt.has(guest) ? { ...guest, mayBeIn } : guest)),
+    guests: plan.guests?.map((guest) => (withoutPool.has(guest) ? { ...guest, mayBeIn } : guest)),
     observations: [...plan.observations, { label: 'Pool unknown', value }],
   };
 }

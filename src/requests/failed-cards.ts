@@ -1,0 +1,101 @@
+import type { Card } from '../core/card.ts';
+import { planned } from '../core/plan-title.ts';
+import { type RequestRecord, STOPPED_ON_REQUEST, type StepRecord } from '../core/request.ts';
+import { sentence } from './failures.ts';
+import { type CardScene, footer } from './plan-card.ts';
+import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
+
+/** These are the cards of a run that failed, was stopped, or ended with its result unknown. */
+
+/** What has become of a run that did not end well. */
+interface Aftermath {
+  /** The result of a step was unknown, and a person has closed the run. Nothing else ends such a run. */
+  readonly isClosed: boolean;
+  readonly isUntouched: boolean;
+  /** Some step that does not depend on the others has begun and was not undone. */
+  readonly keepsIndependentSteps: boolean;
+  readonly isUndone: boolean;
+  readonly stillThere: readonly string[];
+}
+
+export function failedRunCard(request: RequestRecord, scene: CardScene): Card {
+  const { commands, stillThere } = splitLeftovers(request);
+  const aftermath = aftermathOf(request, scene.steps, stillThere);
+  const isStopped = request.note.startsWith(STOPPED_ON_REQUEST);
+
+  const noteLines = request.note.split('\n').filter((line) => !stillThere.some((left) => left.endsWith(`: ${line}`)));
+  const lines = [...noteLines.map(sentence), ...aftermathLines(aftermath), ...stepWarningLines(request, scene.steps)];
+  if (isStopped && aftermath.keepsIndependentSteps) {
+    const begun = new Set(scene.steps.filter(({ state }) => state !== 'pending').map(({ name }) => name));
+    const notBegun = request.plan.steps.filter(({ name }) => !begun.has(name));
+    if (notBegun.length > 0) lines.push(`Not begun: ${notBegun.map(({ says }) => says).join('; ')}`);
+  }
+  if (commands.length > 0) {
+    const onlyReads = commands.every((line) => / (?:journalctl|grep|ls|cat) /.test(line));
+    lines.push(onlyReads ? 'To see what happened:' : 'To clear it:');
+  }
+  return {
+    title: `${resultInWords(aftermath, isStopped)}: ${planned(request.plan)}`,
+    tone: aftermath.isClosed ? 'plain' : 'bad',
+    lines,
+    code: commands.length > 0 ? commands : undefined,
+    details: begunStepLines(scene.steps, [request.note, ...stillThere].join('\n')),
+    footer: footer(request, scene),
+  };
+}
+
+function aftermathOf({ plan }: RequestRecord, steps: readonly StepRecord[], stillThere: readonly string[]): Aftermath {
+  const notUndone = steps.filter(({ state }) => state !== 'pending' && state !== 'undone').map(({ name }) => name);
+  return {
+    isClosed: steps.some((step) => step.state === 'in-doubt' && !isUndoStep(step)),
+    isUntouched: steps.length === 0,
+    keepsIndependentSteps: plan.steps.some(({ alone, name }) => alone && notUndone.includes(name)),
+    isUndone: steps.some((step) => step.state === 'undone' || (step.state === 'done' && isUndoStep(step))),
+    stillThere,
+  };
+}
+
+function resultInWords(aftermath: Aftermath, isStopped: boolean): string {
+  if (aftermath.isClosed) return 'Closed, result unknown';
+  const ended = isStopped ? 'Stopped' : 'FAILED';
+  if (aftermath.isUntouched) return `${ended}, nothing changed`;
+  if (aftermath.stillThere.length > 0) return `${ended}, partly done`;
+  if (aftermath.keepsIndependentSteps) return `${ended} in part`;
+  if (aftermath.isUndone) return `${ended}, undone`;
+  return ended;
+}
+
+function aftermathLines(aftermath: Aftermath): readonly string[] {
+  if (aftermath.isClosed) return aftermath.stillThere;
+  if (aftermath.stillThere.length > 0) return ['Still there:', ...aftermath.stillThere];
+  if (aftermath.isUntouched || aftermath.isUndone) return [];
+  if (aftermath.keepsIndependentSteps) return ['What was done stays.'];
+  return ['There is nothing to clean up.'];
+}
+
+export function unknownResultCard(request: RequestRecord, scene: CardScene): Card {
+  const { commands, stillThere } = splitLeftovers(request);
+  const { locks, target } = request.plan;
+  const label = target.vmid === undefined ? target.name : `${target.vmid} ${target.name}`;
+  const lines = [
+    ...request.note.split('\n').map(sentence),
+    ...stillThere,
+    ...stepWarningLines(request, scene.steps),
+    `Next: check ${label} in Proxmox, then close this: ${scene.root}run cancel id:${request.id}`,
+  ];
+  if (locks.length > 0) lines.push(`Until then, other changes to ${label} wait.`);
+  return {
+    title: `Result UNKNOWN: ${planned(request.plan)}`,
+    tone: 'bad',
+    lines,
+    code: commands.length > 0 ? commands : undefined,
+    details: begunStepLines(scene.steps, [request.note, ...stillThere].join('\n')),
+    footer: footer(request, scene),
+  };
+}
+
+/** A request's `left` mixes commands to type on a node with lines about what is still there. */
+function splitLeftovers({ left }: RequestRecord) {
+  const isCommand = (line: string) => line.startsWith('ssh ');
+  return { commands: left.filter(isCommand), stillThere: left.filter((line) => !isCommand(line)) };
+}

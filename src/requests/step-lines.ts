@@ -1,0 +1,60 @@
+import { type RequestRecord, type StepRecord, warningsOf } from '../core/request.ts';
+import { duration } from '../core/text/format.ts';
+import { toSeconds } from '../core/time-units.ts';
+
+/** These functions write the lines about single steps on the card of a run. */
+
+const MARKS = {
+  pending: '·',
+  intent: '…',
+  done: '✓',
+  failed: '✗',
+  'in-doubt': '?',
+  undone: '↩',
+  'undo-failed': '✗',
+} as const;
+
+const MAX_WARNING_LINES = 12;
+
+export const isUndoStep = ({ name }: Pick<StepRecord, 'name'>): boolean => name.startsWith('undo:');
+
+/** Each step that has begun gets one line. It does not repeat a reason that stands in `alreadyShown`. */
+export function begunStepLines(steps: readonly StepRecord[], alreadyShown = ''): readonly string[] {
+  return steps
+    .filter(({ state }) => state !== 'pending')
+    .map((step) => `${MARKS[step.state]} ${step.says}${resultSuffix(step, alreadyShown)}${durationSuffix(step)}`);
+}
+
+function resultSuffix({ note, state }: StepRecord, alreadyShown: string): string {
+  if (state === 'undone') return ': undone';
+  if (state !== 'failed' && state !== 'in-doubt') return '';
+  const [why] = note.split('\n');
+  if (why && !alreadyShown.includes(why)) return `: ${why}`;
+  return state === 'failed' ? ': failed' : ': result unknown';
+}
+
+function durationSuffix({ startedAt, endedAt }: StepRecord): string {
+  if (startedAt === undefined || endedAt === undefined) return '';
+  const seconds = toSeconds(endedAt - startedAt);
+  if (seconds < 10) return ` (${seconds.toFixed(1)} s)`;
+  return ` (${duration(seconds)})`;
+}
+
+/** Lists the warnings of the steps that are done and stay. Where a run has several steps, each warning names its own. */
+export function stepWarningLines(
+  { plan }: RequestRecord,
+  steps: readonly StepRecord[],
+  isAlreadyShown: (line: string) => boolean = () => false,
+): readonly string[] {
+  const lines: string[] = [];
+  for (const step of steps) {
+    if (step.state !== 'done') continue;
+    const [first, ...others] = warningsOf(step).filter((line) => !isAlreadyShown(line));
+    if (first === undefined) continue;
+    const heading = plan.steps.length > 1 ? `Warning (${step.says})` : 'Warning';
+    lines.push(`${heading}: ${first}`, ...others);
+  }
+  const surplus = lines.length - MAX_WARNING_LINES;
+  if (surplus <= 1) return lines;
+  return [...lines.slice(0, MAX_WARNING_LINES), `… and ${surplus} more lines, in the thread`];
+}
