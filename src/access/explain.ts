@@ -10,24 +10,24 @@ import { type GuestResource, question, requestResource, type Scene } from './que
 export interface Explaining {
   readonly config: Config;
   readonly judge: Judge;
-  /** Every role with itself and all it includes. */
+  /** Each role, with itself and all the roles that it includes. */
   readonly roles: ReadonlyMap<string, readonly string[]>;
   readonly commands: readonly Pick<Command, 'name' | 'action' | 'risk'>[];
-  /** `ct destroy`. */
+  /** The name of the command to explain, such as `ct destroy`. */
   readonly command: string;
-  /** Milliseconds: policies may look at the clock. */
+  /** The time in epoch milliseconds, since policies may depend on the clock. */
   readonly now: number;
   readonly imagined: Imagined;
 }
 
-/** Circumstances that are made up; the first cluster, no channel and no tags when nothing is said. */
+/** The made-up circumstances to ask about. The defaults are the first cluster, no channel and no tags. */
 export interface Imagined {
-  /** A person of the config, with the roles it gives them for good; every role in turn without. */
+  /** A person of the config, with the roles that the config gives them. Without one, each role is explained in turn. */
   readonly person?: string | undefined;
   readonly tag?: readonly string[] | undefined;
   readonly pool?: string | undefined;
   readonly protected?: boolean | undefined;
-  /** Whole numbers, as they were typed: cores, MiB and GiB. */
+  /** The sizes are whole numbers as they were typed: cores, MiB of memory and GiB of disk. */
   readonly cores?: string | undefined;
   readonly memory?: string | undefined;
   readonly disk?: string | undefined;
@@ -35,13 +35,13 @@ export interface Imagined {
   readonly cluster?: string | undefined;
 }
 
-interface Somebody {
+interface Asker {
   readonly name: string;
   readonly id: string;
   readonly roles: readonly string[];
 }
 
-/** `bascule policy explain`: what policy would answer now, what would be missing, and which policies say so. */
+/** Writes the lines of `bascule policy explain`: what the policies would answer now, what is missing, and which say so. */
 export function explain({ config, judge, roles, commands, command, now, imagined }: Explaining): readonly string[] {
   const found = commands.find(({ name }) => name === command);
   if (!found) return refuse(`there is no command ${command}`.trim(), "for example: bascule policy explain 'ct stop'");
@@ -63,24 +63,27 @@ export function explain({ config, judge, roles, commands, command, now, imagined
   const platform: Platform = configuredServices(config)[0] ?? 'web';
   const place = { platform, channel: imagined.channel ?? '' } as const;
   const scene = { place, now, zone: entry.zone, readonly: config.readonly || entry.readonly };
-  const rows = whoAsks(config, roles, imagined.person).map((who) => {
-    const verdict = verdictFor(judge, found, { ...scene, person: { ...who, accounts: {} } }, guest, sizes);
-    return `  ${who.name}: ${inWords(verdict, who.name)}`;
+  const rows = askersOf(config, roles, imagined.person).map((asker) => {
+    const verdict = verdictFor(judge, found, { ...scene, person: { ...asker, accounts: {} } }, guest, sizes);
+    return `  ${asker.name}: ${describeVerdict(verdict, asker.name)}`;
   });
-  return [`${found.name} (${found.risk}) in cluster ${cluster}${aboutWhat(found.risk, guest, sizes)}:`, ...rows];
+  return [`${found.name} (${found.risk}) in cluster ${cluster}${describeSubject(found.risk, guest, sizes)}:`, ...rows];
 }
 
 function sizesOf({ cores, memory, disk }: Imagined): Sizes {
-  const whole = (option: string, text: string | undefined) => {
+  const wholeNumber = (option: string, text: string | undefined) => {
     if (text === undefined) return undefined;
-    return /^\d{1,9}$/.test(text)
-      ? Number(text)
-      : refuse(`--${option} ${text} is not a whole number`, 'give it without a unit');
+    if (/^\d{1,9}$/.test(text)) return Number(text);
+    return refuse(`--${option} ${text} is not a whole number`, 'give it without a unit');
   };
-  return { cores: whole('cores', cores), memoryMiB: whole('memory', memory), diskGiB: whole('disk', disk) };
+  return {
+    cores: wholeNumber('cores', cores),
+    memoryMiB: wholeNumber('memory', memory),
+    diskGiB: wholeNumber('disk', disk),
+  };
 }
 
-function whoAsks(config: Config, roles: Explaining['roles'], person: string | undefined): readonly Somebody[] {
+function askersOf(config: Config, roles: Explaining['roles'], person: string | undefined): readonly Asker[] {
   if (person === undefined)
     return [...roles].map(([role, all]) => ({ name: role, id: `somebody who is ${role}`, roles: all }));
   const held = rolesInConfig(config, roles, person);
@@ -92,7 +95,7 @@ function whoAsks(config: Config, roles: Explaining['roles'], person: string | un
   return [{ name: person, id: person, roles: held }];
 }
 
-/** What the config gives somebody for good, with all it includes; undefined for nobody of the config. */
+/** Lists the roles that the config gives somebody, with all that they include. It is undefined if they are not listed. */
 export function rolesInConfig(
   config: Pick<Config, 'people' | 'everyone'>,
   roles: Explaining['roles'],
@@ -100,13 +103,14 @@ export function rolesInConfig(
 ): readonly string[] | undefined {
   const entry = Object.hasOwn(config.people, person) ? config.people[person] : undefined;
   if (!entry) return undefined;
-  const held = [...entry.roles, ...(config.everyone === 'viewer' ? ['viewer'] : [])];
+  const held = [...entry.roles];
+  if (config.everyone === 'viewer') held.push('viewer');
   return [...new Set(held.flatMap((role) => [role, ...(roles.get(role) ?? [])]))];
 }
 
-type Asked = Pick<Command, 'name' | 'action' | 'risk'>;
+type CommandToJudge = Pick<Command, 'name' | 'action' | 'risk'>;
 
-/** Some guest without anything a policy might look at. */
+/** Makes up a guest that has nothing which a policy might single out. */
 export const anyGuest = (cluster: string): GuestResource => ({
   type: 'Guest',
   cluster,
@@ -117,10 +121,10 @@ export const anyGuest = (cluster: string): GuestResource => ({
   protected: false,
 });
 
-/** As the bot asks: early about the cluster, then, for a change, about the guest in its plan. */
+/** Asks the policies as the bot does: first about the cluster, and then, for a change, about the guest in its plan. */
 export function verdictFor(
   judge: Judge,
-  { name, action, risk }: Asked,
+  { name, action, risk }: CommandToJudge,
   scene: Scene,
   guest: GuestResource,
   sizes?: Sizes,
@@ -135,25 +139,25 @@ export function verdictFor(
   return judge.decide(question(scene, action, risk, guest, { sizes }));
 }
 
-function aboutWhat(risk: string, guest: GuestResource, { cores, memoryMiB, diskGiB }: Sizes): string {
+function describeSubject(risk: string, guest: GuestResource, { cores, memoryMiB, diskGiB }: Sizes): string {
   if (risk === 'read') return '';
   if (risk === 'control') return ', for a request of somebody else';
-  const words = [
-    guest.tags.length > 0 ? `for a guest tagged ${guest.tags.join(' ')}` : 'for a guest without tags',
-    guest.pool && `in the pool ${guest.pool}`,
-    guest.protected && 'protected',
-    cores && count(cores, 'core'),
-    memoryMiB && `${memoryMiB} MiB of memory`,
-    diskGiB && `${diskGiB} GiB of disk`,
-  ];
-  return `, ${words.filter(Boolean).join(', ')}`;
+  const phrases: string[] = [];
+  if (guest.tags.length > 0) phrases.push(`for a guest tagged ${guest.tags.join(' ')}`);
+  else phrases.push('for a guest without tags');
+  if (guest.pool) phrases.push(`in the pool ${guest.pool}`);
+  if (guest.protected) phrases.push('protected');
+  if (cores) phrases.push(count(cores, 'core'));
+  if (memoryMiB) phrases.push(`${memoryMiB} MiB of memory`);
+  if (diskGiB) phrases.push(`${diskGiB} GiB of disk`);
+  return `, ${phrases.join(', ')}`;
 }
 
-function inWords({ answer, needs, policies, why }: Verdict, called: string): string {
+function describeVerdict({ answer, needs, policies, why }: Verdict, askerName: string): string {
   const by = policies.length > 0 ? ` [${policies.join(', ')}]` : '';
   if (answer === 'allowed') return `yes${by}`;
   if (answer === 'denied') return `no: ${why}${by}`;
-  return `needs ${needs.map((need) => needLine(need, called).replace(/^0 of /, '')).join('; ')}${by}`;
+  return `needs ${needs.map((need) => needLine(need, askerName).replace(/^0 of /, '')).join('; ')}${by}`;
 }
 
 function refuse(why: string, next: string): never {

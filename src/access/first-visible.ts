@@ -1,15 +1,16 @@
-/** Rows that are looked through at most, for somebody who may see few of them. */
-const MOST = 5000;
+/** The search ends once it has read this many rows, even for somebody who may see few of them. */
+const MAX_ROWS = 5000;
 
-/** The first `limit` rows that somebody may see. Those of others must not use up the limit, so it reads on where they do. */
+/** Resolves the first `limit` rows that somebody may see. Hidden rows must not use up the limit, so it reads more as needed. */
 export async function firstVisible<T>(
   limit: number,
   read: (limit: number) => Promise<readonly T[]>,
-  shown: (row: T) => Promise<T | undefined>,
+  ifVisible: (row: T) => Promise<T | undefined>,
 ): Promise<readonly T[]> {
-  for (let asked = limit; ; asked *= 5) {
-    const rows = await read(asked);
-    const visible = (await Promise.all(rows.map(shown))).filter((row) => row !== undefined);
-    if (visible.length >= limit || rows.length < asked || asked >= MOST) return visible.slice(0, limit);
+  for (let rowsToRead = limit; ; rowsToRead *= 5) {
+    const rows = await read(rowsToRead);
+    const visible = (await Promise.all(rows.map(ifVisible))).filter((row) => row !== undefined);
+    const hasReadAll = rows.length < rowsToRead;
+    if (visible.length >= limit || hasReadAll || rowsToRead >= MAX_ROWS) return visible.slice(0, limit);
   }
 }

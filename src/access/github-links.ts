@@ -6,22 +6,24 @@ import { KEPT, LINKS, linkSchema, readRecords } from '../core/records-kept.ts';
 import type { Store } from '../core/store.ts';
 import type { Found, People } from './people.ts';
 
-/** Shelves (kinds of records) whose keys are people. */
+/** The keys of these kinds of records are the ids of people. */
 const BY_PERSON: ReadonlySet<string> = new Set([LINKS, KEPT]);
 
-/** The records kept, to read, with everybody as they are called now. Keys stay as written. */
+/** Reads the bot's records with each person under the id that they have now. The keys stay as they were written. */
 export function recordsOf(
   store: Pick<Store, 'keptRecords' | 'keptRecord'>,
   people: Pick<People, 'currentId'>,
 ): KeptRecords {
-  const now = (entry: KeptRecord): KeptRecord => ({ ...entry, value: calledNow(entry.value, people) });
-  const entries = async (shelf: string) => (await store.keptRecords(shelf)).map(now);
+  const withCurrentIds = (entry: KeptRecord): KeptRecord => ({ ...entry, value: updatePersonIds(entry.value, people) });
+  const entries = async (kind: string) => (await store.keptRecords(kind)).map(withCurrentIds);
   return {
     entries,
-    async entry(shelf, key) {
-      const found = await store.keptRecord(shelf, key);
-      if (found) return now(found);
-      return BY_PERSON.has(shelf) ? (await entries(shelf)).find(({ value }) => personIn(value) === key) : undefined;
+    async entry(kind, key) {
+      const found = await store.keptRecord(kind, key);
+      if (found) return withCurrentIds(found);
+      if (!BY_PERSON.has(kind)) return undefined;
+      // The record may have been written under an earlier id of that person.
+      return (await entries(kind)).find(({ value }) => personIn(value) === key);
     },
   };
 }
@@ -31,43 +33,44 @@ const isRecord = (value: Json | undefined): value is { readonly [key: string]: J
 
 const personIn = (value: Json): Json | undefined => (isRecord(value) ? value['person'] : undefined);
 
-/** Links, grants and what is kept name a person; what waits holds a grant. */
-function calledNow(value: Json, people: Pick<People, 'currentId'>): Json {
+/** Most records name a person themselves. One that is pending holds a grant, which names the person. */
+function updatePersonIds(value: Json, people: Pick<People, 'currentId'>): Json {
   if (!isRecord(value)) return value;
   const { person, grant } = value;
-  return {
-    ...value,
-    ...(typeof person === 'string' ? { person: people.currentId(person) } : {}),
-    ...(isRecord(grant) ? { grant: calledNow(grant, people) } : {}),
-  };
+  const updated = { ...value };
+  if (typeof person === 'string') updated['person'] = people.currentId(person);
+  if (isRecord(grant)) updated['grant'] = updatePersonIds(grant, people);
+  return updated;
 }
 
-/** Somebody of the config, or behind a mention; what the config does not say of them is in the record of links. */
+/** Finds a person in the config or behind a mention. A GitHub login that the config lacks comes from the stored links. */
 export function finder(people: People, kept: KeptRecords, platform: Platform): FindPerson {
   return async (text) => {
     const found = people.find(text, platform);
-    return found && linked(found, kept);
+    return found && withGithubLogin(found, kept);
   };
 }
 
-async function linked(found: Found, kept: KeptRecords): ReturnType<FindPerson> {
+async function withGithubLogin(found: Found, kept: KeptRecords): ReturnType<FindPerson> {
   const links = await readRecords(kept, LINKS, linkSchema);
   const link = links.find(({ person }) => person === found.id);
   const github = found.github ?? link?.login;
-  // A login of the config wins, and the name beside another login is not its own.
-  const alias = link && link.login.toLowerCase() === github?.toLowerCase() ? link.name : undefined;
-  return { ...found, ...(github ? { github } : {}), ...(alias ? { alias } : {}) };
+  if (!github) return found;
+  // A login in the config wins, and the name that is stored with another login does not belong to it.
+  const isLinkedLogin = link?.login.toLowerCase() === github.toLowerCase();
+  if (isLinkedLogin && link?.name) return { ...found, github, alias: link.name };
+  return { ...found, github };
 }
 
-/** Everybody listed in the config or linked to a login. */
+/** Lists everybody who is in the config or linked to a GitHub login. */
 export async function everybody(people: People, kept: KeptRecords): Promise<readonly Found[]> {
   const links = await readRecords(kept, LINKS, linkSchema);
-  const listed = people.listed.map((one) => {
-    const login = one.github ?? links.find(({ person }) => person === one.id)?.login;
-    return { ...one, ...(login ? { github: login } : {}) };
+  const listed = people.listed.map((found) => {
+    const github = found.github ?? links.find(({ person }) => person === found.id)?.login;
+    return github ? { ...found, github } : found;
   });
-  const known = new Set(listed.map(({ id }) => id));
-  const others = links.filter(({ person }) => !known.has(person));
+  const listedIds = new Set(listed.map(({ id }) => id));
+  const others = links.filter(({ person }) => !listedIds.has(person));
   return [
     ...listed,
     ...others.map(({ person, login }) => ({ id: person, name: people.nameOf(person), github: login })),

@@ -3,113 +3,112 @@ import { Failed, fail } from '../core/failure.ts';
 import type { Judge } from '../core/policy.ts';
 import { guestResource, question, type Scene } from './questions.ts';
 
-/** Guests that were destroyed, as their newest backup knows them: number, name and tags. */
+/** A guest that was destroyed is known only from its newest backup, which holds its number, name and tags. */
 
-interface Stored extends Backup {
+interface BackupOnNode extends Backup {
   readonly node: string;
 }
 
 const typeOf = ({ volid }: Backup): GuestType => (/vzdump-qemu-|:backup\/vm\//.test(volid) ? 'qemu' : 'lxc');
 
-/** Those of that number or name that no guest has now. A name is looked for in the notes, and then in the backup itself. */
+/** Finds destroyed guests by number or name. A name is searched in the notes of backups, and confirmed in the backup itself. */
 export async function goneGuests(
   reader: ClusterReader,
   nodes: readonly string[],
   wanted: string,
   type: GuestType | undefined,
 ): Promise<readonly Guest[]> {
-  const asked = wanted.trim().toLowerCase();
-  const unread = new Set<string>();
-  const there = new Set((await reader.guests()).map(({ vmid }) => vmid));
+  const typed = wanted.trim().toLowerCase();
+  const unreadable = new Set<string>();
+  const existing = new Set((await reader.guests()).map(({ vmid }) => vmid));
   const fits = (backup: Backup) =>
-    !there.has(backup.vmid) &&
+    !existing.has(backup.vmid) &&
     (type === undefined || typeOf(backup) === type) &&
-    (String(backup.vmid) === asked || (asked !== '' && backup.notes?.toLowerCase().includes(asked)));
-  const newest = new Map<number, Stored>();
-  for (const backup of await storedOn(reader, nodes, unread)) {
+    (String(backup.vmid) === typed || (typed !== '' && backup.notes?.toLowerCase().includes(typed)));
+  const newest = new Map<number, BackupOnNode>();
+  for (const backup of await listBackups(reader, nodes, unreadable)) {
     if (fits(backup) && backup.at > (newest.get(backup.vmid)?.at ?? 0)) newest.set(backup.vmid, backup);
   }
   const found: Guest[] = [];
   for (const backup of newest.values()) {
-    const guest = await guestIn(reader, backup);
-    if (guest && (String(guest.vmid) === asked || guest.name.toLowerCase() === asked)) found.push(guest);
+    const guest = await readGuestFromBackup(reader, backup);
+    if (guest && (String(guest.vmid) === typed || guest.name.toLowerCase() === typed)) found.push(guest);
   }
-  // The same for a number that is somebody's whom the asker may not see.
-  if (found.length > 0 || unread.size === 0 || !/^\d+$/.test(asked)) return found;
+  // The answer is the same for the number of a guest that this person may not see.
+  if (found.length > 0 || unreadable.size === 0 || !/^\d+$/.test(typed)) return found;
   return fail('unavailable', {
     what: `There is no guest ${wanted}`,
-    why: `If it was destroyed, its backups may be on ${[...unread].sort().join(', ')}, which cannot be read now`,
+    why: `If it was destroyed, its backups may be on ${[...unreadable].sort().join(', ')}, which cannot be read now`,
     next: 'check the spelling, or ask again when that storage answers',
   });
 }
 
-/** A shared storage is asked once. */
-async function storedOn(reader: ClusterReader, nodes: readonly string[], unread: Set<string>) {
-  const done = new Set<string>();
-  const found: Stored[] = [];
+/** Lists the backups on these nodes, and adds the nodes and storages that cannot be read to `unreadable`. */
+async function listBackups(reader: ClusterReader, nodes: readonly string[], unreadable: Set<string>) {
+  // A shared storage is read only once.
+  const sharedAndRead = new Set<string>();
+  const found: BackupOnNode[] = [];
   for (const node of nodes) {
-    const storages = await ifRead(() => reader.storages(node));
-    if (!storages) unread.add(node);
+    const storages = await tryRead(() => reader.storages(node));
+    if (!storages) unreadable.add(node);
     for (const { active, content, id, shared } of storages ?? []) {
-      if (done.has(id) || !content.includes('backup')) continue;
-      const backups = active ? await ifRead(() => reader.storedBackups(node, id)) : undefined;
-      if (!backups) unread.add(id);
-      else {
-        if (shared) done.add(id);
-        found.push(...backups.map((backup) => ({ ...backup, node })));
+      if (sharedAndRead.has(id) || !content.includes('backup')) continue;
+      const backups = active ? await tryRead(() => reader.storedBackups(node, id)) : undefined;
+      if (!backups) {
+        unreadable.add(id);
+        continue;
       }
+      if (shared) sharedAndRead.add(id);
+      found.push(...backups.map((backup) => ({ ...backup, node })));
     }
   }
   return found;
 }
 
 /**
- * Templates, and guests that our token may not see, have their numbers still. Of a backup that cannot be read nobody can
- * tell who may see it.
+ * Resolves undefined if the number is still taken, by a template or by a guest that our token may not see. It does so too
+ * if the backup cannot be read, since nobody can then say who may see that guest.
  */
-async function guestIn(reader: ClusterReader, backup: Stored): Promise<Guest | undefined> {
+async function readGuestFromBackup(reader: ClusterReader, backup: BackupOnNode): Promise<Guest | undefined> {
   const { node, vmid, volid } = backup;
   if (!(await reader.vmidFree(vmid))) return undefined;
-  const archived = await ifRead(() => reader.backupGuest(node, volid));
+  const archived = await tryRead(() => reader.backupGuest(node, volid));
   if (!archived?.name) return undefined;
   const { name, tags = [] } = archived;
   return { vmid, type: typeOf(backup), name, node, status: 'unknown', tags, template: false };
 }
 
-async function ifRead<T>(look: () => Promise<T>): Promise<T | undefined> {
+async function tryRead<T>(read: () => Promise<T>): Promise<T | undefined> {
   try {
-    return await look();
+    return await read();
   } catch (error) {
     if (error instanceof Failed) return undefined;
     throw error;
   }
 }
 
-/** Where a guest may have been: no backup tells its node or pool, and clusters may share a storage. */
+/** Where a destroyed guest may have been. No backup records its node or pool, and clusters may share a storage. */
 export interface Places {
   readonly nodes: readonly string[];
   readonly pools: readonly string[];
   readonly clusters: readonly string[];
 }
 
-/** Whether policy lets somebody see and restore it, and on the same terms wherever it was. */
+/** Says whether the policies let somebody see and restore a destroyed guest, and on the same terms wherever it was. */
 export function mayRestoreGone(judge: Judge, scene: Scene, guest: Guest, { nodes, pools, clusters }: Places): boolean {
   const action = guest.type === 'lxc' ? 'ct.restore' : 'vm.restore';
   // Read-only mode keeps nobody from looking.
-  const looking = { ...scene, readonly: false };
-  const terms = (cluster: string, node: string, pool: string | undefined): string | undefined => {
+  const writable = { ...scene, readonly: false };
+  const termsIn = (cluster: string, node: string, pool: string | undefined): string | undefined => {
     // Proxmox destroys no protected guest.
-    const about = { ...guestResource(cluster, { ...guest, node, pool }), protected: false };
-    if (!judge.allows(question(looking, 'guest.see', 'read', about))) return undefined;
-    const { answer, needs } = judge.decide(question(looking, action, 'disruptive', about));
+    const resource = { ...guestResource(cluster, { ...guest, node, pool }), protected: false };
+    if (!judge.allows(question(writable, 'guest.see', 'read', resource))) return undefined;
+    const { answer, needs } = judge.decide(question(writable, action, 'disruptive', resource));
     return answer === 'denied' ? undefined : JSON.stringify(needs);
   };
-  const all = new Set(
-    clusters.flatMap((cluster) =>
-      nodes.flatMap((node) =>
-        [undefined, ...new Set([...pools, ...judge.pools])].map((pool) => terms(cluster, node, pool)),
-      ),
-    ),
-  );
-  return all.size === 1 && !all.has(undefined);
+  const possiblePools = [undefined, ...new Set([...pools, ...judge.pools])];
+  const terms = new Set<string | undefined>();
+  for (const cluster of clusters)
+    for (const node of nodes) for (const pool of possiblePools) terms.add(termsIn(cluster, node, pool));
+  return terms.size === 1 && !terms.has(undefined);
 }

@@ -6,10 +6,10 @@ import { CHAT_SERVICES, isChatService, PLATFORM_IDS, PLATFORMS } from '../core/p
 import type { Verdict } from '../core/policy.ts';
 import { SeenNames } from './seen-names.ts';
 
-/** Role every role includes whether the config says so or not. */
+/** Each built-in role includes these others, whether the config says so or not. */
 const BUILT_IN: Readonly<Record<string, readonly string[]>> = { viewer: [], operator: ['viewer'], admin: ['operator'] };
 
-/** All roles and what each includes, the built-in ones first. */
+/** Lists all roles and what each includes, the built-in ones first. */
 export function roleTable(
   config: Pick<Config, 'roles'>,
 ): Readonly<Record<string, { readonly includes: readonly string[] }>> {
@@ -20,18 +20,18 @@ export function roleTable(
   return table;
 }
 
-/** Whoever could approve is called, but not the whole company. */
-const MOST_CALLED = 5;
+/** A message mentions those who could approve, but not the whole company. */
+const MAX_MENTIONS = 5;
 
-/** `Oscar, Nina or Vera`. */
+/** Joins names as in `Oscar, Nina or Vera`. */
 export const either = (names: readonly string[]): string =>
   new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(names);
 
 /** More names than these say less than the role. */
-const MOST_NAMED = 3;
+const MAX_NAMES = 3;
 
-/** `slack:U0123456789`. */
-const ACCOUNT = new RegExp(`^(${PLATFORM_IDS.join('|')}):([A-Za-z0-9._-]{1,64})$`);
+/** Somebody who is not listed in the config has the id of their account, such as `slack:U0123456789`. */
+const ACCOUNT_ID = new RegExp(`^(${PLATFORM_IDS.join('|')}):([A-Za-z0-9._-]{1,64})$`);
 
 export interface Found {
   readonly id: string;
@@ -39,31 +39,32 @@ export interface Found {
   readonly github?: string;
 }
 
-const AUTOMATION = 'automation:';
+const SCHEDULE_PREFIX = 'automation:';
 
-/** One of our schedules. Its id has a colon and no platform before it, so nobody of the config or a chat is called so. */
+/** Makes the person as whom a schedule asks. Its id has a colon but no platform, so no human can have the same one. */
 export function schedulePerson(name: string): Person {
-  return { id: `${AUTOMATION}${name}`, name, roles: [], accounts: {}, automation: name };
+  return { id: `${SCHEDULE_PREFIX}${name}`, name, roles: [], accounts: {}, automation: name };
 }
 
-interface FromGroups {
+interface GroupRoles {
   readonly roles: readonly string[];
-  /** Roles of groups that nobody can tell the members of, and why. */
+  /** The roles of groups whose members cannot be looked up, each with the reason. */
   readonly unknown: ReadonlyMap<string, string>;
 }
 
-/** A role that somebody holds anyway is no doubt. */
-function doubtOf({ unknown }: FromGroups, held: readonly string[]): { readonly doubt?: string } {
-  const unsure = [...unknown.keys()].filter((role) => !held.includes(role)).sort();
-  const why = unknown.get(unsure[0] ?? '');
-  return why === undefined ? {} : { doubt: `group roles are unknown (${unsure.join(', ')}): ${why}` };
+/** A role that somebody holds anyway is not in doubt. */
+function describeDoubt({ unknown }: GroupRoles, held: readonly string[]): string | undefined {
+  const inDoubt = [...unknown.keys()].filter((role) => !held.includes(role)).sort();
+  const why = unknown.get(inDoubt[0] ?? '');
+  if (why === undefined) return undefined;
+  return `group roles are unknown (${inDoubt.join(', ')}): ${why}`;
 }
 
-/** Who is who. Only stable platform ids identify anybody; names are for display. */
+/** Knows who is who, and which roles they hold. Only the stable ids of platforms identify anybody; names are for display. */
 export class People {
   readonly #config: Pick<Config, 'people' | 'roles' | 'everyone'>;
   readonly #chats: ReadonlyMap<Platform, Chat>;
-  readonly #table: ReturnType<typeof roleTable>;
+  readonly #roleTable: ReturnType<typeof roleTable>;
   readonly #names: SeenNames;
 
   constructor(
@@ -74,105 +75,119 @@ export class People {
     this.#config = config;
     this.#names = names;
     this.#chats = new Map(chats.map((chat) => [chat.platform, chat]));
-    this.#table = roleTable(config);
+    this.#roleTable = roleTable(config);
   }
 
   /**
-   * The person behind an account with the roles held now (how old a membership may be is the adapters' promise,
-   * see Chat). A platform that cannot say who is in a group gives no role from it; `doubt` then says so.
+   * Finds the person behind an account, with the roles that they hold now (Chat says how old a membership may be). A
+   * platform that cannot say who is in a group gives no role from that group, and `doubt` then says so.
    */
   async identify(
     actor: Pick<Actor, 'platform' | 'id' | 'name'>,
   ): Promise<{ readonly person: Person; readonly doubt?: string }> {
     if (actor.platform === 'bot') return { person: schedulePerson(actor.id) };
     const { platform } = actor;
-    const listed = Object.entries(this.#config.people).find(([, entry]) => entry[platform] === actor.id);
-    const held = new Set(listed?.[1].roles ?? []);
+    const listedId = this.#listedIdOf(platform, actor.id);
+    const entry = listedId === undefined ? undefined : this.#config.people[listedId];
+    const held = new Set(entry?.roles ?? []);
     if (this.#config.everyone === 'viewer') held.add('viewer');
-    const groups = await this.#fromGroups({ platform, id: actor.id });
+    const groups = await this.#lookUpGroupRoles({ platform, id: actor.id });
     for (const role of groups.roles) held.add(role);
-    const roles = this.#expand(held);
+    const roles = this.#withIncludedRoles(held);
     const accounts: Record<string, string> = {};
     for (const site of [...PLATFORM_IDS, 'github'] as const) {
-      const account = site === platform ? actor.id : listed?.[1][site];
+      const account = site === platform ? actor.id : entry?.[site];
       if (account !== undefined) accounts[site] = account;
     }
-    const id = listed?.[0] ?? `${platform}:${actor.id}`;
-    // Who is looked up by id, or met in an event of Slack, comes without a name.
-    if (!listed && actor.name !== actor.id && actor.name !== id) this.#names.learn(id, actor.name);
-    return {
-      person: { id, name: this.nameOf(id), roles, accounts },
-      ...doubtOf(groups, roles),
-    };
+    const id = listedId ?? `${platform}:${actor.id}`;
+    // Somebody who is looked up by id, or met in an event of Slack, comes with their id in place of a name.
+    if (!entry && actor.name !== actor.id && actor.name !== id) this.#names.learn(id, actor.name);
+    const person = { id, name: this.nameOf(id), roles, accounts };
+    const doubt = describeDoubt(groups, roles);
+    return doubt === undefined ? { person } : { person, doubt };
+  }
+
+  /** Returns the key under which the config lists this account. */
+  #listedIdOf(platform: Platform, account: string): string | undefined {
+    return Object.entries(this.#config.people).find(([, entry]) => entry[platform] === account)?.[0];
   }
 
   /**
-   * Somebody `identify` is in doubt about, with the roles of groups as the platform told them last: for what only ever
-   * stops something. Who asked for what is to be stopped held a role then.
+   * Gives somebody whose roles are in doubt the group roles that the platform reported last. Use it only for actions that
+   * stop something. The requester of what is to be stopped counts as a viewer, since they held a role when they asked.
    */
   whoStops(person: Person, { platform, id }: Pick<Actor, 'platform' | 'id'>, requester?: string): Person {
-    const last = this.#groupRoles(platform).filter(
-      ([, groups]) => this.#chats.get(platform as Platform)?.lastGroupsOf(id, groups).length,
-    );
-    const own = person.id === requester ? ['viewer'] : [];
-    return { ...person, roles: this.#expand([...person.roles, ...last.map(([role]) => role), ...own]) };
+    const lastKnownRoles = this.#groupsByRole(platform)
+      .filter(([, groups]) => this.#chats.get(platform as Platform)?.lastGroupsOf(id, groups).length)
+      .map(([role]) => role);
+    const roles = [...person.roles, ...lastKnownRoles];
+    if (person.id === requester) roles.push('viewer');
+    return { ...person, roles: this.#withIncludedRoles(roles) };
   }
 
-  /** Somebody by id, with the roles held now; by their account on that platform where they have one there. */
+  /** Finds a person by id, with the roles that they hold now. Their account on that platform is preferred to others. */
   async lookUp(id: string, platform: Platform): ReturnType<People['identify']> {
-    const [, on, account] = ACCOUNT.exec(id) ?? [];
-    if (on !== undefined && account !== undefined)
-      return this.identify({ platform: on as Platform, id: account, name: id });
+    const [, accountPlatform, account] = ACCOUNT_ID.exec(id) ?? [];
+    if (accountPlatform !== undefined && account !== undefined)
+      return this.identify({ platform: accountPlatform as Platform, id: account, name: id });
     const entry = this.#config.people[id];
-    const there = [platform, ...PLATFORM_IDS].find((one) => entry?.[one] !== undefined);
-    if (there !== undefined) return this.identify({ platform: there, id: entry?.[there] ?? '', name: id });
-    return { person: { id, name: entry?.name ?? id, roles: this.#expand(entry?.roles ?? []), accounts: {} } };
+    for (const candidate of [platform, ...PLATFORM_IDS]) {
+      const listedAccount = entry?.[candidate];
+      if (listedAccount !== undefined) return this.identify({ platform: candidate, id: listedAccount, name: id });
+    }
+    return {
+      person: { id, name: entry?.name ?? id, roles: this.#withIncludedRoles(entry?.roles ?? []), accounts: {} },
+    };
   }
 
-  /** What gives somebody roles, for whoever is to take them away; what `everyone` has is not told. */
+  /** Lists where somebody's roles come from, for an admin who has to take them away. What `everyone` has is left out. */
   async sourcesOf(id: string): Promise<readonly RoleSource[]> {
-    const [, on, account] = ACCOUNT.exec(id) ?? [];
+    const [, accountPlatform, account] = ACCOUNT_ID.exec(id) ?? [];
     const entry = this.#config.people[id];
     const groups = CHAT_SERVICES.map(async (from) => {
-      const own = from === on ? account : entry?.[from];
-      if (own === undefined) return { from, roles: [] };
-      const found = await this.#fromGroups({ platform: from, id: own });
-      return { from, roles: found.roles, ...doubtOf(found, found.roles) };
+      const accountThere = from === accountPlatform ? account : entry?.[from];
+      if (accountThere === undefined) return { from, roles: [] };
+      const found = await this.#lookUpGroupRoles({ platform: from, id: accountThere });
+      const doubt = describeDoubt(found, found.roles);
+      if (doubt === undefined) return { from, roles: found.roles };
+      return { from, roles: found.roles, doubt };
     });
     const all = [{ from: 'config' as const, roles: entry?.roles ?? [] }, ...(await Promise.all(groups))];
     return all.filter((source) => source.roles.length > 0 || 'doubt' in source);
   }
 
   /**
-   * Somebody by key, by `@name` as typed, by a mention of their account on this platform, or by `<platform>:<id>`, which
-   * is what the people who are not listed are called. Display names decide nothing.
+   * Finds a person by their key in the config, by `@key`, by a mention of their account on this platform, or by
+   * `<platform>:<id>`, which is the id of somebody who is not listed. Display names decide nothing.
    */
   find(text: string, platform: Platform): Found | undefined {
     const mentioned = /^<@!?([A-Za-z0-9]+)(\|[^>]*)?>$/.exec(text.trim())?.[1];
-    const [, on = platform, account = mentioned] = ACCOUNT.exec(text.trim()) ?? [];
+    const [, accountPlatform = platform, account = mentioned] = ACCOUNT_ID.exec(text.trim()) ?? [];
     if (account !== undefined) {
-      const found = Object.entries(this.#config.people).find(([, entry]) => entry[on as Platform] === account);
-      return found ? this.#listed(found[0]) : { id: `${on}:${account}`, name: this.nameOf(`${on}:${account}`) };
+      const listedId = this.#listedIdOf(accountPlatform as Platform, account);
+      if (listedId !== undefined) return this.#listedPerson(listedId);
+      const accountId = `${accountPlatform}:${account}`;
+      return { id: accountId, name: this.nameOf(accountId) };
     }
     const asked = text.trim().replace(/^@/, '').toLowerCase();
     const id = Object.keys(this.#config.people).find((key) => key.toLowerCase() === asked);
-    return id === undefined ? undefined : this.#listed(id);
+    return id === undefined ? undefined : this.#listedPerson(id);
   }
 
-  /** Who was not listed has the id of an account; once the config lists that account, what they were given is theirs still. */
+  /** Somebody who was not listed has the id of an account. Once the config lists it, what they were given stays theirs. */
   currentId(id: string): string {
-    const [, on, account] = ACCOUNT.exec(id) ?? [];
+    const [, accountPlatform, account] = ACCOUNT_ID.exec(id) ?? [];
     if (account === undefined) return id;
-    return Object.entries(this.#config.people).find(([, entry]) => entry[on as Platform] === account)?.[0] ?? id;
+    return this.#listedIdOf(accountPlatform as Platform, account) ?? id;
   }
 
   /**
-   * Whether these cannot be one human with two accounts: the config tells them apart, or both have an account on one
-   * platform. Somebody who is not listed may well be somebody else on another platform.
+   * Says whether these cannot be one human with two accounts: the config tells them apart, or both have an account on
+   * one platform. Somebody who is not listed may well be somebody else on another platform.
    */
   surelyTwo(one: string, other: string): boolean {
     if (one === other) return false;
-    if ([one, other].some((id) => id.startsWith(AUTOMATION))) return true;
+    if ([one, other].some((id) => id.startsWith(SCHEDULE_PREFIX))) return true;
     const [ours, theirs] = [this.#accountsOf(one), this.#accountsOf(other)];
     if (ours.listed && theirs.listed) return true;
     return ours.platforms.some((platform) => theirs.platforms.includes(platform));
@@ -180,125 +195,129 @@ export class People {
 
   /** An id that names no account comes from the config, if perhaps from an older one. */
   #accountsOf(id: string): { readonly listed: boolean; readonly platforms: readonly string[] } {
-    const [, on] = ACCOUNT.exec(id) ?? [];
-    if (on !== undefined) return { listed: false, platforms: [on] };
+    const [, accountPlatform] = ACCOUNT_ID.exec(id) ?? [];
+    if (accountPlatform !== undefined) return { listed: false, platforms: [accountPlatform] };
     const entry = this.#config.people[id];
     return { listed: true, platforms: PLATFORM_IDS.filter((platform) => entry?.[platform] !== undefined) };
   }
 
-  /** Whom to call for a role on that platform: groups that give it there, then people the config gives it, but for some. */
+  /** Lists whom to mention for a role on that platform: first the groups that give it, then listed people apart from `except`. */
   holders(role: string, platform: Platform, except: readonly string[]): readonly string[] {
-    const groups = this.#groupRoles(platform)
-      .filter(([name]) => this.#expand([name]).includes(role))
+    const groups = this.#groupsByRole(platform)
+      .filter(([name]) => this.#withIncludedRoles([name]).includes(role))
       .flatMap(([, ids]) => (isChatService(platform) ? ids.map(PLATFORMS[platform].mentionOfGroup) : []));
-    const accounts = Object.entries(this.#config.people).flatMap(([id, entry]) => {
-      const account = entry[platform];
-      const may = account !== undefined && !except.includes(id) && this.#expand(entry.roles).includes(role);
-      return may ? [account] : [];
-    });
-    return [...groups, ...accounts].slice(0, MOST_CALLED);
+    const accounts = this.#listedWithRole(role, except).flatMap(([, entry]) => entry[platform] ?? []);
+    return [...groups, ...accounts].slice(0, MAX_MENTIONS);
   }
 
-  /** `an operator (Oscar or Nina)`; the role alone where a group of a platform gives it to people nobody here knows. */
+  #listedWithRole(role: string, except: readonly string[]) {
+    return Object.entries(this.#config.people).filter(
+      ([id, entry]) => !except.includes(id) && this.#withIncludedRoles(entry.roles).includes(role),
+    );
+  }
+
+  /** Returns `an operator (Oscar or Nina)`, or the role alone where a group gives it to people whom the config does not list. */
   whoHas(role: string, except: readonly string[] = []): string {
     const names = this.namesWith(role, except);
-    const called = Object.hasOwn(BUILT_IN, role)
-      ? `${/^[aeiou]/.test(role) ? 'an' : 'a'} ${role}`
-      : `somebody with role ${role}`;
-    return names.length > 0 ? `${called} (${either(names)})` : called;
+    const article = /^[aeiou]/.test(role) ? 'an' : 'a';
+    const holder = Object.hasOwn(BUILT_IN, role) ? `${article} ${role}` : `somebody with role ${role}`;
+    if (names.length === 0) return holder;
+    return `${holder} (${either(names)})`;
   }
 
-  /** Everybody who has a role, by name; nobody where that is not known, or where they are many. */
+  /** Names everybody who has a role. The list is empty where they are many, or where a group may add unknown people. */
   namesWith(role: string, except: readonly string[] = []): readonly string[] {
-    const byGroup = PLATFORM_IDS.flatMap((platform) => this.#groupRoles(platform)).some(
-      ([name, groups]) => groups.length > 0 && this.#expand([name]).includes(role),
+    const byGroup = PLATFORM_IDS.flatMap((platform) => this.#groupsByRole(platform)).some(
+      ([name, groups]) => groups.length > 0 && this.#withIncludedRoles([name]).includes(role),
     );
-    const names = Object.entries(this.#config.people).flatMap(([id, entry]) =>
-      !except.includes(id) && this.#expand(entry.roles).includes(role) ? [entry.name ?? id] : [],
-    );
-    return byGroup || names.length > MOST_NAMED ? [] : names;
+    const names = this.#listedWithRole(role, except).map(([id, entry]) => entry.name ?? id);
+    if (byGroup || names.length > MAX_NAMES) return [];
+    return names;
   }
 
-  /** Whom somebody asks who may not do it: who has the next role up. */
+  /** Tells somebody who was refused whom to ask: those who have the next role up. */
   whomToAsk({ id, roles }: Pick<Person, 'id' | 'roles'>, { policies }: Pick<Verdict, 'policies'>): string {
     if (roles.includes('admin')) return '{root}whoami shows what you may do';
     // A rule that forbids may bind them as well, so they are not asked to do it instead.
     const about = policies.length > 0 ? ' about that rule' : '';
-    return `ask ${this.whoHas(roles.includes('operator') ? 'admin' : 'operator', [id])}${about}`;
+    const nextRole = roles.includes('operator') ? 'admin' : 'operator';
+    return `ask ${this.whoHas(nextRole, [id])}${about}`;
   }
 
   /**
-   * Who may press a button, as far as the config tells. A group gives roles to people nobody here knows, listed ones
-   * among them: somebody stands for each group role, and one for all of them.
+   * Everybody who might press a button, as far as the config shows. The members of a group are unknown, and listed people
+   * may be among them. So a made-up person stands for each group role, and one more for all of them together.
    */
   get mayBeHere(): readonly Person[] {
-    const groups = PLATFORM_IDS.flatMap((platform) => this.#groupRoles(platform)).filter(([, ids]) => ids.length > 0);
-    const byGroup = [...new Set(groups.map(([role]) => role))];
-    const all = this.#config.everyone === 'viewer' ? ['viewer'] : [];
-    const somebody = (id: string, roles: readonly string[]): Person => ({
-      id,
-      name: id,
-      roles: this.#expand([...all, ...roles]),
-      accounts: {},
-    });
-    const unknown = [[], ...byGroup.map((role) => [role]), byGroup].map((roles) => somebody('somebody', roles));
-    const listed = Object.entries(this.#config.people).flatMap(([id, { roles }]) => [
-      somebody(id, roles),
-      ...(byGroup.length > 0 ? [somebody(id, [...roles, ...byGroup])] : []),
-    ]);
-    return [...listed, ...unknown];
+    const groups = PLATFORM_IDS.flatMap((platform) => this.#groupsByRole(platform)).filter(([, ids]) => ids.length > 0);
+    const groupRoles = [...new Set(groups.map(([role]) => role))];
+    const rolesOfEveryone = this.#config.everyone === 'viewer' ? ['viewer'] : [];
+    const people: Person[] = [];
+    const add = (id: string, roles: readonly string[]) =>
+      people.push({ id, name: id, roles: this.#withIncludedRoles([...rolesOfEveryone, ...roles]), accounts: {} });
+    for (const [id, { roles }] of Object.entries(this.#config.people)) {
+      add(id, roles);
+      if (groupRoles.length > 0) add(id, [...roles, ...groupRoles]);
+    }
+    add('somebody', []);
+    for (const role of groupRoles) add('somebody', [role]);
+    add('somebody', groupRoles);
+    return people;
   }
 
   /** Everybody in the config. */
   get listed(): readonly Found[] {
-    return Object.keys(this.#config.people).map((id) => this.#listed(id));
+    return Object.keys(this.#config.people).map((id) => this.#listedPerson(id));
   }
 
-  #listed(id: string): Found {
+  #listedPerson(id: string): Found {
     const { name, github } = this.#config.people[id] ?? {};
-    return { id, name: name ?? id, ...(github ? { github } : {}) };
+    const person = { id, name: name ?? id };
+    return github ? { ...person, github } : person;
   }
 
-  /** Name for cards: that of the config, or else what their platform calls them; the id where neither is known. */
+  /** Cards show the name in the config, or else what the platform calls them, or the id where neither is known. */
   nameOf(id: string): string {
-    if (id.startsWith(AUTOMATION)) return `schedule ${id.slice(AUTOMATION.length)}`;
+    if (id.startsWith(SCHEDULE_PREFIX)) return `schedule ${id.slice(SCHEDULE_PREFIX.length)}`;
     const entry = this.#config.people[id];
     if (entry) return entry.name ?? id;
     const taken = Object.entries(this.#config.people).flatMap(([key, { name }]) => [key, name ?? key]);
     return this.#names.of(id, taken) ?? id;
   }
 
-  /** Each role with the groups of that platform that give it. */
-  #groupRoles(platform: Actor['platform']): readonly (readonly [role: string, groups: readonly string[]])[] {
+  /** Lists each role with the groups of that platform that give it. */
+  #groupsByRole(platform: Actor['platform']): readonly (readonly [role: string, groups: readonly string[]])[] {
     if (!isChatService(platform)) return [];
     const { groupsSetting } = PLATFORMS[platform];
     return Object.entries(this.#config.roles).map(([name, role]) => [name, role[groupsSetting]]);
   }
 
-  /** Group by group: one that was deleted must not take the roles of the others along. */
-  async #fromGroups(actor: { readonly platform: Platform; readonly id: string }): Promise<FromGroups> {
+  /** Each group is asked about by itself, so that a deleted one does not take the roles of the others along. */
+  async #lookUpGroupRoles(actor: { readonly platform: Platform; readonly id: string }): Promise<GroupRoles> {
     const roles = new Set<string>();
     const unknown = new Map<string, string>();
     const chat = this.#chats.get(actor.platform);
-    const rows = chat ? this.#groupRoles(actor.platform) : [];
+    if (!chat) return { roles: [], unknown };
     const ask = async (name: string, group: string) => {
       try {
-        if ((await chat?.groupsOf(actor.id, [group]))?.length) roles.add(name);
+        if ((await chat.groupsOf(actor.id, [group])).length > 0) roles.add(name);
       } catch (error) {
         if (!(error instanceof Failed)) throw error;
         unknown.set(name, error.failure.why);
       }
     };
-    await Promise.all(rows.flatMap(([name, groups]) => groups.map((group) => ask(name, group))));
+    await Promise.all(
+      this.#groupsByRole(actor.platform).flatMap(([name, groups]) => groups.map((group) => ask(name, group))),
+    );
     return { roles: [...roles].sort(), unknown };
   }
 
-  #expand(held: Iterable<string>): readonly string[] {
+  #withIncludedRoles(held: Iterable<string>): readonly string[] {
     const all = new Set<string>();
     const add = (role: string): void => {
       if (all.has(role)) return;
       all.add(role);
-      for (const included of this.#table[role]?.includes ?? []) add(included);
+      for (const included of this.#roleTable[role]?.includes ?? []) add(included);
     };
     for (const role of held) add(role);
     return [...all].sort();

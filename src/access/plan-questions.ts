@@ -1,4 +1,4 @@
-import type { ChangedGuest, GuestAction } from '../core/changes/change.ts';
+import type { ChangedGuest } from '../core/changes/change.ts';
 import { highestRisk, isAbove, riskOf } from '../core/changes/risk.ts';
 import { largest } from '../core/changes/sizes.ts';
 import { type Plan, type Risk, riskKey } from '../core/plan.ts';
@@ -6,13 +6,14 @@ import type { Aspect, Resource } from '../core/policy.ts';
 import type { RequestRecord } from '../core/request.ts';
 import { changedResource, requestResource, targetOf } from './questions.ts';
 
-/** All that policies are asked about one plan. It may run once each of these is allowed. */
+/** These functions list all that the policies are asked about one plan. It may run once each of these aspects is allowed. */
 
 export interface PlanAspect extends Aspect {
   /** The guest that it is about, unless it is about the plan as a whole. */
   readonly guest?: ChangedGuest;
 }
 
+/** The parts of a plan that the policies are asked about. */
 export type Judged = Pick<Plan, 'cluster' | 'target' | 'risks' | 'also' | 'guests'>;
 
 /** The action of the command, with the risk that it has by itself. */
@@ -21,45 +22,75 @@ export interface OwnAction {
   readonly risk: string;
 }
 
-/** The first one is about the whole, under the command's own action and risk. */
+/** The first aspect is the plan as a whole, under the command's own action and risk. */
 export function aspectsOf(plan: Judged, own: OwnAction, isSchedule: boolean): readonly [PlanAspect, ...PlanAspect[]] {
-  const risk = riskOf(own.risk, plan);
-  const riskCodes = [...new Set(plan.risks.flatMap((one) => [one.code, riskKey(one)]))];
+  const planRisk = riskOf(own.risk, plan);
+  const riskCodes = [...new Set(plan.risks.flatMap((danger) => [danger.code, riskKey(danger)]))];
   const sizes = largest((plan.guests ?? []).map((guest) => guest.sizes));
-  // What raises the risk is approved as its own command is, without a confirmation on top.
-  const asked = { risk: own.risk, ...(risk === own.risk ? {} : CONFIRMED) };
-  const whole = { action: own.action, resource: targetOf(plan), context: { ...asked, riskCodes, sizes } };
+  // An effect that raises the risk is approved as its own command would be, without a confirmation on top.
+  let ownContext: Aspect['context'] = { risk: own.risk };
+  if (planRisk !== own.risk) ownContext = { ...ownContext, ...CONFIRMED };
+
+  const whole = { action: own.action, resource: targetOf(plan), context: { ...ownContext, riskCodes, sizes } };
   const cluster = { type: 'Cluster', cluster: plan.cluster } as const;
+  const otherActions = (plan.also ?? []).map(({ action, risk }) => ({
+    action,
+    resource: cluster,
+    context: { risk, riskCodes },
+  }));
   const codesOf = codesByGuest(plan.risks);
-  const ofGuest = (guest: ChangedGuest): readonly PlanAspect[] => {
-    const context = { riskCodes: codesOf(guest.vmid), sizes: guest.sizes };
-    const about = { guest, resource: changedResource(guest) };
-    // A permit for a command on a guest or a node never had to name the other guests that it touches.
-    const isOnOne = plan.target.vmid !== undefined || plan.target.kind === 'node';
-    const permitted = isSchedule || (isOnOne && !guest.actions.some(({ needsPermit }) => needsPermit));
-    const itself = { ...about, action: own.action, context: { ...context, ...asked }, permitted };
-    const isCovered = isSchedule || guest.isNew || isTarget(plan, guest);
-    const effect = ({ action, risk }: GuestAction): PlanAspect => ({
-      ...about,
-      action,
-      context: { ...context, risk, ...(risk === 'routine' ? CONFIRMED : {}) },
-      permitted: isCovered && !isAbove(risk, own.risk),
-    });
-    const effects = guest.actions.filter(({ action, risk }) => action !== own.action || isAbove(risk, own.risk));
-    const joined = guest.joins === undefined ? [] : [{ ...itself, resource: { ...about.resource, pool: guest.joins } }];
-    const all = [itself, ...effects.map(effect), ...raised(itself, highestRisk(own.risk, guest.actions))];
-    const inPool = (pool: string) => all.map((one) => ({ ...one, resource: { ...about.resource, pool } }));
-    return [...all, ...joined, ...(guest.mayBeIn ?? []).flatMap(inPool)];
-  };
-  return [
-    whole,
-    ...(plan.also ?? []).map(({ action, risk }) => ({ action, resource: cluster, context: { risk, riskCodes } })),
-    ...(plan.guests ?? []).flatMap(ofGuest),
-    ...raised(whole, risk),
-  ];
+  const ofGuests = (plan.guests ?? []).flatMap((guest) =>
+    aspectsOfGuest(guest, codesOf(guest.vmid), { plan, own, ownContext, isSchedule }),
+  );
+  return [whole, ...otherActions, ...ofGuests, ...atRaisedRisk(whole, planRisk)];
 }
 
-/** What approving it, or overriding the approvals, is asked about: who may not approve a thing may not as a part either. */
+interface WholePlan {
+  readonly plan: Judged;
+  readonly own: OwnAction;
+  /** The context in which the command's own action is asked about. */
+  readonly ownContext: Aspect['context'];
+  readonly isSchedule: boolean;
+}
+
+/** A guest is asked about under the command's own action, and under the action of each single command with the same effect. */
+function aspectsOfGuest(
+  guest: ChangedGuest,
+  riskCodes: readonly string[],
+  { plan, own, ownContext, isSchedule }: WholePlan,
+): readonly PlanAspect[] {
+  const resource = changedResource(guest);
+  const guestContext = { riskCodes, sizes: guest.sizes };
+  // A permit for a command on one guest or node need not name the other guests that it touches.
+  const hasSingleTarget = plan.target.vmid !== undefined || plan.target.kind === 'node';
+  const underOwnAction: PlanAspect = {
+    guest,
+    resource,
+    action: own.action,
+    context: { ...guestContext, ...ownContext },
+    permitted: isSchedule || (hasSingleTarget && !guest.actions.some(({ needsPermit }) => needsPermit)),
+  };
+
+  const aspects = [underOwnAction];
+  const isCoveredByOwnPermit = isSchedule || guest.isNew || isTarget(plan, guest);
+  for (const { action, risk } of guest.actions) {
+    const raisesRisk = isAbove(risk, own.risk);
+    if (action === own.action && !raisesRisk) continue;
+    let context: Aspect['context'] = { ...guestContext, risk };
+    if (risk === 'routine') context = { ...context, ...CONFIRMED };
+    aspects.push({ guest, resource, action, context, permitted: isCoveredByOwnPermit && !raisesRisk });
+  }
+  aspects.push(...atRaisedRisk(underOwnAction, highestRisk(own.risk, guest.actions)));
+
+  // The rules of a pool also hold for a guest that joins it, or that may be in it without our token seeing that.
+  const inPool = (aspect: PlanAspect, pool: string): PlanAspect => ({ ...aspect, resource: { ...resource, pool } });
+  const inOtherPools: PlanAspect[] = [];
+  if (guest.joins !== undefined) inOtherPools.push(inPool(underOwnAction, guest.joins));
+  for (const pool of guest.mayBeIn ?? []) inOtherPools.push(...aspects.map((aspect) => inPool(aspect, pool)));
+  return [...aspects, ...inOtherPools];
+}
+
+/** Lists what an approval or an override is judged by. Somebody who may not approve a thing may not approve it as a part either. */
 export function decisionAspects(
   action: string,
   request: RequestRecord,
@@ -68,29 +99,31 @@ export function decisionAspects(
   const { plan } = request;
   const whole = requestResource(request);
   const about = (resource: Resource): Aspect => ({ action, resource, context: { risk: 'control' } });
-  const effects = aspectsOf(plan, own, false).filter((one) => one.guest && !one.permitted && one.action !== own.action);
-  return [
-    about(whole),
-    ...(plan.also ?? []).map((one) => about({ ...whole, ...one })),
-    ...[...new Set(effects.map((one) => one.action))].map((effect) => about({ ...whole, action: effect })),
-    // A rule about the risk that the command has by itself goes on holding.
-    ...(own.risk === whole.risk ? [] : [{ ...about({ ...whole, risk: own.risk }), permitted: true }]),
-  ];
+  const aspects: [Aspect, ...Aspect[]] = [about(whole)];
+  for (const otherAction of plan.also ?? []) aspects.push(about({ ...whole, ...otherAction }));
+  const effects = aspectsOf(plan, own, false)
+    .filter((aspect) => aspect.guest && !aspect.permitted && aspect.action !== own.action)
+    .map((aspect) => aspect.action);
+  for (const effect of new Set(effects)) aspects.push(about({ ...whole, action: effect }));
+  // A rule about the risk that the command has by itself still holds when its effects raise that risk.
+  if (own.risk !== whole.risk) aspects.push({ ...about({ ...whole, risk: own.risk }), permitted: true });
+  return aspects;
 }
 
-/** A routine part wants somebody's yes to the plan. Another question sees to that, and an approval will do. */
+/** A routine part needs somebody to agree to the plan. Another aspect sees to that, where an approval is enough. */
 const CONFIRMED = { confirmed: true } as const;
 
-/** The command's own action once more, at the risk of its effects. The question about the effect wants the permit. */
-function raised(aspect: PlanAspect, risk: string): readonly PlanAspect[] {
+/** Asks about the command's own action once more, at the risk of its effects. The aspect of the effect needs the permit. */
+function atRaisedRisk(aspect: PlanAspect, risk: string): readonly PlanAspect[] {
   const { confirmed: _, ...context } = aspect.context;
-  return risk === context.risk ? [] : [{ ...aspect, context: { ...context, risk }, permitted: true }];
+  if (risk === context.risk) return [];
+  return [{ ...aspect, context: { ...context, risk }, permitted: true }];
 }
 
 export const isTarget = ({ cluster, target }: Judged, guest: ChangedGuest): boolean =>
   guest.vmid === target.vmid && guest.cluster === cluster;
 
-/** The dangers of the whole plan and a guest's own, as its single command would name them: `104:devices` is `devices`. */
+/** Gives for each guest the dangers of the whole plan and its own, as its single command names them: `104:devices` is `devices`. */
 function codesByGuest(risks: readonly Risk[]): (vmid: number) => readonly string[] {
   const parsed = risks.map(riskKey).map((key) => {
     const [, vmid, code = key] = /^(\d+):(.+)$/.exec(key) ?? [];

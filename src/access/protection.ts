@@ -2,8 +2,8 @@ import { readGuests } from '../core/changes/changed-guests.ts';
 import type { ClusterReader, Guest } from '../core/cluster.ts';
 
 /**
- * The same guests, each with whether it is protected where that can be read. It costs a question for each guest, so it
- * is done only for a site whose policies look at it.
+ * Adds to each guest whether it is protected, where that can be read. It costs one call to Proxmox for each guest, so it
+ * is done only for a site whose policies ask about protection.
  */
 export async function withProtection(guests: readonly Guest[], reader: ClusterReader): Promise<readonly Guest[]> {
   const read = await readGuests(new Set(guests.map(({ vmid }) => vmid)), reader);

@@ -7,7 +7,7 @@ import type { Plan } from '../core/plan.ts';
 import { type Circumstances, NOTHING_GIVEN, type Question, type Resource } from '../core/policy.ts';
 import type { RequestRecord, Vote } from '../core/request.ts';
 
-/** What every question has in common. */
+/** Who asks, where and when. Every question to the policies starts from this. */
 export interface Scene {
   readonly person: Person;
   readonly place: Place;
@@ -16,10 +16,10 @@ export interface Scene {
   readonly readonly: boolean;
 }
 
-/** Of a scene, which a list asks about once for each guest. */
-const READING = new WeakMap<Scene, Pick<Question, 'person' | 'context'>>();
+/** A list asks one question for each guest with the same scene, so what they share is worked out once. */
+const READ_CONTEXTS = new WeakMap<Scene, Pick<Question, 'person' | 'context'>>();
 
-/** Context with nothing approved yet. */
+/** Returns the circumstances of a scene before anybody has approved or confirmed anything. */
 export function circumstances(scene: Scene, risk: string): Circumstances {
   const local = DateTime.fromMillis(scene.now, { zone: scene.zone });
   return {
@@ -43,20 +43,22 @@ export function question(
   more?: Partial<Circumstances>,
 ): Question {
   const { person, context } = reading(scene);
-  return { person, action, resource, context: risk === 'read' && !more ? context : { ...context, risk, ...more } };
+  if (risk === 'read' && !more) return { person, action, resource, context };
+  return { person, action, resource, context: { ...context, risk, ...more } };
 }
 
-/** All that policies know of a scene when somebody only looks: where this is the same, so is what may be seen. */
+/** Returns all that policies know of a scene when somebody only reads. Where this is the same, so is what may be seen. */
 export function reading(scene: Scene): Pick<Question, 'person' | 'context'> {
-  const known = READING.get(scene);
-  if (known) return known;
+  const cached = READ_CONTEXTS.get(scene);
+  if (cached) return cached;
   const { id, roles, automation } = scene.person;
-  const made = { person: { id, roles, ...(automation ? { automation } : {}) }, context: circumstances(scene, 'read') };
-  READING.set(scene, made);
-  return made;
+  const person = automation ? { id, roles, automation } : { id, roles };
+  const shared = { person, context: circumstances(scene, 'read') };
+  READ_CONTEXTS.set(scene, shared);
+  return shared;
 }
 
-/** The votes as policy counts them: per person and role, never the requester's, only for this very plan. */
+/** Counts the votes for the policies: once for each person and role, never the requester's approval, and only for this plan. */
 export function tally(
   votes: readonly Vote[],
   requester: string,
@@ -70,20 +72,21 @@ export function tally(
     approvers.set(vote.person, vote);
     for (const role of vote.roles) approvals[role] = (approvals[role] ?? 0) + 1;
   }
-  const yes = current.filter((vote) => vote.kind === 'confirm' || vote.kind === 'break-glass');
-  const confirmation = yes.filter((vote) => vote.person === requester);
-  const everyYes = approvers.size > 0 ? [...approvers.values()] : confirmation;
+  const confirmations = current.filter(
+    ({ kind, person }) => person === requester && (kind === 'confirm' || kind === 'break-glass'),
+  );
+  const decidingVotes = approvers.size > 0 ? [...approvers.values()] : confirmations;
   return {
     approvals,
     approvers: approvers.size,
-    confirmed: confirmation.length > 0,
-    typed: confirmation.some((vote) => vote.typed),
-    secondFactor: everyYes.length > 0 && everyYes.every((vote) => vote.factor),
+    confirmed: confirmations.length > 0,
+    typed: confirmations.some((vote) => vote.typed),
+    secondFactor: decidingVotes.length > 0 && decidingVotes.every((vote) => vote.factor),
     proven: current.some((vote) => vote.kind === 'proof' && vote.person === requester),
   };
 }
 
-/** The vote that stands for the approvals a request lacks; votes count only for their plan. */
+/** Finds the emergency override, which stands in for missing approvals. Like every vote, it counts only for its own plan. */
 export function overrideVote(request: Pick<RequestRecord, 'votes' | 'fingerprint'>): Vote | undefined {
   return request.votes.find((vote) => vote.kind === 'break-glass' && vote.fingerprint === request.fingerprint);
 }
@@ -92,7 +95,7 @@ export type GuestResource = Extract<Resource, { readonly type: 'Guest' }>;
 
 type Targeted = Pick<Plan, 'cluster' | 'target' | 'guests'>;
 
-/** What the plan acts on, as policy sees it. */
+/** Returns what the plan acts on, as the policies see it. */
 export function targetOf({ cluster, guests, target }: Targeted): Resource {
   const changed = guests?.find((guest) => guest.vmid === target.vmid && guest.cluster === cluster);
   if (changed) return changedResource(changed);
@@ -101,17 +104,18 @@ export function targetOf({ cluster, guests, target }: Targeted): Resource {
     // Either the guest is gone, or an earlier version has stored the plan, which is then made anew before it runs.
     return changedResource({ cluster, vmid, name, node, tags, pool, protected: target.protected === true });
   }
-  return target.kind === 'node' ? { type: 'Node', cluster, node: target.id } : { type: 'Cluster', cluster };
+  if (target.kind === 'node') return { type: 'Node', cluster, node: target.id };
+  return { type: 'Cluster', cluster };
 }
 
-/** The guests that a plan changes. One that an earlier version has stored tells only of its target. */
+/** Lists the guests that a plan changes. A plan that an earlier version has stored names only its target. */
 export function guestsOfPlan(plan: Targeted): readonly GuestResource[] {
   if (plan.guests?.length) return plan.guests.map(changedResource);
   const target = targetOf(plan);
   return target.type === 'Guest' ? [target] : [];
 }
 
-/** Those that somebody must see to decide on the plan. A copy that the run makes is seen with its original. */
+/** Lists the guests that somebody must see to decide on the plan. A copy that the run makes is covered by its original. */
 export function guestsToSee(plan: Targeted): readonly GuestResource[] {
   const copies = (plan.guests ?? []).filter(({ isNew, vmid }) => isNew && vmid !== plan.target.vmid);
   return guestsOfPlan(plan).filter(({ vmid }) => !copies.some((copy) => copy.vmid === vmid));
@@ -119,14 +123,15 @@ export function guestsToSee(plan: Targeted): readonly GuestResource[] {
 
 export function changedResource(guest: Omit<GuestResource, 'type'> | ChangedGuest): GuestResource {
   const { cluster, vmid, name, node, tags, pool } = guest;
-  return { type: 'Guest', cluster, vmid, name, node, tags, ...(pool ? { pool } : {}), protected: guest.protected };
+  const resource = { type: 'Guest', cluster, vmid, name, node, tags, protected: guest.protected } as const;
+  return pool ? { ...resource, pool } : resource;
 }
 
-/** The list of guests does not tell which are protected; only a guest's configuration does. */
+/** The list of guests does not show which are protected; only a guest's configuration does. */
 export function guestResource(cluster: string, guest: Guest | GuestDetail): GuestResource {
   const { vmid, name, node, tags, pool } = guest;
-  const known = 'protection' in guest ? guest.protection : 'unknown';
-  return { type: 'Guest', cluster, vmid, name, node, tags, ...(pool ? { pool } : {}), protected: known };
+  const protection = 'protection' in guest ? guest.protection : 'unknown';
+  return changedResource({ cluster, vmid, name, node, tags, pool, protected: protection });
 }
 
 export function requestResource(
@@ -135,7 +140,9 @@ export function requestResource(
 ): Extract<Resource, { readonly type: 'Request' }> {
   const { cluster, id, requester, command, action, risk, plan } = request;
   const person = plan?.target.kind === 'person' ? plan.target.id : '';
-  const joined = (plan?.guests ?? []).flatMap((guest) => (guest.joins ? [{ ...guest, pool: guest.joins }] : []));
-  const guests = [...(plan ? guestsOfPlan(plan) : []), ...joined].map(({ vmid, pool, tags }) => ({ vmid, pool, tags }));
+  const changed = plan ? guestsOfPlan(plan) : [];
+  const guests = changed.map(({ vmid, pool, tags }) => ({ vmid, pool, tags }));
+  // A guest that joins a pool counts as one of that pool too.
+  for (const { vmid, joins, tags } of plan?.guests ?? []) if (joins) guests.push({ vmid, pool: joins, tags });
   return { type: 'Request', cluster, id, requester, command, action, risk, person, guests };
 }

@@ -8,6 +8,7 @@ import { FACTOR_RESETS } from '../core/records-kept.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { Enrolment, Factors } from '../core/second-factors.ts';
 import type { CodeBy, Store } from '../core/store.ts';
+import { MINUTE, toMs } from '../core/time-units.ts';
 import type { Notices } from '../messages/notices.ts';
 import { places } from '../messages/places.ts';
 
@@ -20,25 +21,25 @@ export interface SecondFactorParts {
   readonly log: Log;
 }
 
-/** A code that was right, to be used up together with the vote it belongs to. */
+/** A code that was right. It is used up together with its vote; `step` is the TOTP time step for which it was made. */
 export type RightCode = CodeBy & { readonly step: number };
 
 /** Asks people for the code of their phone, which whoever took over a chat account does not have. */
 export class SecondFactor {
   readonly #parts: SecondFactorParts;
-  #unread = false;
+  #isUnreadable = false;
 
   constructor(parts: SecondFactorParts) {
     this.#parts = parts;
   }
 
-  /** What counts now: enrolled at the terminal, and not reset since. */
+  /** Finds the second factor that counts now: one that was enrolled at the terminal, and not reset since. */
   async enrolled(person: string): Promise<Enrolment | undefined> {
     const found = await this.#parts.factors.enrolled(person);
     return found && !(await this.#wasReset(found)) ? found : undefined;
   }
 
-  /** Throws Failed, with what to do, unless this is the person's code of now and the account is not locked. */
+  /** Throws Failed, with what to do, unless this is the person's current code and the account is not locked. */
   async check(person: Person, actor: Actor, request: RequestRecord, code: string): Promise<RightCode> {
     const { clock, factors, store } = this.#parts;
     const at = clock.now();
@@ -46,52 +47,55 @@ export class SecondFactor {
     if (!(await this.enrolled(person.id))) throw notEnrolled(person.id);
     if (code.trim() === '')
       throw refused('the code is missing', 'This takes a second factor', 'press the button again and type your code');
-    // Looked at first, so that a missing key costs nobody a try; told only to whose turn it is.
+    // The code is checked first, so that a missing key costs nobody a try. The result is revealed only if a try was left.
     const step = await factors.check(person.id, code, at);
-    const turn = await store.tryCode(by, at);
-    if ('locked' in turn) throw locked(turn.locked - at);
+    const attempt = await store.tryCode(by, at);
+    if ('locked' in attempt) throw accountLocked(attempt.locked - at);
     if (step !== undefined) return { ...by, step };
-    if (turn.last === undefined) throw wrong();
-    await this.#alarm(request, by, turn.last - at);
-    throw locked(turn.last - at);
+    if (attempt.last === undefined) throw wrongCode();
+    // That was the last try, so the account is locked from now on.
+    const lockedMs = attempt.last - at;
+    await this.#postLockAlarm(request, by, lockedMs);
+    throw accountLocked(lockedMs);
   }
 
-  /** Brings what was done at the terminal into the audit, and ends what was reset. */
+  /** Brings what was done at the terminal into the audit, and deletes the second factors that were reset. */
   async tick(): Promise<void> {
     const { clock, config, factors, notices, store } = this.#parts;
-    for (const { removed, ...one } of await this.#news()) {
+    for (const { removed, ...enrolment } of await this.#readTerminalChanges()) {
       const what = removed ? 'removed' : 'enrolled';
       await store.audit([
         {
           at: clock.now(),
-          id: `factor:${one.id}`,
+          id: `factor:${enrolment.id}`,
           kind: 'factor',
-          who: one.person,
-          body: { what, by: one.by, at: one.at },
+          who: enrolment.person,
+          body: { what, by: enrolment.by, at: enrolment.at },
         },
       ]);
-      await store.forgetTries(one.person);
-      const heard = Object.keys(config.clusters).find((cluster) => places(config, cluster).length > 0);
-      if (heard !== undefined) await notices.post(heard, terminalNotice(one, removed));
-      await (removed ? factors.forget(one) : factors.told(one));
+      await store.forgetTries(enrolment.person);
+      const clusterWithAlerts = Object.keys(config.clusters).find((cluster) => places(config, cluster).length > 0);
+      if (clusterWithAlerts !== undefined) await notices.post(clusterWithAlerts, terminalNotice(enrolment, removed));
+      if (removed) await factors.forget(enrolment);
+      else await factors.told(enrolment);
     }
-    if (this.#unread) return;
+    if (this.#isUnreadable) return;
     for (const { key } of await store.keptRecords(FACTOR_RESETS)) {
       const found = await factors.enrolled(key);
       if (found && (await this.#wasReset(found))) await factors.forget(found);
     }
   }
 
-  /** Without its own file nobody approves with a second factor; everything else goes on. */
-  async #news(): ReturnType<Factors['news']> {
+  /** If the file of second factors cannot be read, nobody can approve with one, but everything else goes on. */
+  async #readTerminalChanges(): ReturnType<Factors['news']> {
     const { factors, log } = this.#parts;
     try {
       const news = await factors.news();
-      this.#unread = false;
+      this.#isUnreadable = false;
       return news;
     } catch (error) {
-      if (!this.#unread) log.error({ error: String(error) }, 'the second factors cannot be read');
-      this.#unread = true;
+      if (!this.#isUnreadable) log.error({ error: String(error) }, 'the second factors cannot be read');
+      this.#isUnreadable = true;
       return [];
     }
   }
@@ -101,11 +105,11 @@ export class SecondFactor {
     return reset !== undefined && (reset.value as { readonly enrolment?: unknown }).enrolment === id;
   }
 
-  async #alarm(request: RequestRecord, { person, account }: CodeBy, ms: number): Promise<void> {
+  async #postLockAlarm(request: RequestRecord, { person, account }: CodeBy, ms: number): Promise<void> {
     await this.#parts.notices.post(request.cluster, {
       key: `second-factor/${account}/${this.#parts.clock.now()}`,
       card: {
-        title: `WRONG CODES from the account of ${person}: locked for ${minutes(ms)}`,
+        title: `WRONG CODES from the account of ${person}: locked for ${inMinutes(ms)}`,
         tone: 'bad',
         lines: [
           'Until then it cannot approve what needs a second factor.',
@@ -118,12 +122,12 @@ export class SecondFactor {
   }
 }
 
-const minutes = (ms: number): string => `${Math.ceil(ms / 60_000)} min`;
+const inMinutes = (ms: number): string => `${Math.ceil(ms / toMs(MINUTE))} min`;
 
 const refused = (what: string, why: string, next: string): Failed =>
   new Failed(failure('forbidden', { what: `Not counted: ${what}`, why, next }));
 
-/** What somebody is told who needs one and has none. */
+/** This is the refusal for somebody who needs a second factor and has none. */
 export const notEnrolled = (person: string): Failed =>
   refused(
     'you have no second factor',
@@ -131,16 +135,16 @@ export const notEnrolled = (person: string): Failed =>
     `on the bot’s machine, or with somebody who can log in there: bascule enrol ${person}`,
   );
 
-const wrong = (): Failed =>
+const wrongCode = (): Failed =>
   refused(
     'the code is wrong',
     'It does not match, or was used already',
     'press the button again and type what your authenticator app shows then',
   );
 
-const locked = (ms: number): Failed =>
+const accountLocked = (ms: number): Failed =>
   refused(
-    `too many wrong codes, locked for ${minutes(ms)}`,
+    `too many wrong codes, locked for ${inMinutes(ms)}`,
     'Wrong codes came from this account',
     'wait, or enrol again on the bot’s machine; if it was not you, call an admin now, not in chat',
   );

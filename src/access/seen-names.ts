@@ -3,62 +3,65 @@ import type { Store } from '../core/store.ts';
 import { sentence } from '../core/text/format.ts';
 import { cut } from '../core/text/untrusted.ts';
 
-/** Enough for everybody who ever asked; the oldest go first. */
-const MOST = 1_000;
-const LONGEST = 60;
+/** This is enough for everybody who ever asked. Beyond it, the oldest names are dropped. */
+const MAX_NAMES = 1_000;
+const MAX_NAME_LENGTH = 60;
 const SETTING = 'people/names';
 
 /**
- * What people are called on their platform who are not listed in the config: they have roles from a group, and cards would
- * show a number for them. For display only, since anybody can call themselves anything.
+ * Remembers the names that platforms give to people who are not listed in the config. They have their roles from a group,
+ * and cards would otherwise show a number for them. This is for display only, since anybody can call themselves anything.
  */
 export class SeenNames {
-  readonly #kept: { readonly store: Pick<Store, 'setting' | 'saveSetting'>; readonly log: Log } | undefined;
+  readonly #storage: { readonly store: Pick<Store, 'setting' | 'saveSetting'>; readonly log: Log } | undefined;
   readonly #names = new Map<string, string>();
 
-  /** Without `kept` they last as long as the process. */
-  constructor(kept?: { readonly store: Pick<Store, 'setting' | 'saveSetting'>; readonly log: Log }) {
-    this.#kept = kept;
+  /** Without `storage` the names last as long as the process. */
+  constructor(storage?: { readonly store: Pick<Store, 'setting' | 'saveSetting'>; readonly log: Log }) {
+    this.#storage = storage;
   }
 
-  /** Takes up what was known before a restart; what was learnt since wins. */
+  /** Loads the names from before a restart. A name that was learnt since the start wins. */
   async load(): Promise<void> {
-    const stored = await this.#kept?.store.setting(SETTING);
-    const entries = Object.entries(stored === undefined ? {} : (JSON.parse(stored) as Record<string, string>));
+    const stored = await this.#storage?.store.setting(SETTING);
+    if (stored === undefined) return;
+    const entries = Object.entries(JSON.parse(stored) as Record<string, string>);
     for (const [id, name] of entries) if (!this.#names.has(id)) this.#names.set(id, name);
   }
 
-  /** `id`: `slack:U0123456789`. */
+  /** The id is that of an account, such as `slack:U0123456789`. */
   learn(id: string, name: string): void {
-    const shown = cut(name.trim(), LONGEST);
+    const shown = cut(name.trim(), MAX_NAME_LENGTH);
     if (shown === '' || this.#names.get(id) === shown) return;
     this.#names.delete(id);
     this.#names.set(id, shown);
     for (const oldest of this.#names.keys()) {
-      if (this.#names.size <= MOST) break;
+      if (this.#names.size <= MAX_NAMES) break;
       this.#names.delete(oldest);
     }
     this.#save();
   }
 
   #save(): void {
-    const { store, log } = this.#kept ?? {};
+    const { store, log } = this.#storage ?? {};
     store
       ?.saveSetting(SETTING, JSON.stringify(Object.fromEntries(this.#names)))
       .catch((error: unknown) => log?.warn({ error: String(error) }, 'names of people were not stored'));
   }
 
   /**
-   * With the id where another account there is called the same, or one of `taken`: nobody passes for somebody else. With the
-   * platform alone where the same name exists on another one: often it is the same human.
+   * Nobody may pass for somebody else, so the id is added to a name that is `taken`, or that another account on the same
+   * platform has. If the name also exists on another platform, only the platform is added: it is often the same human.
    */
   of(id: string, taken: readonly string[]): string | undefined {
     const name = this.#names.get(id);
     if (name === undefined) return undefined;
-    const same = (other: string) => other.toLowerCase() === name.toLowerCase();
-    const others = [...this.#names].filter(([other, called]) => other !== id && same(called)).map(([other]) => other);
+    const isSameName = (other: string) => other.toLowerCase() === name.toLowerCase();
+    const others = [...this.#names]
+      .filter(([other, otherName]) => other !== id && isSameName(otherName))
+      .map(([other]) => other);
     const platform = platformOf(id);
-    if (taken.some(same) || others.some((other) => platformOf(other) === platform)) return `${name} (${id})`;
+    if (taken.some(isSameName) || others.some((other) => platformOf(other) === platform)) return `${name} (${id})`;
     return others.length > 0 ? `${name} (${sentence(platform)})` : name;
   }
 }

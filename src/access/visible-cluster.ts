@@ -1,4 +1,3 @@
-import { distance } from 'fastest-levenshtein';
 import type { ClusterReader, Guest, Node, VisibleCluster } from '../core/cluster.ts';
 import { fail } from '../core/failure.ts';
 import { nodeNamed } from '../core/node-named.ts';
@@ -6,274 +5,284 @@ import { perObject } from '../core/per-object.ts';
 import { storageUse } from '../core/pve/volume-use.ts';
 import { inSlices } from '../core/slices.ts';
 import { goneGuests, type Places } from './gone-guests.ts';
+import { failAsAmbiguous, pickGuest } from './pick-guest.ts';
 
-/** A view that shows only what `sees` and `seesNode` allow, and of destroyed guests what `seesGone` does. `withFacts` adds what `sees` needs and a list lacks. */
+type SeesDestroyed = (guest: Guest, where: Pick<Places, 'nodes' | 'pools'>) => boolean;
+type AddFacts = (guests: readonly Guest[]) => Promise<readonly Guest[]>;
+
+/**
+ * Narrows a reader to what one person may see. What is hidden fails exactly like what does not exist. `addFacts` adds
+ * what `seesGuest` needs to know and the list of guests lacks.
+ */
 export function scopedView(
   reader: ClusterReader,
-  sees: (guest: Guest) => boolean,
+  seesGuest: (guest: Guest) => boolean,
   seesNode: (node: string) => boolean,
-  seesGone: (guest: Guest, where: Pick<Places, 'nodes' | 'pools'>) => boolean = () => false,
-  withFacts = async (guests: readonly Guest[]) => guests,
+  seesDestroyed: SeesDestroyed = () => false,
+  addFacts: AddFacts = async (guests) => guests,
 ): VisibleCluster {
-  const gone = new Set<number>();
-  const guestsIn = perObject(async (all: readonly Guest[]) =>
-    inSlices(await withFacts(all), (some) => some.filter(sees)),
-  );
-  const nodesIn = perObject((all: readonly Node[]) =>
-    inSlices(all, (some) => some.filter(({ name }) => seesNode(name))),
-  );
-  const guests = async () => guestsIn(await reader.guests());
-  const nodes = async () => nodesIn(await reader.nodes());
-  /** As Proxmox spells it, which is how policies know it; nothing else may tell a hidden node from none. */
-  const spelled = async (wanted: string): Promise<string> => {
-    const seen = await nodes();
-    const found = nodeNamed(seen, wanted)?.name;
-    if (found !== undefined || seen.length === 0) return found ?? hidden(`node ${wanted}`);
-    return fail('not-found', {
-      what: `There is no node ${JSON.stringify(wanted.slice(0, 80))}`,
-      why: `Cluster ${reader.name} has ${seen.map(({ name }) => name).join(', ')}`,
-      next: 'name one of these',
-    });
-  };
-  const vmids = async () => vmidsOf(await guests());
-  /** As HA calls them: `ct:103`. */
-  const sids = async () => new Set((await guests()).map(({ type, vmid }) => `${type === 'lxc' ? 'ct' : 'vm'}:${vmid}`));
-  const visible = async (vmid: number) => (await vmids()).has(vmid);
-  const backupsVisible = async (vmid: number) => gone.has(vmid) || (await visible(vmid));
+  const scope = new Scope(reader, seesGuest, seesNode, seesDestroyed, addFacts);
   return {
     name: reader.name,
     tokenId: reader.tokenId,
     version: () => reader.version(),
     membership: () => reader.membership(),
-    nodes,
-    stillAnswers: async (name) => reader.stillAnswers(await spelled(name)),
-    node: async (name) => reader.node(await spelled(name)),
-    nodeHistory: async (name, period) => reader.nodeHistory(await spelled(name), period),
-    guestHistory: async (guest, period) =>
-      (await visible(guest.vmid)) ? reader.guestHistory(guest, period) : hidden(`guest ${guest.vmid}`),
     workers: () => reader.workers(),
-    movesConnections: async (node) => reader.movesConnections(await spelled(node)),
-    guests,
-    guestsOf: async (node) => guestsIn(await reader.guestsOf(await spelled(node))),
-    guestTemplates: async () => guestsIn(await reader.guestTemplates()),
-    findGuest: async (wanted, type) => pickGuest(await guests(), wanted, type),
-    async findGone(wanted, type, node) {
-      if (await visible(Number(wanted))) return undefined;
-      const every = await reader.nodes();
-      const up = every.filter(({ name, online }) => online && seesNode(name)).map(({ name }) => name);
-      const found = await goneGuests(reader, node === undefined ? up : [await spelled(node)], wanted, type);
-      const pools = [...new Set((await reader.guests()).flatMap(({ pool }) => pool ?? []))];
-      const mine = found.filter((guest) => seesGone(guest, { nodes: every.map(({ name }) => name), pools }));
-      if (mine.length > 1) return severalCalled(mine, wanted);
-      for (const { vmid } of mine) gone.add(vmid);
-      return mine[0];
-    },
-    storageUse: async (node, storage) => storageUse(await spelled(node), storage, reader, sees),
-    async guestDetail(guest) {
-      return (await visible(guest.vmid)) ? reader.guestDetail(guest) : hidden(`guest ${guest.vmid}`);
-    },
-    async guestConfigured(guest) {
-      return (await visible(guest.vmid)) ? reader.guestConfigured(guest) : hidden(`guest ${guest.vmid}`);
-    },
-    settings: async (guest) => ((await visible(guest.vmid)) ? reader.settings(guest) : hidden(`guest ${guest.vmid}`)),
-    contents: async (node, storage) => {
-      const mine = await vmids();
-      const taken = vmidsOf(await reader.guests());
-      const all = await reader.contents(await spelled(node), storage);
-      return all.filter(({ vmid }) => vmid === undefined || mine.has(vmid) || !taken.has(vmid));
-    },
-    storages: async (node) => reader.storages(await spelled(node)),
-    templates: async (node) => reader.templates(await spelled(node)),
-    offeredTemplates: async (node) => reader.offeredTemplates(await spelled(node)),
-    bridges: async (node) => reader.bridges(await spelled(node)),
     vnetZones: () => reader.vnetZones(),
-    moveObjections: async (guest) =>
-      (await visible(guest.vmid)) ? reader.moveObjections(guest) : hidden(`guest ${guest.vmid}`),
-    nodeAddresses: async (node) => reader.nodeAddresses(await spelled(node)),
     nextVmid: (skip, range) => reader.nextVmid(skip, range),
     vmidFree: (vmid) => reader.vmidFree(vmid),
-    replicationJobs: async () => {
-      const mine = await vmids();
-      return (await reader.replicationJobs()).filter((job) => mine.has(job.guest));
-    },
-    replicationState: async (node) => {
-      const mine = await vmids();
-      return (await reader.replicationState(node)).filter((job) => mine.has(job.guest));
-    },
-    haServices: async () => {
-      const mine = await sids();
-      return (await reader.haServices()).filter((service) => mine.has(service.sid));
-    },
-    haHomes: async () => {
-      const mine = await sids();
-      const known = (all: readonly string[]) => all.filter((sid) => mine.has(sid));
-      return (await reader.haHomes())
-        .filter(({ sid }) => mine.has(sid))
-        .map((home) => ({ ...home, together: known(home.together), apart: known(home.apart) }));
-    },
-    haSetup: async () => {
-      const mine = await sids();
-      const { kind, rules } = await reader.haSetup();
-      const seen = rules.map((rule) => ({ ...rule, guests: rule.guests.filter((sid) => mine.has(sid)) }));
-      return { kind, rules: seen };
-    },
     haManager: () => reader.haManager(),
-    haTakenFrom: async () => {
-      const mine = await sids();
-      return new Map([...(await reader.haTakenFrom())].filter(([sid]) => mine.has(sid)));
-    },
     ceph: () => reader.ceph(),
-    backups: async (guest) =>
-      (await backupsVisible(guest.vmid)) ? reader.backups(guest) : hidden(`guest ${guest.vmid}`),
-    storedBackups: async (node, storage) => {
-      const mine = await vmids();
-      return (await reader.storedBackups(await spelled(node), storage)).filter(
-        ({ vmid }) => mine.has(vmid) || gone.has(vmid),
-      );
-    },
     zfsPools: () => reader.zfsPools(),
     backupPlaces: () => reader.backupPlaces(),
-    backupJobs: async () => {
-      const mine = await vmids();
-      const known = (vmids: readonly number[]) => vmids.filter((vmid) => mine.has(vmid));
-      return (await reader.backupJobs()).map((job) => ({
-        ...job,
-        vmids: known(job.vmids),
-        exclude: known(job.exclude),
-      }));
+    permissions: () => reader.permissions(),
+    storageUse: async (node, storage) => storageUse(await scope.nodeName(node), storage, reader, seesGuest),
+    ...nodeReads(reader, scope),
+    ...guestReads(reader, scope),
+    ...haAndReplicationReads(reader, scope),
+    ...backupListReads(reader, scope),
+    ...backupContentReads(reader, scope),
+  };
+}
+
+/** The guests and nodes of one cluster that one person may see. */
+class Scope {
+  readonly #reader: ClusterReader;
+  readonly #seesNode: (node: string) => boolean;
+  readonly #seesDestroyed: SeesDestroyed;
+  readonly #filterNodes: (all: readonly Node[]) => Promise<readonly Node[]>;
+  readonly filterGuests: (all: readonly Guest[]) => Promise<readonly Guest[]>;
+  /** The destroyed guests that `findDestroyed` has found. From then on their backups are visible. */
+  readonly destroyedVmids = new Set<number>();
+
+  constructor(
+    reader: ClusterReader,
+    seesGuest: (guest: Guest) => boolean,
+    seesNode: (node: string) => boolean,
+    seesDestroyed: SeesDestroyed,
+    addFacts: AddFacts,
+  ) {
+    this.#reader = reader;
+    this.#seesNode = seesNode;
+    this.#seesDestroyed = seesDestroyed;
+    this.filterGuests = perObject(async (all: readonly Guest[]) =>
+      inSlices(await addFacts(all), (slice) => slice.filter(seesGuest)),
+    );
+    this.#filterNodes = perObject((all: readonly Node[]) =>
+      inSlices(all, (slice) => slice.filter(({ name }) => seesNode(name))),
+    );
+  }
+
+  async guests(): Promise<readonly Guest[]> {
+    return this.filterGuests(await this.#reader.guests());
+  }
+
+  async nodes(): Promise<readonly Node[]> {
+    return this.#filterNodes(await this.#reader.nodes());
+  }
+
+  async vmids(): Promise<ReadonlySet<number>> {
+    return vmidsOf(await this.guests());
+  }
+
+  /** The visible guests as HA calls them: `ct:103`. */
+  async haIds(): Promise<ReadonlySet<string>> {
+    const guests = await this.guests();
+    return new Set(guests.map(({ type, vmid }) => `${type === 'lxc' ? 'ct' : 'vm'}:${vmid}`));
+  }
+
+  /** Resolves the name of a visible node as Proxmox spells it, which is how policies know it. Throws Failed for any other. */
+  async nodeName(wanted: string): Promise<string> {
+    const nodes = await this.nodes();
+    const found = nodeNamed(nodes, wanted);
+    if (found) return found.name;
+    if (nodes.length === 0) return failAsMissing(`node ${wanted}`);
+    return fail('not-found', {
+      what: `There is no node ${JSON.stringify(wanted.slice(0, 80))}`,
+      why: `Cluster ${this.#reader.name} has ${nodes.map(({ name }) => name).join(', ')}`,
+      next: 'name one of these',
+    });
+  }
+
+  async hasGuest(vmid: number): Promise<boolean> {
+    return (await this.vmids()).has(vmid);
+  }
+
+  async hasGuestOrDestroyed(vmid: number): Promise<boolean> {
+    return this.destroyedVmids.has(vmid) || this.hasGuest(vmid);
+  }
+
+  /** Calls `read` only if the guest is visible. */
+  async ifGuestVisible<T>({ vmid }: Pick<Guest, 'vmid'>, read: () => Promise<T>): Promise<T> {
+    if (!(await this.hasGuest(vmid))) return failAsMissing(`guest ${vmid}`);
+    return read();
+  }
+
+  /** Calls `read` only if the volume is a backup, on a Backup Server, of a visible guest. */
+  async ifBackupVisible<T>(volid: string, read: () => Promise<T>): Promise<T> {
+    if (!(await this.hasGuest(vmidOfPbsBackup(volid)))) return failAsMissing(`backup ${volid}`);
+    return read();
+  }
+
+  async findDestroyed(wanted: string, type?: Guest['type'], node?: string): Promise<Guest | undefined> {
+    if (await this.hasGuest(Number(wanted))) return undefined;
+    const reader = this.#reader;
+    const allNodes = await reader.nodes();
+    let nodesToAsk = allNodes.filter(({ name, online }) => online && this.#seesNode(name)).map(({ name }) => name);
+    if (node !== undefined) nodesToAsk = [await this.nodeName(node)];
+    const found = await goneGuests(reader, nodesToAsk, wanted, type);
+    const pools = [...new Set((await reader.guests()).flatMap(({ pool }) => pool ?? []))];
+    const nodes = allNodes.map(({ name }) => name);
+    const visible = found.filter((guest) => this.#seesDestroyed(guest, { nodes, pools }));
+    if (visible.length > 1) return failAsAmbiguous(visible, wanted);
+    const [guest] = visible;
+    if (guest) this.destroyedVmids.add(guest.vmid);
+    return guest;
+  }
+}
+
+function nodeReads(reader: ClusterReader, scope: Scope) {
+  return {
+    nodes: () => scope.nodes(),
+    node: async (node) => reader.node(await scope.nodeName(node)),
+    stillAnswers: async (node) => reader.stillAnswers(await scope.nodeName(node)),
+    nodeHistory: async (node, period) => reader.nodeHistory(await scope.nodeName(node), period),
+    movesConnections: async (node) => reader.movesConnections(await scope.nodeName(node)),
+    storages: async (node) => reader.storages(await scope.nodeName(node)),
+    templates: async (node) => reader.templates(await scope.nodeName(node)),
+    offeredTemplates: async (node) => reader.offeredTemplates(await scope.nodeName(node)),
+    bridges: async (node) => reader.bridges(await scope.nodeName(node)),
+    nodeAddresses: async (node) => reader.nodeAddresses(await scope.nodeName(node)),
+    clockAhead: async (node) => reader.clockAhead(await scope.nodeName(node)),
+    async contents(node, storage) {
+      const visible = await scope.vmids();
+      const existing = vmidsOf(await reader.guests());
+      const volumes = await reader.contents(await scope.nodeName(node), storage);
+      return volumes.filter(({ vmid }) => vmid === undefined || visible.has(vmid) || !existing.has(vmid));
     },
-    runningBackups: async (node) => {
-      const mine = await vmids();
-      const all = await reader.runningBackups(await spelled(node));
-      return all.filter((one) => one.vmid === undefined || mine.has(one.vmid));
+    async cardsOn(node) {
+      const visible = await scope.vmids();
+      return (await reader.cardsOn(await scope.nodeName(node))).filter((vmid) => visible.has(vmid));
     },
-    backupRule: async (node, storage) => reader.backupRule(await spelled(node), storage),
-    backupLimit: async (node, storage) => reader.backupLimit(await spelled(node), storage),
-    snapshots: async (guest) => ((await visible(guest.vmid)) ? reader.snapshots(guest) : hidden(`guest ${guest.vmid}`)),
-    madeAt: async (guest, since) =>
-      (await visible(guest.vmid)) ? reader.madeAt(guest, since) : hidden(`guest ${guest.vmid}`),
-    canSnapshot: async (guest) =>
-      (await visible(guest.vmid)) ? reader.canSnapshot(guest) : hidden(`guest ${guest.vmid}`),
-    snapshotSetup: async (guest, name) =>
-      (await visible(guest.vmid)) ? reader.snapshotSetup(guest, name) : hidden(`guest ${guest.vmid}`),
-    snapshotVolumes: async (guest) =>
-      (await visible(guest.vmid)) ? reader.snapshotVolumes(guest) : hidden(`guest ${guest.vmid}`),
-    disksOf: async (guest) => ((await visible(guest.vmid)) ? reader.disksOf(guest) : hidden(`guest ${guest.vmid}`)),
-    cardsOn: async (node) => {
-      const mine = await vmids();
-      return (await reader.cardsOn(await spelled(node))).filter((vmid) => mine.has(vmid));
+  } satisfies Partial<VisibleCluster>;
+}
+
+function guestReads(reader: ClusterReader, scope: Scope) {
+  return {
+    guests: () => scope.guests(),
+    guestsOf: async (node) => scope.filterGuests(await reader.guestsOf(await scope.nodeName(node))),
+    guestTemplates: async () => scope.filterGuests(await reader.guestTemplates()),
+    findGuest: async (wanted, type) => pickGuest(await scope.guests(), wanted, type),
+    findGone: (wanted, type, node) => scope.findDestroyed(wanted, type, node),
+    guestHistory: (guest, period) => scope.ifGuestVisible(guest, () => reader.guestHistory(guest, period)),
+    guestDetail: (guest) => scope.ifGuestVisible(guest, () => reader.guestDetail(guest)),
+    guestConfigured: (guest) => scope.ifGuestVisible(guest, () => reader.guestConfigured(guest)),
+    settings: (guest) => scope.ifGuestVisible(guest, () => reader.settings(guest)),
+    moveObjections: (guest) => scope.ifGuestVisible(guest, () => reader.moveObjections(guest)),
+    snapshots: (guest) => scope.ifGuestVisible(guest, () => reader.snapshots(guest)),
+    madeAt: (guest, since) => scope.ifGuestVisible(guest, () => reader.madeAt(guest, since)),
+    canSnapshot: (guest) => scope.ifGuestVisible(guest, () => reader.canSnapshot(guest)),
+    snapshotSetup: (guest, name) => scope.ifGuestVisible(guest, () => reader.snapshotSetup(guest, name)),
+    snapshotVolumes: (guest) => scope.ifGuestVisible(guest, () => reader.snapshotVolumes(guest)),
+    disksOf: (guest) => scope.ifGuestVisible(guest, () => reader.disksOf(guest)),
+  } satisfies Partial<VisibleCluster>;
+}
+
+function haAndReplicationReads(reader: ClusterReader, scope: Scope) {
+  return {
+    async replicationJobs() {
+      const visible = await scope.vmids();
+      return (await reader.replicationJobs()).filter((job) => visible.has(job.guest));
     },
-    clockAhead: async (node) => reader.clockAhead(await spelled(node)),
-    async backupFiles(node, storage, volid, path) {
-      return (await visible(ownerOf(volid)))
-        ? reader.backupFiles(node, storage, volid, path)
-        : hidden(`backup ${volid}`);
+    async replicationState(node) {
+      const visible = await scope.vmids();
+      return (await reader.replicationState(node)).filter((job) => visible.has(job.guest));
     },
-    async backupOwner(node, volid) {
-      return (await visible(ownerOf(volid))) ? reader.backupOwner(node, volid) : hidden(`backup ${volid}`);
+    async haServices() {
+      const visible = await scope.haIds();
+      return (await reader.haServices()).filter((service) => visible.has(service.sid));
+    },
+    async haHomes() {
+      const visible = await scope.haIds();
+      const onlyVisible = (sids: readonly string[]) => sids.filter((sid) => visible.has(sid));
+      return (await reader.haHomes())
+        .filter(({ sid }) => visible.has(sid))
+        .map((home) => ({ ...home, together: onlyVisible(home.together), apart: onlyVisible(home.apart) }));
+    },
+    async haSetup() {
+      const visible = await scope.haIds();
+      const { kind, rules } = await reader.haSetup();
+      return { kind, rules: rules.map((rule) => ({ ...rule, guests: rule.guests.filter((sid) => visible.has(sid)) })) };
+    },
+    async haTakenFrom() {
+      const visible = await scope.haIds();
+      return new Map([...(await reader.haTakenFrom())].filter(([sid]) => visible.has(sid)));
+    },
+  } satisfies Partial<VisibleCluster>;
+}
+
+function backupListReads(reader: ClusterReader, scope: Scope) {
+  return {
+    backupRule: async (node, storage) => reader.backupRule(await scope.nodeName(node), storage),
+    backupLimit: async (node, storage) => reader.backupLimit(await scope.nodeName(node), storage),
+    async backups(guest) {
+      if (!(await scope.hasGuestOrDestroyed(guest.vmid))) return failAsMissing(`guest ${guest.vmid}`);
+      return reader.backups(guest);
+    },
+    async storedBackups(node, storage) {
+      const visible = await scope.vmids();
+      const backups = await reader.storedBackups(await scope.nodeName(node), storage);
+      return backups.filter(({ vmid }) => visible.has(vmid) || scope.destroyedVmids.has(vmid));
+    },
+    async backupJobs() {
+      const visible = await scope.vmids();
+      const onlyVisible = (vmids: readonly number[]) => vmids.filter((vmid) => visible.has(vmid));
+      const jobs = await reader.backupJobs();
+      return jobs.map((job) => ({ ...job, vmids: onlyVisible(job.vmids), exclude: onlyVisible(job.exclude) }));
+    },
+    async runningBackups(node) {
+      const visible = await scope.vmids();
+      const backups = await reader.runningBackups(await scope.nodeName(node));
+      return backups.filter(({ vmid }) => vmid === undefined || visible.has(vmid));
+    },
+  } satisfies Partial<VisibleCluster>;
+}
+
+function backupContentReads(reader: ClusterReader, scope: Scope) {
+  return {
+    backupFiles: (node, storage, volid, path) =>
+      scope.ifBackupVisible(volid, () => reader.backupFiles(node, storage, volid, path)),
+    backupFile: (node, storage, volid, path, limit) =>
+      scope.ifBackupVisible(volid, () => reader.backupFile(node, storage, volid, path, limit)),
+    backupOwner: (node, volid) => scope.ifBackupVisible(volid, () => reader.backupOwner(node, volid)),
+    weighBackup: (source) => scope.ifBackupVisible(source.volid, () => reader.weighBackup(source)),
+    async *backupArchive(source) {
+      yield* await scope.ifBackupVisible(source.volid, async () => reader.backupArchive(source));
     },
     async backupGuest(node, volid) {
-      return (await backupsVisible(numberIn(volid))) ? reader.backupGuest(node, volid) : hidden(`backup ${volid}`);
+      if (!(await scope.hasGuestOrDestroyed(vmidOfAnyBackup(volid)))) return failAsMissing(`backup ${volid}`);
+      return reader.backupGuest(node, volid);
     },
-    async backupFile(node, storage, volid, path, limit) {
-      if (!(await visible(ownerOf(volid)))) return hidden(`backup ${volid}`);
-      return reader.backupFile(node, storage, volid, path, limit);
-    },
-    async *backupArchive(source) {
-      if (!(await visible(ownerOf(source.volid)))) return hidden(`backup ${source.volid}`);
-      yield* reader.backupArchive(source);
-    },
-    async weighBackup(source) {
-      return (await visible(ownerOf(source.volid))) ? reader.weighBackup(source) : hidden(`backup ${source.volid}`);
-    },
-    permissions: () => reader.permissions(),
-  };
+  } satisfies Partial<VisibleCluster>;
 }
 
 const vmidsOf = perObject((guests: readonly Guest[]): ReadonlySet<number> => new Set(guests.map(({ vmid }) => vmid)));
 
-/** The guest of a backup on PBS: `pbs:backup/ct/103/2026-11-12T01:00:01Z`; NaN for any other volume. */
-function ownerOf(volid: string): number {
+/** Reads the vmid in `pbs:backup/ct/103/2026-11-12T01:00:01Z`. It is NaN for any other volume. */
+function vmidOfPbsBackup(volid: string): number {
   return Number(/^[^:/]+:backup\/(?:ct|vm)\/(\d+)\//.exec(volid)?.[1]);
 }
 
-/** The same of archives by vzdump, too: `backups:backup/vzdump-lxc-103-2026_11_12-02_30_01.tar.zst`. */
-function numberIn(volid: string): number {
+/** Also reads the vmid in an archive of vzdump: `backups:backup/vzdump-lxc-103-2026_11_12-02_30_01.tar.zst`. */
+function vmidOfAnyBackup(volid: string): number {
   const [, vmid] = /^[^:/]+:backup\/vzdump-(?:lxc|qemu)-(\d+)-/.exec(volid) ?? [];
-  return vmid === undefined ? ownerOf(volid) : Number(vmid);
+  return vmid === undefined ? vmidOfPbsBackup(volid) : Number(vmid);
 }
 
-function hidden(what: string): never {
+function failAsMissing(thing: string): never {
   return fail('not-found', {
-    what: `There is no ${what}`,
+    what: `There is no ${thing}`,
     why: 'You see nothing by that name',
     next: 'check the spelling, or ask an admin for the right to see it',
-  });
-}
-
-/** Somebody who types `ct stop 200` at night must not believe that VM 200 is gone. */
-function ofOtherType(guest: Guest, wanted: string): never {
-  const [kind, is, noun] = guest.type === 'qemu' ? ['CT', 'VM', 'vm'] : ['VM', 'CT', 'ct'];
-  return fail('not-found', {
-    what: `There is no ${kind} ${wanted}`,
-    why: `${guest.vmid} ${guest.name} is a ${is}`,
-    next: `use the ${noun} commands: {root}${noun} show ${guest.vmid}`,
-  });
-}
-
-function severalCalled(found: readonly Guest[], wanted: string): never {
-  const [first, ...others] = found.map(({ vmid }) => vmid);
-  if (others.every((vmid) => vmid === first))
-    return fail('conflict', {
-      what: `Not clear which guest is meant by ${wanted}`,
-      why: `Proxmox lists ${found.length} guests with the number ${first ?? wanted}: ${found.map(({ name, node }) => `${name} on ${node}`).join(', ')}`,
-      next: 'check them in Proxmox',
-    });
-  return fail('conflict', {
-    what: `Several are called ${wanted}`,
-    why: `${found.map(({ vmid }) => vmid).join(', ')} have that name`,
-    next: `use the number: vmid:${first ?? wanted}`,
-  });
-}
-
-/** By number or name among these; never hints at others. */
-function pickGuest(guests: readonly Guest[], wanted: string, type?: Guest['type']): Guest {
-  const kind = type === 'lxc' ? 'CT' : type === 'qemu' ? 'VM' : 'guest';
-  const asked = wanted.trim().toLowerCase();
-  const fits = (guest: Guest) => type === undefined || guest.type === type;
-  const named = guests.filter((guest) => String(guest.vmid) === asked || guest.name.toLowerCase() === asked);
-  const found = named.filter(fits);
-  if (named.length === 0) {
-    // As cards write it, and as people do: `102 off-query`, `CT102`. A guest may be called vm101, so names came first.
-    const [, number, name] = /^(?:(?:ct|vm|lxc)[\s:-]?|#)?(\d+)(?: (\S+))?$/.exec(asked) ?? [];
-    const numbered = guests.find(({ vmid }) => String(vmid) === number);
-    if (numbered && name !== undefined && numbered.name.toLowerCase() !== name)
-      return fail('bad-input', {
-        what: `Which guest is meant: ${wanted}?`,
-        why: `${number ?? wanted} is called ${numbered.name}, not ${name}`,
-        next: `give the number or the name alone; if ${name} belongs to what follows, put that in quotes`,
-      });
-    if (numbered && asked !== number) return pickGuest(guests, String(number), type);
-  }
-  if (found.length === 1) return found[0]!;
-  if (found.length > 1) return severalCalled(found, wanted);
-  if (named.length === 1) return ofOtherType(named[0]!, wanted);
-  const near = guests
-    .filter(fits)
-    .map((guest) => ({
-      guest,
-      d: Math.min(distance(asked, guest.name.toLowerCase()), distance(asked, String(guest.vmid))),
-    }))
-    .filter(({ guest, d }) => d <= Math.max(1, Math.floor(guest.name.length / 3)))
-    .sort((a, b) => a.d - b.d)
-    .slice(0, 3)
-    .map(({ guest }) => `${guest.vmid} ${guest.name}`);
-  return fail('not-found', {
-    what: `There is no ${kind} ${wanted}`,
-    why: 'You see nothing by that number or name',
-    next:
-      near.length > 0
-        ? `did you mean ${near.join(' or ')}?`
-        : `list them with {root}${type === 'qemu' ? 'vm' : 'ct'} list`,
   });
 }

@@ -3,16 +3,16 @@ import { fail } from '../core/failure.ts';
 import type { AuditEntry, RequestRecord, RunRecord } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
 
-/** Number of a record in the audit. */
-const RECORD = /^[1-9]\d{0,14}$/;
+/** This matches the sequence number of an entry in the audit. */
+const ENTRY_NUMBER = /^[1-9]\d{0,14}$/;
 
-/** What the bot remembers, as far as this person may see it. */
+/** Gives the stored requests and the audit, as far as one person may see them. */
 export function recordsFor(
   store: Store,
   sees: (request: RequestRecord) => boolean,
   clusters: () => readonly string[],
 ): Records {
-  /** Those of a cluster that may be seen, or of none. */
+  /** Keeps the entries that are about a visible cluster, or about none. */
   const visible = (entries: readonly AuditEntry[]): readonly AuditEntry[] => {
     const seen = clusters();
     return entries.filter(({ body: { cluster } }) => typeof cluster !== 'string' || seen.includes(cluster));
@@ -37,25 +37,28 @@ export function recordsFor(
             sent: 0,
           },
       );
-      const undone = rows.filter((row) => row.n >= found.plan.steps.length);
+      const undoRows = rows.filter((row) => row.n >= found.plan.steps.length);
       return {
         id: found.id,
         state: found.state,
-        steps: [...planned, ...undone],
+        steps: [...planned, ...undoRows],
         left: found.left,
         approvedAt: found.approvedAt,
         startedAt: found.startedAt,
         endedAt: found.endedAt,
       };
     },
+    /** The id is that of a request, one that several entries share, or the number of one entry. */
     async audit(id) {
       const found = await store.request(id.trim().toLowerCase());
       if (found) return sees(found) ? store.auditOf(found.id) : [];
-      const joined = await store.auditOf(id.trim());
-      const [numbered] = joined.length === 0 && RECORD.test(id.trim()) ? await store.auditFrom(Number(id) - 1, 1) : [];
-      if (!numbered) return visible(joined);
-      const asked = await store.request(numbered.id);
-      return asked && !sees(asked) ? [] : visible(await store.auditOf(numbered.id));
+      const withThisId = await store.auditOf(id.trim());
+      if (withThisId.length > 0 || !ENTRY_NUMBER.test(id.trim())) return visible(withThisId);
+      const [entry] = await store.auditFrom(Number(id) - 1, 1);
+      if (!entry) return [];
+      const itsRequest = await store.request(entry.id);
+      if (itsRequest && !sees(itsRequest)) return [];
+      return visible(await store.auditOf(entry.id));
     },
     async search(filter) {
       return visible(await store.searchAudit(filter));
@@ -63,7 +66,7 @@ export function recordsFor(
   };
 }
 
-/** The same for one that is hidden as for one that does not exist. */
+/** A hidden request fails with the same words as one that does not exist. */
 export function noRequest(id: string): never {
   return fail('not-found', {
     what: `There is no request ${id}`,

@@ -8,17 +8,18 @@ import { firstVisible } from './first-visible.ts';
 import { type GuestResource, guestsToSee } from './questions.ts';
 import { noRequest } from './visible-records.ts';
 
-/** Requests and their audit, for somebody who may see only some guests. */
+/** These functions filter requests and their audit for somebody who may see only some guests. */
 
 export interface Viewer {
   /** The id of that person. */
   readonly id: string;
   /** No policy keeps any guest from them, so nothing has to be asked. */
   readonly seesAll: boolean;
-  /** As a plan knew it, and as it is now: it may have left their pool since. */
+  /** Says whether they may see the guest both as a plan knew it and as it is now: it may have left their pool since. */
   sees(guest: GuestResource): Promise<boolean>;
+  /** Resolves which guests of a cluster are hidden from them. */
   sight(cluster: string): Promise<Sight>;
-  /** The same of every cluster. */
+  /** Resolves that for every cluster. */
   sights(): Promise<readonly Sight[]>;
 }
 
@@ -31,12 +32,14 @@ export async function changesHiddenGuest({ plan, requester }: RequestRecord, vie
   const listed = new Set(guests.map(({ cluster, vmid }) => `${cluster}/${vmid}`));
   const sight = await viewer.sight(plan.cluster);
   if (!sight.isLimited) return false;
-  for (const { cluster = plan.cluster, vmid } of plan.guests ? [] : changesOf(plan).filter(isGuestChange))
-    if (!listed.has(`${cluster}/${vmid}`) && (await viewer.sight(cluster)).hides(vmid)) return true;
+  if (!plan.guests) {
+    for (const { cluster = plan.cluster, vmid } of changesOf(plan).filter(isGuestChange))
+      if (!listed.has(`${cluster}/${vmid}`) && (await viewer.sight(cluster)).hides(vmid)) return true;
+  }
   return guests.length === 0 && namesHidden(plan.title, sight);
 }
 
-/** Without the requests that change a hidden guest. The others are whole, as those who act on one need it. */
+/** Leaves out the requests that change a hidden guest. The others stay whole, since acting on one needs all of it. */
 export function withoutHiddenRequests(records: Records, viewer: Viewer): Records {
   if (viewer.seesAll) return records;
   const ifVisible = async (found: RequestRecord) => ((await changesHiddenGuest(found, viewer)) ? undefined : found);
@@ -50,17 +53,17 @@ export function withoutHiddenRequests(records: Records, viewer: Viewer): Records
   };
 }
 
-/** The same to be shown: a plan about their own guest may still name others, in a danger or in a backup job. */
+/** Also takes hidden guests out of the texts: a plan about a visible guest may name others, in a danger or a backup job. */
 export function recordsToShow(
   all: Records,
   viewer: Viewer,
-  stored: (id: string) => Promise<RequestRecord | undefined>,
+  loadRequest: (id: string) => Promise<RequestRecord | undefined>,
 ) {
   if (viewer.seesAll) return all;
   const records = withoutHiddenRequests(all, viewer);
-  const shown = async (request: RequestRecord) => requestToShow(request, await viewer.sight(request.cluster));
-  const entryShown = async (entry: AuditEntry): Promise<AuditEntry | undefined> => {
-    const request = await stored(entry.id);
+  const redact = async (request: RequestRecord) => redactRequest(request, await viewer.sight(request.cluster));
+  const redactEntry = async (entry: AuditEntry): Promise<AuditEntry | undefined> => {
+    const request = await loadRequest(entry.id);
     if (request && (await changesHiddenGuest(request, viewer))) return undefined;
     const cluster = request?.cluster ?? entry.body['cluster'];
     const sights = typeof cluster === 'string' ? [await viewer.sight(cluster)] : await viewer.sights();
@@ -68,30 +71,33 @@ export function recordsToShow(
     return { ...entry, body: sights.reduce((body, sight) => jsonWithoutHidden(body, sight), entry.body) };
   };
   return {
-    request: async (id) => shown(await records.request(id)),
-    requests: async (filter) => Promise.all((await records.requests(filter)).map(shown)),
+    request: async (id) => redact(await records.request(id)),
+    requests: async (filter) => Promise.all((await records.requests(filter)).map(redact)),
     async run(id) {
       const { cluster } = await records.request(id);
       return jsonWithoutHidden(await all.run(id), await viewer.sight(cluster));
     },
-    audit: async (id) => (await Promise.all((await all.audit(id)).map(entryShown))).filter((one) => one !== undefined),
+    async audit(id) {
+      const entries = await Promise.all((await all.audit(id)).map(redactEntry));
+      return entries.filter((entry) => entry !== undefined);
+    },
     async search({ skip = 0, limit, ...filter }) {
-      const found = await firstVisible(skip + limit, (most) => all.search({ ...filter, limit: most }), entryShown);
+      const found = await firstVisible(skip + limit, (most) => all.search({ ...filter, limit: most }), redactEntry);
       return found.slice(skip);
     },
   } satisfies Records;
 }
 
-function requestToShow(request: RequestRecord, sight: Sight): RequestRecord {
+function redactRequest(request: RequestRecord, sight: Sight): RequestRecord {
   if (!sight.isLimited) return request;
   const { plan, note, left } = request;
   const { title, intent, observations, notes, steps } = plan;
-  // A danger stays on the card, whomever it is for.
+  // A danger stays on the card even if it is about a hidden guest.
   const risks = plan.risks.map((risk) => ({
     ...risk,
     code: withoutHidden(risk.code, sight),
     says: withoutHidden(risk.says, sight),
-    ...(risk.brief === undefined ? {} : { brief: withoutHidden(risk.brief, sight) }),
+    brief: risk.brief === undefined ? undefined : withoutHidden(risk.brief, sight),
   }));
   return {
     ...request,
@@ -100,7 +106,7 @@ function requestToShow(request: RequestRecord, sight: Sight): RequestRecord {
   };
 }
 
-/** What never became a request holds what somebody typed, which may be a name alone. */
+/** An entry that never became a request holds what somebody typed, which may be just the name of a guest. */
 function isAboutHidden(entry: AuditEntry, sight: Sight): boolean {
   if (!sight.isLimited) return false;
   const { guest } = filedUnder(entry);

@@ -1,0 +1,87 @@
+import { distance } from 'fastest-levenshtein';
+import type { Guest, GuestType } from '../core/cluster.ts';
+import { fail } from '../core/failure.ts';
+
+const TYPE_LABELS = { lxc: 'CT', qemu: 'VM' } as const;
+const COMMAND_NOUNS = { lxc: 'ct', qemu: 'vm' } as const;
+
+/** This matches a number as cards write it, and as people do: `102 off-query`, `CT102`, `#102`. */
+const NUMBER_AND_NAME = /^(?:(?:ct|vm|lxc)[\s:-]?|#)?(\d+)(?: (\S+))?$/;
+
+const MAX_SUGGESTIONS = 3;
+
+/** Finds the guest that somebody means by a number or a name, or throws Failed. It never hints at any but these guests. */
+export function pickGuest(guests: readonly Guest[], wanted: string, type?: GuestType): Guest {
+  const typed = wanted.trim().toLowerCase();
+  const hasType = (guest: Guest) => type === undefined || guest.type === type;
+  const matches = guests.filter((guest) => String(guest.vmid) === typed || guest.name.toLowerCase() === typed);
+
+  // A guest may be called vm101, so other spellings of a number count only where no name matches.
+  if (matches.length === 0) {
+    const [, number, name] = NUMBER_AND_NAME.exec(typed) ?? [];
+    const numbered = guests.find(({ vmid }) => String(vmid) === number);
+    if (numbered && name !== undefined && numbered.name.toLowerCase() !== name)
+      return fail('bad-input', {
+        what: `Which guest is meant: ${wanted}?`,
+        why: `${numbered.vmid} is called ${numbered.name}, not ${name}`,
+        next: `give the number or the name alone; if ${name} belongs to what follows, put that in quotes`,
+      });
+    if (numbered && typed !== number) return pickGuest(guests, String(numbered.vmid), type);
+  }
+
+  const found = matches.filter(hasType);
+  if (found.length === 1) return found[0]!;
+  if (found.length > 1) return failAsAmbiguous(found, wanted);
+  if (matches.length === 1) return failAsOtherType(matches[0]!, wanted);
+
+  const suggestions = similarGuests(guests.filter(hasType), typed);
+  let next = `list them with {root}${COMMAND_NOUNS[type ?? 'lxc']} list`;
+  if (suggestions.length > 0) next = `did you mean ${suggestions.join(' or ')}?`;
+  const label = type ? TYPE_LABELS[type] : 'guest';
+  return fail('not-found', {
+    what: `There is no ${label} ${wanted}`,
+    why: 'You see nothing by that number or name',
+    next,
+  });
+}
+
+function similarGuests(guests: readonly Guest[], typed: string): readonly string[] {
+  const editsTo = ({ name, vmid }: Guest) =>
+    Math.min(distance(typed, name.toLowerCase()), distance(typed, String(vmid)));
+  return guests
+    .map((guest) => ({ guest, edits: editsTo(guest) }))
+    .filter(({ guest, edits }) => edits <= Math.max(1, Math.floor(guest.name.length / 3)))
+    .sort((a, b) => a.edits - b.edits)
+    .slice(0, MAX_SUGGESTIONS)
+    .map(({ guest }) => `${guest.vmid} ${guest.name}`);
+}
+
+/** Somebody who types `ct stop 200` at night must not believe that VM 200 is gone. */
+function failAsOtherType({ name, type, vmid }: Guest, wanted: string): never {
+  const wantedType = type === 'qemu' ? 'lxc' : 'qemu';
+  const noun = COMMAND_NOUNS[type];
+  return fail('not-found', {
+    what: `There is no ${TYPE_LABELS[wantedType]} ${wanted}`,
+    why: `${vmid} ${name} is a ${TYPE_LABELS[type]}`,
+    next: `use the ${noun} commands: {root}${noun} show ${vmid}`,
+  });
+}
+
+/** Throws Failed because several guests have the name, or even the number, that somebody typed. */
+export function failAsAmbiguous(found: readonly Guest[], wanted: string): never {
+  const vmids = found.map(({ vmid }) => vmid);
+  const first = vmids[0] ?? wanted;
+  if (vmids.every((vmid) => vmid === first)) {
+    const places = found.map(({ name, node }) => `${name} on ${node}`).join(', ');
+    return fail('conflict', {
+      what: `Not clear which guest is meant by ${wanted}`,
+      why: `Proxmox lists ${found.length} guests with the number ${first}: ${places}`,
+      next: 'check them in Proxmox',
+    });
+  }
+  return fail('conflict', {
+    what: `Several are called ${wanted}`,
+    why: `${vmids.join(', ')} have that name`,
+    next: `use the number: vmid:${first}`,
+  });
+}
