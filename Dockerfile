@@ -11,7 +11,7 @@ COPY handlers ./handlers
 COPY adapters ./adapters
 COPY policies ./policies
 RUN node bin/build.js
-# Without the optional packages: they carry a Node, which the image has.
+# The optional packages are left out: they carry a Node, which the image has already.
 RUN npm ci --omit=dev --omit=optional --ignore-scripts --no-audit --no-fund
 
 FROM node:24-slim
@@ -21,7 +21,7 @@ WORKDIR /app
 COPY --from=build /build/node_modules ./node_modules
 COPY --from=build /build/dist ./dist
 COPY package.json LICENSE ./
-COPY bin ./bin
+COPY bin/bascule.cjs ./bin/bascule.cjs
 # `docker exec … node src/main.ts doctor` works as in earlier images.
 RUN mkdir src && ln -s ../dist/main.js src/main.ts
 # The root file system may be read-only (docker run --read-only): only /data is written, and it belongs to `node`.

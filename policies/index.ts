@@ -22,7 +22,6 @@ import { readUnchanged } from './shipped.ts';
 import { noPermit } from './words.ts';
 import { actionUid, contextFor, entitiesFor, principalUid, resourceUid } from './world.ts';
 
-export { withoutOptimising } from './cedar.ts';
 export type { Remark } from './lint.ts';
 export type { Known } from './names.ts';
 export { expandRoles, type RoleConfig } from './roles.ts';

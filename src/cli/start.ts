@@ -1,6 +1,6 @@
+// `bascule start` runs the bot until a signal ends it.
 import { openPictures } from '../../adapters/pictures/index.ts';
 import { openStore } from '../../adapters/store/index.ts';
-import { withoutOptimising } from '../../policies/index.ts';
 import { assemble, auditSealer, connectBackupServers, connectClusters } from '../app.ts';
 import { examineConfig } from '../config/read.ts';
 import type { Config } from '../config/schema.ts';
@@ -9,6 +9,7 @@ import { systemClock } from '../core/clock.ts';
 import { fail } from '../core/failure.ts';
 import { type Log, makeLog } from '../core/log.ts';
 import { CHAT_SERVICES, type ChatService, configuredServices } from '../core/platforms.ts';
+import { disableWasmOptimiser } from '../core/v8-flags.cjs';
 import { serveHealth } from '../health/health.ts';
 import { channelsOn } from './doctor/chats.ts';
 import { greeting, saysFirstPost } from './greeting.ts';
@@ -17,7 +18,7 @@ import { type OptionValues, portOf } from './option-values.ts';
 import { print } from './print.ts';
 import { withoutAlerts } from './without-alerts.ts';
 
-/** `bascule start`: the real thing, until a signal ends it. */
+const PARENT_CHECK_MS = 500;
 
 type OpenChat = (config: Config, log: Log, draw: ReturnType<typeof openPictures>) => Promise<Chat | undefined>;
 
@@ -59,39 +60,62 @@ async function openChats(config: Config, log: Log): Promise<Chat[]> {
   return chats;
 }
 
-/** What a config may leave out, and the bot does not start without. */
-export const missing = (config: Config) => [
-  ...(configuredServices(config).length > 0
-    ? []
-    : [
-        {
-          why: 'the config has no chat platform',
-          next: 'add slack: or discord: to the config, or try the demo: bascule demo',
-        },
-      ]),
-  ...(Object.keys(config.clusters).length > 0
-    ? []
-    : [{ why: 'the config has no cluster', next: 'add one under clusters:' }]),
-];
+/** SSH is loaded only when a cluster has it. */
+async function connectSshIfConfigured(config: Config, log: Log) {
+  if (!Object.values(config.clusters).some(({ shell }) => shell)) return [];
+  const { connectSsh } = await import('./connect-ssh.ts');
+  return connectSsh(config, systemClock, log);
+}
+
+/** Lists what a valid config may leave out, although the bot does not start without it. */
+export function missing(config: Config): { why: string; next: string }[] {
+  const obstacles = [];
+  if (configuredServices(config).length === 0) {
+    obstacles.push({
+      why: 'the config has no chat platform',
+      next: 'add slack: or discord: to the config, or try the demo: bascule demo',
+    });
+  }
+  if (Object.keys(config.clusters).length === 0) {
+    obstacles.push({ why: 'the config has no cluster', next: 'add one under clusters:' });
+  }
+  return obstacles;
+}
+
+/** The config's own `health:` wins over `--health`. */
+function withHealthPort(config: Config, port: number | undefined): Config {
+  if (port === undefined || config.health) return config;
+  return { ...config, health: { host: '127.0.0.1', port } };
+}
+
+/** A person at a terminal reads sentences. Everything else gets JSON. */
+function openLog(config: Config, isTerminal: boolean): Log {
+  if (isTerminal) return makeLog(config.log, { write: (line) => print(logSentence(line)) });
+  return makeLog(config.log);
+}
+
+function describeReadiness(isConnected: boolean): string {
+  if (isConnected) return 'bascule is ready';
+  return 'bascule monitors the clusters; a chat platform cannot be reached yet and is tried again';
+}
 
 export async function start({ config: file, health: port }: OptionValues): Promise<void> {
   const healthPort = portOf(port, '--health');
-  const { config: read, remarks } = examineConfig(file);
-  const config =
-    healthPort === undefined || read.health ? read : { ...read, health: { host: '127.0.0.1', port: healthPort } };
-  const isSeen = process.stdout.isTTY === true;
-  const log = makeLog(config.log, isSeen ? { write: (line) => print(logSentence(line)) } : undefined);
+  const { config: fromFile, remarks } = examineConfig(file);
+  const config = withHealthPort(fromFile, healthPort);
+  const isTerminal = process.stdout.isTTY === true;
+  const log = openLog(config, isTerminal);
   for (const remark of remarks) log.warn({ config: file }, remark);
-  for (const lack of missing(config)) fail('bad-input', { what: 'Bascule did not start', ...lack });
+  for (const obstacle of missing(config)) fail('bad-input', { what: 'Bascule did not start', ...obstacle });
   for (const { about, says, remedy } of withoutAlerts(config))
     log.warn({ config: file }, `${about}: ${says}. Next: ${remedy ?? 'run bascule doctor'}`);
-  const opened = await openChats(config, log);
+
+  let chats = await openChats(config, log);
   const greeted = Promise.withResolvers<void>();
-  const chats = isSeen ? opened.map((chat) => saysFirstPost(chat, config, greeted.promise)) : opened;
+  if (isTerminal) chats = chats.map((chat) => saysFirstPost(chat, config, greeted.promise));
   const store = await openStore(config.store, auditSealer(config.keys));
-  const hasSsh = Object.values(config.clusters).some(({ shell }) => shell);
-  const ssh = hasSsh ? (await import('./connect-ssh.ts')).connectSsh(config, systemClock, log) : [];
-  if (!config.policy.directory) withoutOptimising();
+  const ssh = await connectSshIfConfigured(config, log);
+  if (!config.policy.directory) disableWasmOptimiser();
   const bot = assemble({
     config,
     chats,
@@ -103,6 +127,7 @@ export async function start({ config: file, health: port }: OptionValues): Promi
     log,
     onBroken: (error) => endNow(log, error),
   });
+
   const health =
     config.health &&
     (await serveHealth(config.health, {
@@ -115,18 +140,17 @@ export async function start({ config: file, health: port }: OptionValues): Promi
     await bot.stop();
     await health?.stop();
   });
+
   await bot.start();
   log.info(
     { clusters: Object.keys(config.clusters), chats: chats.map((chat) => chat.platform), store: store.kind },
-    bot.connected
-      ? 'bascule is ready'
-      : 'bascule monitors the clusters; a chat platform cannot be reached yet and is tried again',
+    describeReadiness(bot.connected),
   );
-  if (isSeen) print(await greeting(config));
+  if (isTerminal) print(await greeting(config));
   greeted.resolve();
 }
 
-/** Without its journal the bot must not go on: end at once, and let the supervisor start it again. */
+/** The bot must not go on without its journal. It ends at once, and its supervisor starts it again. */
 export function endNow(log: Log, error: unknown): void {
   log.error(
     { error: String((error as Error)?.stack ?? error) },
@@ -135,19 +159,24 @@ export function endNow(log: Log, error: unknown): void {
   process.exit(1);
 }
 
+/** Calls `stop` and then exits, at the first SIGTERM or SIGINT or when the process that started the bot has ended. */
 export function untilSignal(log: Log, stop: () => Promise<void>): void {
-  let stopping = false;
-  const end = (signal: string) => {
-    if (stopping) return;
-    stopping = true;
+  let isStopping = false;
+  const shutDown = (signal: string) => {
+    if (isStopping) return;
+    isStopping = true;
     log.info({ signal }, 'bascule stops; changes that are running continue at the next start');
     stop().then(
       () => process.exit(0),
       (error: unknown) => endNow(log, error),
     );
   };
-  for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => end(signal));
+  for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => shutDown(signal));
   // `bin/bascule.cjs` names the process whose end is ours too: the shell of npm, which passes no signal on.
-  const parent = Number(process.env['BASCULE_PARENT'] ?? 0);
-  if (parent > 0) setInterval(() => process.ppid === parent || end('the end of its parent'), 500).unref();
+  const parentPid = Number(process.env['BASCULE_PARENT'] ?? 0);
+  if (parentPid > 0) {
+    setInterval(() => {
+      if (process.ppid !== parentPid) shutDown('the end of its parent');
+    }, PARENT_CHECK_MS).unref();
+  }
 }

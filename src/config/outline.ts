@@ -1,11 +1,12 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+// The outline is the config's JSON Schema. It says which setting a value in a file belongs to, before the file is parsed.
+import { z } from 'zod';
+import { configSchema } from './schema.ts';
 
-/** A setting as the JSON Schema of the config has it. */
+/** A setting as the JSON Schema of the config describes it. */
 export interface Setting {
   readonly type?: string;
   readonly enum?: readonly string[];
-  /** Marks what is a secret. */
+  /** True for a secret. */
   readonly writeOnly?: boolean;
   /** What a number counts; `s` for durations. */
   readonly 'x-unit'?: string;
@@ -19,48 +20,55 @@ export interface Setting {
   readonly anyOf?: readonly Setting[];
 }
 
-let whole: readonly Setting[] | undefined;
+let rootSettings: readonly Setting[] | undefined;
 
-/** The whole config. `npm run docs` writes it down from the schema, which would slow each start; a test compares. */
+/** The forms that the whole config may have. */
 export function outline(): readonly Setting[] {
-  whole ??= forms(JSON.parse(readFileSync(join(import.meta.dirname, 'outline.json'), 'utf8')));
-  return whole;
+  rootSettings ??= formsOf(z.toJSONSchema(configSchema, { io: 'input', unrepresentable: 'any' }) as Setting);
+  return rootSettings;
 }
 
-/** A setting may have one of several. */
-const forms = (setting: Setting | boolean | undefined): readonly Setting[] =>
-  typeof setting === 'object' ? (setting.anyOf?.flatMap(forms) ?? [setting]) : [];
+/** A setting may have several forms, such as a number or a text with a unit. */
+function formsOf(setting: Setting | boolean | undefined): readonly Setting[] {
+  if (typeof setting !== 'object') return [];
+  return setting.anyOf?.flatMap(formsOf) ?? [setting];
+}
 
-/** What may stand below one of these settings, behind a key or in a list. */
+/** The settings that may stand below one of these, behind a key or at an index of a list. */
 export function below(settings: readonly Setting[], key: string): readonly Setting[] {
-  return settings.flatMap(({ properties = {}, additionalProperties, items }) =>
-    forms(Object.hasOwn(properties, key) ? properties[key] : (additionalProperties ?? items)),
-  );
+  return settings.flatMap(({ properties = {}, additionalProperties, items }) => {
+    if (Object.hasOwn(properties, key)) return formsOf(properties[key]);
+    return formsOf(additionalProperties ?? items);
+  });
 }
 
+/** A single value as it stands in a config file. */
 export interface Written {
   readonly path: readonly string[];
-  /** Text, number, true, false or null. */
+  /** A text, a number, true, false or null. */
   readonly value: unknown;
   readonly setting: Setting;
 }
 
-/** Every single value that stands in a file, with its setting. */
+/** Lists every single value of a file with its setting. A value under an unknown key is left out. */
 export function valuesIn(value: unknown, settings = outline(), path: readonly string[] = []): readonly Written[] {
   if (typeof value === 'object' && value !== null)
-    return Object.entries(value).flatMap(([key, one]) => valuesIn(one, below(settings, key), [...path, key]));
-  return settings.length > 0 ? [{ path, value, setting: settings[0]! }] : [];
+    return Object.entries(value).flatMap(([key, child]) => valuesIn(child, below(settings, key), [...path, key]));
+  const [setting] = settings;
+  if (!setting) return [];
+  return [{ path, value, setting }];
 }
 
-/** `Warning` and `INFO` are read as the small letters they stand for. */
+/** Turns `Warning` and `INFO` into lower case wherever a setting has such a choice. */
 export function withSmallLetters(value: unknown, settings = outline()): unknown {
   if (typeof value === 'string') {
-    const small = value.trim().toLowerCase();
-    return settings.some((one) => one.enum?.includes(small)) ? small : value;
+    const lowerCase = value.trim().toLowerCase();
+    const isChoice = settings.some((setting) => setting.enum?.includes(lowerCase));
+    return isChoice ? lowerCase : value;
   }
-  if (Array.isArray(value)) return value.map((one, n) => withSmallLetters(one, below(settings, String(n))));
+  if (Array.isArray(value)) return value.map((item, index) => withSmallLetters(item, below(settings, String(index))));
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(
-    Object.entries(value).map(([key, one]) => [key, withSmallLetters(one, below(settings, key))]),
+    Object.entries(value).map(([key, child]) => [key, withSmallLetters(child, below(settings, key))]),
   );
 }

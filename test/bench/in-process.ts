@@ -1,13 +1,13 @@
 import { Agent, buildConnector, request } from 'undici';
 import { connectProxmox } from '../../adapters/proxmox/index.ts';
 import { openStore } from '../../adapters/store/index.ts';
-import launcher from '../../bin/bascule.cjs';
 import { assemble } from '../../src/app.ts';
 import { connectSsh } from '../../src/cli/connect-ssh.ts';
 import { type Config, configSchema } from '../../src/config/schema.ts';
 import type { Chat, Receiver } from '../../src/core/chat.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { makeLog } from '../../src/core/log.ts';
+import { LAUNCH_FLAGS } from '../../src/core/v8-flags.cjs';
 import { UNLIMITED } from '../fakes/limits.ts';
 import { ALICE, type Cluster, OPS } from './bots.ts';
 import { run } from './processes.ts';
@@ -135,7 +135,7 @@ export async function inTurns(turns: number, ours: () => Promise<number>, other:
 
 /** The rows that a file prints as JSON, run with the flags that Node has in the product. */
 export async function rowsOf(file: string, folder: string): Promise<Row[]> {
-  const running = run(file, [folder], {}, launcher.FLAGS);
+  const running = run(file, [folder], {}, LAUNCH_FLAGS);
   try {
     return JSON.parse(await running.prints('"measured"'));
   } finally {

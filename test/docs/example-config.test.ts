@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { monitoringOnlyConfig } from '../../bin/generate/manual.ts';
 import { automations } from '../../handlers/index.ts';
 import { parseConfig } from '../../src/config/read.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { MANUAL, read } from './pages.ts';
-import { watchOnly } from './write.ts';
 
 const EXAMPLE = read('bascule.example.yaml');
 const ENV = {
@@ -28,7 +28,7 @@ const ENV = {
 test.each(blocksOfManual())('what %s shows of the config is valid: %s', (_, __, block) => {
   const filled = block.replaceAll(/\$\{env:(\w+)\}/g, (_, name) => (ENV as Record<string, string>)[name]!);
   const shown = parse(filled) as Record<string, unknown>;
-  const whole = parse(watchOnly()) as { clusters: { home: object } };
+  const whole = parse(monitoringOnlyConfig()) as { clusters: { home: object } };
   const ofCluster = Object.keys(shown).every((key) => !(key in configSchema.shape));
   const config = ofCluster
     ? { ...whole, clusters: { home: { ...whole.clusters.home, ...shown } } }
@@ -62,7 +62,7 @@ describe('bascule.example.yaml', () => {
   afterAll(() => rmSync(folder, { recursive: true }));
 
   test('starts with a watch-only config of at most 15 lines', () => {
-    const text = watchOnly();
+    const text = monitoringOnlyConfig();
     expect(text.trimEnd().split('\n').length).toBeLessThanOrEqual(15);
     const config = parseConfig(text, 'bascule.yaml', ENV);
     expect(config.readonly).toBe(true);
@@ -76,7 +76,7 @@ describe('bascule.example.yaml', () => {
   });
 
   test('every block that is commented out is valid in its place', () => {
-    const base = watchOnly();
+    const base = monitoringOnlyConfig();
     const blocks = EXAMPLE.split(/^# -{10,}$/m)[1]!
       .split(/\n(?!#)/)
       .flatMap((paragraph) => alternatives(paragraph))
@@ -95,7 +95,7 @@ describe('bascule.example.yaml', () => {
   test('shows nodes, access, scripts, snapshots, alerts and schedules, and schedules that exist', () => {
     const [, block] = /^(# clusters:\n(?:#.*\n)+)/m.exec(EXAMPLE.split(/^# -{10,}$/m)[1]!) ?? [];
     const [text] = alternatives(block!);
-    const { home } = parseConfig(`${without(watchOnly(), ['clusters'])}${text}\n`, file, ENV).clusters;
+    const { home } = parseConfig(`${without(monitoringOnlyConfig(), ['clusters'])}${text}\n`, file, ENV).clusters;
     expect(home?.shell?.nodes).toHaveProperty('ovh1');
     expect(home?.house.ssh.jump?.node).toBe('ovh1');
     expect(home?.house.scripts).toHaveProperty('base');

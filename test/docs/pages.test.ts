@@ -2,27 +2,27 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { Simulator } from '../../adapters/simulator/simulator.ts';
+import { generatedPages } from '../../bin/generate/manual.ts';
+import { documentedSettings } from '../../bin/generate/manual-settings.ts';
 import { aliases } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/parts/options.ts';
 import { verbs } from '../../src/cli/verbs.ts';
 import { checkOptions, missingOptions, parseText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
-import { MANUAL, PAGES, read } from './pages.ts';
-import { settings } from './settings.ts';
-import { documents, root } from './write.ts';
+import { MANUAL, PAGES, read, root } from './pages.ts';
 
 const README = read('README.md');
 const registry = makeRegistry(commands, ['off', 'home'], sharedOptions);
 
 describe('what the manual repeats is what the code says', () => {
-  test.each(Object.keys(documents))('%s: if this fails, run npm run docs', (file) => {
-    expect(read(file), 'run npm run docs').toBe(documents[file]!());
+  test.each(Object.keys(generatedPages))('%s: if this fails, run npm run docs', (file) => {
+    expect(read(file), 'run npm run docs').toBe(generatedPages[file]!());
   });
 
   test('every setting is explained', () => {
-    expect(settings().length).toBeGreaterThan(40);
-    expect(settings().filter(({ about }) => about.length < 5)).toEqual([]);
+    expect(documentedSettings().length).toBeGreaterThan(40);
+    expect(documentedSettings().filter(({ about }) => about.length < 5)).toEqual([]);
   });
 });
 

@@ -1,13 +1,14 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from './write.ts';
+
+export const root = new URL('../..', import.meta.url).pathname;
 
 export const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 
 /** The manual: what somebody reads who installs or uses the bot. */
 export const MANUAL = [
   'README.md',
-  ...readdirSync(join(root, 'docs'))
+  ...readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.md'))
     .map((file) => `docs/${file}`),
 ];

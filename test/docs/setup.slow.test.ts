@@ -7,6 +7,7 @@ import { slackManifest } from '../../adapters/slack/index.ts';
 import launcher from '../../bin/bascule.cjs';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/parts/options.ts';
+import manifest from '../../package.json' with { type: 'json' };
 import { makeRegistry } from '../../src/commands/registry.ts';
 import { openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
 import { read } from './pages.ts';
@@ -55,8 +56,17 @@ test('the right to change storage definitions, which replication takes on PVE 8,
   expect(printed(true)).not.toContain('BasculeReplicate');
 });
 
+test('package.json names the same Nodes as the launcher', () => {
+  expect(manifest.engines.node).toBe(`>=${launcher.OLDEST_NODE}`);
+  const installed = Object.entries(manifest.optionalDependencies).map(([name, range]) => ({
+    name,
+    major: Number.parseInt(range.slice(1), 10),
+  }));
+  expect(new Set(installed)).toEqual(new Set(launcher.NODE_PACKAGES.values()));
+});
+
 test('the manual names the Node that Bascule needs', () => {
-  expect(OPERATIONS).toContain(`Node ${launcher.NEEDED} or newer`);
+  expect(OPERATIONS).toContain(`Node ${launcher.OLDEST_NODE} or newer`);
 });
 
 test.each([

@@ -1,12 +1,12 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { commandIndex } from '../../bin/generate/command-index.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/parts/options.ts';
 import { checkOptions, missingOptions, parseText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
 import { shownName } from '../../src/core/command.ts';
 import { wordsOf } from '../../src/core/text/said.ts';
-import { commandIndex } from '../docs/command-index.ts';
 import { answerOf, menuOf } from '../views/ask.ts';
 import { fourNodes } from '../views/fake-view.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
 import { startSimulator } from '../../adapters/simulator/index.ts';
-import { root } from '../docs/write.ts';
+import { root } from '../docs/pages.ts';
 import { OPS, PEOPLE } from '../fakes/bot-world.ts';
 import { startSlack } from '../platforms/slack.ts';
 import { copyRepository, npmAlone, readRoot } from '../system/installed.ts';

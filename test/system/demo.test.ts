@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { root } from '../docs/write.ts';
+import { root } from '../docs/pages.ts';
 import { useRealTime } from '../setup/time.ts';
 import { CHROMIUM, FLAGS } from './chromium.ts';
 import { until } from './stage.ts';

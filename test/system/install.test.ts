@@ -8,7 +8,8 @@ import { join, relative } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
-import { root, watchOnly } from '../docs/write.ts';
+import { monitoringOnlyConfig } from '../../bin/generate/manual.ts';
+import { root } from '../docs/pages.ts';
 import { type FakeSlack, startSlack } from '../platforms/slack.ts';
 import { useRealTime } from '../setup/time.ts';
 import { copyRepository, endAll, npmAlone, type Run, readRoot, run } from './installed.ts';
@@ -187,7 +188,7 @@ describe('the watch-only config of bascule.example.yaml, in a production install
     const home = join(place, 'home');
     for (const folder of [data, home]) mkdirSync(folder);
     const port = await freePort();
-    const config = parse(watchOnly()) as WatchOnly;
+    const config = parse(monitoringOnlyConfig()) as WatchOnly;
     config.slack.apiUrl = slack.apiUrl;
     config.clusters['home']!.urls = simulator.urls;
     config.clusters['home']!.fingerprints = [simulator.fingerprint];

@@ -14,7 +14,8 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
-import { root } from '../docs/write.ts';
+import manifest from '../../package.json' with { type: 'json' };
+import { root } from '../docs/pages.ts';
 import { type FakeSlack, startSlack } from '../platforms/slack.ts';
 import { useRealTime } from '../setup/time.ts';
 import { copyRepository, endAll, groupOf, npmAlone, type Run, run } from './installed.ts';
@@ -56,7 +57,7 @@ beforeAll(() => {
   symlinkSync(join(root, 'node_modules'), join(repository, 'node_modules'));
   npm(repository, 'pack', '--pack-destination', place);
   folders['a tarball'] = folder('tarball');
-  npm(folders['a tarball'], 'install', join(place, 'bascule-0.1.0.tgz'));
+  npm(folders['a tarball'], 'install', join(place, `bascule-${manifest.version}.tgz`));
 }, 900_000);
 afterEach(endAll);
 afterAll(() => rmSync(place, { recursive: true, force: true }));
@@ -137,7 +138,7 @@ describe('every command works from the package', () => {
 
   test.each([
     [['--help'], 0, 'bascule demo'],
-    [['--version'], 0, 'bascule 0.1.0'],
+    [['--version'], 0, `bascule ${manifest.version}`],
     [['config', 'schema'], 0, '"$schema"'],
     [['init', '--config', 'new.yaml'], 1, '--pve-address is missing'],
     [['setup', 'slack'], 0, '"display_information"'],
@@ -161,6 +162,17 @@ describe('every command works from the package', () => {
     expect(out()).not.toMatch(/node_modules|\bat .*\.js:\d+/);
   });
 });
+
+test.each(['dist/main.js', 'dist/bascule.cjs'])(
+  '%s starts without the launcher, as in earlier releases',
+  async (file) => {
+    const { out, ended } = run([process.execPath, `node_modules/bascule/${file}`, '--version'], {
+      cwd: folders['a tarball'],
+    });
+    expect(await ended, out()).toBe(0);
+    expect(out()).toBe(`bascule ${manifest.version}\n`);
+  },
+);
 
 describe('on Node 20 the launcher is to others what Bascule is', () => {
   test('standard input reaches it', async () => {
@@ -222,8 +234,13 @@ test('what people read in the package is there', () => {
   for (const path of links) expect(() => readFileSync(join(installed, path)), path).not.toThrow();
 });
 
-test('what is bundled has its licence in the package, also what a bundled package needs', () => {
-  const files = readdirSync(join(folders['a tarball'], 'node_modules/bascule/dist/licenses'));
-  const names = files.map((file) => file.replace(/@\d.*/, ''));
-  expect(names).toEqual(expect.arrayContaining(['@slack+bolt', '@slack+web-api', 'undici', 'ws', 'zod']));
+test('the package holds no code of a library, so npm audit beside it sees what runs', () => {
+  const dist = join(folders['a tarball'], 'node_modules/bascule/dist');
+  const sources = readdirSync(dist)
+    .filter((file) => file.endsWith('.map'))
+    .flatMap((file) => (JSON.parse(readFileSync(join(dist, file), 'utf8')) as { sources: string[] }).sources);
+  expect(sources).toContain('../src/main.ts');
+  expect(
+    sources.filter((source) => !/^\.\.\/(src\/|handlers\/|adapters\/|policies\/|package\.json$)/.test(source)),
+  ).toEqual([]);
 });

@@ -1,0 +1,77 @@
+// Writes the parts of the manual that repeat what the code says. A part stands between `<!-- name -->` and
+// `<!-- /name -->`. test/docs/pages.test.ts fails when one differs.
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { automations } from '../../handlers/index.ts';
+import { alertKindsList, failoverCard } from './manual-cards.ts';
+import { commandsPage } from './manual-commands.ts';
+import { settingsTable } from './manual-settings.ts';
+import { markdownTable } from './markdown-table.ts';
+
+const root = join(import.meta.dirname, '../..');
+const read = (file: string): string => readFileSync(join(root, file), 'utf8');
+
+/** bascule.example.yaml up to its line of dashes, without comments: a config that only monitors, and starts as it is. */
+export function monitoringOnlyConfig(): string {
+  const firstPart = read('bascule.example.yaml').replace(/^# -{10,}$[\s\S]*/m, '');
+  const settings = firstPart.split('\n').filter((line) => line.trim() !== '' && !line.trimStart().startsWith('#'));
+  return `${settings.join('\n')}\n`;
+}
+
+/** The bot's own schedules, as they run unless the config gives another pattern or budget. */
+function schedulesTable(): string {
+  const rows = automations.map(({ name, summary, schedule, budget }) => [
+    `\`${name}\``,
+    summary,
+    `${describeCron(schedule)} (\`${schedule}\`)`,
+    String(budget),
+  ]);
+  return markdownTable(['Schedule', 'What it does', 'When', 'Requests a day'], rows);
+}
+
+const WEEKDAYS: Readonly<Record<string, string>> = { 1: 'Monday' };
+
+/** This knows only the kinds of pattern that the bot's own schedules have. */
+function describeCron(pattern: string): string {
+  const [minute = '', hour = '', , , weekday = '*'] = pattern.split(' ');
+  const step = /^\*\/(\d+)$/.exec(minute)?.[1];
+  if (step) return `every ${step} min`;
+  if (hour === '*') return `every hour, at minute ${minute}`;
+  return `every ${WEEKDAYS[weekday] ?? 'day'} at ${hour.padStart(2, '0')}:${minute.padStart(2, '0')}`;
+}
+
+function fillParts(file: string, parts: Readonly<Record<string, string>>): string {
+  let text = read(file);
+  for (const [name, content] of Object.entries(parts)) {
+    const opening = `<!-- ${name} -->\n`;
+    const closing = `\n<!-- /${name} -->`;
+    const start = text.indexOf(opening);
+    const end = text.indexOf(closing);
+    if (start < 0 || end < start) throw new Error(`${file} has no ${opening.trim()} … ${closing.trim()}`);
+    text = text.slice(0, start + opening.length) + content + text.slice(end);
+  }
+  return text;
+}
+
+/** For each page with generated parts, a function that gives the whole text that it must have. */
+export const generatedPages: Readonly<Record<string, () => string>> = {
+  'docs/alerts.md': () => fillParts('docs/alerts.md', { kinds: alertKindsList() }),
+  'docs/node-failure.md': () => fillParts('docs/node-failure.md', { card: failoverCard() }),
+  'docs/getting-started.md': () =>
+    fillParts('docs/getting-started.md', {
+      'watch-only': `\`\`\`yaml\n${monitoringOnlyConfig()}\`\`\``,
+      screen: `\`\`\`\n${read('test/golden/cli/init.txt')}\`\`\``,
+    }),
+  'docs/commands.md': () => fillParts('docs/commands.md', { commands: commandsPage() }),
+  'docs/settings.md': () => fillParts('docs/settings.md', { settings: settingsTable() }),
+  'docs/operations.md': () => fillParts('docs/operations.md', { schedules: schedulesTable() }),
+};
+
+if (import.meta.main) {
+  for (const [file, generate] of Object.entries(generatedPages)) {
+    const text = generate();
+    const hasChanged = text !== read(file);
+    if (hasChanged) writeFileSync(join(root, file), text);
+    process.stdout.write(`${file}: ${hasChanged ? 'written' : 'as it was'}\n`);
+  }
+}
