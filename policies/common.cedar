@@ -1,4 +1,4 @@
-// Always on, in every preset. A forbid here holds for everyone, admins too, and no site policy can lift it.
+// These policies hold in every preset. A forbid here holds for everyone, admins too, and no site policy can lift it.
 
 // ---- who may ask ----
 
@@ -6,8 +6,8 @@
 @id("common.anyone")
 permit (principal, action in [Action::"help", Action::"whoami"], resource);
 
-// Viewers see clusters, nodes, guests and requests, and run every command that only looks.
-// Not theirs: the audit, who can log in where, what others may do, and what is written in files.
+// Viewers see clusters, nodes, guests and requests, and run every command that only reads.
+// They do not see the audit, who can log in where, what others may do, or what is written in files.
 @id("common.viewer.reads")
 permit (principal in Role::"viewer", action in Action::"read", resource)
 unless
@@ -28,7 +28,7 @@ permit (
   resource
 );
 
-// The audit shows who did what, where and why: admins only.
+// The audit shows who did what, where and why, so only admins read it.
 @id("common.admin.audit")
 permit (principal in Role::"admin", action == Action::"audit.show", resource);
 
@@ -46,7 +46,7 @@ permit (principal in Role::"admin", action in Action::"destructive", resource);
 @id("common.operator.decides")
 permit (principal in Role::"operator", action in [Action::"approve", Action::"deny"], resource);
 
-// Emergency override: an admin runs what nobody is there to approve. Everybody is notified, and somebody else reviews it.
+// With the emergency override an admin runs what nobody is there to approve. Everybody is notified, and somebody else reviews it.
 @id("common.admin.breaks-glass")
 permit (principal in Role::"admin", action == Action::"break-glass", resource);
 
@@ -58,7 +58,7 @@ permit (
   resource
 );
 
-// Who asked may cancel it, as long as they hold a role here.
+// The requester may cancel a request or stop its run, as long as they hold a role here.
 @id("common.requester.stops")
 permit (
   principal in Role::"viewer",
@@ -75,7 +75,7 @@ permit (
   resource
 );
 
-// Who asked to be linked to an account may prove that it is theirs; whether the proof holds is not a matter of policy.
+// A person who asked to be linked to an account may prove that it is theirs. Policies do not judge whether the proof holds.
 @id("common.requester.proves")
 permit (principal in Role::"viewer", action == Action::"person.prove", resource)
 when { resource.requester == principal.id };
@@ -88,17 +88,17 @@ permit (
   resource
 );
 
-// Operators switch read-only mode on; only admins switch it off.
+// Operators switch read-only mode on.
 @id("common.operator.read-only-on")
 permit (principal in Role::"operator", action == Action::"readonly.on", resource);
 
-// Switching it off is for admins.
+// Only admins switch read-only mode off.
 @id("common.admin.read-only-off")
 permit (principal in Role::"admin", action == Action::"readonly.off", resource);
 
 // ---- the bot's own schedules ----
 
-// A schedule looks at what it takes care of; people see of it only what it posts or asks for.
+// A schedule may read what it takes care of. People see only what it posts or asks for.
 @id("common.automation.looks")
 permit (principal is Automation, action in Action::"read", resource)
 unless
@@ -115,7 +115,7 @@ permit (
 )
 when { context.early || context.riskCodes.contains("only-removals") };
 
-// Snapshots by the rules of the config, and the end of those it made itself.
+// This schedule takes snapshots by the rules of the config, and deletes those that it made itself.
 @id("common.automation.snapshots")
 permit (
   principal == Automation::"snapshots",
@@ -123,7 +123,7 @@ permit (
   resource
 );
 
-// Copies of backups, started without network and removed again, where the config asks for it.
+// Where the config asks for it, this schedule restores a copy of a backup, starts it without network and removes it.
 @id("common.automation.backup-tests")
 permit (
   principal == Automation::"backup-tests",
@@ -131,7 +131,8 @@ permit (
   resource
 );
 
-// What people approved while the container did not run, a grant, its end or that of some keys, happens once it does.
+// People may approve a grant, its end or the removal of keys while a container is stopped. This schedule carries it out
+// once the container runs.
 @id("common.automation.queued-grants")
 permit (
   principal == Automation::"queued-grants",
@@ -140,7 +141,7 @@ permit (
 )
 when { context.early || context.riskCodes.contains("queued") };
 
-// Access whose time is over is cleaned up; access that still holds is for people to end.
+// This schedule removes access whose time limit has passed. Only people end access that is still valid.
 @id("common.automation.access-reconcile")
 permit (
   principal == Automation::"access-reconcile",
@@ -160,7 +161,7 @@ when { context.early || context.riskCodes.contains("ended") };
 
 // ---- what nobody may do ----
 
-// What destroys data runs only after who asked has read the plan and typed the target's name or number, whoever approves it.
+// What destroys data runs only after the requester has read the plan and typed the target's name or number, whoever approves it.
 @id("common.destroys-typed")
 forbid (principal is Person, action in Action::"destructive", resource)
 unless { context.typed };
@@ -171,20 +172,20 @@ unless { context.typed };
 forbid (principal, action == Action::"approve", resource)
 when { resource.requester == principal.id };
 
-// Whoever took over somebody's account must not end their second factor with it.
+// A stolen account must not be able to approve the reset of its owner's second factor.
 @id("common.own-factor")
 @says("This is about your own second factor; others have to approve it.")
 forbid (principal, action == Action::"approve", resource)
 when { resource.action == "factor.reset" && resource.person == principal.id };
 
-// Nor does an emergency override: one stolen account could end everybody's.
+// The emergency override resets no second factor, or one stolen account could reset everybody's.
 @id("common.factor-glass")
 @says("The emergency override cannot end a second factor. Make a new one at the terminal of the bot’s machine: bascule enrol PERSON.")
 forbid (principal, action == Action::"break-glass", resource)
 when { resource.action == "factor.reset" };
 
-// At night, alone and without a second factor an admin still starts and stops guests.
-// Any other override needs one: a stolen account then destroys nothing and gives nobody access.
+// An admin who is alone at night can start and stop guests by override even without a second factor.
+// Any other override needs one, so a stolen account destroys nothing and gives nobody access.
 @id("common.glass-factor")
 forbid (principal, action == Action::"break-glass", resource)
 unless
@@ -202,7 +203,7 @@ unless
   ].contains(resource.action)
 };
 
-// Nor does who asked for it review how it came to run without approvals.
+// The requester does not review the override that ran their own request.
 @id("common.own-review")
 @says("You asked for this yourself; someone else has to review it.")
 forbid (principal, action == Action::"break-glass.review", resource)
@@ -214,8 +215,8 @@ when { resource.requester == principal.id };
 forbid (principal, action in [Action::"changes", Action::"approve", Action::"break-glass"], resource)
 when { context.readonly };
 
-// What a schedule may do without an approval is permitted above, one action each.
-// No person's plan runs before they confirmed it, somebody else approved it or they proved it, whatever a site policy permits.
+// Whatever a site policy permits, no person's plan runs before they confirmed it, gave a proof, or somebody else approved it.
+// What a schedule may do without an approval is permitted above, action by action.
 @id("common.nothing-unseen")
 forbid (principal is Person, action in Action::"changes", resource)
 unless { context.confirmed || context.approvers >= 1 || context.proven };

@@ -1,198 +1,224 @@
+// Finds out what a request still needs by asking the policies again with more. A policy says
+// `forbid … unless { context.approvals.sre >= 2 }` and nothing else knows that number, so what the card asks for is
+// always what the policies want.
 import type { Circumstances, Need } from '../src/core/policy.ts';
+import { approvalsFrom } from './entities.ts';
 
-/**
- * Finds out what is missing by asking again with more. Policies say `forbid … unless { context.approvals.sre >= 2 }`
- * and nothing else knows the number, so the answer on the card is always the policies' own.
- */
-export interface Search {
-  /** The same question under other circumstances; an answer with an evaluation error is a no. */
-  readonly ask: (circumstances: Circumstances) => boolean;
-  /** Every role with all roles it includes. */
+/** What the search needs to know of the policies. */
+export interface NeedsSearch {
+  /** Asks the same question under other circumstances. An answer with an evaluation error is a no. */
+  readonly isAllowed: (circumstances: Circumstances) => boolean;
+  /** Every role, with all roles that it includes. */
   readonly roles: ReadonlyMap<string, readonly string[]>;
-  /** Roles whose votes some policy counts. */
-  readonly counted: readonly string[];
-  /** Least powerful role whose members may approve: named when a policy counts people of any role. */
-  readonly approver: () => string;
+  /** The roles whose votes some policy counts. */
+  readonly countedRoles: readonly string[];
+  /** The least powerful role whose members may approve. The card names it when a policy counts people of any role. */
+  readonly weakestApprover: () => string;
 }
 
-/** Votes added on top of those given, by role. */
+/** Votes by role, on top of those that were given. */
 type Votes = ReadonlyMap<string, number>;
-
-/** No policy may ask for more votes than these: beyond, the answer is a plain no. */
-export const MOST_VOTES = 9;
-/** Questions spent on looking for the fewest votes before settling for votes of which none can be left out. */
-const MOST_QUESTIONS = 200;
-
-/**
- * What the requester can add, cheapest first. Sets of them are tried in the order of the bits: a confirmation is
- * preferred to typing, typing to a reason, and a second factor comes last.
- */
-const LIFTS = [
-  { bit: 1, need: { kind: 'confirmation' }, has: (c: Circumstances) => c.confirmed },
-  { bit: 2, need: { kind: 'typed-confirmation' }, has: (c: Circumstances) => c.typed },
-  { bit: 4, need: { kind: 'reason' }, has: (c: Circumstances) => c.reason !== '' },
-  { bit: 8, need: { kind: 'second-factor', of: 'requester' }, has: (c: Circumstances) => c.secondFactor },
-] as const;
-const EVERY_LIFT = 15;
-
-/** The circumstances with everything people could still add: if this is refused, nothing on a card can help. */
-export function withEverything(circumstances: Circumstances, roles: Iterable<string>): Circumstances {
-  const voted = withVotes(circumstances, new Map([...roles].map((role) => [role, MOST_VOTES])), MOST_VOTES);
-  return proved(lifted(voted, EVERY_LIFT));
-}
-
-const proved = (circumstances: Circumstances): Circumstances => ({ ...circumstances, proven: true });
-
-/**
- * What is missing, with both ways where there are two: somebody's yes, or the requester's proof that the account is
- * theirs. A proof is asked for alone only where nothing else will do. To be called when {@link withEverything} is
- * allowed.
- */
-export function findNeeds(circumstances: Circumstances, search: Search): readonly Need[] {
-  const needs = leastNeeds(circumstances, search);
-  if (circumstances.proven) return needs ?? [];
-  if (!needs) {
-    const others = leastNeeds(proved(circumstances), search);
-    return others ? [...others, { kind: 'proof' }] : [];
-  }
-  const isVote = (need: Need): boolean => need.kind === 'approvals';
-  if (!needs.some(isVote) || !search.ask(proved(lifted(circumstances, EVERY_LIFT)))) return needs;
-  return needs.map((need) => (isVote(need) ? { ...need, orProof: true } : need));
-}
-
-/**
- * The least that turns the no into a yes: no votes if it works without, else the fewest, and of the rest only what
- * cannot be left out, and no proof. Undefined when there is none without a proof, or when it cannot be found, which takes
- * a policy that refuses something for having more approvals.
- */
-function leastNeeds(circumstances: Circumstances, search: Search): readonly Need[] | undefined {
-  const eager = lifted(circumstances, EVERY_LIFT);
-  const withoutVotes = search.ask(eager);
-  const votes = withoutVotes ? NO_VOTES : fewestVotes(eager, search);
-  if (!votes) return undefined;
-  const people = withoutVotes ? 0 : fewestPeople(eager, votes, search);
-  const voted = withVotes(circumstances, expanded(votes, search.roles), people);
-  // Whoever gave theirs with a second factor did not do so for those who are still to come.
-  const plain = people > 0 ? { ...voted, secondFactor: false } : voted;
-  const lifts = fewestLifts(plain, search.ask);
-  if (lifts === undefined) return undefined;
-  const own = LIFTS.filter(({ bit }) => lifts & bit).map(({ need }) => need);
-  const approvals = approvalNeeds(circumstances, votes, people, search);
-  if (voted.approvers === 0 || !own.some(isFactor)) return [...own, ...approvals];
-  return [...own.filter((need) => !isFactor(need)), ...approvals, { kind: 'second-factor', of: 'approvers' }];
-}
-
-const isFactor = (need: Need): boolean => need.kind === 'second-factor';
 
 const NO_VOTES: Votes = new Map();
 
-function lifted(circumstances: Circumstances, bits: number): Circumstances {
+/** No policy may ask for more votes than this. Beyond it, the answer is a plain no. */
+export const MAX_VOTES = 9;
+
+/** After this many questions the search gives up on the fewest votes, and settles for a set in which none is spare. */
+const MAX_QUESTIONS = 200;
+
+// What the requester can add are bits, and sets of them are tried in the order of their sum. So a confirmation is
+// preferred to typing, typing to a reason, and a second factor comes last.
+const CONFIRMATION = 1;
+const TYPING = 2;
+const REASON = 4;
+const SECOND_FACTOR = 8;
+const ALL_INPUTS = CONFIRMATION | TYPING | REASON | SECOND_FACTOR;
+
+const REQUESTER_INPUTS: readonly { bit: number; need: Need; isGiven: (circumstances: Circumstances) => boolean }[] = [
+  { bit: CONFIRMATION, need: { kind: 'confirmation' }, isGiven: ({ confirmed }) => confirmed },
+  { bit: TYPING, need: { kind: 'typed-confirmation' }, isGiven: ({ typed }) => typed },
+  { bit: REASON, need: { kind: 'reason' }, isGiven: ({ reason }) => reason !== '' },
+  { bit: SECOND_FACTOR, need: { kind: 'second-factor', of: 'requester' }, isGiven: ({ secondFactor }) => secondFactor },
+];
+
+const hasBit = (bits: number, bit: number): boolean => (bits & bit) !== 0;
+
+/** Adds everything that people could still give. If the policies refuse even this, nothing on a card can help. */
+export function withEverythingGiven(circumstances: Circumstances, roles: Iterable<string>): Circumstances {
+  const allVotes = new Map([...roles].map((role) => [role, MAX_VOTES]));
+  return withProof(withInputs(withVotes(circumstances, allVotes, MAX_VOTES), ALL_INPUTS));
+}
+
+/**
+ * Lists what is missing. Where somebody's approval and the requester's proof that the account is theirs would both do,
+ * it names both. It asks for a proof alone only where nothing else will do. Call it only when the policies allow
+ * {@link withEverythingGiven}.
+ */
+export function findNeeds(circumstances: Circumstances, search: NeedsSearch): readonly Need[] {
+  const needs = leastNeeds(circumstances, search);
+  if (circumstances.proven) return needs ?? [];
+  if (!needs) {
+    const besidesProof = leastNeeds(withProof(circumstances), search);
+    if (!besidesProof) return [];
+    return [...besidesProof, { kind: 'proof' }];
+  }
+  if (!needs.some(isApprovals)) return needs;
+  const isProofEnough = search.isAllowed(withProof(withInputs(circumstances, ALL_INPUTS)));
+  if (!isProofEnough) return needs;
+  return needs.map((need) => (isApprovals(need) ? { ...need, orProof: true } : need));
+}
+
+const isApprovals = (need: Need): boolean => need.kind === 'approvals';
+const isSecondFactor = (need: Need): boolean => need.kind === 'second-factor';
+
+/**
+ * Finds the least that turns the no into a yes without adding a proof: no votes if that works, else the fewest, and of
+ * the requester's inputs only those that cannot be left out. Returns undefined when only a proof would help, or when a
+ * policy refuses something for having more approvals, which defeats the search.
+ */
+function leastNeeds(circumstances: Circumstances, search: NeedsSearch): readonly Need[] | undefined {
+  const withAllInputs = withInputs(circumstances, ALL_INPUTS);
+  let votes = NO_VOTES;
+  let people = 0;
+  if (!search.isAllowed(withAllInputs)) {
+    const fewest = fewestVotes(withAllInputs, search);
+    if (!fewest) return undefined;
+    votes = fewest;
+    people = fewestPeople(withAllInputs, votes, search);
+  }
+  let voted = withVotes(circumstances, withIncludedRoles(votes, search.roles), people);
+  // Those who approved with a second factor did not give one for the people who are still to approve.
+  if (people > 0) voted = { ...voted, secondFactor: false };
+  const inputs = fewestInputs(voted, search);
+  if (inputs === undefined) return undefined;
+
+  const fromRequester = REQUESTER_INPUTS.filter(({ bit }) => hasBit(inputs, bit)).map(({ need }) => need);
+  const approvals = approvalNeeds(circumstances, votes, people, search);
+  if (voted.approvers === 0 || !fromRequester.some(isSecondFactor)) return [...fromRequester, ...approvals];
+  // Where somebody else approves, the second factor is theirs to give.
+  const withoutFactor = fromRequester.filter((need) => !isSecondFactor(need));
+  return [...withoutFactor, ...approvals, { kind: 'second-factor', of: 'approvers' }];
+}
+
+const withProof = (circumstances: Circumstances): Circumstances => ({ ...circumstances, proven: true });
+
+function withInputs(circumstances: Circumstances, inputs: number): Circumstances {
+  const addsReason = circumstances.reason === '' && hasBit(inputs, REASON);
   return {
     ...circumstances,
     // Typing the name is a confirmation too.
-    confirmed: circumstances.confirmed || (bits & 3) !== 0,
-    typed: circumstances.typed || (bits & 2) !== 0,
-    reason: circumstances.reason === '' && bits & 4 ? 'a reason' : circumstances.reason,
-    secondFactor: circumstances.secondFactor || (bits & 8) !== 0,
+    confirmed: circumstances.confirmed || hasBit(inputs, CONFIRMATION) || hasBit(inputs, TYPING),
+    typed: circumstances.typed || hasBit(inputs, TYPING),
+    reason: addsReason ? 'a reason' : circumstances.reason,
+    secondFactor: circumstances.secondFactor || hasBit(inputs, SECOND_FACTOR),
   };
 }
 
-function withVotes(circumstances: Circumstances, counts: Votes, people: number): Circumstances {
+function withVotes(circumstances: Circumstances, votes: Votes, people: number): Circumstances {
   const approvals = { ...circumstances.approvals };
-  for (const [role, count] of counts) approvals[role] = have(circumstances, role) + count;
+  for (const [role, count] of votes) approvals[role] = approvalsFrom(circumstances, role) + count;
   return { ...circumstances, approvals, approvers: circumstances.approvers + people };
 }
 
-const have = (circumstances: Circumstances, role: string): number =>
-  Object.hasOwn(circumstances.approvals, role) ? circumstances.approvals[role]! : 0;
-
-/** A vote of a role counts for every role it includes. */
-function expanded(votes: Votes, roles: ReadonlyMap<string, readonly string[]>): Votes {
+/** A vote of a role counts for every role that it includes. */
+function withIncludedRoles(votes: Votes, roles: NeedsSearch['roles']): Votes {
   const counts = new Map<string, number>();
   for (const [role, count] of votes) {
-    for (const name of roles.get(role) ?? [role]) counts.set(name, (counts.get(name) ?? 0) + count);
+    for (const included of roles.get(role) ?? [role]) counts.set(included, (counts.get(included) ?? 0) + count);
   }
   return counts;
 }
 
-const total = (votes: Votes): number => [...votes.values()].reduce((sum, count) => sum + count, 0);
+const totalOf = (votes: Votes): number => [...votes.values()].reduce((sum, count) => sum + count, 0);
 
-function fewestVotes(eager: Circumstances, search: Search): Votes | undefined {
-  const power = (role: string): number => search.roles.get(role)?.length ?? 1;
-  const roles = [...search.counted].sort((a, b) => power(a) - power(b) || (a < b ? -1 : 1));
-  // People of any role are plenty here; how many of them are needed is the next question.
-  const enough = (votes: Votes): boolean => search.ask(withVotes(eager, expanded(votes, search.roles), MOST_VOTES));
-  if (enough(NO_VOTES)) return NO_VOTES;
+/** Both ends are included. */
+const range = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, index) => from + index);
+
+function fewestVotes(circumstances: Circumstances, search: NeedsSearch): Votes | undefined {
+  const powerOf = (role: string): number => search.roles.get(role)?.length ?? 1;
+  const weakestFirst = search.countedRoles.toSorted().sort((a, b) => powerOf(a) - powerOf(b));
+  // This assumes plenty of people of any role. `fewestPeople` finds out afterwards how many are needed.
+  const areEnough = (votes: Votes): boolean =>
+    search.isAllowed(withVotes(circumstances, withIncludedRoles(votes, search.roles), MAX_VOTES));
+  if (areEnough(NO_VOTES)) return NO_VOTES;
   let questions = 0;
-  for (let sum = 1; sum <= MOST_VOTES; sum++) {
-    const ways = waysToVote(roles, sum);
-    questions += ways.length;
-    if (questions > MOST_QUESTIONS) break;
-    const found = ways.find(enough);
+  for (let total = 1; total <= MAX_VOTES; total++) {
+    const candidates = distributions(weakestFirst, total);
+    questions += candidates.length;
+    if (questions > MAX_QUESTIONS) break;
+    const found = candidates.find(areEnough);
     if (found) return found;
   }
-  return leaveOut(roles, enough);
+  return votesWithNoneSpare(weakestFirst, areEnough);
 }
 
 /**
- * Every way to spread `sum` votes over the roles, as many as possible to the first ones, which are the least
- * powerful; when there are too many to try, just enough of them to notice.
+ * Lists every way to spread `total` votes over the roles, beginning with as many as possible for the first roles. When
+ * there are too many ways to try, it lists just enough for the caller to notice that.
  */
-function waysToVote(roles: readonly string[], sum: number): Votes[] {
+function distributions(roles: readonly string[], total: number): Votes[] {
   const found: Votes[] = [];
-  const spread = (index: number, left: number, votes: readonly (readonly [string, number])[]): void => {
-    if (found.length > MOST_QUESTIONS) return;
-    if (left === 0) found.push(new Map(votes));
-    const role = roles[index];
-    if (left === 0 || role === undefined) return;
-    for (let count = left; count >= 0; count--) {
-      spread(index + 1, left - count, count === 0 ? votes : [...votes, [role, count]]);
+  const distribute = (index: number, remaining: number, votes: Votes): void => {
+    if (found.length > MAX_QUESTIONS) return;
+    if (remaining === 0) {
+      found.push(votes);
+      return;
     }
+    const role = roles[index];
+    if (role === undefined) return;
+    for (let count = remaining; count > 0; count--) {
+      distribute(index + 1, remaining - count, new Map(votes).set(role, count));
+    }
+    distribute(index + 1, remaining, votes);
   };
-  spread(0, sum, []);
+  distribute(0, total, NO_VOTES);
   return found;
 }
 
-/** Starts with all votes and takes away what is not missed, the most powerful roles first. */
-function leaveOut(roles: readonly string[], enough: (votes: Votes) => boolean): Votes | undefined {
-  const votes = new Map(roles.map((role) => [role, MOST_VOTES]));
-  if (!enough(votes)) return undefined;
-  for (const role of [...roles].reverse()) {
-    const least = range(0, MOST_VOTES).find((count) => enough(new Map(votes).set(role, count)));
-    votes.set(role, least ?? MOST_VOTES);
+/** Starts with all votes and takes away those that are not missed, from the most powerful role down. */
+function votesWithNoneSpare(weakestFirst: readonly string[], areEnough: (votes: Votes) => boolean): Votes | undefined {
+  const votes = new Map(weakestFirst.map((role) => [role, MAX_VOTES]));
+  if (!areEnough(votes)) return undefined;
+  for (const role of weakestFirst.toReversed()) {
+    const least = range(0, MAX_VOTES).find((count) => areEnough(new Map(votes).set(role, count)));
+    votes.set(role, least ?? MAX_VOTES);
   }
   return new Map([...votes].filter(([, count]) => count > 0));
 }
 
-const range = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, i) => from + i);
-
-/** How many more people must vote, for policies that count `approvers`: at least the votes found so far. */
-function fewestPeople(eager: Circumstances, votes: Votes, search: Search): number {
-  const counts = expanded(votes, search.roles);
-  const from = total(votes);
-  return (
-    range(from, from + MOST_VOTES).find((people) => search.ask(withVotes(eager, counts, people))) ?? from + MOST_VOTES
-  );
+/** Finds how many more people must vote, for policies that count `approvers`. They are at least as many as the votes. */
+function fewestPeople(circumstances: Circumstances, votes: Votes, search: NeedsSearch): number {
+  const counts = withIncludedRoles(votes, search.roles);
+  const least = totalOf(votes);
+  const most = least + MAX_VOTES;
+  return range(least, most).find((people) => search.isAllowed(withVotes(circumstances, counts, people))) ?? most;
 }
 
-function fewestLifts(voted: Circumstances, ask: Search['ask']): number | undefined {
-  const pointless = LIFTS.reduce((bits, { bit, has }) => (has(voted) ? bits | bit : bits), 0);
-  return range(0, EVERY_LIFT).find((bits) => {
-    const redundant = (bits & pointless) !== 0 || (bits & 3) === 3;
-    return !redundant && ask(lifted(voted, bits));
+function fewestInputs(circumstances: Circumstances, search: NeedsSearch): number | undefined {
+  const given = REQUESTER_INPUTS.filter(({ isGiven }) => isGiven(circumstances));
+  return range(0, ALL_INPUTS).find((inputs) => {
+    const repeatsGiven = given.some(({ bit }) => hasBit(inputs, bit));
+    const confirmsTwice = hasBit(inputs, CONFIRMATION) && hasBit(inputs, TYPING);
+    return !repeatsGiven && !confirmsTwice && search.isAllowed(withInputs(circumstances, inputs));
   });
 }
 
-function approvalNeeds(circumstances: Circumstances, votes: Votes, people: number, search: Search): readonly Need[] {
-  const counts = expanded(votes, search.roles);
-  const needs = new Map([...votes.keys()].map((role) => [role, have(circumstances, role) + counts.get(role)!]));
-  const lines = [...needs].map(([role, need]) => approvals(role, have(circumstances, role), need));
-  if (people <= total(votes)) return lines;
-  const role = search.approver();
-  return [
-    ...lines.filter((line) => line.role !== role),
-    approvals(role, circumstances.approvers, circumstances.approvers + people),
-  ];
+function approvalNeeds(
+  circumstances: Circumstances,
+  votes: Votes,
+  people: number,
+  search: NeedsSearch,
+): readonly Need[] {
+  const afterVotes = withVotes(circumstances, withIncludedRoles(votes, search.roles), people);
+  const byRole = [...votes.keys()].map((role) =>
+    approvalNeed(role, approvalsFrom(circumstances, role), approvalsFrom(afterVotes, role)),
+  );
+  if (people <= totalOf(votes)) return byRole;
+  // A policy wants more people than the roles account for, so the card asks for them under the weakest role that may approve.
+  const role = search.weakestApprover();
+  const otherRoles = byRole.filter((need) => need.role !== role);
+  return [...otherRoles, approvalNeed(role, circumstances.approvers, afterVotes.approvers)];
 }
 
-const approvals = (role: string, have: number, need: number) => ({ kind: 'approvals', role, have, need }) as const;
+const approvalNeed = (role: string, have: number, need: number) => ({ kind: 'approvals', role, have, need }) as const;

@@ -1,43 +1,49 @@
+// Reads policy files, and has Cedar parse and validate them.
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DetailedError, PolicyJson, SchemaJson } from '@cedar-policy/cedar-wasm/nodejs';
-import { Failed, fail, failure } from '../src/core/failure.ts';
+import { fail } from '../src/core/failure.ts';
 import { fileProblem } from '../src/core/text/file-problem.ts';
 import { cedar } from './cedar.ts';
-import { countedRoles } from './shape.ts';
+import { countedRoles } from './inspect.ts';
+import type { SchemaAction } from './schema.ts';
 import { lineAt, type PolicyText, splitPolicies } from './split.ts';
 
 /** A policy that parsed and fits the schema. */
 export interface Policy extends PolicyText {
-  /** From `@id`: what answers and the audit call it. */
+  /** Its `@id`, by which answers and the audit call it. */
   readonly id: string;
-  /** From `@says`: what a person reads when this forbid refuses. */
+  /** Its `@says`, which a person reads when this forbid refuses. */
   readonly says?: string;
-  /** Roles whose votes it counts: every `context.approvals.<role>` in it. */
-  readonly counts: readonly string[];
-  /** Its JSON form. */
+  /** The roles whose votes it counts: one for every `context.approvals.<role>` in it. */
+  readonly countedRoles: readonly string[];
   readonly json: PolicyJson;
-  /** No number of the JSON form is rounded. */
-  readonly exact?: true;
+  /** Set where no number in `json` is rounded. That is known only of the shipped policies. */
+  readonly isJsonExact?: true;
 }
 
-/** Policy files by name: those shipped here, or every `*.cedar` directly in a site's folder, sorted. */
+/** All policies of an installation, with the roles, actions and schema that they were checked against. */
+export interface LoadedPolicies {
+  readonly policies: readonly Policy[];
+  /** Every role, with all roles that it includes. */
+  readonly roles: ReadonlyMap<string, readonly string[]>;
+  readonly actions: readonly SchemaAction[];
+  readonly schema: SchemaJson<string>;
+  readonly siteFiles: readonly string[];
+}
+
 export function shippedFiles(preset: string): readonly string[] {
   return ['common', preset].map((name) => join(import.meta.dirname, `${name}.cedar`));
 }
 
-/** Throws Failed bad-input when the folder cannot be read. */
+/** Lists every `*.cedar` directly in a site's folder, sorted. Throws Failed bad-input when the folder cannot be read. */
 export function siteFiles(folder: string): readonly string[] {
-  return attempt(folder, () =>
-    readdirSync(folder)
-      .filter((name) => name.endsWith('.cedar'))
-      .sort()
-      .map((name) => join(folder, name)),
-  );
+  const names = readOrFail(folder, () => readdirSync(folder)).filter((name) => name.endsWith('.cedar'));
+  return names.sort().map((name) => join(folder, name));
 }
 
-function attempt<T>(path: string, read: () => T): T {
+function readOrFail<T>(path: string, read: () => T): T {
   try {
     return read();
   } catch (cause) {
@@ -53,109 +59,120 @@ function attempt<T>(path: string, read: () => T): T {
   }
 }
 
+/** Checking takes a tenth of a second, and a caller that judges by the policies often lints them too. */
+const checkedByHash = new Map<string, readonly Policy[]>();
+
 /**
  * Reads, parses and checks the files. Throws Failed bad-input with every fault as `file:line: words of the
- * validator`. In a site's files warnings are faults too: a policy that can never apply protects nothing. Shipped
- * ones may name a group of actions that is empty here.
+ * validator`. In a site's files warnings are faults too, since a policy that can never apply protects nothing. A
+ * shipped policy may name a group of actions that is empty here.
  */
 export function readPolicies(
   shipped: readonly string[],
   site: readonly string[],
   schema: SchemaJson<string>,
 ): readonly Policy[] {
-  const texts = [...shipped, ...site].flatMap((file) =>
-    splitPolicies(
-      file,
-      attempt(file, () => readFileSync(file, 'utf8')),
-    ),
-  );
-  const key = createHash('sha256')
+  const texts = [...shipped, ...site].flatMap((file) => {
+    const source = readOrFail(file, () => readFileSync(file, 'utf8'));
+    return splitPolicies(file, source);
+  });
+  const hash = createHash('sha256')
     .update(JSON.stringify([texts, site, schema]))
     .digest('hex');
-  const known = CHECKED.get(key) ?? check(texts, new Set(site), schema);
-  CHECKED.set(key, known);
-  return known;
+  const policies = checkedByHash.get(hash) ?? checkPolicies(texts, new Set(site), schema);
+  checkedByHash.set(hash, policies);
+  return policies;
 }
 
-/** Policies without a fault, by their texts: checking takes a tenth of a second, and who judges by them also lints them. */
-const CHECKED = new Map<string, readonly Policy[]>();
-
-function check(
+function checkPolicies(
   texts: readonly PolicyText[],
-  strict: ReadonlySet<string>,
+  site: ReadonlySet<string>,
   schema: SchemaJson<string>,
 ): readonly Policy[] {
   const faults: string[] = [];
   const policies = new Map<string, Policy>();
   for (const text of texts) {
-    const policy = parse(text, faults);
+    const policy = parsePolicy(text, faults);
     if (!policy) continue;
     const other = policies.get(policy.id);
     if (other) faults.push(`${text.file}:${text.line}: @id("${policy.id}") is taken by ${other.file}:${other.line}`);
     else policies.set(policy.id, policy);
   }
-  faults.push(...misfits(policies, strict, schema));
-  if (faults.length > 0) throw new Failed(refusal(faults));
+  faults.push(...findSchemaFaults(policies, site, schema));
+  if (faults.length > 0) failWithFaults(faults);
   return [...policies.values()];
 }
 
-const SHOWN_FAULTS = 8;
+const MAX_SHOWN_FAULTS = 8;
 
-function refusal(faults: readonly string[]) {
-  const more = faults.length > SHOWN_FAULTS ? [`and ${faults.length - SHOWN_FAULTS} more`] : [];
-  return failure('bad-input', {
+function failWithFaults(faults: readonly string[]): never {
+  const lines = faults.slice(0, MAX_SHOWN_FAULTS);
+  if (faults.length > MAX_SHOWN_FAULTS) lines.push(`and ${faults.length - MAX_SHOWN_FAULTS} more`);
+  fail('bad-input', {
     what: 'the policies were not loaded',
-    why: [...faults.slice(0, SHOWN_FAULTS), ...more].join('\n'),
+    why: lines.join('\n'),
     next: 'correct the named lines; docs/policies.md shows what a policy may say',
   });
 }
 
-function parse(text: PolicyText, faults: string[]): Policy | undefined {
+/** Returns the policy, or adds to `faults` why there is none. */
+function parsePolicy(text: PolicyText, faults: string[]): Policy | undefined {
   const parsed = cedar().checkParsePolicySet({ staticPolicies: { policy: text.text } });
   if (parsed.type === 'failure') {
-    faults.push(...parsed.errors.map((error) => fault(text, error)));
+    faults.push(...parsed.errors.map((error) => describeFault(text, error)));
     return undefined;
   }
-  const asJson = cedar().policyToJson(text.text);
-  if (asJson.type === 'failure') {
-    faults.push(...asJson.errors.map((error) => fault(text, error)));
+  const converted = cedar().policyToJson(text.text);
+  if (converted.type === 'failure') {
+    faults.push(...converted.errors.map((error) => describeFault(text, error)));
     return undefined;
   }
-  const { id, says } = (asJson.json.annotations ?? {}) as Readonly<Record<string, string>>;
+  const { json } = converted;
+  const { id, says } = (json.annotations ?? {}) as Readonly<Record<string, string>>;
   if (!id) {
     faults.push(`${text.file}:${text.line}: a policy needs a name: write @id("…") above it`);
     return undefined;
   }
-  return { ...text, id, ...(says ? { says } : {}), counts: countedRoles(asJson.json), json: asJson.json };
+  return { ...text, id, says: says || undefined, countedRoles: countedRoles(json), json };
 }
 
-/** What does not fit the schema. All policies at once: each call would read the schema again. */
-function misfits(
+/** All policies are validated in one call, since each call reads the schema again. */
+function findSchemaFaults(
   policies: ReadonlyMap<string, Policy>,
-  strict: ReadonlySet<string>,
+  site: ReadonlySet<string>,
   schema: SchemaJson<string>,
 ): readonly string[] {
   const staticPolicies = Object.fromEntries([...policies].map(([id, { text }]) => [id, text]));
   const answer = cedar().validate({ schema, policies: { staticPolicies } });
   if (answer.type === 'failure') return answer.errors.map(({ message }) => message);
-  // An error makes the same policy "impossible" as well; the error alone says more.
-  const wrong = new Set(answer.validationErrors.map(({ policyId }) => policyId));
-  const warnings = answer.validationWarnings.filter(
-    ({ policyId }) => !wrong.has(policyId) && strict.has(policies.get(policyId)!.file),
-  );
-  return [...answer.validationErrors, ...warnings]
-    .map(({ policyId, error }) => ({ at: policies.get(policyId)!, error }))
-    .sort((a, b) => (a.at.file < b.at.file ? -1 : a.at.file > b.at.file ? 1 : a.at.line - b.at.line))
-    .map(({ at, error }) => fault(at, error));
+  const withPolicy = ({ policyId, error }: { policyId: string; error: DetailedError }) => {
+    const policy = policies.get(policyId);
+    if (!policy) throw new Error(`Cedar's validator names a policy that it was not given: ${policyId}`);
+    return { policy, error };
+  };
+  const errors = answer.validationErrors.map(withPolicy);
+  // An error also makes Cedar warn that the same policy is impossible. The error alone says more.
+  const withError = new Set(errors.map(({ policy }) => policy));
+  const warnings = answer.validationWarnings
+    .map(withPolicy)
+    .filter(({ policy }) => !withError.has(policy) && site.has(policy.file));
+  return [...errors, ...warnings]
+    .sort((a, b) => byFileAndLine(a.policy, b.policy))
+    .map(({ policy, error }) => describeFault(policy, error));
 }
 
-/** `file:line: words`. Cedar counts in bytes of UTF-8, from the start of the policy. */
-function fault(at: PolicyText, error: DetailedError): string {
-  const place = error.sourceLocations?.[0];
-  const before = Buffer.from(at.text).subarray(0, place?.start ?? 0);
-  const line = at.line + lineAt(before.toString(), before.length) - 1;
+function byFileAndLine(a: PolicyText, b: PolicyText): number {
+  if (a.file === b.file) return a.line - b.line;
+  return a.file < b.file ? -1 : 1;
+}
+
+/** Writes `file:line: words`. Cedar gives the position in bytes of UTF-8, from the start of the policy. */
+function describeFault(policy: PolicyText, error: DetailedError): string {
+  const location = error.sourceLocations?.[0];
+  const before = Buffer.from(policy.text).subarray(0, location?.start ?? 0);
+  const line = policy.line + lineAt(before.toString(), before.length) - 1;
   const words = [error.message.replace(/^failed to parse policy with id `policy` from string: /, '')];
-  if (place?.label) words.push(place.label);
+  if (location?.label) words.push(location.label);
   if (error.help) words.push(error.help);
-  return `${at.file}:${line}: ${words.join('; ')}`;
+  return `${policy.file}:${line}: ${words.join('; ')}`;
 }

@@ -1,3 +1,4 @@
+// The Cedar schema says what a policy may name: roles, actions, entities and the context.
 import type { ActionType, SchemaJson, Type } from '@cedar-policy/cedar-wasm/nodejs';
 import type { Risk } from '../src/core/command.ts';
 import { fail } from '../src/core/failure.ts';
@@ -9,60 +10,66 @@ export interface PolicyAction {
 }
 
 /**
- * Groups of actions. `changes` holds routine, disruptive and destructive: everything that touches a cluster.
- * Control is apart, because stopping and withdrawing must work when changing does not.
+ * Actions are grouped by their risk. `changes` holds routine, disruptive and destructive: everything that touches a
+ * cluster. `control` is apart, because stopping a run and cancelling a request must work when changing does not.
  */
 const GROUPS = ['read', 'changes', 'routine', 'disruptive', 'destructive', 'control'] as const;
-const CHANGING: readonly string[] = ['routine', 'disruptive', 'destructive'];
+const CHANGING_RISKS: readonly string[] = ['routine', 'disruptive', 'destructive'];
 
 /** The groups an action of this risk is in, directly or through another. */
 export function groupsOf(risk: Risk): readonly string[] {
-  return CHANGING.includes(risk) ? [risk, 'changes'] : [risk];
+  return CHANGING_RISKS.includes(risk) ? [risk, 'changes'] : [risk];
+}
+
+/** The names by which the head of a policy can mean this action: its own, and those of its groups. */
+export function actionAndGroups({ action, risk }: PolicyAction): ReadonlySet<string> {
+  return new Set([action, ...groupsOf(risk)]);
 }
 
 type ResourceType = 'Cluster' | 'Node' | 'Guest' | 'Request' | 'Bot';
-const ANYTHING: readonly ResourceType[] = ['Cluster', 'Node', 'Guest', 'Request', 'Bot'];
+const ANY_RESOURCE: readonly ResourceType[] = ['Cluster', 'Node', 'Guest', 'Request', 'Bot'];
 
-export interface BuiltIn extends PolicyAction {
-  /** What the action can be asked about. */
+/** An action as it stands in the schema. */
+export interface SchemaAction extends PolicyAction {
+  /** The types of resource that the action can be asked about. */
   readonly on: readonly ResourceType[];
 }
 
 /** Actions that belong to no command, or that the shipped policies name whether or not a command has them. */
-export const BUILT_IN_ACTIONS: readonly BuiltIn[] = [
-  { action: 'help', risk: 'read', on: ANYTHING },
-  { action: 'whoami', risk: 'read', on: ANYTHING },
-  /** Whether the command `can` tells about others than who asks. */
-  { action: 'can.others', risk: 'read', on: ANYTHING },
+export const BUILT_IN_ACTIONS: readonly SchemaAction[] = [
+  { action: 'help', risk: 'read', on: ANY_RESOURCE },
+  { action: 'whoami', risk: 'read', on: ANY_RESOURCE },
+  // This lets the command `can` report on people other than the one who asks.
+  { action: 'can.others', risk: 'read', on: ANY_RESOURCE },
   { action: 'cluster.see', risk: 'read', on: ['Cluster'] },
   { action: 'node.see', risk: 'read', on: ['Node'] },
   { action: 'guest.see', risk: 'read', on: ['Guest'] },
   { action: 'request.see', risk: 'read', on: ['Request'] },
-  { action: 'audit.show', risk: 'read', on: ANYTHING },
+  { action: 'audit.show', risk: 'read', on: ANY_RESOURCE },
   { action: 'approve', risk: 'control', on: ['Request'] },
   { action: 'deny', risk: 'control', on: ['Request'] },
   { action: 'withdraw', risk: 'control', on: ['Request'] },
   { action: 'run.cancel', risk: 'control', on: ['Request'] },
   { action: 'break-glass', risk: 'control', on: ['Request'] },
   { action: 'break-glass.review', risk: 'control', on: ['Request'] },
-  /** No command does only this, but a restore in its place deletes the disks of a VM. */
-  { action: 'vm.destroy', risk: 'destructive', on: ANYTHING },
-  // Named by the shipped policies, whether or not the command is there.
-  { action: 'ssh.who', risk: 'read', on: ANYTHING },
-  /** Who may see the text of files; `file.show` alone shows size, owner and times. */
-  { action: 'file.contents', risk: 'read', on: ANYTHING },
-  { action: 'file.restore', risk: 'routine', on: ANYTHING },
-  { action: 'snapshot.keep', risk: 'routine', on: ANYTHING },
-  { action: 'backup.test', risk: 'routine', on: ANYTHING },
-  { action: 'ceph.unset', risk: 'disruptive', on: ANYTHING },
-  { action: 'person.add', risk: 'disruptive', on: ANYTHING },
+  // No command does only this, but restoring a VM in place deletes its disks.
+  { action: 'vm.destroy', risk: 'destructive', on: ANY_RESOURCE },
+  // The shipped policies name the rest, whether or not their commands are there.
+  { action: 'ssh.who', risk: 'read', on: ANY_RESOURCE },
+  // This lets a person see the text of files. `file.show` alone shows size, owner and times.
+  { action: 'file.contents', risk: 'read', on: ANY_RESOURCE },
+  { action: 'file.restore', risk: 'routine', on: ANY_RESOURCE },
+  { action: 'snapshot.keep', risk: 'routine', on: ANY_RESOURCE },
+  { action: 'backup.test', risk: 'routine', on: ANY_RESOURCE },
+  { action: 'ceph.unset', risk: 'disruptive', on: ANY_RESOURCE },
+  { action: 'person.add', risk: 'disruptive', on: ANY_RESOURCE },
   { action: 'person.prove', risk: 'control', on: ['Request'] },
-  { action: 'factor.reset', risk: 'disruptive', on: ANYTHING },
-  { action: 'ssh.grant', risk: 'disruptive', on: ANYTHING },
-  { action: 'ssh.revoke', risk: 'routine', on: ANYTHING },
-  { action: 'ssh.sync', risk: 'disruptive', on: ANYTHING },
-  { action: 'ct.restore', risk: 'disruptive', on: ANYTHING },
-  { action: 'vm.restore', risk: 'disruptive', on: ANYTHING },
+  { action: 'factor.reset', risk: 'disruptive', on: ANY_RESOURCE },
+  { action: 'ssh.grant', risk: 'disruptive', on: ANY_RESOURCE },
+  { action: 'ssh.revoke', risk: 'routine', on: ANY_RESOURCE },
+  { action: 'ssh.sync', risk: 'disruptive', on: ANY_RESOURCE },
+  { action: 'ct.restore', risk: 'disruptive', on: ANY_RESOURCE },
+  { action: 'vm.restore', risk: 'disruptive', on: ANY_RESOURCE },
   { action: 'alert.ack', risk: 'control', on: ['Cluster'] },
   { action: 'alert.snooze', risk: 'control', on: ['Cluster'] },
   { action: 'alert.test', risk: 'control', on: ['Cluster'] },
@@ -71,21 +78,21 @@ export const BUILT_IN_ACTIONS: readonly BuiltIn[] = [
 ];
 
 /**
- * The built-in actions and those of the commands, each once, by name. A command may use a built-in action, but not
- * call it less risky or more: throws Failed internal then, and when two commands disagree about one action.
+ * Lists the built-in actions and those of the commands, each once and sorted by name. Throws Failed internal when a
+ * command gives a built-in action another risk, or when two commands disagree about the risk of one action.
  */
-export function allActions(commands: readonly PolicyAction[]): readonly BuiltIn[] {
-  const known = new Map(BUILT_IN_ACTIONS.map((action) => [action.action, action]));
+export function allActions(commands: readonly PolicyAction[]): readonly SchemaAction[] {
+  const byName = new Map(BUILT_IN_ACTIONS.map((action) => [action.action, action]));
   for (const { action, risk } of commands) {
-    const before = known.get(action);
-    if ((GROUPS as readonly string[]).includes(action)) clash(action, 'it is the name of a group of actions');
-    if (before && before.risk !== risk) clash(action, `it is called both ${before.risk} and ${risk}`);
-    if (!before) known.set(action, { action, risk, on: ANYTHING });
+    const earlier = byName.get(action);
+    if ((GROUPS as readonly string[]).includes(action)) failOnClash(action, 'it is the name of a group of actions');
+    if (earlier && earlier.risk !== risk) failOnClash(action, `it is called both ${earlier.risk} and ${risk}`);
+    if (!earlier) byName.set(action, { action, risk, on: ANY_RESOURCE });
   }
-  return [...known.values()].sort((a, b) => (a.action < b.action ? -1 : 1));
+  return [...byName.values()].sort((a, b) => (a.action < b.action ? -1 : 1));
 }
 
-function clash(action: string, why: string): never {
+function failOnClash(action: string, why: string): never {
   fail('internal', {
     what: 'the policies were not loaded',
     why: `action ${action} cannot be used: ${why}`,
@@ -94,8 +101,8 @@ function clash(action: string, why: string): never {
 }
 
 const text: Type<string> = { type: 'String' };
-const whole: Type<string> = { type: 'Long' };
-const yesNo: Type<string> = { type: 'Boolean' };
+const wholeNumber: Type<string> = { type: 'Long' };
+const flag: Type<string> = { type: 'Boolean' };
 const texts: Type<string> = { type: 'Set', element: text };
 const record = (attributes: Readonly<Record<string, Type<string> & { required?: boolean }>>): Type<string> => ({
   type: 'Record',
@@ -106,15 +113,17 @@ const record = (attributes: Readonly<Record<string, Type<string> & { required?: 
  * The schema every policy is checked against, from the roles and actions that exist here. `Role` is a closed list,
  * so a misspelt role is an error and not a rule that never applies.
  */
-export function schemaFor(roles: readonly string[], actions: readonly BuiltIn[]): SchemaJson<string> {
-  return { '': { entityTypes: entityTypes(roles), actions: { ...groups(), ...members(roles, actions) } } };
+export function schemaFor(roles: readonly string[], actions: readonly SchemaAction[]): SchemaJson<string> {
+  return {
+    '': { entityTypes: entityTypes(roles), actions: { ...groupDeclarations(), ...actionDeclarations(roles, actions) } },
+  };
 }
 
 function entityTypes(roles: readonly string[]): SchemaJson<string>[string]['entityTypes'] {
   return {
     Role: { enum: [...roles] },
     Person: { memberOfTypes: ['Role'], shape: record({ id: text }) },
-    // The bot's own schedules. They hold no roles, so no rule for people lets them do anything.
+    // These are the bot's own schedules. They hold no roles, so no rule for people lets them do anything.
     Automation: { shape: record({ id: text }) },
     Bot: {},
     Cluster: { shape: record({ name: text }) },
@@ -122,13 +131,13 @@ function entityTypes(roles: readonly string[]): SchemaJson<string>[string]['enti
     Guest: {
       memberOfTypes: ['Node'],
       shape: record({
-        vmid: whole,
+        vmid: wholeNumber,
         name: text,
         node: text,
         cluster: text,
         tags: texts,
         pool: { ...text, required: false },
-        protected: yesNo,
+        protected: flag,
       }),
     },
     // The requester is a text, not a Person: a question does not carry the requester's roles, so a rule such as
@@ -142,10 +151,10 @@ function entityTypes(roles: readonly string[]): SchemaJson<string>[string]['enti
         command: text,
         action: text,
         risk: text,
-        /** Id of the person it is about; empty for everything else. */
+        // This is the id of the person that the request is about, and empty where it is about none.
         person: text,
-        // Of the guests that it changes: `tags` has those of any of them, `sharedTags` those of all.
-        vmids: { type: 'Set', element: whole },
+        // These describe the guests that it changes. `tags` has the tags of any of them, `sharedTags` those that all have.
+        vmids: { type: 'Set', element: wholeNumber },
         pools: texts,
         tags: texts,
         sharedTags: texts,
@@ -154,32 +163,35 @@ function entityTypes(roles: readonly string[]): SchemaJson<string>[string]['enti
   };
 }
 
-function groups(): Record<string, ActionType<string>> {
+function groupDeclarations(): Record<string, ActionType<string>> {
   return Object.fromEntries(
-    GROUPS.map((group) => [group, CHANGING.includes(group) ? { memberOf: [{ id: 'changes' }] } : {}]),
+    GROUPS.map((group) => [group, CHANGING_RISKS.includes(group) ? { memberOf: [{ id: 'changes' }] } : {}]),
   );
 }
 
-function members(roles: readonly string[], actions: readonly BuiltIn[]): Record<string, ActionType<string>> {
+function actionDeclarations(
+  roles: readonly string[],
+  actions: readonly SchemaAction[],
+): Record<string, ActionType<string>> {
   const context = record({
     platform: text,
     channel: text,
     risk: text,
     riskCodes: texts,
-    cores: whole,
-    memoryMiB: whole,
-    diskGiB: whole,
-    weekday: whole,
-    minuteOfDay: whole,
-    approvals: record(Object.fromEntries(roles.map((role) => [role, whole]))),
-    approvers: whole,
-    confirmed: yesNo,
-    typed: yesNo,
-    secondFactor: yesNo,
-    proven: yesNo,
+    cores: wholeNumber,
+    memoryMiB: wholeNumber,
+    diskGiB: wholeNumber,
+    weekday: wholeNumber,
+    minuteOfDay: wholeNumber,
+    approvals: record(Object.fromEntries(roles.map((role) => [role, wholeNumber]))),
+    approvers: wholeNumber,
+    confirmed: flag,
+    typed: flag,
+    secondFactor: flag,
+    proven: flag,
     reason: text,
-    readonly: yesNo,
-    early: yesNo,
+    readonly: flag,
+    early: flag,
   });
   return Object.fromEntries(
     actions.map(({ action, risk, on }) => [

@@ -1,7 +1,7 @@
-// Preset `solo`: one admin, nobody to ask. Typing the target's name stands in for the second pair of eyes.
+// The preset `solo` is for one admin with nobody to ask. Typing the target's name stands in for the second pair of eyes.
 // What destroys data needs it in every preset: common.destroys-typed.
 
-// Routine work: who asked has read the plan and confirms it.
+// For routine work, the requester reads the plan and confirms it.
 @id("solo.routine")
 forbid (principal is Person, action in Action::"routine", resource)
 unless { context.confirmed };
@@ -18,9 +18,9 @@ forbid (principal is Person, action == Action::"ssh.revoke", resource)
 when { context.riskCodes.contains("others-access") }
 unless { context.typed };
 
-// Disruptive work: confirmed by typing the target's name or number.
-// Who links their own account may prove instead that it is theirs.
-// Not who is linked already: whoever takes over their chat account could make them somebody else.
+// For disruptive work, the requester types the target's name or number.
+// A person who links their own account may prove instead that it is theirs. That does not hold for somebody who is
+// linked already: a thief of their chat account could otherwise link them to another account.
 @id("solo.disruptive")
 forbid (principal is Person, action in Action::"disruptive", resource)
 unless
@@ -29,7 +29,7 @@ unless
   (action == Action::"person.add" && context.proven && !context.riskCodes.contains("relink"))
 };
 
-// A lost phone: nobody else is there to approve.
+// A second factor cannot be reset in chat, as after a lost phone, since nobody else is there to approve.
 @id("solo.factor-reset")
 @says("Make a new second factor at the terminal of the bot’s machine: bascule enrol PERSON.")
 forbid (principal is Person, action == Action::"factor.reset", resource);

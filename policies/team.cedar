@@ -1,6 +1,6 @@
-// Preset `team`: several people who trust each other and want a second pair of eyes on what can hurt.
+// The preset `team` is for several people who trust each other and want a second pair of eyes on what can hurt.
 
-// Routine work: who asked has read the plan and confirms it.
+// For routine work, the requester reads the plan and confirms it.
 @id("team.routine")
 forbid (principal is Person, action in Action::"routine", resource)
 unless
@@ -10,22 +10,22 @@ unless
   (action == Action::"ssh.revoke" && context.riskCodes.contains("others-access"))
 };
 
-// Writing over a file: one other operator or admin approves instead.
+// Overwriting a file needs the approval of one other operator or admin instead of a confirmation.
 @id("team.overwrites")
 forbid (principal is Person, action == Action::"file.restore", resource)
 when { context.riskCodes.contains("overwrites") }
 unless { context.approvals.operator >= 1 };
 
-// Ending somebody else's access: one other operator or admin approves instead.
+// Ending somebody else's access needs the approval of one other operator or admin instead of a confirmation.
 // One stolen account could lock everybody out otherwise, just when they are needed.
 @id("team.others-access")
 forbid (principal is Person, action == Action::"ssh.revoke", resource)
 when { context.riskCodes.contains("others-access") }
 unless { context.approvals.operator >= 1 };
 
-// Disruptive work: one other operator or admin approves.
-// Who links their own account may prove instead that it is theirs.
-// Not who is linked already: whoever takes over their chat account could make them somebody else.
+// Disruptive work needs the approval of one other operator or admin.
+// A person who links their own account may prove instead that it is theirs. That does not hold for somebody who is
+// linked already: a thief of their chat account could otherwise link them to another account.
 @id("team.disruptive")
 forbid (principal is Person, action in Action::"disruptive", resource)
 unless
@@ -34,13 +34,13 @@ unless
   (action == Action::"person.add" && context.proven && !context.riskCodes.contains("relink"))
 };
 
-// Destructive work: one other operator or admin approves.
+// Destructive work needs the approval of one other operator or admin.
 @id("team.destructive")
 forbid (principal is Person, action in Action::"destructive", resource)
 unless { context.approvals.operator >= 1 };
 
-// A lost phone: two admins other than who asked and than whose it is approve.
-// Where there are too few, the terminal of the bot's machine is the way: bascule enrol PERSON.
+// Resetting a second factor, as after a lost phone, needs two admins who are neither the requester nor its owner.
+// A team with too few admins uses the terminal of the bot's machine: bascule enrol PERSON.
 @id("team.factor-reset")
 forbid (principal is Person, action == Action::"factor.reset", resource)
 unless { context.approvals.admin >= 2 };

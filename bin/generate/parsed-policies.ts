@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { commands } from '../../handlers/index.ts';
 import { readPolicies, shippedFiles } from '../../policies/read.ts';
 import { allActions, schemaFor } from '../../policies/schema.ts';
-import { hashOf, PARSED } from '../../policies/shipped.ts';
+import { hashPolicyFile, PARSED_POLICIES_FILE } from '../../policies/shipped.ts';
 
 /** Cedar's whole numbers are larger than JavaScript's, and a rounded one would change a policy. */
 function refuseRoundedNumber(_key: string, value: unknown): unknown {
@@ -15,8 +15,8 @@ const schema = schemaFor(['viewer', 'operator', 'admin'], allActions(commands));
 const files = new Set(['solo', 'strict', 'team'].flatMap(shippedFiles));
 
 const lines = [...files].map((file) => {
-  const hash = hashOf(readFileSync(file, 'utf8'));
+  const hash = hashPolicyFile(readFileSync(file, 'utf8'));
   const policies = readPolicies([file], [], schema).map(({ json }) => json);
   return `${JSON.stringify([hash, policies], refuseRoundedNumber)}\n`;
 });
-writeFileSync(PARSED, lines.join(''));
+writeFileSync(PARSED_POLICIES_FILE, lines.join(''));

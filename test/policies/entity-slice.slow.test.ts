@@ -6,10 +6,10 @@ import {
 } from '@cedar-policy/cedar-wasm/nodejs';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { actionUid, contextFor, principalUid, resourceUid } from '../../policies/entities.ts';
 import { readPolicies, shippedFiles, siteFiles } from '../../policies/read.ts';
 import { expandRoles } from '../../policies/roles.ts';
 import { allActions, schemaFor } from '../../policies/schema.ts';
-import { actionUid, contextFor, principalUid, resourceUid } from '../../policies/world.ts';
 import type { Question, Resource } from '../../src/core/policy.ts';
 import { ask, judge, robotoff, site, someActions, tuesday } from '../fakes/policy-questions.ts';
 
@@ -74,7 +74,7 @@ const otherResource: fc.Arbitrary<Resource> = fc.oneof(
 const who = fc.constantFrom(...askers);
 const votes = fc.record({ operator: fc.nat(2), sre: fc.nat(2) });
 
-/** Everything there is as Cedar entities, written independently of policies/world.ts; the question's own things win. */
+/** Everything there is as Cedar entities, written independently of policies/entities.ts; the question's own things win. */
 function wholeWorld(guests: readonly Resource[], resource: Resource): EntityJson[] {
   const all = new Map<string, EntityJson>();
   const add = (type: string, id: string, attrs: EntityJson['attrs'], parents: EntityJson['parents']): void => {

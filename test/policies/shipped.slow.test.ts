@@ -13,7 +13,7 @@ test.each(['team', 'strict', 'solo'])('the preset %s, which no start validates, 
     const schema = schemaFor(['viewer', 'operator', 'admin', ...more], allActions(commands));
     const validated = readPolicies(files, [], schema);
     expect(readUnchanged(files), 'a changed file needs npm run docs').toEqual(
-      validated.map((policy) => ({ ...policy, exact: true })),
+      validated.map((policy) => ({ ...policy, isJsonExact: true })),
     );
   }
 });

@@ -1,10 +1,11 @@
+// Translates a question into Cedar's entities and context.
 import type { Context, EntityJson, EntityUid } from '@cedar-policy/cedar-wasm/nodejs';
 import type { Circumstances, Question, Resource } from '../src/core/policy.ts';
 
 /**
- * Our words as Cedar entities. Only what one question needs is passed, because evaluation cost grows with what is
- * passed (235 µs against 58 ms for 10,000 guests). The slice is closed over ancestors: with a missing ancestor
- * `resource in Cluster::"x"` is silently false and a forbid that relies on it is skipped.
+ * Cedar gets only the entities that one question needs, because its cost grows with what it is given (235 µs against
+ * 58 ms for 10,000 guests). Every ancestor must be among them: with one missing, `resource in Cluster::"x"` is silently
+ * false, and a forbid that relies on it is skipped.
  */
 export function entitiesFor(question: Question, roles: ReadonlyMap<string, readonly string[]>): EntityJson[] {
   return [principalEntity(question.person, roles), ...resourceEntities(question.resource)];
@@ -12,7 +13,7 @@ export function entitiesFor(question: Question, roles: ReadonlyMap<string, reado
 
 type TypeAndId = { type: string; id: string };
 
-/** `Guest::"ovh/103"`, `Node::"ovh/ovh1"`, `Cluster::"ovh"`: names of nodes and vmids repeat between clusters. */
+/** Node names and vmids repeat between clusters, so ids begin with the cluster: `Guest::"ovh/103"`, `Node::"ovh/ovh1"`. */
 export function resourceUid(resource: Resource): TypeAndId {
   switch (resource.type) {
     case 'Cluster':
@@ -30,19 +31,22 @@ export function resourceUid(resource: Resource): TypeAndId {
 
 const clusterUid = (cluster: string): TypeAndId => ({ type: 'Cluster', id: cluster });
 const nodeUid = (cluster: string, node: string): TypeAndId => ({ type: 'Node', id: `${cluster}/${node}` });
-export const principalUid = ({ id, automation }: Question['person']): EntityUid =>
-  automation === undefined ? { type: 'Person', id } : { type: 'Automation', id: automation };
 export const actionUid = (id: string): EntityUid => ({ type: 'Action', id });
+
+export function principalUid({ id, automation }: Question['person']): EntityUid {
+  if (automation !== undefined) return { type: 'Automation', id: automation };
+  return { type: 'Person', id };
+}
 
 /** Roles that are not in the config are left out: no policy can name them. Included roles are added. */
 function principalEntity(person: Question['person'], roles: ReadonlyMap<string, readonly string[]>): EntityJson {
   const uid = principalUid(person);
   if (person.automation !== undefined) return { uid, attrs: { id: person.id }, parents: [] };
-  const held = new Set(person.roles.flatMap((role) => roles.get(role) ?? []));
+  const heldRoles = new Set(person.roles.flatMap((role) => roles.get(role) ?? []));
   return {
     uid,
     attrs: { id: person.id },
-    parents: [...held].map((id) => ({ type: 'Role', id })),
+    parents: [...heldRoles].map((id) => ({ type: 'Role', id })),
   };
 }
 
@@ -57,27 +61,27 @@ function resourceEntities(resource: Resource): EntityJson[] {
       return [nodeEntity(resource.cluster, resource.node), clusterEntity(resource.cluster)];
     case 'Guest': {
       const { cluster, vmid, name, node, tags, pool } = resource;
-      const attrs = { vmid, name, node, cluster, tags: [...tags], protected: resource.protected !== false };
-      return [
-        {
-          uid,
-          attrs: pool === undefined ? attrs : { ...attrs, pool },
-          parents: [nodeUid(cluster, node)],
-        },
-        nodeEntity(cluster, node),
-        clusterEntity(cluster),
-      ];
+      const attrs: EntityJson['attrs'] = {
+        vmid,
+        name,
+        node,
+        cluster,
+        tags: [...tags],
+        protected: resource.protected !== false,
+      };
+      if (pool !== undefined) attrs['pool'] = pool;
+      return [{ uid, attrs, parents: [nodeUid(cluster, node)] }, nodeEntity(cluster, node), clusterEntity(cluster)];
     }
     case 'Request': {
       const { id, requester, cluster, command, action, risk, person } = resource;
-      const attrs = { id, requester, cluster, command, action, risk, person, ...ofGuests(resource) };
+      const attrs = { id, requester, cluster, command, action, risk, person, ...guestAttributes(resource) };
       return [{ uid, attrs, parents: [clusterUid(cluster)] }, clusterEntity(cluster)];
     }
   }
 }
 
-/** Cedar has no loops, so it gets sets. A guest without a pool counts too: `pools == ["dev"]` must not hold with it. */
-function ofGuests({ guests = [] }: Extract<Resource, { readonly type: 'Request' }>) {
+/** Cedar has no loops, so it gets sets. A guest without a pool counts as `""`, so that `pools == ["dev"]` is false with it. */
+function guestAttributes({ guests = [] }: Extract<Resource, { readonly type: 'Request' }>) {
   const tags = [...new Set(guests.flatMap((guest) => guest.tags))];
   return {
     vmids: guests.map(({ vmid }) => vmid),
@@ -95,28 +99,32 @@ const nodeEntity = (cluster: string, name: string): EntityJson => ({
   parents: [clusterUid(cluster)],
 });
 
-/** The circumstances as Cedar's context: one count for each role there is, 0 where nobody voted. */
+/** `Object.hasOwn` keeps a role with a name such as `constructor` from finding what every object has. */
+export function approvalsFrom({ approvals }: Circumstances, role: string): number {
+  return Object.hasOwn(approvals, role) ? approvals[role]! : 0;
+}
+
+/** Cedar's context has a count of approvals for every role, which is 0 where nobody voted. */
 export function contextFor(circumstances: Circumstances, roles: Iterable<string>): Context {
-  const { approvals, riskCodes, ...rest } = circumstances;
-  const counted = [...roles].map((role) => [role, Object.hasOwn(approvals, role) ? approvals[role]! : 0] as const);
+  const approvals = [...roles].map((role) => [role, approvalsFrom(circumstances, role)] as const);
   return {
-    platform: rest.platform,
-    channel: rest.channel,
-    risk: rest.risk,
-    riskCodes: [...riskCodes],
-    cores: rest.sizes?.cores ?? 0,
-    memoryMiB: rest.sizes?.memoryMiB ?? 0,
-    diskGiB: rest.sizes?.diskGiB ?? 0,
-    weekday: rest.weekday,
-    minuteOfDay: rest.minuteOfDay,
-    approvals: Object.fromEntries(counted),
-    approvers: rest.approvers,
-    confirmed: rest.confirmed,
-    typed: rest.typed,
-    secondFactor: rest.secondFactor,
-    proven: rest.proven,
-    reason: rest.reason,
-    readonly: rest.readonly,
-    early: rest.early,
+    platform: circumstances.platform,
+    channel: circumstances.channel,
+    risk: circumstances.risk,
+    riskCodes: [...circumstances.riskCodes],
+    cores: circumstances.sizes?.cores ?? 0,
+    memoryMiB: circumstances.sizes?.memoryMiB ?? 0,
+    diskGiB: circumstances.sizes?.diskGiB ?? 0,
+    weekday: circumstances.weekday,
+    minuteOfDay: circumstances.minuteOfDay,
+    approvals: Object.fromEntries(approvals),
+    approvers: circumstances.approvers,
+    confirmed: circumstances.confirmed,
+    typed: circumstances.typed,
+    secondFactor: circumstances.secondFactor,
+    proven: circumstances.proven,
+    reason: circumstances.reason,
+    readonly: circumstances.readonly,
+    early: circumstances.early,
   };
 }

@@ -1,0 +1,125 @@
+// Tells from a policy's JSON form what it reads and names, without asking Cedar anything.
+import type {
+  ActionConstraint,
+  EntityUidJson,
+  PolicyJson,
+  PrincipalConstraint,
+  ResourceConstraint,
+} from '@cedar-policy/cedar-wasm/nodejs';
+
+type JsonNode = Readonly<Record<string, unknown>>;
+
+/** Cedar's JSON writes `left.attr` as `{ ".": { left, attr } }`. */
+interface AttributeAccess {
+  readonly left?: { readonly Var?: string };
+  readonly attr?: unknown;
+}
+
+const attributeAccessOf = (value: unknown) => (value as { '.'?: AttributeAccess } | null | undefined)?.['.'];
+
+/** Calls `onNode` for every object and array within a value. */
+function walk(value: unknown, onNode: (node: JsonNode) => void): void {
+  if (value === null || typeof value !== 'object') return;
+  onNode(value as JsonNode);
+  for (const child of Object.values(value)) walk(child, onNode);
+}
+
+/** The roles that stand in `context.approvals.<role>` anywhere in the conditions. */
+export function countedRoles(policy: PolicyJson): readonly string[] {
+  const roles = new Set<string>();
+  walk(policy.conditions, (node) => {
+    const access = attributeAccessOf(node);
+    if (typeof access?.attr === 'string' && isContextApprovals(access.left)) roles.add(access.attr);
+  });
+  return [...roles];
+}
+
+function isContextApprovals(expression: unknown): boolean {
+  const access = attributeAccessOf(expression);
+  return access?.attr === 'approvals' && access.left?.Var === 'context';
+}
+
+/** The names of the attributes that the conditions read or test for, whichever entity they belong to. */
+export function attributesRead(policy: PolicyJson): readonly string[] {
+  const names: unknown[] = [];
+  walk(policy.conditions, (node) => names.push(node['attr']));
+  return names.flat().filter((name) => typeof name === 'string');
+}
+
+/**
+ * True when the answer may differ between two resources of one type: the policy reads the resource, or asks which one
+ * it is. `resource is Guest` alone does not.
+ */
+export function dependsOnResource(policy: PolicyJson): boolean {
+  let depends = !constrainsOnlyType(policy.resource);
+  walk(policy.conditions, (node) => {
+    if (node['Var'] === 'resource') depends = true;
+  });
+  return depends;
+}
+
+/** True for `resource` and `resource is Guest`, and false as soon as the head names an entity. */
+export function constrainsOnlyType(constraint: PrincipalConstraint | ResourceConstraint): boolean {
+  return constraint.op === 'All' || (constraint.op === 'is' && constraint.in === undefined);
+}
+
+/** True when the head of a policy lets it apply to an action that has these names: its own and those of its groups. */
+export function appliesToAction(constraint: ActionConstraint, names: ReadonlySet<string>): boolean {
+  if (constraint.op === 'All') return true;
+  if ('entities' in constraint) return constraint.entities.some((entity) => names.has(idOf(entity)));
+  if ('entity' in constraint) return names.has(idOf(constraint.entity));
+  // A constraint of a kind that is not known here may apply to anything.
+  return true;
+}
+
+const idOf = (entity: EntityUidJson): string => ('__entity' in entity ? entity.__entity.id : entity.id);
+
+/** The values that a policy compares each attribute with, and the ids of the entities that it names. */
+export interface PolicyMentions {
+  texts(attribute: string): readonly string[];
+  numbers(attribute: string): readonly number[];
+  entities(type: string): readonly string[];
+}
+
+export function mentionsOf(policy: PolicyJson): PolicyMentions {
+  const idsByType = namedEntities(policy);
+  const valuesByAttribute = comparedValues(policy);
+  const valuesOf = (attribute: string) => [...(valuesByAttribute.get(attribute) ?? [])];
+  return {
+    texts: (attribute) => valuesOf(attribute).filter((value) => typeof value === 'string'),
+    numbers: (attribute) => valuesOf(attribute).filter((value) => typeof value === 'number'),
+    entities: (type) => [...(idsByType.get(type) ?? [])],
+  };
+}
+
+function namedEntities(policy: PolicyJson): ReadonlyMap<string, ReadonlySet<string>> {
+  const idsByType = new Map<string, Set<string>>();
+  const addIfEntity = (value: unknown): void => {
+    const { type, id } = (value ?? {}) as JsonNode;
+    if (typeof type !== 'string' || typeof id !== 'string') return;
+    idsByType.set(type, (idsByType.get(type) ?? new Set()).add(id));
+  };
+  walk([policy.principal, policy.action, policy.resource], (node) => addIfEntity(node['__entity'] ?? node));
+  walk(policy.conditions, (node) => addIfEntity(node['__entity']));
+  return idsByType;
+}
+
+/** Operators such as `==`, `<` and `contains` have two sides. Where one is an attribute, the other holds its values. */
+function comparedValues(policy: PolicyJson): ReadonlyMap<string, ReadonlySet<unknown>> {
+  const valuesByAttribute = new Map<string, Set<unknown>>();
+  const addIfAttribute = (side: unknown, otherSide: unknown): void => {
+    const attribute = attributeAccessOf(side)?.attr;
+    if (typeof attribute !== 'string') return;
+    const values = valuesByAttribute.get(attribute) ?? new Set();
+    walk(otherSide, (node) => values.add(node['Value']));
+    valuesByAttribute.set(attribute, values);
+  };
+  walk(policy.conditions, (node) => {
+    for (const operands of Object.values(node)) {
+      if (operands === null || typeof operands !== 'object' || !('left' in operands && 'right' in operands)) continue;
+      addIfAttribute(operands.left, operands.right);
+      addIfAttribute(operands.right, operands.left);
+    }
+  });
+  return valuesByAttribute;
+}

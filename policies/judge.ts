@@ -1,0 +1,312 @@
+// Answers "may this person do this, here and now?" by asking Cedar.
+import type { AuthorizationAnswer } from '@cedar-policy/cedar-wasm/nodejs';
+import {
+  type Aspect,
+  type Circumstances,
+  type Judge,
+  NOTHING_GIVEN,
+  type Question,
+  type Verdict,
+} from '../src/core/policy.ts';
+import { AnswerCache } from './answer-cache.ts';
+import { cedar } from './cedar.ts';
+import { actionUid, contextFor, entitiesFor, principalUid, resourceUid } from './entities.ts';
+import { GuestEquivalence } from './guest-equivalence.ts';
+import { appliesToAction, attributesRead, mentionsOf } from './inspect.ts';
+import { findNeeds, withEverythingGiven } from './needs.ts';
+import { PreparsedPolicies } from './preparsed.ts';
+import type { LoadedPolicies, Policy } from './read.ts';
+import { actionAndGroups } from './schema.ts';
+
+/** Cedar's answer to one question. */
+interface Answer {
+  readonly allowed: boolean;
+  /** The ids of the policies that decided. */
+  readonly policies: readonly string[];
+  /** Errors in evaluating a policy. Any of them makes the answer a no. */
+  readonly errors: readonly string[];
+}
+
+/** Asks the same question under other circumstances. */
+type Ask = (circumstances: Circumstances) => Answer;
+
+/** One aspect of a decision. Its `ask` takes the circumstances that all aspects share. */
+interface AspectQuestion<A extends Aspect> {
+  readonly aspect: A;
+  readonly question: Question;
+  readonly ask: Ask;
+}
+
+interface Decision<A extends Aspect> {
+  readonly verdict: Verdict;
+  readonly refused?: A;
+}
+
+const WARM_UP_QUESTION: Question = {
+  person: { id: '', roles: ['viewer'] },
+  action: 'cluster.see',
+  resource: { type: 'Cluster', cluster: '' },
+  context: {
+    platform: 'web',
+    channel: '',
+    risk: 'read',
+    riskCodes: [],
+    weekday: 1,
+    minuteOfDay: 0,
+    ...NOTHING_GIVEN,
+    readonly: false,
+    early: false,
+  },
+};
+
+/** The search for missing approvals asks about each aspect some ten times, so beyond this number it takes samples. */
+const MAX_SEARCHED_ASPECTS = 40;
+
+export class CedarJudge implements Judge {
+  readonly pools: readonly string[];
+  readonly #policies: ReadonlyMap<string, Policy>;
+  readonly #roles: ReadonlyMap<string, readonly string[]>;
+  /** The roles whose approvals some policy counts. */
+  readonly #countedRoles: readonly string[];
+  /** The ids of the policies that name the emergency override, `break-glass`. */
+  readonly #overridePolicies: ReadonlySet<string>;
+  readonly #riskByAction: ReadonlyMap<string, string>;
+  /** The actions for which some policy reads whether a guest is protected. */
+  readonly #actionsReadingProtection: ReadonlySet<string>;
+  readonly #equivalence: GuestEquivalence;
+  readonly #cache: AnswerCache;
+  readonly #preparsed: PreparsedPolicies;
+
+  constructor({ policies, roles, actions }: LoadedPolicies) {
+    this.#policies = new Map(policies.map((policy) => [policy.id, policy]));
+    this.#roles = roles;
+    this.pools = [...new Set(policies.flatMap(({ json }) => mentionsOf(json).texts('pool')))];
+    this.#countedRoles = [...new Set(policies.flatMap((policy) => policy.countedRoles))];
+    this.#riskByAction = new Map(actions.map(({ action, risk }) => [action, risk]));
+
+    const namingOverride = policies.filter(({ json }) => mentionsOf(json).entities('Action').includes('break-glass'));
+    this.#overridePolicies = new Set(namingOverride.map(({ id }) => id));
+
+    const readingProtection = policies.filter(({ json }) => attributesRead(json).includes('protected'));
+    const affectedActions = actions.filter((action) =>
+      readingProtection.some(({ json }) => appliesToAction(json.action, actionAndGroups(action))),
+    );
+    this.#actionsReadingProtection = new Set(affectedActions.map(({ action }) => action));
+
+    this.#equivalence = new GuestEquivalence(policies);
+    this.#cache = new AnswerCache(policies, actions);
+    this.#preparsed = new PreparsedPolicies(policies, [...roles.keys()], actions);
+    // The first question compiles Cedar's code, and fails on a role that Cedar cannot use. Both belong to the start.
+    this.#prepare(WARM_UP_QUESTION)(WARM_UP_QUESTION.context);
+  }
+
+  decide(question: Question): Verdict {
+    const { action, resource, context } = question;
+    return this.decideAll(question, [{ action, resource, context: { risk: context.risk } }]).verdict;
+  }
+
+  decideAll<A extends Aspect>(
+    { person, context }: Pick<Question, 'person' | 'context'>,
+    aspects: readonly [A, ...A[]],
+  ): Decision<A> {
+    const parts = this.#distinctAspects(aspects).map((aspect): AspectQuestion<A> => {
+      const question = { person, ...aspect, context: { ...context, ...aspect.context } };
+      const ask = memoise(this.#prepare(question, aspect.permitted));
+      return { aspect, question, ask: (shared) => ask({ ...shared, ...aspect.context }) };
+    });
+    const bestCase = withEverythingGiven(context, this.#roles.keys());
+    // Before there is a plan, only a refusal that no approval can lift counts.
+    const actual = context.early ? bestCase : context;
+
+    const denial = this.#firstDenial(parts, actual, isRefusal);
+    const deciding = parts.map(({ ask }) => ask(actual)).filter(({ allowed }) => allowed === !denial);
+    const policies = [...new Set(deciding.flatMap((answer) => answer.policies))];
+    if (!denial) return { verdict: { answer: 'allowed', needs: [], policies, why: '' } };
+
+    const finalDenial = this.#firstDenial(parts, actual, hasErrors) ?? this.#firstDenial(parts, bestCase, isRefusal);
+    if (finalDenial) return finalDenial;
+
+    const searched = aspectsToSearch(parts, context);
+    const [firstAspect] = aspects;
+    const needs = findNeeds(context, {
+      isAllowed: (shared) => searched.every(({ ask }) => ask(shared).allowed),
+      roles: this.#roles,
+      countedRoles: this.#countedRoles,
+      weakestApprover: () => this.#weakestApprover(firstAspect, { ...context, ...firstAspect.context }),
+    });
+    if (needs.length === 0) return denial;
+    return { verdict: { answer: 'needs', needs, policies, why: '' } };
+  }
+
+  riskOf(action: string): string | undefined {
+    return this.#riskByAction.get(action);
+  }
+
+  allows(question: Question): boolean {
+    const { context } = question;
+    return this.#cache.answer(question, () => {
+      const circumstances = context.early ? withEverythingGiven(context, this.#roles.keys()) : context;
+      return this.#prepare(question)(circumstances).allowed;
+    });
+  }
+
+  isBlind(action: string): boolean {
+    return this.#cache.actionsIgnoringResource.has(action);
+  }
+
+  asksProtection(action: string): boolean {
+    return this.#actionsReadingProtection.has(action);
+  }
+
+  /** Of aspects that must get the same answer, only the first is kept. */
+  #distinctAspects<A extends Aspect>(aspects: readonly A[]): readonly A[] {
+    return firstOfEach(aspects, ({ action, resource, context, permitted }) =>
+      JSON.stringify([action, this.#equivalence.relevantPart(resource), context, permitted]),
+    );
+  }
+
+  #firstDenial<A extends Aspect>(
+    parts: readonly AspectQuestion<A>[],
+    shared: Circumstances,
+    isDenial: (answer: Answer) => boolean,
+  ): Decision<A> | undefined {
+    const part = parts.find(({ ask }) => isDenial(ask(shared)));
+    if (!part) return undefined;
+    return { verdict: this.#explainDenial(part.question, part.ask(shared)), refused: part.aspect };
+  }
+
+  #explainDenial(question: Question, { policies, errors }: Answer): Verdict {
+    const denied = { answer: 'denied', needs: [], policies } as const;
+    if (errors.length > 0) return { ...denied, why: joinDistinct(errors) };
+    if (policies.length === 0) return { ...denied, why: describeMissingPermit(question), unpermitted: true };
+    const reasons = policies.map((id) => this.#policies.get(id)?.says ?? `Forbidden by policy ${id}.`);
+    return { ...denied, why: joinDistinct(reasons) };
+  }
+
+  /** The least powerful role whose members may approve such a request. */
+  #weakestApprover({ resource, action }: Aspect, context: Circumstances): string {
+    const bestCase = withEverythingGiven(context, this.#roles.keys());
+    const cluster = resource.type === 'Bot' ? '' : resource.cluster;
+    const request = { id: '', requester: 'somebody', command: '', risk: context.risk, cluster, action, person: '' };
+    const mayApprove = (role: string): boolean => {
+      const ask = this.#prepare({
+        person: { id: 'somebody else', roles: [role] },
+        action: 'approve',
+        resource: { type: 'Request', ...request },
+        context: bestCase,
+      });
+      return ask(bestCase).allowed;
+    };
+    const weakestFirst = [...this.#roles].sort(([, a], [, b]) => a.length - b.length).map(([role]) => role);
+    return weakestFirst.find(mayApprove) ?? 'operator';
+  }
+
+  /**
+   * Prepares a question that can then be asked under several circumstances. With `isPermitted`, the permit of another
+   * aspect covers it, so it is allowed unless a forbid applies.
+   */
+  #prepare(question: Question, isPermitted = false): Ask {
+    const variants = this.#equivalence
+      .variantsToAsk(question.resource)
+      .map((resource) => this.#prepareVariant({ ...question, resource }));
+    const passes = ({ allowed, errors, policies }: Answer) =>
+      allowed || (isPermitted && policies.length === 0 && errors.length === 0);
+    return (circumstances) => {
+      const answers = variants.map((ask) => ask(circumstances));
+      const refusal = answers.find((answer) => !passes(answer));
+      if (refusal) return refusal;
+      const [first] = answers;
+      if (!first) throw new Error(`Cedar was not asked about ${question.action}`);
+      return { ...first, allowed: true };
+    };
+  }
+
+  /** The question is turned into Cedar's entities once, however often it is asked. */
+  #prepareVariant(question: Question): Ask {
+    const call = {
+      principal: principalUid(question.person),
+      action: actionUid(question.action),
+      resource: resourceUid(question.resource),
+      entities: entitiesFor(question, this.#roles),
+      ...this.#preparsed.forAction(question.action, question.context.risk),
+      validateRequest: true,
+    };
+    return (circumstances) => {
+      try {
+        const context = contextFor(circumstances, this.#roles.keys());
+        const answer = readAnswer(cedar().statefulIsAuthorized({ ...call, context }));
+        if (answer.allowed && this.#isAccidentalOverride(question, answer))
+          return { allowed: false, policies: [], errors: [] };
+        return answer;
+      } catch (error) {
+        // The WebAssembly module throws what it cannot convert, such as a fraction where a whole number belongs.
+        return { allowed: false, policies: [], errors: [`The policies could not be asked: ${String(error)}`] };
+      }
+    };
+  }
+
+  /** An emergency override replaces every approval. A permit for all actions at once is hardly meant to grant that. */
+  #isAccidentalOverride({ action }: Question, { policies }: Answer): boolean {
+    return action === 'break-glass' && !policies.some((id) => this.#overridePolicies.has(id));
+  }
+}
+
+const isRefusal = (answer: Answer): boolean => !answer.allowed;
+const hasErrors = (answer: Answer): boolean => answer.errors.length > 0;
+const joinDistinct = (sentences: readonly string[]): string => [...new Set(sentences)].join(' ');
+
+/**
+ * Among very many guests, one stands for all that the same policies hold back. That only shapes what the card asks
+ * for: each vote is still judged for all guests.
+ */
+function aspectsToSearch<A extends Aspect>(
+  parts: readonly AspectQuestion<A>[],
+  context: Circumstances,
+): readonly AspectQuestion<A>[] {
+  if (parts.length <= MAX_SEARCHED_ASPECTS) return parts;
+  return firstOfEach(parts, ({ aspect, ask }) => `${aspect.action} ${ask(context).policies.toSorted().join()}`);
+}
+
+function firstOfEach<T>(items: readonly T[], keyOf: (item: T) => string): readonly T[] {
+  const firstByKey = new Map<string, T>();
+  for (const item of items) {
+    const key = keyOf(item);
+    if (!firstByKey.has(key)) firstByKey.set(key, item);
+  }
+  return [...firstByKey.values()];
+}
+
+/** The search for missing approvals reaches the same circumstances in several ways. */
+function memoise(ask: Ask): Ask {
+  const answers = new Map<string, Answer>();
+  return (circumstances) => {
+    const key = JSON.stringify(circumstances);
+    const answer = answers.get(key) ?? ask(circumstances);
+    answers.set(key, answer);
+    return answer;
+  };
+}
+
+/** Explains a no that comes from no forbid. */
+function describeMissingPermit({ action, person: { automation, roles } }: Question): string {
+  if (automation !== undefined) return `No policy permits ${action} for Automation::"${automation}" here.`;
+  if (roles.length === 0) return `You hold no role here, and no policy permits ${action} without one.`;
+  const noun = roles.length === 1 ? 'role' : 'roles';
+  return `No policy permits ${action} for ${noun} ${roles.join(', ')}.`;
+}
+
+/**
+ * Cedar skips a policy whose evaluation fails: a forbid that meets an error (measured with 4.13: an overflow, a
+ * missing attribute) leaves an allow with diagnostics behind. So any diagnostic at all is a no.
+ */
+function readAnswer(answer: AuthorizationAnswer): Answer {
+  if (answer.type === 'failure') {
+    const errors = answer.errors.map(({ message }) => `The policies could not be asked: ${message}.`);
+    return { allowed: false, policies: [], errors };
+  }
+  const { decision, diagnostics } = answer.response;
+  const errors = diagnostics.errors.map(({ policyId, error }) => `Policy ${policyId} failed: ${error.message}.`);
+  const failedPolicies = diagnostics.errors.map(({ policyId }) => policyId);
+  if (errors.length > 0) return { allowed: false, policies: failedPolicies, errors };
+  return { allowed: decision === 'allow', policies: diagnostics.reason, errors };
+}
