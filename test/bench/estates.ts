@@ -4,12 +4,15 @@ import { configSchema } from '../../src/config/schema.ts';
 import type { Size } from '../fakes/calm-cluster.ts';
 import type { FakeSlack } from '../platforms/slack.ts';
 import { ALICE, type Cluster, OPS, openSlack, startBareBolt, startOurs } from './bots.ts';
+import { GOALS } from './goals.ts';
 import { openLargeCluster } from './large-cluster.ts';
 import { run } from './processes.ts';
 import { spread } from './stats.ts';
 import type { Row } from './table.ts';
 
 /** The whole bot in real time over HTTPS, watching large estates at the default intervals. */
+
+type Side = 'ours' | 'bare';
 
 const READY = 'bascule is ready';
 const SMALL: Size = { nodes: 10, guests: 250, type: 'lxc' };
@@ -22,9 +25,10 @@ function settings({ urls, token, fingerprint }: Cluster, count: number) {
 }
 
 /** After the first look. Any quarter of an hour holds each question that is not a daily one. */
-export function watching(folder: string, quick: boolean): Promise<Row[]> {
+export async function watching(folder: string, quick: boolean): Promise<Row[]> {
   const minutes = quick ? 1 : 15;
-  return Promise.all([cpuOf(folder, 10, SMALL, minutes), cpuOf(folder, 1, LARGE, minutes)]);
+  const rows = await Promise.all([cpuOf(folder, 10, SMALL, minutes), cpuOf(folder, 1, LARGE, minutes)]);
+  return rows.flat();
 }
 
 /**
@@ -36,7 +40,7 @@ function fromNextMinute(): string {
   return `${next % 10}-59/10 * * * *`;
 }
 
-async function cpuOf(folder: string, clusters: number, size: Size, minutes: number): Promise<Row> {
+async function cpuOf(folder: string, clusters: number, size: Size, minutes: number): Promise<Row[]> {
   const [cluster, slack] = [await openLargeCluster(size), await openSlack()];
   const config = { ...settings(cluster, clusters), automations: { 'rules-new': { schedule: fromNextMinute() } } };
   const { watch } = configSchema.parse({ clusters: { c1: { urls: cluster.urls, token: cluster.token } }, people: {} })
@@ -47,15 +51,24 @@ async function cpuOf(folder: string, clusters: number, size: Size, minutes: numb
   try {
     await ours.prints(READY);
     await passes(100_000);
-    const before = { ours: ours.cpu(), bare: bare.cpu() };
+    const read = async () => ({ cpu: { ours: ours.cpu(), bare: bare.cpu() }, requests: await cluster.countRequests() });
+    const before = await read();
     await passes(minutes * 60_000);
-    return {
-      what: `CPU a minute of watching ${clusters} × ${size.nodes} nodes, ${size.guests} guests each`,
-      measured: (ours.cpu() - before.ours) / minutes,
-      baseline: (bare.cpu() - before.bare) / minutes,
-      unit: 'ms',
-      aim: 1.5,
-    };
+    const after = await read();
+    const cpuMs = (side: Side) => after.cpu[side] - before.cpu[side];
+    const requests = (side: Side) => after.requests[side] - before.requests[side];
+    const row = (what: string, unit: Row['unit'], figureOf: (side: Side) => number): Row => ({
+      what: `${what}, monitoring ${clusters} × ${size.nodes} nodes, ${size.guests} guests each`,
+      measured: figureOf('ours'),
+      baseline: figureOf('bare'),
+      unit,
+    });
+    // The two sides do not ask equally often, so CPU a minute alone would flatter the one that asks less.
+    return [
+      { ...row('CPU a minute', 'ms', (side) => cpuMs(side) / minutes), aim: 1.5 },
+      row('requests', 'a minute', (side) => requests(side) / minutes),
+      row('CPU a request', 'µs', (side) => (cpuMs(side) * 1000) / requests(side)),
+    ];
   } finally {
     await Promise.all([ours.end(), bare.end()]);
     await Promise.all([cluster.close(), slack.stop()]);
@@ -79,9 +92,20 @@ export async function firstLook(folder: string, quick: boolean): Promise<Row[]> 
     const [measured, baseline] = [spread(acks), spread(await besideNeighbour(bareSlack, share, ms))];
     const what = `slash to ack meanwhile, none of ${acks.length} lost`;
     return [
-      { what: 'longest block at 500 nodes, first look included', measured: longest, unit: 'ms', aim: 50 },
-      { what: `${what}, p50`, measured: measured.p50, baseline: baseline.p50, unit: 'ms' },
-      { what: `${what}, p99`, measured: measured.p99, baseline: baseline.p99, unit: 'ms', aim: 1.5 },
+      {
+        what: 'longest block at 500 nodes, first look included',
+        measured: longest,
+        unit: 'ms',
+        aim: GOALS.longestBlockMs,
+      },
+      {
+        what: `${what}, p50`,
+        measured: measured.p50,
+        baseline: baseline.p50,
+        unit: 'ms',
+        aim: GOALS.acknowledgementRatio,
+      },
+      { what: `${what}, p99`, measured: measured.p99, baseline: baseline.p99, unit: 'ms' },
     ];
   } finally {
     await ours.end();

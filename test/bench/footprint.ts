@@ -13,6 +13,7 @@ import {
   startBareDiscord,
   startOurs,
 } from './bots.ts';
+import { GOALS } from './goals.ts';
 import type { Running } from './processes.ts';
 import { median } from './stats.ts';
 import type { Row } from './table.ts';
@@ -20,6 +21,8 @@ import type { Row } from './table.ts';
 interface Footprint {
   /** Milliseconds from the start of the process to the first answer in a channel. */
   readonly firstAnswer: number;
+  /** Milliseconds of CPU until then. On a busy machine this varies less than the time does. */
+  readonly cpu: number;
   /** MB resident after the first answer and a while without work. */
   readonly resident: number;
 }
@@ -51,16 +54,18 @@ export async function footprintRows(folder: string, cluster: Cluster, starts: nu
 }
 
 function rowsOf(kind: Kind, ours: readonly Footprint[], bare: readonly Footprint[]): Row[] {
-  const row = (what: string, field: keyof Footprint, unit: Row['unit'], ratio: number, most: number): Row => ({
+  const row = (what: string, field: keyof Footprint, unit: Row['unit'], aim?: number): Row => ({
     what: `${what}, ${KINDS[kind]}`,
-    measured: median(ours.map((one) => one[field])),
-    baseline: bare.length > 0 ? median(bare.map((one) => one[field])) : undefined,
+    measured: median(ours.map((start) => start[field])),
+    baseline: bare.length > 0 ? median(bare.map((start) => start[field])) : undefined,
     unit,
-    ...(kind === 'slack' ? { aim: ratio } : { aim: most, absolute: true }),
+    // The goals are set against bare Bolt.
+    aim: kind === 'slack' ? aim : undefined,
   });
   return [
-    row('start to first answer', 'firstAnswer', 'ms', 1.5, 3000),
-    row('memory at rest', 'resident', 'MB', 1.15, 150),
+    row('start to first answer', 'firstAnswer', 'ms', GOALS.startRatio),
+    row('CPU until the first answer', 'cpu', 'ms'),
+    row('memory at rest', 'resident', 'MB', GOALS.memoryRatio),
   ];
 }
 
@@ -77,9 +82,10 @@ async function once(
   try {
     const answered = await bot.during(Promise.all([slack && onSlack(slack), discord && onDiscord(discord)]));
     const firstAnswer = Math.max(...answered.map((at) => at ?? 0)) - bot.startedAt;
+    const cpu = bot.cpu();
     onAnswer();
     await bot.during(pause(REST_MS));
-    return { firstAnswer, resident: bot.resident() };
+    return { firstAnswer, cpu, resident: bot.resident() };
   } finally {
     await bot.end();
     await slack?.stop();

@@ -87,11 +87,6 @@ export async function inProcessWith(config: Config, file: string, polls?: 'by ha
       if (choices.length === 0) throw new Error(`nothing was offered for ${command} ${option}:${typed}`);
       return performance.now() - begin;
     },
-    async metrics(): Promise<number> {
-      const begin = performance.now();
-      await bot.metrics();
-      return performance.now() - begin;
-    },
   };
 }
 

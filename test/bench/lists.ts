@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setTimeout as delay } from 'node:timers/promises';
+import { GOALS } from './goals.ts';
 import { inProcess, inTurns, rawCall } from './in-process.ts';
 import { openLargeCluster } from './large-cluster.ts';
 import { openListedCluster } from './listed-cluster.ts';
-import { spread } from './stats.ts';
 import type { Row } from './table.ts';
 
 /** Lists and completion on large clusters, with the shipped policies. Argument: a folder. Prints rows. */
@@ -17,17 +17,9 @@ async function manyGuests(): Promise<Row[]> {
   const call = rawCall(cluster, '/cluster/resources');
   const list = await inTurns(31, () => bot.asks('ct list', /^10000 containers/), call.once);
   const first = await bot.completes('ct show', 'vmid', '');
-  const keys: number[] = [];
-  for (let vmid = 101; vmid < 10_000; vmid += 700)
-    for (const word of [`guest${vmid}`, `${vmid}`])
-      for (let typed = 1; typed <= word.length; typed++)
-        keys.push(await bot.completes('ct show', 'vmid', word.slice(0, typed)));
   await Promise.all([bot.stop(), call.close(), cluster.close()]);
-  const { p50, p99 } = spread(keys);
   return [
     { what: 'ct list of 10,000 guests against one GET and parse, p50', ...list, aim: 1.5 },
-    { what: 'completion at 10,000 guests, a key, p50', measured: p50, unit: 'ms', aim: 5 },
-    { what: 'completion at 10,000 guests, a key, p99', measured: p99, unit: 'ms' },
     { what: 'completion at 10,000 guests, the key that asks the cluster', measured: first, unit: 'ms' },
   ];
 }
@@ -66,7 +58,7 @@ async function manyNodes(): Promise<Row[]> {
       what: `longest block by ${text}, 500 nodes, 2,500 VMs, first time`,
       measured: await longestBlock(() => bot.asks(text, title)),
       unit: 'ms',
-      aim: 50,
+      aim: GOALS.longestBlockMs,
     });
   }
   await Promise.all([bot.stop(), cluster.close()]);

@@ -9,24 +9,23 @@ import { type Duel, type Sides, WIDTH } from './duel.ts';
 import { firstLook, watching } from './estates.ts';
 import { benchFiles } from './files.ts';
 import { footprintRows } from './footprint.ts';
+import { GOALS } from './goals.ts';
 import { rowsOf } from './in-process.ts';
 import { benchOpenSsh, noOpenSsh } from './openssh.ts';
-import { benchPolicy } from './policy.ts';
 import { quorumAnswer } from './quorum.ts';
 import { requestRows } from './requests.ts';
 import { roundTripRows } from './round-trips.ts';
-import { median, spread } from './stats.ts';
+import { median } from './stats.ts';
 import { type Row, table } from './table.ts';
 
 /**
  * `npm run bench`: how quick and how big the bot is, beside the smallest bot that the same libraries allow, in one
- * run on one machine. Numbers to look at; no test asserts them. `--quick` for a look, `--only acks,policy` for a part.
+ * run on one machine. Numbers to look at; no test asserts them. `--quick` for a look, `--only acks,footprint` for a part.
  */
 const { values } = parseArgs({ options: { quick: { type: 'boolean' }, only: { type: 'string' } } });
 const quick = values.quick === true;
 const parts = {
   acks,
-  policy,
   quorum,
   store: () => rowsOf('test/bench/store.ts', folder),
   'round-trips': roundTripRows,
@@ -73,35 +72,15 @@ async function acks(): Promise<Row[]> {
 
 function ackRows(where: string, { alone, crowd }: Duel): Row[] {
   return [
-    ...spreadRows(`slash to ack, ${where}, one at a time`, alone, 1, 1),
-    ...spreadRows(`slash to ack, ${where}, ${WIDTH} at once`, crowd, 1.3),
-  ];
-}
-
-function spreadRows(what: string, { ours, bare }: Sides, p50Aim: number, p99Aim?: number): Row[] {
-  const [measured, baseline] = [spread(ours), spread(bare)];
-  return [
-    { what: `${what}, p50`, measured: measured.p50, baseline: baseline.p50, unit: 'ms', aim: p50Aim },
-    { what: `${what}, p99`, measured: measured.p99, baseline: baseline.p99, unit: 'ms', aim: p99Aim },
-  ];
-}
-
-async function policy(): Promise<Row[]> {
-  const { p50, p99 } = await benchPolicy();
-  const what = 'policy decision, 200 policies, 10,000 guests';
-  return [
-    { what: `${what}, p50`, measured: p50, unit: 'ms', aim: 1 },
-    { what: `${what}, p99`, measured: p99, unit: 'ms' },
+    medianRow(`slash to ack, ${where}, one at a time, p50`, alone, GOALS.acknowledgementRatio),
+    medianRow(`slash to ack, ${where}, ${WIDTH} at once, p50`, crowd, GOALS.acknowledgementRatio),
   ];
 }
 
 async function quorum(): Promise<Row[]> {
   const [warmUp, count] = quick ? [30, 150] : [200, 1000];
-  const at = (ms: number) => quorumAnswer(join(folder, `quorum-${ms}.sqlite`), ms, warmUp, count);
-  return [
-    ...spreadRows(`quorum against one API call, ${THINKS_MS} ms per call as recorded`, await at(THINKS_MS), 1.1),
-    ...spreadRows('quorum against one API call, simulator at full speed', await at(0), 1.2),
-  ];
+  const sides = await quorumAnswer(join(folder, 'quorum.sqlite'), THINKS_MS, warmUp, count);
+  return [medianRow(`quorum against one API call, ${THINKS_MS} ms per call as recorded, p50`, sides, 1.1)];
 }
 
 async function openssh(): Promise<Row[]> {
@@ -109,8 +88,8 @@ async function openssh(): Promise<Row[]> {
   if (why !== undefined) return leftOut('exec against OpenSSH', why);
   const { ours, bare, master } = await benchOpenSsh(folder, quick ? 10 : 50, quick ? 60 : 500);
   return [
-    ...spreadRows('exec over the pool against raw ssh2, to OpenSSH', { ours, bare }, 1),
-    ...spreadRows('exec over the pool against an OpenSSH ControlMaster', { ours, bare: master }, 1),
+    medianRow('exec over the pool against raw ssh2, to OpenSSH, p50', { ours, bare }),
+    medianRow('exec over the pool against an OpenSSH ControlMaster, p50', { ours, bare: master }),
   ];
 }
 
@@ -134,7 +113,7 @@ async function files(): Promise<Row[]> {
   ];
 }
 
-function medianRow(what: string, { ours, bare }: Sides, aim: number): Row {
+function medianRow(what: string, { ours, bare }: Sides, aim?: number): Row {
   return { what, measured: median(ours), baseline: median(bare), unit: 'ms', aim };
 }
 

@@ -14,7 +14,7 @@ const SSHD = '/usr/sbin/sshd';
 const request = { verb: 'hello', mode: 'run', id: 'bench', args: {} } as const;
 const line = `${JSON.stringify({ v: 1, ...request })}\n`;
 
-/** What one does after its answer, such as opening a session for the next time, must not slow the other. */
+/** What one side does after its answer, such as closing its session, must not slow the other. */
 const APART_MS = 3;
 
 const ORDERS = [

@@ -12,6 +12,7 @@ import type { Chat } from '../../src/core/chat.ts';
 import { systemClock as clock } from '../../src/core/clock.ts';
 import { makeLog } from '../../src/core/log.ts';
 import { type Cluster, OPS } from './bots.ts';
+import { GOALS } from './goals.ts';
 import { openLargeCluster } from './large-cluster.ts';
 import { manyRequests } from './many-requests.ts';
 import type { Row } from './table.ts';
@@ -86,7 +87,7 @@ async function schedules(): Promise<Row[]> {
         what: `longest block by ${name}, 500 nodes, 2,500 VMs`,
         measured: Math.max(first.block, second.block),
         unit: 'ms',
-        aim: 50,
+        aim: GOALS.longestBlockMs,
       },
       { what: `CPU of ${name}, first run`, measured: first.cpu, unit: 'ms' },
       { what: `CPU of ${name}, second run`, measured: second.cpu, unit: 'ms' },
@@ -120,7 +121,14 @@ async function forgetting(): Promise<Row[]> {
     }
   });
   await store.close();
-  return [{ what: 'longest block by the hourly forgetting, 100,000 requests', measured: block, unit: 'ms', aim: 50 }];
+  return [
+    {
+      what: 'longest block by the hourly forgetting, 100,000 requests',
+      measured: block,
+      unit: 'ms',
+      aim: GOALS.longestBlockMs,
+    },
+  ];
 }
 
 process.stdout.write(`${JSON.stringify([...(await schedules()), ...(await forgetting())])}\n`);

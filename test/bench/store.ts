@@ -23,7 +23,6 @@ const [many, few] = [await botWith(100_000, cluster), await botWith(100, cluster
 const questions: Record<string, (bot: typeof few) => Promise<number>> = {
   'approval list state:all': (bot) => bot.asks('approval list state:all', /\d+ /),
   'completion of ids': (bot) => bot.completes('approval show', 'id', 'r'),
-  '/metrics': (bot) => bot.metrics(),
 };
 const rows: Row[] = [];
 for (const [name, ask] of Object.entries(questions)) {

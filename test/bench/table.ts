@@ -2,12 +2,10 @@
 export interface Row {
   readonly what: string;
   readonly measured: number;
-  readonly unit: 'ms' | 'MB' | 'trips' | 'a minute';
+  readonly unit: 'ms' | 'MB' | 'trips' | 'a minute' | 'µs';
   readonly baseline?: number;
   /** Most the ratio, or without one the measured value, should be; none where a row is only for information. */
   readonly aim?: number;
-  /** What is held against the aim when there are both a baseline and an absolute aim. */
-  readonly absolute?: boolean;
 }
 
 const amount = (value: number, unit: Row['unit']) =>
@@ -16,7 +14,7 @@ const amount = (value: number, unit: Row['unit']) =>
 function cells(row: Row): readonly string[] {
   const { what, measured, unit, baseline, aim } = row;
   const ratio = baseline === undefined ? undefined : measured / baseline;
-  const byValue = ratio === undefined || row.absolute === true;
+  const byValue = ratio === undefined;
   const held = byValue ? measured : ratio;
   return [
     what,
