@@ -131,8 +131,8 @@ permit (
   resource
 );
 
-// People may approve a grant, its end or the removal of keys while a container is stopped. This schedule carries it out
-// once the container runs.
+// People may approve a grant, its end or the removal of keys while a container is stopped.
+// This schedule carries it out once the container runs.
 @id("common.automation.queued-grants")
 permit (
   principal == Automation::"queued-grants",

@@ -19,8 +19,8 @@ when { context.riskCodes.contains("others-access") }
 unless { context.typed };
 
 // For disruptive work, the requester types the target's name or number.
-// A person who links their own account may prove instead that it is theirs. That does not hold for somebody who is
-// linked already: a thief of their chat account could otherwise link them to another account.
+// A person who links their own account may prove instead that it is theirs.
+// A person who is linked already may not: a thief of their chat account could link them to another account.
 @id("solo.disruptive")
 forbid (principal is Person, action in Action::"disruptive", resource)
 unless

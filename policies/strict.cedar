@@ -24,8 +24,8 @@ when { context.riskCodes.contains("others-access") }
 unless { context.approvals.operator >= 1 };
 
 // Disruptive work needs the approval of one other operator or admin.
-// A person who links their own account may prove instead that it is theirs. That does not hold for somebody who is
-// linked already: a thief of their chat account could otherwise link them to another account.
+// A person who links their own account may prove instead that it is theirs.
+// A person who is linked already may not: a thief of their chat account could link them to another account.
 @id("strict.disruptive")
 forbid (principal is Person, action in Action::"disruptive", resource)
 unless
