@@ -1,66 +1,72 @@
-import { type APIInteraction, PermissionFlagsBits } from 'discord.js';
+import { type BaseInteraction, PermissionFlagsBits } from 'discord.js';
 import type { Card } from '../../src/core/card.ts';
 import type { Clock } from '../../src/core/clock.ts';
+import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import type { Handle } from './api.ts';
 
-/** An interaction's token works for 15 minutes: docs, "Receiving and Responding". */
-const TOKEN_LIFE_MS = 15 * 60_000;
+/**
+ * Commands also work in channels that the bot cannot view. There only the token of an interaction can edit a message,
+ * so these tokens are kept for as long as they work.
+ */
 
-/** A message that the token of an interaction may edit, wherever it stands. */
+/** Source: Discord's docs, "Receiving and Responding". */
+const TOKEN_LIFE_MS = toMs(15 * MINUTE);
+
+/** The way to edit one message with the token of an interaction. */
 export interface Answer {
-  readonly to: Handle;
-  /** As the token calls it. */
-  readonly name: '@original' | (string & {});
+  readonly interaction: Handle;
+  /** What the routes of that token call the message: `@original`, or the id of a follow-up. */
+  readonly name: string;
   /** The bot cannot view the channel, so nothing but this token can edit the message. */
   readonly isBlind: boolean;
 }
 
+/** The tokens, by the id of the message that each can edit. */
 export interface Answers {
   /** Each new interaction with a message makes it editable for another 15 minutes. */
-  remember(message: string, answer: Answer): void;
-  of(message: string): Answer | undefined;
-  /** Discord refused the bot itself, though it may view the channel: permissions changed since. */
-  turnBlind(message: string): void;
+  remember(message: string, token: Answer): void;
+  get(message: string): Answer | undefined;
+  /** Notes that Discord has refused the bot itself, because its permissions changed after the interaction. */
+  markBlind(message: string): void;
   forget(message: string): void;
 }
 
-/** Tokens are secrets that die soon: they stay in memory. */
+/** The tokens stay in memory, since they are secrets and expire soon. */
 export function answers(clock: Pick<Clock, 'now'>): Answers {
-  const held = new Map<string, { readonly answer: Answer; readonly until: number }>();
+  const entries = new Map<string, { readonly token: Answer; readonly expiresAt: number }>();
   return {
-    remember(message, answer) {
+    remember(message, token) {
       const now = clock.now();
-      // Oldest first.
-      for (const [old, { until }] of held) {
-        if (until > now) break;
-        held.delete(old);
+      // A map keeps the order of insertion, so the expired entries come first.
+      for (const [oldMessage, { expiresAt }] of entries) {
+        if (expiresAt > now) break;
+        entries.delete(oldMessage);
       }
-      held.delete(message);
-      held.set(message, { answer, until: now + TOKEN_LIFE_MS });
+      entries.delete(message);
+      entries.set(message, { token, expiresAt: now + TOKEN_LIFE_MS });
     },
-    of(message) {
-      const found = held.get(message);
-      return found && found.until > clock.now() ? found.answer : undefined;
+    get(message) {
+      const entry = entries.get(message);
+      return entry && entry.expiresAt > clock.now() ? entry.token : undefined;
     },
-    turnBlind(message) {
-      const found = held.get(message);
-      if (found) held.set(message, { ...found, answer: { ...found.answer, isBlind: true } });
+    markBlind(message) {
+      const entry = entries.get(message);
+      if (entry) entries.set(message, { ...entry, token: { ...entry.token, isBlind: true } });
     },
-    forget: (message) => void held.delete(message),
+    forget: (message) => void entries.delete(message),
   };
 }
 
-/** Commands work in channels that the bot cannot view, and there its messages are out of its reach afterwards. */
-export function isBlind({ app_permissions }: Pick<APIInteraction, 'app_permissions'>): boolean {
-  const may = BigInt(app_permissions);
-  return (may & (PermissionFlagsBits.ViewChannel | PermissionFlagsBits.Administrator)) === 0n;
+/** Whether the bot cannot view the channel in which the interaction happened. An administrator can view every one. */
+export function isBlind({ appPermissions }: Pick<BaseInteraction, 'appPermissions'>): boolean {
+  return !appPermissions.has(PermissionFlagsBits.ViewChannel);
 }
 
-const STOPS =
+const UPDATES_END =
   'The bot cannot view this channel, so this card stops changing 15 minutes after the last command or click. A server admin can allow it: Edit Channel, Permissions, View Channel.';
 
-/** The card, and where more of it is to come, that it will not come for long. */
+/** Adds to a card that is still going to change that its updates will end. */
 export function soonStill(card: Card): Card {
   if (card.tone !== 'busy' && !card.actions?.length) return card;
-  return { ...card, lines: [...(card.lines ?? []), STOPS] };
+  return { ...card, lines: [...(card.lines ?? []), UPDATES_END] };
 }

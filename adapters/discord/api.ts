@@ -1,127 +1,122 @@
 import {
   type APIChannel,
   type APIGuildMember,
-  type APIInteraction,
   type APIMessage,
   type APIUser,
+  type BaseInteraction,
   DiscordAPIError,
-  type InteractionResponseType,
-  type RESTPostAPIInteractionCallbackWithResponseResult,
+  MessageFlags,
+  type RequestData,
   Routes,
 } from 'discord.js';
 import { fail } from '../../src/core/failure.ts';
 import type { Draw } from '../../src/core/picture.ts';
 import type { Log } from './events.ts';
-import { firstAnswers } from './first-answers.ts';
 import { illustrated } from './pictures.ts';
 import type { Body } from './render.ts';
-import { closeRest, newRest } from './rest.ts';
+import { closeRest, logRateLimits, newRest } from './rest.ts';
 
-/** Where answers to an interaction go. */
-export type Handle = Pick<APIInteraction, 'id' | 'token' | 'application_id'>;
+/** What is needed of an interaction to send and edit its answers, once it has been acknowledged. */
+export type Handle = Pick<BaseInteraction, 'id' | 'token' | 'applicationId'>;
 
-/** Only the asker sees it (message flag 1 << 6). */
-export const EPHEMERAL = 64;
-
-export interface Answer {
-  readonly type: InteractionResponseType;
-  readonly data?: object;
-}
-
-/** The calls of Discord's HTTP API we make, each once. All reject with what discord.js throws. */
+/** The calls of Discord's HTTP API that the running bot makes. All reject with what discord.js throws. */
 export type Calls = ReturnType<typeof discordCalls>;
 
 /**
- * `patient` repeats a call that got a 5xx or a reset, which is right for calls that may be made twice (edits, and
- * posts that carry a nonce); `once` never does, for follow-ups, which have no nonce. Interaction routes carry their
- * token in the path and must go without the bot's: a 401 there would make discord.js forget it.
+ * Messages go through REST clients of their own, and not through the gateway's client: they must also work while that
+ * one is not logged in, and a follow-up must never be repeated.
  */
 export function discordCalls(apiUrl: string, botToken: string, log: Log, draw?: Draw) {
-  const parted = async (wanted: Body) => packed(await illustrated(wanted, draw, log));
-  const patient = newRest(apiUrl, botToken);
-  const once = newRest(apiUrl, botToken, 0);
-  const first = firstAnswers(apiUrl);
-  for (const rest of [patient, first.rest])
-    rest.on('rateLimited', ({ route, retryAfter }) =>
-      log({ level: 'info', says: 'Discord asks us to wait', route, retryAfter }),
-    );
-  /** discord.js forgets the token after any 401 and would stay mute for ever, also when Discord was just confused. */
+  // This client repeats a call after a 5xx or a reset, which is safe for edits and for posts that carry a nonce.
+  const rest = newRest(apiUrl, botToken);
+  // Follow-ups have no nonce.
+  const restWithoutRetries = newRest(apiUrl, botToken, 0);
+  logRateLimits(rest, log);
+
+  const encode = async (message: Body) => encodeMessage(await illustrated(message, draw, log));
+
+  /** The token of an interaction is in the path. The bot's own stays out, since a 401 would make discord.js forget it. */
+  const withoutBotToken = { auth: false } as const;
+  const answerRoute = ({ applicationId, token }: Handle, name: string) =>
+    Routes.webhookMessage(applicationId, token, name);
+
+  /** discord.js forgets the token after any 401 and would stay mute for ever, even if Discord was only confused. */
   async function asBot<T>(call: Promise<unknown>): Promise<T> {
     try {
       return (await call) as T;
     } catch (error) {
-      if (error instanceof DiscordAPIError && error.status === 401) patient.setToken(botToken);
+      if (error instanceof DiscordAPIError && error.status === 401) rest.setToken(botToken);
       throw error;
     }
   }
-  const answered = (to: Handle, name: string) => Routes.webhookMessage(to.application_id, to.token, name);
-  const silent = { auth: false } as const;
+
   return {
-    /** The first answer to an interaction; within 3 s. With `wantMessage` returns the message it made, if any. */
-    async answer(to: Handle, body: Answer, wantMessage = false): Promise<APIMessage | undefined> {
-      const made = await first.post(Routes.interactionCallback(to.id, to.token), `with_response=${wantMessage}`, body);
-      return (made as Partial<RESTPostAPIInteractionCallbackWithResponseResult> | undefined)?.resource?.message;
+    /** `name` is `@original`, or the id of a follow-up. */
+    async editAnswer(interaction: Handle, name: string, message: Body): Promise<APIMessage> {
+      const request = { ...withoutBotToken, ...(await encode(message)) };
+      return (await rest.patch(answerRoute(interaction, name), request)) as APIMessage;
     },
-    /** `name`: `@original`, or the id of a follow-up. */
-    editAnswer: async (to: Handle, name: string, body: Body) =>
-      (await patient.patch(answered(to, name), { ...silent, ...(await parted(body)) })) as APIMessage,
-    deleteOriginal: async (to: Handle) => void (await patient.delete(answered(to, '@original'), silent)),
-    async followUp(to: Handle, body: Body, shownTo: 'asker' | 'everyone' = 'asker'): Promise<APIMessage> {
+    async deleteOriginal(interaction: Handle): Promise<void> {
+      await rest.delete(answerRoute(interaction, '@original'), withoutBotToken);
+    },
+    async followUp(interaction: Handle, message: Body, shownTo: 'asker' | 'everyone' = 'asker'): Promise<APIMessage> {
+      const flags = shownTo === 'asker' ? MessageFlags.Ephemeral : undefined;
       const query = new URLSearchParams({ wait: 'true' });
-      const route = Routes.webhook(to.application_id, to.token);
-      const flags = shownTo === 'asker' ? { flags: EPHEMERAL } : {};
-      return (await once.post(route, { ...silent, query, ...(await parted({ ...body, ...flags })) })) as APIMessage;
+      const request = { ...withoutBotToken, query, ...(await encode({ ...message, flags })) };
+      const route = Routes.webhook(interaction.applicationId, interaction.token);
+      return (await restWithoutRetries.post(route, request)) as APIMessage;
     },
-    create: async (channel: string, body: Body, nonce: string) => {
-      const sent = await parted({ ...body, ...{ nonce, enforce_nonce: true } });
-      return asBot<APIMessage>(patient.post(Routes.channelMessages(snowflake(channel)), sent));
+    async create(channel: string, message: Body, nonce: string): Promise<APIMessage> {
+      const request = await encode({ ...message, nonce, enforce_nonce: true });
+      return asBot(rest.post(Routes.channelMessages(snowflake(channel)), request));
     },
-    edit: async (channel: string, message: string, body: Body) => {
-      const sent = await parted(body);
-      return asBot<APIMessage>(patient.patch(Routes.channelMessage(snowflake(channel), snowflake(message)), sent));
+    async edit(channel: string, id: string, message: Body): Promise<APIMessage> {
+      const request = await encode(message);
+      return asBot(rest.patch(Routes.channelMessage(snowflake(channel), snowflake(id)), request));
     },
-    /** A channel or a thread. */
-    channel: (id: string) => asBot<APIChannel>(patient.get(Routes.channel(snowflake(id)))),
+    /** Reads a channel or a thread. */
+    channel: (id: string) => asBot<APIChannel>(rest.get(Routes.channel(snowflake(id)))),
     message: (channel: string, id: string) =>
-      asBot<APIMessage>(patient.get(Routes.channelMessage(snowflake(channel), snowflake(id)))),
-    /** Newest first; `before` a message id. */
-    recent(channel: string, limit: number, before?: string): Promise<readonly APIMessage[]> {
-      const query = new URLSearchParams({ limit: String(limit), ...(before && { before }) });
-      return asBot(patient.get(Routes.channelMessages(snowflake(channel)), { query }));
+      asBot<APIMessage>(rest.get(Routes.channelMessage(snowflake(channel), snowflake(id)))),
+    /** Lists the newest messages first; `before` is the id of a message. */
+    recentMessages(channel: string, limit: number, before?: string): Promise<readonly APIMessage[]> {
+      const query = new URLSearchParams({ limit: String(limit) });
+      if (before) query.set('before', before);
+      return asBot(rest.get(Routes.channelMessages(snowflake(channel)), { query }));
     },
-    /** Hangs a thread on a message; the thread's id is the message's own. */
+    /** The new thread gets the id of the message that it starts from. */
     startThread: (channel: string, message: string, name: string) =>
-      asBot<unknown>(patient.post(Routes.threads(snowflake(channel), snowflake(message)), { body: { name } })),
-    /** Opens a thread again that was archived. */
-    openThread: (thread: string) =>
-      asBot<unknown>(patient.patch(Routes.channel(snowflake(thread)), { body: { archived: false } })),
-    /** The bot itself. */
-    self: () => asBot<APIUser>(patient.get(Routes.user('@me'))),
+      asBot<unknown>(rest.post(Routes.threads(snowflake(channel), snowflake(message)), { body: { name } })),
+    unarchiveThread: (thread: string) =>
+      asBot<unknown>(rest.patch(Routes.channel(snowflake(thread)), { body: { archived: false } })),
+    botUser: () => asBot<APIUser>(rest.get(Routes.user('@me'))),
     member: (guild: string, user: string) =>
-      asBot<APIGuildMember>(patient.get(Routes.guildMember(snowflake(guild), snowflake(user)))),
+      asBot<APIGuildMember>(rest.get(Routes.guildMember(snowflake(guild), snowflake(user)))),
     close(): void {
-      closeRest(patient);
-      closeRest(once);
-      closeRest(first.rest);
+      closeRest(rest);
+      closeRest(restWithoutRetries);
     },
   };
 }
 
-/** With files as a form, made here: discord.js 14.28 cannot send the one that it makes with Node's own `FormData`. */
-async function packed({ files, ...body }: Body) {
-  if (!files?.length) return { body };
+/** A message with files is encoded here: discord.js 14.28 cannot send the form that it makes with Node's `FormData`. */
+async function encodeMessage({ files, ...json }: Body): Promise<RequestData> {
+  if (!files?.length) return { body: json };
   const form = new FormData();
-  form.set('payload_json', JSON.stringify(body));
-  for (const [n, { name, type, text }] of files.entries()) form.set(`files[${n}]`, new Blob([text], { type }), name);
-  const sent = new Response(form);
+  form.set('payload_json', JSON.stringify(json));
+  for (const [index, { name, type, text }] of files.entries())
+    form.set(`files[${index}]`, new Blob([text], { type }), name);
+  const encoded = new Response(form);
+  const contentType = encoded.headers.get('content-type');
+  if (contentType === null) throw new Error('the encoded form has no content type');
   return {
-    body: new Uint8Array(await sent.arrayBuffer()),
-    headers: { 'content-type': sent.headers.get('content-type')! },
+    body: new Uint8Array(await encoded.arrayBuffer()),
+    headers: { 'content-type': contentType },
     passThroughBody: true,
   };
 }
 
-/** An id from the outside, before it becomes part of a path. */
+/** Checks an id that comes from outside, before it becomes part of a path. */
 export function snowflake(id: string): string {
   if (/^\d{17,20}$/.test(id)) return id;
   return fail('bad-input', {

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { APIInteraction, Client } from 'discord.js';
+import { type Client, Events, type Interaction } from 'discord.js';
 import type { Chat, Receiver } from '../../src/core/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { Failure } from '../../src/core/failure.ts';
@@ -11,12 +11,12 @@ import { Recent } from './deduplicate.ts';
 import { edits } from './edits.ts';
 import { explained, logged } from './errors.ts';
 import type { Log } from './events.ts';
-import { connect, newClient, onInteraction, watch, watchMembership } from './gateway.ts';
+import { connect, newClient, watch, watchMembership } from './gateway.ts';
 import { interactionHandler } from './interactions.ts';
 import { membership } from './members.ts';
 import { roomOf } from './posted.ts';
 import { poster } from './posts.ts';
-import { closeRest, DISCORD_API, newRest } from './rest.ts';
+import { closeRest, DISCORD_API, logRateLimits, newRest } from './rest.ts';
 import { sessionPauses } from './session-pauses.ts';
 import { updater } from './updates.ts';
 
@@ -27,23 +27,23 @@ export { type Registered, type RegisterOptions, register, told } from './registe
 
 export interface DiscordOptions {
   readonly botToken: string;
-  /** Only for registering commands; the bot itself learns it from Discord. */
+  /** This is used only to register commands; the running bot learns it from Discord. */
   readonly applicationId?: string;
   /** The one server whose channels, commands and roles count. */
   readonly guildId: string;
-  /** Those that the config names: the log says at the start which of them cannot take messages. */
+  /** The channels that the config names. The log says at the start which of them cannot take messages. */
   readonly channels?: readonly string[];
-  /** Without version, for proxies and test servers. */
+  /** The address of the API without its version, for proxies and test servers. */
   readonly apiUrl?: string;
   readonly log: Log;
-  /** Without it cards have the words of their pictures. */
+  /** Without it, cards show the description of a picture instead of the picture. */
   readonly draw?: Draw;
   readonly clock?: Clock;
 }
 
 const realClock: Clock = {
   now: () => Date.now(),
-  wait: (ms, signal) => sleep(ms, undefined, { ref: false, ...(signal && { signal }) }).catch(() => {}),
+  wait: (ms, signal) => sleep(ms, undefined, { ref: false, signal }).catch(() => {}),
 };
 
 /** How long stop() waits for commands that are still being answered. */
@@ -55,31 +55,31 @@ const DRAIN_MS = 10_000;
  */
 export function createDiscord(options: DiscordOptions): Chat {
   const { botToken, guildId, log, apiUrl = DISCORD_API, clock = realClock } = options;
-  const calls = discordCalls(apiUrl, botToken, log, options.draw);
-  const post = poster(calls, clock);
-  const known = answers(clock);
-  const editing = edits(updater(calls, known), clock);
+  const api = discordCalls(apiUrl, botToken, log, options.draw);
+  const post = poster(api, clock);
+  const tokens = answers(clock);
+  const editQueue = edits(updater(api, tokens), clock);
   const warn = (says: string, error: unknown) => log({ level: 'warn', says, ...logged(error, says) });
-  const working = new Set<Promise<void>>();
-  const seen = new Recent();
-  const pauses = sessionPauses(clock);
+  const underWay = new Set<Promise<void>>();
+  const recentInteractions = new Recent();
+  const identifyThrottler = sessionPauses(clock);
   let client: Client | undefined;
-  let lost: (() => Failure | undefined) | undefined;
+  let connectionFailure: (() => Failure | undefined) | undefined;
   let removed: Failure | undefined;
   let stopping: Promise<void> | undefined;
 
-  function receiver(desk: Receiver): (interaction: APIInteraction) => void {
-    const handle = interactionHandler({ desk, calls, post, answers: known, guildId, clock, warn });
+  function interactionListener(receiver: Receiver): (interaction: Interaction) => void {
+    const handle = interactionHandler({ receiver, api, post, tokens, guildId, clock, warn });
     return (interaction) => {
       // A resumed session may replay what we have answered: answering again would show the person an error.
-      if (stopping || !seen.isNew(interaction.id)) return;
-      const work = handle(interaction).finally(() => working.delete(work));
-      working.add(work);
+      if (stopping || !recentInteractions.isNew(interaction.id)) return;
+      const work = handle(interaction).finally(() => underWay.delete(work));
+      underWay.add(work);
     };
   }
 
-  /** Nobody waits for it: an alert that finds no way must not be the first sign of a forum in the config. */
-  async function look(): Promise<void> {
+  /** An alert that cannot be posted must not be the first sign that the config names a forum. The start does not wait. */
+  async function logUnusableChannels(): Promise<void> {
     const rest = newRest(apiUrl, botToken);
     try {
       for (const { about, state, says, remedy } of await examineChannels(rest, guildId, options.channels ?? []))
@@ -90,42 +90,45 @@ export function createDiscord(options: DiscordOptions): Chat {
   }
 
   async function stop(): Promise<void> {
-    const patience = new AbortController();
-    const drained = Promise.all(working).then(() => editing.flush());
-    await Promise.race([drained, clock.wait(DRAIN_MS, patience.signal)]);
-    patience.abort();
+    const deadline = new AbortController();
+    const drained = Promise.all(underWay).then(() => editQueue.flush());
+    await Promise.race([drained, clock.wait(DRAIN_MS, deadline.signal)]);
+    deadline.abort();
     await client?.destroy();
-    calls.close();
+    api.close();
   }
 
   return {
     platform: 'discord',
-    async start(desk) {
-      const fresh = newClient(apiUrl, pauses);
+    async start(receiver) {
+      const gateway = newClient(apiUrl, identifyThrottler);
       removed = undefined;
-      // Our own goodbye looks like a cut connection.
-      const connectionLog: Log = (event) => (stopping ? undefined : log(event));
-      lost = watch(fresh, connectionLog, clock);
-      watchMembership(fresh, guildId, log, (why) => {
+      // Our own disconnect would be logged as a cut connection.
+      const connectionLog: Log = (event) => {
+        if (!stopping) log(event);
+      };
+      connectionFailure = watch(gateway, connectionLog, clock);
+      watchMembership(gateway, guildId, log, (why) => {
         removed = why;
       });
-      onInteraction(fresh, receiver(desk));
-      client = fresh;
-      await connect(fresh, botToken, guildId, clock).catch(async (error: unknown) => {
-        await fresh.destroy();
+      logRateLimits(gateway.rest, log);
+      gateway.on(Events.InteractionCreate, interactionListener(receiver));
+      client = gateway;
+      await connect(gateway, botToken, guildId, clock).catch(async (error: unknown) => {
+        await gateway.destroy();
         throw error;
       });
-      void look();
+      void logUnusableChannels();
     },
     post,
     async update(posted, card) {
-      await editing.update(posted, card).catch((error: unknown) => {
+      await editQueue.update(posted, card).catch((error: unknown) => {
         throw explained(error, 'The message was not updated');
       });
     },
     linkTo: (message) => `https://discord.com/channels/${guildId}/${roomOf(message)}/${message.message}`,
-    ...membership(calls, guildId, clock),
-    ended: () => lost?.() ?? removed,
+    ...membership(api, guildId, clock),
+    ended: () => connectionFailure?.() ?? removed,
     stop: () => {
       stopping ??= stop();
       return stopping;

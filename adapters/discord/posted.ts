@@ -77,7 +77,7 @@ export async function editAsBot(calls: Calls, message: Posted, card: Card, mark?
     await edit();
   } catch (error) {
     if (codeOf(error) !== THREAD_ARCHIVED) throw error;
-    await calls.openThread(room).catch((refused: unknown) => {
+    await calls.unarchiveThread(room).catch((refused: unknown) => {
       throw isTransient(refused) ? refused : error;
     });
     await edit();

@@ -63,10 +63,10 @@ export function poster(calls: Calls, clock: Pick<Clock, 'now'>): Poster {
   }
 
   async function earlier(place: Place, card: Card, key: string): Promise<Posted | undefined> {
-    self ??= (await calls.self()).id;
+    self ??= (await calls.botUser()).id;
     let before: string | undefined;
     for (let page = 0; page < PAGES; page++) {
-      const messages = await calls.recent(roomOf(place), PAGE, before);
+      const messages = await calls.recentMessages(roomOf(place), PAGE, before);
       const found = messages.find((message) => message.author.id === self && carriesMark(message, markOf(key)));
       if (found) return posted(place, found);
       if (page === 0 && messages.length === 0 && (await isHidden(calls, roomOf(place))))

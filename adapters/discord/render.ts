@@ -1,4 +1,13 @@
-import { type APIEmbed, type APIMessage, ButtonStyle, ComponentType, TextInputStyle } from 'discord.js';
+import {
+  type APIEmbed,
+  type APILabelComponent,
+  type APIMessage,
+  type APIModalInteractionResponseCallbackData,
+  ButtonStyle,
+  ComponentType,
+  type MessageFlags,
+  TextInputStyle,
+} from 'discord.js';
 import type { Action, Card, CardFile, Progress, Prompt, PromptField, ShownFact, Tone } from '../../src/core/card.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Picture } from '../../src/core/picture.ts';
@@ -61,6 +70,9 @@ export interface Body {
   /** Still to be drawn. */
   readonly picture?: Picture;
   readonly allowed_mentions: { readonly parse: never[]; readonly users?: string[]; readonly roles?: string[] };
+  readonly flags?: MessageFlags;
+  readonly nonce?: string;
+  readonly enforce_nonce?: boolean;
 }
 
 export type SentFile = Omit<CardFile, 'text'> & { readonly text: string | Uint8Array<ArrayBuffer> };
@@ -231,10 +243,10 @@ export function form(ref: string, { title, fields }: Prompt) {
     custom_id: customId(FORM, ref),
     title: plain(title, MODAL_TITLE_MAX) || NOTHING,
     components: fields.map(line),
-  };
+  } satisfies APIModalInteractionResponseCallbackData;
 }
 
-function line(field: PromptField) {
+function line(field: PromptField): APILabelComponent {
   const { name, label, hint, optional = false, long = false, most = MODAL_INPUT_MAX, value } = field;
   const about = hint?.trim() ? plain(hint, MODAL_HINT_MAX) : '';
   const max = Math.min(most, MODAL_INPUT_MAX);

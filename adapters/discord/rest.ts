@@ -1,15 +1,16 @@
 import { REST } from 'discord.js';
+import type { Log } from './events.ts';
 
 export const DISCORD_API = 'https://discord.com/api';
 
-/** What discord.js repeats of itself after a 5xx or a reset connection. */
-export const RETRIES = 3;
+/** How often discord.js repeats a call after a 5xx or a reset connection. */
+const RETRIES = 3;
 
 /**
- * A client for Discord's HTTP API. Discord exempts interaction routes from its 50 calls a second, discord.js counts
- * them all the same (limits.json discord.135), so its own counting is switched off; 429s are obeyed.
+ * Discord exempts the routes of interactions from its 50 calls a second, but discord.js counts them all the same
+ * (test/oracles/limits.json, discord.135). So its own limit is raised out of the way; it still obeys every 429.
  */
-export function restOptions(apiUrl: string, retries: number) {
+export function restOptions(apiUrl: string, retries = RETRIES) {
   return { api: apiUrl.replace(/\/+$/, ''), globalRequestsPerSecond: 1000, retries };
 }
 
@@ -17,7 +18,13 @@ export function newRest(apiUrl: string, botToken: string, retries = RETRIES): RE
   return new REST(restOptions(apiUrl, retries)).setToken(botToken);
 }
 
-/** Ends the timers a client keeps. */
+export function logRateLimits(rest: REST, log: Log): void {
+  rest.on('rateLimited', ({ route, retryAfter }) =>
+    log({ level: 'info', says: 'Discord asks us to wait', route, retryAfter }),
+  );
+}
+
+/** Stops the timers of a client. */
 export function closeRest(rest: REST): void {
   rest.clearHashSweeper();
   rest.clearHandlerSweeper();

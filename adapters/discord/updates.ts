@@ -5,28 +5,28 @@ import type { Calls } from './api.ts';
 import { interactionIsOver, isBarred } from './errors.ts';
 import { editAsBot, editCard } from './posted.ts';
 
-/** Edits a message as the bot, or where it may not, with the token of the last command or click on that message. */
-export function updater(calls: Calls, answers: Answers): (posted: Posted, card: Card) => Promise<void> {
-  const byToken = ({ to, name }: Answer, card: Card) =>
-    editCard((content) => calls.editAnswer(to, name, content), soonStill(card));
+/** Edits a message as the bot or, where the bot may not, with the token of the last command or click on that message. */
+export function updater(api: Calls, tokens: Answers): (message: Posted, card: Card) => Promise<void> {
+  const editByToken = ({ interaction, name }: Answer, card: Card) =>
+    editCard((content) => api.editAnswer(interaction, name, content), soonStill(card));
 
   return async (posted, card) => {
-    const answer = answers.of(posted.message);
-    if (answer?.isBlind) {
+    const token = tokens.get(posted.message);
+    if (token?.isBlind) {
       try {
-        await byToken(answer, card);
+        await editByToken(token, card);
         return;
       } catch (error) {
         if (!interactionIsOver(error)) throw error;
-        answers.forget(posted.message);
+        tokens.forget(posted.message);
       }
     }
     try {
-      await editAsBot(calls, posted, card);
+      await editAsBot(api, posted, card);
     } catch (error) {
-      if (!answer || answer.isBlind || !isBarred(error)) throw error;
-      await byToken(answer, card);
-      answers.turnBlind(posted.message);
+      if (!token || token.isBlind || !isBarred(error)) throw error;
+      await editByToken(token, card);
+      tokens.markBlind(posted.message);
     }
   };
 }

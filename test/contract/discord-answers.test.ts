@@ -97,6 +97,16 @@ test('such a late answer also comes where the bot may not read earlier messages'
   expect(shownTo()).toEqual(['At last']);
 });
 
+test('such a late answer also comes when the answer to its acknowledgement was lost', async () => {
+  room.discord.failNext('callback', { kind: 'http', status: 502, stored: true });
+  room.desk.command = async (ask) => {
+    room.discord.clock.advance(16 * 60_000);
+    await ask.reply(plain('At last'));
+  };
+  await alice().uses('ct list').answer();
+  expect(shownTo()).toEqual(['At last']);
+});
+
 test('a private answer that comes too late is a failure, never a public message', async () => {
   let failed: ReturnType<typeof failureOf> | undefined;
   room.desk.command = async (ask) => {
@@ -194,6 +204,27 @@ test('a command asked in a thread is answered there, and its channel is the pare
   alice().uses('ct list', {}, { channel: root.message });
   await room.discord.shows(root.message, 'echo ct list');
   expect(room.desk.asks[0]?.place).toEqual(thread);
+});
+
+test('a thread that the gateway never announced still has its parent as its channel', async () => {
+  const thread = room.discord.thread('private');
+  alice().uses('ct list', {}, { channel: thread });
+  await room.discord.shows(thread, 'echo ct list');
+  expect(room.desk.asks[0]?.place).toEqual({ ...room.place, thread });
+});
+
+test.each([
+  ['has an outage', { unavailable: true }],
+  ['is no longer cached', {}],
+])('commands and clicks arrive while the server %s', async (_, state) => {
+  const { world } = room.discord;
+  await room.chat.post(room.place, { ...plain('Stop?'), actions: [{ ref: 's1', label: 'Stop' }] }, 'k', false);
+  world.dispatch('GUILD_DELETE', { id: world.guildId, ...state }, 1);
+  alice().clicks(room.discord.messages('ops')[0]!, 'Stop');
+  alice().uses('ct list');
+  await room.discord.shows('ops', 'echo ct list');
+  await room.discord.waitFor(() => room.desk.clicks.length === 1);
+  expect(room.desk.asks[0]).toMatchObject({ actor: { id: alice().id, name: 'alice' }, place: room.place });
 });
 
 test('a form that comes too late to be opened asks to press again, and nothing is done', async () => {

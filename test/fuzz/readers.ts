@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { actorOf, answersIn, isSlash, placeOf, wordsOf } from '../../adapters/discord/inputs.ts';
+import { actorOf, answersIn, placeOf, wordsOf } from '../../adapters/discord/inputs.ts';
 import { withPicture } from '../../adapters/discord/pictures.ts';
 import { body, refOf } from '../../adapters/discord/render.ts';
 import { rememberedSchema } from '../../adapters/github/cache.ts';
@@ -225,14 +225,22 @@ export const readers: Readonly<Record<string, Reader>> = {
   ),
   'interactions of Discord': reader(
     0.06,
+    // As discord.js hands them over.
     fc.record({
-      member: fc.record({ user: fc.record({ id: text, username: text }), nick: fc.option(text) }),
-      channel: fc.record({ id: text, type: fc.nat(16), parent_id: text }),
-      data: fc.record({
-        type: fc.constantFrom(1, 2),
-        name: text,
-        custom_id: text,
-        options: fc.array(
+      user: fc.record({ id: text, username: text }),
+      member: fc.record({ nick: fc.option(text) }),
+      channelId: fc.option(text),
+      channel: fc.record({
+        isThread: fc.constantFrom(
+          () => true,
+          () => false,
+        ),
+        parentId: text,
+      }),
+      commandName: text,
+      customId: text,
+      options: fc.record({
+        data: fc.array(
           fc.record({
             type: fc.constantFrom(1, 3),
             name: text,
@@ -241,18 +249,16 @@ export const readers: Readonly<Record<string, Reader>> = {
           }),
           { maxLength: 3 },
         ),
-        components: fc.array(fc.record({ component: fc.record({ custom_id: text, value: json(['x']) }) }), {
-          maxLength: 3,
-        }),
       }),
+      fields: fc.record({ fields: fc.array(fc.tuple(text, fc.record({ value: json(['x']) })), { maxLength: 3 }) }),
     }),
-    (payload) => {
-      const interaction = payload as never;
+    (fields) => {
+      const interaction = fields as never;
       actorOf(interaction);
       placeOf(interaction);
-      if (isSlash(interaction)) wordsOf(interaction);
+      wordsOf(interaction);
       answersIn(interaction);
-      refOf(payload.data.custom_id);
+      refOf(fields.customId);
     },
   ),
   'posts of the web page': reader(

@@ -1,0 +1,44 @@
+import { MessageFlags, type RepliableInteraction } from 'discord.js';
+import type { Clock } from '../../src/core/clock.ts';
+import { codeOf } from './errors.ts';
+import { ALREADY_ACKNOWLEDGED } from './refusals.ts';
+import type { Deferral } from './replies.ts';
+
+/** Discord drops an interaction that gets no first answer within 3 s, so whatever comes before it must be done sooner. */
+const ANSWER_WITHIN_MS = 2000;
+
+/** The value of `promise`, or undefined when it takes longer than Discord waits for the first answer. */
+export async function beforeDeadline<T>(promise: Promise<T>, clock: Clock): Promise<T | undefined> {
+  const settled = new AbortController();
+  const deadline = clock.wait(ANSWER_WITHIN_MS, settled.signal).then(() => undefined);
+  try {
+    return await Promise.race([promise, deadline]);
+  } finally {
+    settled.abort();
+  }
+}
+
+/**
+ * Waits for a first answer. discord.js repeats a call that got a 5xx although it worked, and Discord then refuses the
+ * second try as already acknowledged: that counts as success, and yields undefined.
+ */
+export async function acknowledge<T>(firstAnswer: Promise<T>): Promise<T | undefined> {
+  try {
+    return await firstAnswer;
+  } catch (error) {
+    if (codeOf(error) === ALREADY_ACKNOWLEDGED) return undefined;
+    throw error;
+  }
+}
+
+/** Shows "thinking…". When this throws, Discord has shown the person an error, and the command must not run. */
+export async function deferAnswer(interaction: RepliableInteraction, isPrivate: boolean): Promise<Deferral> {
+  if (isPrivate) {
+    await acknowledge(interaction.deferReply({ flags: MessageFlags.Ephemeral }));
+    return { private: true };
+  }
+  const response = await acknowledge(interaction.deferReply({ withResponse: true }));
+  // Only an answer that takes more than 15 minutes needs the id, so the command also runs without it.
+  const message = response?.resource?.message ?? (await interaction.fetchReply().catch(() => undefined));
+  return { private: false, message: message?.id };
+}

@@ -1,0 +1,46 @@
+import type { ApplicationCommandOptionChoiceData, AutocompleteInteraction } from 'discord.js';
+import type { Choice } from '../../src/core/chat.ts';
+import { visible } from '../../src/core/text/untrusted.ts';
+import { beforeDeadline } from './acknowledge.ts';
+import { wordsOf } from './inputs.ts';
+import type { InteractionContext } from './interaction-context.ts';
+import { CHOICE_MAX, COMMAND_CHOICES_MAX } from './limits.ts';
+import { plain } from './markdown.ts';
+
+/** Offers values for the option of a slash command that somebody is typing. */
+export async function completeOption(context: InteractionContext, interaction: AutocompleteInteraction): Promise<void> {
+  const choices = await findChoices(context, interaction);
+  await interaction.respond(choices.slice(0, COMMAND_CHOICES_MAX).filter(isOfferable).map(renderChoice));
+}
+
+/** Completion must never hold up typing, so a search that fails or is too slow finds nothing. */
+async function findChoices(
+  context: InteractionContext,
+  interaction: AutocompleteInteraction,
+): Promise<readonly Choice[]> {
+  const { clock, findCommand, origin, receiver, warn } = context;
+  const { root, verb, options, focused } = wordsOf(interaction);
+  const command = findCommand(root, verb);
+  if (!command || !focused) return [];
+  const option = command.options.find(({ name }) => name === focused.name);
+  if (option && !option.completes) return matchingChoices(option.choices ?? [], focused.value);
+
+  const query = { ...origin, command: command.name, option: focused.name, typed: focused.value, options };
+  const search = receiver.complete({ ...query, limit: COMMAND_CHOICES_MAX }).catch((error: unknown) => {
+    warn('completion failed', error);
+    return [];
+  });
+  return (await beforeDeadline(search, clock)) ?? [];
+}
+
+function matchingChoices(values: readonly string[], typed: string): Choice[] {
+  const matching = values.filter((value) => value.toLowerCase().includes(typed.toLowerCase()));
+  return matching.map((value) => ({ label: value, value }));
+}
+
+/** A value that is cut would be another value, so one that is too long is not offered. */
+const isOfferable = ({ value }: Choice): boolean => value !== '' && value.length <= CHOICE_MAX;
+
+function renderChoice({ label, value }: Choice): ApplicationCommandOptionChoiceData<string> {
+  return { name: plain(label, CHOICE_MAX) || plain(value, CHOICE_MAX) || visible(value), value };
+}
