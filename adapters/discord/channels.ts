@@ -14,11 +14,11 @@ import { snowflake } from './api.ts';
 import { explained } from './errors.ts';
 import { NEEDED, USEFUL } from './invitation.ts';
 
-/** Whether the channels of the config take what the bot posts: their type, and what the bot may do there. */
+/** Checks whether the bot can post in the channels of the config, by their type and by its permissions there. */
 
-const NAMED = 'name a text channel in the config';
+const NAME_A_TEXT_CHANNEL = 'name a text channel in the config';
 
-/** By type: why no message can be posted there. */
+/** No message can be posted in a channel of these types. */
 const NO_MESSAGES: ReadonlyMap<ChannelType, string> = new Map([
   [ChannelType.GuildForum, 'is a forum, where only threads can be posted'],
   [ChannelType.GuildMedia, 'is a media channel, where only threads can be posted'],
@@ -26,7 +26,7 @@ const NO_MESSAGES: ReadonlyMap<ChannelType, string> = new Map([
   [ChannelType.GuildDirectory, 'is a directory of servers'],
 ]);
 
-/** By type: messages can be posted, but no thread can hang on them. */
+/** In a channel of these types messages can be posted, but no thread can start from them. */
 const NO_THREADS: ReadonlyMap<ChannelType, string> = new Map([
   [ChannelType.GuildVoice, 'is a voice channel'],
   [ChannelType.GuildStageVoice, 'is a stage channel'],
@@ -35,29 +35,29 @@ const NO_THREADS: ReadonlyMap<ChannelType, string> = new Map([
   [ChannelType.AnnouncementThread, 'is a thread'],
 ]);
 
-interface Bot {
+interface BotMember {
   readonly id: string;
   readonly roles: readonly string[];
-  /** Of the whole server. */
+  /** These hold on the whole server, before the overwrites of a channel. */
   readonly permissions: bigint;
 }
 
-/** One line for each channel, in order. */
+/** Returns one finding for each channel, in their order. */
 export async function examineChannels(
   rest: REST,
   guildId: string,
   channels: readonly string[],
 ): Promise<readonly Finding[]> {
   if (channels.length === 0) return [];
-  const bot = botOn(rest, guildId);
-  // Each channel tells of it; without any that can be read nobody would wait for it.
+  const bot = fetchBotMember(rest, guildId);
+  // The finding of each channel reports this error. If no channel can be read, nobody would await it.
   bot.catch(() => {});
   return await Promise.all(
     channels.map(async (id) => {
       const about = `Discord: channel ${id}`;
       try {
         const channel = (await rest.get(Routes.channel(snowflake(id)))) as APIChannel;
-        return { about, ...judged(channel, guildId, await bot) };
+        return { about, ...judgeChannel(channel, guildId, await bot) };
       } catch (error) {
         const { why, next } = explained(error, about).failure;
         return { about, state: 'wrong', says: why, remedy: next };
@@ -66,36 +66,43 @@ export async function examineChannels(
   );
 }
 
-async function botOn(rest: REST, guildId: string): Promise<Bot> {
+async function fetchBotMember(rest: REST, guildId: string): Promise<BotMember> {
   const { id } = (await rest.get(Routes.user('@me'))) as APIUser;
   const { roles } = (await rest.get(Routes.guildMember(snowflake(guildId), id))) as APIGuildMember;
-  const all = (await rest.get(Routes.guildRoles(guildId))) as APIRole[];
+  const serverRoles = (await rest.get(Routes.guildRoles(guildId))) as APIRole[];
   // Everybody has the role that carries the server's own id.
-  const own = all.filter((role) => role.id === guildId || roles.includes(role.id));
-  return { id, roles, permissions: own.reduce((sum, { permissions }) => sum | BigInt(permissions), 0n) };
+  const botRoles = serverRoles.filter((role) => role.id === guildId || roles.includes(role.id));
+  return { id, roles, permissions: botRoles.reduce((sum, { permissions }) => sum | BigInt(permissions), 0n) };
 }
 
-const nameOf = ({ id, name }: APIChannel): string => `#${name ?? id}`;
+const channelName = ({ id, name }: APIChannel): string => `#${name ?? id}`;
 
-/** `#cases is a forum, …`; undefined: messages can be posted there. */
+/** Says why nothing can be posted in the channel (`#cases is a forum, …`); undefined where something can. */
 export function takesNoMessages(channel: APIChannel): string | undefined {
   const why = NO_MESSAGES.get(channel.type);
-  return why && `${nameOf(channel)} ${why}`;
+  return why && `${channelName(channel)} ${why}`;
 }
 
-function judged(channel: APIChannel, guildId: string, bot: Bot): Omit<Finding, 'about'> {
-  const name = nameOf(channel);
+function judgeChannel(channel: APIChannel, guildId: string, bot: BotMember): Omit<Finding, 'about'> {
+  const name = channelName(channel);
   if (!('guild_id' in channel) || channel.guild_id !== guildId)
-    return { state: 'wrong', says: `${name} is not on the server that the config names`, remedy: NAMED };
+    return { state: 'wrong', says: `${name} is not on the server that the config names`, remedy: NAME_A_TEXT_CHANNEL };
   const says = takesNoMessages(channel);
-  if (says) return { state: 'wrong', says, remedy: NAMED };
+  if (says) return { state: 'wrong', says, remedy: NAME_A_TEXT_CHANNEL };
   const threadless = NO_THREADS.get(channel.type);
   if (threadless)
-    return { state: 'warning', says: `${name} ${threadless}: details in threads are missing there`, remedy: NAMED };
-  const may = permissionsIn(channel as APIGuildChannel, guildId, bot);
-  const lacking = (names: Record<string, bigint>) =>
-    Object.entries(names).flatMap(([called, bit]) => ((may & bit) === 0n ? [called] : []));
-  const [needed, useful] = [lacking(NEEDED), lacking(USEFUL)];
+    return {
+      state: 'warning',
+      says: `${name} ${threadless}: details in threads are missing there`,
+      remedy: NAME_A_TEXT_CHANNEL,
+    };
+  const granted = permissionsIn(channel as APIGuildChannel, guildId, bot);
+  const lacking = (wanted: Record<string, bigint>) =>
+    Object.entries(wanted)
+      .filter(([, bit]) => (granted & bit) === 0n)
+      .map(([permission]) => permission);
+  const needed = lacking(NEEDED);
+  const useful = lacking(USEFUL);
   if (needed.length + useful.length === 0) return { state: 'ok', says: `the bot can post in ${name}` };
   const lacks = `the bot lacks ${[...needed, ...useful].join(', ')} in ${name}`;
   return {
@@ -105,14 +112,15 @@ function judged(channel: APIChannel, guildId: string, bot: Bot): Omit<Finding, '
   };
 }
 
-/** In the order of Discord's documents, "Permission Overwrites": everybody's, those of the roles together, the bot's own. */
-function permissionsIn({ permission_overwrites = [] }: APIGuildChannel, guildId: string, bot: Bot): bigint {
+/** Overwrites apply in the order of Discord's docs ("Permission Overwrites"): everybody's, those of the roles together, the bot's own. */
+function permissionsIn({ permission_overwrites = [] }: APIGuildChannel, guildId: string, bot: BotMember): bigint {
   if ((bot.permissions & PermissionFlagsBits.Administrator) !== 0n) return ~0n;
-  const steps = [[guildId], bot.roles, [bot.id]];
-  return steps.reduce((may, ids) => {
-    const own = permission_overwrites.filter(({ id }) => ids.includes(id));
-    const denied = own.reduce((sum, { deny }) => sum | BigInt(deny), 0n);
-    const allowed = own.reduce((sum, { allow }) => sum | BigInt(allow), 0n);
-    return (may & ~denied) | allowed;
-  }, bot.permissions);
+  let granted = bot.permissions;
+  for (const ids of [[guildId], bot.roles, [bot.id]]) {
+    const overwrites = permission_overwrites.filter(({ id }) => ids.includes(id));
+    const denied = overwrites.reduce((bits, { deny }) => bits | BigInt(deny), 0n);
+    const allowed = overwrites.reduce((bits, { allow }) => bits | BigInt(allow), 0n);
+    granted = (granted & ~denied) | allowed;
+  }
+  return granted;
 }

@@ -15,7 +15,7 @@ import {
 /** A root command as Discord stores it, in the words of its API. */
 export interface DiscordCommand {
   readonly name: string;
-  /** Left out: typed with a slash. */
+  /** A slash command has no type. */
   readonly type?: ApplicationCommandType.User;
   readonly description: string;
   readonly options?: readonly (StringOption | Subcommand)[];
@@ -40,27 +40,30 @@ interface StringOption {
   readonly choices?: readonly { readonly name: string; readonly value: string }[];
 }
 
-/** Verbs tried in this order for a noun that is a command itself although it has verbs (`/cluster show`). */
-const VERBS_OF_A_NOUN = ['show', 'status', 'all', 'this'];
+/** On Discord a noun with verbs cannot be a command itself. It gets the first of these that is free: `/cluster show`. */
+const DEFAULT_VERBS = ['show', 'status', 'all', 'this'];
 
 /** Where each command is found on Discord: `ct create` → root `ct`, verb `create`; `quorum` → root `quorum`, no verb. */
-interface Spot {
+interface CommandPath {
   readonly root: string;
   readonly verb?: string;
   readonly entry: MenuEntry;
 }
 
-/** All root commands of the menu, nouns first come first. Throws Failed internal when Discord would refuse one. */
+/** The root commands for the menu, in the order of their nouns. Throws Failed internal when Discord would refuse one. */
 export function discordCommands(menu: readonly MenuEntry[]): DiscordCommand[] {
-  const roots = [...Map.groupBy(spots(menu), (spot) => spot.root)].map(([root, spots]) => command(root, spots));
-  if (roots.length > COMMANDS_MAX) unfit('the menu', `has ${roots.length} nouns, Discord allows ${COMMANDS_MAX}`);
-  return menu.some(({ name }) => name === PERSON_COMMAND) ? [...roots, onPerson] : roots;
+  const roots = [...Map.groupBy(commandPaths(menu), (path) => path.root)].map(([root, paths]) =>
+    buildRootCommand(root, paths),
+  );
+  if (roots.length > COMMANDS_MAX) failAsUnfit('the menu', `has ${roots.length} nouns, Discord allows ${COMMANDS_MAX}`);
+  if (menu.some(({ name }) => name === PERSON_COMMAND)) roots.push(PERSON_MENU_COMMAND);
+  return roots;
 }
 
-/** In the menu of a person: the form of this command, with them filled in. */
+/** The context menu of a person opens the form of this command, with that person filled in. */
 export const PERSON_COMMAND = 'ssh grant';
 export const PERSON_MENU = 'SSH access…';
-const onPerson: DiscordCommand = {
+const PERSON_MENU_COMMAND: DiscordCommand = {
   name: PERSON_MENU,
   type: ApplicationCommandType.User,
   description: '',
@@ -70,107 +73,118 @@ const onPerson: DiscordCommand = {
 
 /** Finds a menu entry by what Discord calls it: the root command and its subcommand, if any. */
 export function finder(menu: readonly MenuEntry[]): (root: string, verb?: string) => MenuEntry | undefined {
-  const path = (root: string, verb?: string) => (verb === undefined ? root : `${root} ${verb}`);
-  const known = new Map(spots(menu).map((spot) => [path(spot.root, spot.verb), spot.entry]));
-  return (root, verb) => known.get(path(root, verb));
+  const joinWords = (root: string, verb?: string) => (verb === undefined ? root : `${root} ${verb}`);
+  const entries = new Map(commandPaths(menu).map((path) => [joinWords(path.root, path.verb), path.entry]));
+  return (root, verb) => entries.get(joinWords(root, verb));
 }
 
-/** Both names of a command: what people typed in earlier releases goes on working. */
-const bothNames = (menu: readonly MenuEntry[]): MenuEntry[] =>
+/** A command is registered under both of its names, so that what people typed in earlier releases goes on working. */
+const withOtherNames = (menu: readonly MenuEntry[]): MenuEntry[] =>
   menu.flatMap((entry) => (entry.otherName === undefined ? [entry] : [entry, { ...entry, name: entry.otherName }]));
 
-function spots(entries: readonly MenuEntry[]): Spot[] {
-  const menu = bothNames(entries);
+function commandPaths(entries: readonly MenuEntry[]): CommandPath[] {
+  const menu = withOtherNames(entries);
   const taken = new Set(menu.map((entry) => entry.name));
   return menu.map((entry) => {
     const [root = '', ...words] = entry.name.split(' ');
     if (words.length > 0) return { root, verb: words.join('-'), entry };
     const hasVerbs = menu.some((other) => other.name.startsWith(`${root} `));
     if (!hasVerbs) return { root, entry };
-    const verb = VERBS_OF_A_NOUN.find((word) => !taken.has(`${root} ${word}`));
-    return verb ? { root, verb, entry } : unfit(root, 'is a command and a noun, and no verb is left for it');
+    const verb = DEFAULT_VERBS.find((word) => !taken.has(`${root} ${word}`));
+    if (!verb) failAsUnfit(root, 'is a command and a noun, and no verb is left for it');
+    return { root, verb, entry };
   });
 }
 
-function command(root: string, spots: readonly Spot[]): DiscordCommand {
-  const first = spots[0]!;
-  const plain = first.verb === undefined;
-  const options: (StringOption | Subcommand)[] = plain ? optionsOf(first.entry) : spots.map(subcommand);
-  const made: DiscordCommand = {
-    name: named(root, root),
-    description: described(plain ? first.entry.summary : `${root}: ${spots.map((spot) => spot.verb).join(', ')}`, root),
-    ...(options.length > 0 && { options: atMost(options, COMMAND_OPTIONS_MAX, root) }),
+function buildRootCommand(root: string, paths: readonly CommandPath[]): DiscordCommand {
+  const { summary, options } = contentOfRoot(root, paths);
+  const command: DiscordCommand = {
+    name: checkName(root, root),
+    description: fitDescription(summary, root),
+    ...(options.length > 0 && { options: checkCount(options, COMMAND_OPTIONS_MAX, root) }),
     default_member_permissions: 0,
     contexts: [InteractionContextType.Guild],
   };
-  const size = weight(made);
-  if (size > COMMAND_TOTAL_MAX) unfit(root, `holds ${size} characters, Discord allows ${COMMAND_TOTAL_MAX}`);
-  return made;
+  const size = weight(command);
+  if (size > COMMAND_TOTAL_MAX) failAsUnfit(root, `holds ${size} characters, Discord allows ${COMMAND_TOTAL_MAX}`);
+  return command;
 }
 
-function subcommand({ verb, entry }: Spot): Subcommand {
-  const options = optionsOf(entry);
-  return {
+/** A root is either a command with options of its own, or it has a subcommand for each verb. */
+function contentOfRoot(
+  root: string,
+  paths: readonly CommandPath[],
+): { summary: string; options: (StringOption | Subcommand)[] } {
+  const subcommands: Subcommand[] = [];
+  for (const { verb, entry } of paths) {
+    if (verb === undefined) return { summary: entry.summary, options: buildOptions(entry) };
+    subcommands.push(buildSubcommand(verb, entry));
+  }
+  return { summary: `${root}: ${subcommands.map(({ name }) => name).join(', ')}`, options: subcommands };
+}
+
+function buildSubcommand(verb: string, entry: MenuEntry): Subcommand {
+  const options = buildOptions(entry);
+  const subcommand: Subcommand = {
     type: ApplicationCommandOptionType.Subcommand,
-    name: named(verb!, entry.name),
-    description: described(entry.summary, entry.name),
-    ...(options.length > 0 && { options }),
+    name: checkName(verb, entry.name),
+    description: fitDescription(entry.summary, entry.name),
   };
+  return options.length > 0 ? { ...subcommand, options } : subcommand;
 }
 
-/** Required options first, or Discord refuses the command. */
-function optionsOf(entry: MenuEntry): StringOption[] {
+/** Required options come first, or Discord refuses the command. */
+function buildOptions(entry: MenuEntry): StringOption[] {
   const sorted = [...entry.options].sort((a, b) => Number(b.required) - Number(a.required));
-  return atMost(
-    sorted.map((option) => stringOption(option, entry.name)),
+  return checkCount(
+    sorted.map((option) => buildOption(option, entry.name)),
     COMMAND_OPTIONS_MAX,
     entry.name,
   );
 }
 
-function stringOption(option: MenuOption, owner: string): StringOption {
-  const closed = closedList(option);
-  return {
+function buildOption(option: MenuOption, owner: string): StringOption {
+  let built: StringOption = {
     type: ApplicationCommandOptionType.String,
-    name: named(option.name, `${owner} ${option.name}`),
-    description: described(option.summary, `${owner} ${option.name}`),
-    ...(option.required && { required: true as const }),
-    ...(closed
-      ? { choices: closed.map((value) => ({ name: value, value })) }
-      : (option.completes || option.choices) && { autocomplete: true as const }),
+    name: checkName(option.name, `${owner} ${option.name}`),
+    description: fitDescription(option.summary, `${owner} ${option.name}`),
   };
+  if (option.required) built = { ...built, required: true };
+  const choices = fixedChoices(option);
+  if (choices) return { ...built, choices: choices.map((value) => ({ name: value, value })) };
+  if (option.completes || option.choices) return { ...built, autocomplete: true };
+  return built;
 }
 
-/** Choices Discord can hold; a longer list is completed while typing instead. */
-function closedList({ choices }: MenuOption): readonly string[] | undefined {
-  const fits = choices && choices.length > 0 && choices.length <= COMMAND_CHOICES_MAX;
-  return fits && choices.every((value) => value !== '' && value.length <= CHOICE_MAX) ? choices : undefined;
+/** The choices of an option, if Discord can hold them. A longer list is completed while typing instead. */
+function fixedChoices({ choices }: MenuOption): readonly string[] | undefined {
+  if (!choices || choices.length === 0 || choices.length > COMMAND_CHOICES_MAX) return undefined;
+  if (choices.some((value) => value === '' || value.length > CHOICE_MAX)) return undefined;
+  return choices;
 }
 
-/** Characters Discord counts for one root command: every name, description and choice value in it. */
-export function weight(command: DiscordCommand): number {
-  const own = (part: { name: string; description: string }) => part.name.length + part.description.length;
-  const option = (part: StringOption | Subcommand): number => {
-    const inner = 'options' in part ? (part.options ?? []).reduce((sum, one) => sum + option(one), 0) : 0;
-    const choices = 'choices' in part ? (part.choices ?? []) : [];
-    return own(part) + inner + choices.reduce((sum, one) => sum + one.name.length + one.value.length, 0);
-  };
-  return own(command) + (command.options ?? []).reduce((sum, one) => sum + option(one), 0);
+/** Counts the characters of a root command as Discord does: every name, description and choice value in it. */
+export function weight(part: DiscordCommand | Subcommand | StringOption): number {
+  let characters = part.name.length + part.description.length;
+  if ('options' in part) for (const option of part.options ?? []) characters += weight(option);
+  if ('choices' in part) for (const { name, value } of part.choices ?? []) characters += name.length + value.length;
+  return characters;
 }
 
-function named(name: string, owner: string): string {
+function checkName(name: string, owner: string): string {
   if (COMMAND_NAME.test(name) && name === name.toLowerCase()) return name;
-  return unfit(owner, `cannot be called "${visible(name)}" on Discord: 1 to 32 small letters, digits, - or _`);
+  return failAsUnfit(owner, `cannot be called "${visible(name)}" on Discord: 1 to 32 small letters, digits, - or _`);
 }
 
-const described = (summary: string, fallback: string): string =>
+const fitDescription = (summary: string, fallback: string): string =>
   cut(visible(summary).trim() || fallback, COMMAND_DESCRIPTION_MAX);
 
-function atMost<T>(list: readonly T[], max: number, owner: string): T[] {
-  return list.length <= max ? [...list] : unfit(owner, `has ${list.length} parts, Discord allows ${max}`);
+function checkCount<T>(list: readonly T[], max: number, owner: string): T[] {
+  if (list.length > max) failAsUnfit(owner, `has ${list.length} parts, Discord allows ${max}`);
+  return [...list];
 }
 
-function unfit(owner: string, why: string): never {
+function failAsUnfit(owner: string, why: string): never {
   return fail('internal', {
     what: 'Slash commands do not fit on Discord',
     why: `${owner} ${why}`,

@@ -1,14 +1,16 @@
-const REMEMBERED = 5000;
+import { forgetOldest } from '../../src/core/forget-oldest.ts';
 
-/** Remembers the latest ids, far more than a resumed gateway session replays. */
+const MAX_IDS = 5000;
+
+/** Remembers the ids of the latest interactions, far more than a resumed gateway session replays. */
 export class Recent {
-  private readonly ids = new Set<string>();
+  readonly #ids = new Set<string>();
 
-  /** True the first time an id is shown. */
+  /** Returns true only the first time that it is given an id. */
   isNew(id: string): boolean {
-    if (this.ids.has(id)) return false;
-    this.ids.add(id);
-    if (this.ids.size > REMEMBERED) this.ids.delete(this.ids.values().next().value!);
+    if (this.#ids.has(id)) return false;
+    this.#ids.add(id);
+    forgetOldest(this.#ids, MAX_IDS);
     return true;
   }
 }

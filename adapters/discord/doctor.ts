@@ -7,7 +7,6 @@ import {
   Routes,
 } from 'discord.js';
 import type { MenuEntry } from '../../src/core/chat.ts';
-import { Failed } from '../../src/core/failure.ts';
 import type { Finding } from '../../src/core/finding.ts';
 import { snowflake } from './api.ts';
 import { examineChannels } from './channels.ts';
@@ -20,89 +19,98 @@ export interface DiscordToExamine {
   readonly botToken: string;
   readonly guildId: string;
   readonly apiUrl: string;
-  /** Channels the config names. */
+  /** The channels that the config names. */
   readonly channels: readonly string[];
-  /** Roles the config names. */
+  /** The roles that the config names. */
   readonly roles: readonly string[];
 }
 
-/** Token, server, channels, roles, and whether the commands there are those of this version. Changes nothing. */
+/** Checks the token, the server, channels, roles, and whether the commands are those of this version. Changes nothing. */
 export async function examineDiscord(
   { botToken, guildId, apiUrl, channels, roles }: DiscordToExamine,
   menu: readonly MenuEntry[],
 ): Promise<readonly Finding[]> {
   const rest = newRest(apiUrl, botToken, 0);
-  const look = async (about: string, what: () => Promise<Finding>): Promise<Finding> => {
-    try {
-      return await what();
-    } catch (error) {
-      const { failure } = error instanceof Failed ? error : explained(error, about);
-      return { about, state: 'wrong', says: failure.why, remedy: failure.next };
-    }
-  };
-  let application = '';
-  let bot = '';
-  const token = await look('Discord: bot token', async () => {
-    const self = (await rest.get(Routes.currentApplication())) as Partial<APIApplication>;
-    application = self.id ?? '';
-    bot = self.bot?.id ?? application;
-    return { about: 'Discord: bot token', state: 'ok', says: `accepted as ${self.name ?? 'an application'}` };
-  });
-  if (application === '') {
-    closeRest(rest);
-    return [token];
-  }
   try {
-    return [
-      token,
-      await look('Discord: server', async () => {
-        try {
-          await rest.get(Routes.guild(snowflake(guildId)));
-          return { about: 'Discord: server', state: 'ok', says: 'the bot is on it' };
-        } catch (error) {
-          const { why } = explained(error, 'server').failure;
-          const remedy = `invite it: ${inviteUrl(application)}`;
-          return { about: 'Discord: server', state: 'wrong', says: why, remedy };
-        }
-      }),
-      await look('Discord: commands', async () => {
-        const about = 'Discord: commands';
-        const { changed, added, altered, removed } = await compareCommands(rest, application, guildId, menu);
-        if (!changed) return { about, state: 'ok', says: 'as this version has them' };
-        const says = `${added.length} missing, ${altered.length} of another version, ${removed.length} too many`;
-        return { about, state: 'wrong', says, remedy: 'bascule setup discord' };
-      }),
-      ...(await examineChannels(rest, guildId, channels)),
-      ...(roles.length === 0 ? [] : await rolesThere(rest, guildId, bot, roles)),
-    ];
+    const about = 'Discord: bot token';
+    let application: Partial<APIApplication>;
+    try {
+      application = (await rest.get(Routes.currentApplication())) as Partial<APIApplication>;
+    } catch (error) {
+      return [failedFinding(about, error)];
+    }
+    const findings: Finding[] = [{ about, state: 'ok', says: `accepted as ${application.name ?? 'an application'}` }];
+    if (!application.id) return findings;
+    findings.push(await examineServer(rest, application.id, guildId));
+    findings.push(await examineCommands(rest, application.id, guildId, menu));
+    findings.push(...(await examineChannels(rest, guildId, channels)));
+    const botId = application.bot?.id ?? application.id;
+    if (roles.length > 0) findings.push(...(await examineRoles(rest, guildId, botId, roles)));
+    return findings;
   } finally {
     closeRest(rest);
   }
 }
 
-async function rolesThere(rest: REST, guildId: string, bot: string, wanted: readonly string[]): Promise<Finding[]> {
-  let there: APIRole[];
-  let own: readonly string[];
+function failedFinding(about: string, error: unknown): Finding {
+  const { why, next } = explained(error, about).failure;
+  return { about, state: 'wrong', says: why, remedy: next };
+}
+
+async function examineServer(rest: REST, application: string, guildId: string): Promise<Finding> {
+  const about = 'Discord: server';
   try {
-    there = (await rest.get(Routes.guildRoles(snowflake(guildId)))) as APIRole[];
-    own = ((await rest.get(Routes.guildMember(snowflake(guildId), bot))) as APIGuildMember).roles;
+    await rest.get(Routes.guild(snowflake(guildId)));
+    return { about, state: 'ok', says: 'the bot is on it' };
   } catch (error) {
-    const { why, next } = explained(error, 'roles').failure;
-    return [{ about: 'Discord: roles', state: 'wrong', says: why, remedy: next }];
+    return { ...failedFinding(about, error), remedy: `invite it: ${inviteUrl(application)}` };
   }
-  const mayCallAll = there.some(
-    ({ id, permissions }) => (id === guildId || own.includes(id)) && (BigInt(permissions) & CALLS_ALL) !== 0n,
+}
+
+async function examineCommands(
+  rest: REST,
+  application: string,
+  guildId: string,
+  menu: readonly MenuEntry[],
+): Promise<Finding> {
+  const about = 'Discord: commands';
+  try {
+    const { changed, added, altered, removed } = await compareCommands(rest, application, guildId, menu);
+    if (!changed) return { about, state: 'ok', says: 'as this version has them' };
+    const says = `${added.length} missing, ${altered.length} of another version, ${removed.length} too many`;
+    return { about, state: 'wrong', says, remedy: 'bascule setup discord' };
+  } catch (error) {
+    return failedFinding(about, error);
+  }
+}
+
+async function examineRoles(
+  rest: REST,
+  guildId: string,
+  botId: string,
+  roleIds: readonly string[],
+): Promise<Finding[]> {
+  let serverRoles: APIRole[];
+  let botRoles: readonly string[];
+  try {
+    serverRoles = (await rest.get(Routes.guildRoles(snowflake(guildId)))) as APIRole[];
+    botRoles = ((await rest.get(Routes.guildMember(snowflake(guildId), botId))) as APIGuildMember).roles;
+  } catch (error) {
+    return [failedFinding('Discord: roles', error)];
+  }
+  const mayMentionAll = serverRoles.some(
+    ({ id, permissions }) => (id === guildId || botRoles.includes(id)) && (BigInt(permissions) & MENTIONS_ALL) !== 0n,
   );
-  return wanted.map((id) => {
+  return roleIds.map((id) => {
     const about = `Discord: role ${id}`;
-    const role = there.find((one) => one.id === id);
+    const role = serverRoles.find((candidate) => candidate.id === id);
     if (!role)
       return { about, state: 'wrong', says: 'there is no such role', remedy: 'check the role id in the config' };
-    if (role.mentionable || mayCallAll) return { about, state: 'ok', says: role.name };
+    if (role.mentionable || mayMentionAll) return { about, state: 'ok', says: role.name };
     const remedy = 'Server Settings, Roles: allow anyone to @mention it';
     return { about, state: 'warning', says: `${role.name} cannot be called: the bot may not mention it`, remedy };
   });
 }
 
-/** Administrator, or Mention Everyone: whoever has one may mention every role. */
-const CALLS_ALL = PermissionFlagsBits.Administrator | PermissionFlagsBits.MentionEveryone;
+/** With either of these permissions the bot may mention every role. */
+const MENTIONS_ALL = PermissionFlagsBits.Administrator | PermissionFlagsBits.MentionEveryone;

@@ -3,11 +3,12 @@ import type { Posted } from '../../src/core/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { isTransient } from './errors.ts';
 
-/** At most one edit of a message in this time; more often runs into the rate limit of its channel. */
+/** A message is edited at most once in this time; more edits run into the rate limit of its channel. */
 export const EDIT_EVERY_MS = 2000;
-/** Waits before trying a broken edit again; discord.js has by then tried four times itself. */
-const PATIENCE_MS = [2000, 4000, 8000, 16_000];
+/** These are the pauses before a failed edit is tried again; discord.js has by then tried four times itself. */
+const RETRY_PAUSES_MS = [2000, 4000, 8000, 16_000];
 
+/** The edits that one message is waiting for. */
 interface Slot {
   readonly posted: Posted;
   next?: Card;
@@ -33,11 +34,11 @@ export interface Edits {
 export function edits(send: (posted: Posted, card: Card) => Promise<void>, clock: Clock): Edits {
   const slots = new Map<string, Slot>();
   const running = new Set<Promise<void>>();
-  const hurry = new AbortController();
+  const flushing = new AbortController();
 
   async function deliver(slot: Slot): Promise<void> {
-    for (let tries = 0; ; tries++) {
-      const card = slot.next!;
+    for (let tries = 0; slot.next; tries++) {
+      const card = slot.next;
       const waiting = slot.waiting;
       slot.next = undefined;
       slot.waiting = [];
@@ -46,29 +47,29 @@ export function edits(send: (posted: Posted, card: Card) => Promise<void>, clock
         for (const waiter of waiting) waiter.resolve();
         return;
       } catch (error) {
-        const pause = PATIENCE_MS[tries];
-        if (pause === undefined || !isTransient(error) || hurry.signal.aborted) {
+        const pauseMs = RETRY_PAUSES_MS[tries];
+        if (pauseMs === undefined || !isTransient(error) || flushing.signal.aborted) {
           for (const waiter of waiting) waiter.reject(error);
           return;
         }
-        await clock.wait(pause, hurry.signal);
+        await clock.wait(pauseMs, flushing.signal);
         slot.next ??= card;
         slot.waiting = [...waiting, ...slot.waiting];
       }
     }
   }
 
-  async function run(key: string, slot: Slot): Promise<void> {
+  async function drain(key: string, slot: Slot): Promise<void> {
     while (slot.next) {
       await deliver(slot);
-      await clock.wait(EDIT_EVERY_MS, hurry.signal);
+      await clock.wait(EDIT_EVERY_MS, flushing.signal);
     }
     slots.delete(key);
   }
 
   function start(key: string, slot: Slot): void {
     slots.set(key, slot);
-    const work = run(key, slot).finally(() => running.delete(work));
+    const work = drain(key, slot).finally(() => running.delete(work));
     running.add(work);
   }
 
@@ -82,7 +83,7 @@ export function edits(send: (posted: Posted, card: Card) => Promise<void>, clock
       return done;
     },
     async flush() {
-      hurry.abort();
+      flushing.abort();
       await Promise.all(running);
     },
   };

@@ -21,45 +21,45 @@ export function isBarred(error: unknown): boolean {
   return code === MISSING_ACCESS || code === MISSING_PERMISSIONS;
 }
 
-/** Worth another try, since nothing about the request was wrong: Discord or the way to it was broken. */
+/** Whether another try may work: the request was fine, but Discord or the way to it was broken. */
 export function isTransient(error: unknown): boolean {
   if (error instanceof DiscordAPIError) return error.status === 429 || refusal(codeOf(error))?.kind === 'unavailable';
-  return error instanceof HTTPError || isNetwork(error) || isTokenless(error);
+  return error instanceof HTTPError || isNetworkError(error) || isTokenForgotten(error);
 }
 
 /** Errors of the connection carry a code, and time-outs a name; what has neither is a mistake of ours. */
-function isNetwork(error: unknown): boolean {
+function isNetworkError(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   return networkCode(error) !== error.name || error.name === 'AbortError' || error.name === 'TimeoutError';
 }
 
 /** discord.js forgets the token after a 401 and then refuses to send anything. */
-function isTokenless(error: unknown): boolean {
+function isTokenForgotten(error: unknown): boolean {
   return error instanceof Error && error.message.startsWith('Expected token');
 }
 
 /**
- * What went wrong in our words. The cause is left out on purpose: discord.js errors carry the URL of the call, and
+ * Turns any error into a failure for people. The cause is left out on purpose: discord.js errors carry the URL of the call, and
  * with it the token of the interaction.
  */
 export function explained(error: unknown, what: string): Failed {
   if (error instanceof Failed) return error;
-  if (error instanceof DiscordAPIError) return new Failed(answered(error, what));
+  if (error instanceof DiscordAPIError) return new Failed(explainApiError(error, what));
   if (error instanceof HTTPError)
-    return new Failed(broken(what, `Discord answered ${error.status}`, 'unknown', error.status));
+    return new Failed(outage(what, `Discord answered ${error.status}`, 'unknown', error.status));
   const tls = tlsProblem(networkCode(error));
   if (tls)
     return new Failed(
       failure('unavailable', { what, why: `Discord was not asked: ${tls.why}`, next: tls.next, sent: 'no' }),
     );
   if (isTransient(error)) {
-    return new Failed(broken(what, `Discord could not be reached (${networkCode(error)})`, sentOf(error)));
+    return new Failed(outage(what, `Discord could not be reached (${networkCode(error)})`, wasSent(error)));
   }
   const why = `an error in Bascule (${networkCode(error)})`;
   return new Failed(failure('internal', { what, why, next: 'report this with the log', sent: 'unknown' }));
 }
 
-function broken(what: string, why: string, sent: Sent, status?: number): Failure {
+function outage(what: string, why: string, sent: Sent, status?: number): Failure {
   return failure('unavailable', {
     what,
     why,
@@ -69,13 +69,14 @@ function broken(what: string, why: string, sent: Sent, status?: number): Failure
   });
 }
 
-function answered(error: DiscordAPIError, what: string): Failure {
-  const known = refusal(codeOf(error));
-  const why = known
-    ? `${known.why} (Discord: ${error.message}, ${error.code})`
-    : `Discord says: ${error.message} (${error.code})`;
-  const text = { what, why, sent: 'refused' as const, status: error.status };
-  if (known) return failure(known.kind, { ...text, next: known.next });
+function explainApiError(error: DiscordAPIError, what: string): Failure {
+  const listed = refusal(codeOf(error));
+  const common = { what, sent: 'refused' as const, status: error.status };
+  if (listed) {
+    const why = `${listed.why} (Discord: ${error.message}, ${error.code})`;
+    return failure(listed.kind, { ...common, why, next: listed.next });
+  }
+  const text = { ...common, why: `Discord says: ${error.message} (${error.code})` };
   if (interactionIsOver(error) && error.code !== 0) {
     return failure('refused', { ...text, next: 'ask again: an answer must come within 15 minutes' });
   }
@@ -84,11 +85,11 @@ function answered(error: DiscordAPIError, what: string): Failure {
   return failure('refused', { ...text, next: 'report this with the log' });
 }
 
-/** Connections that were never made; everything else may have reached Discord. */
-const NEVER_LEFT = new Set(['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'ENETUNREACH', 'UND_ERR_CONNECT_TIMEOUT']);
+/** With these codes no connection was ever made; after any other, the call may have reached Discord. */
+const NEVER_CONNECTED = new Set(['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'ENETUNREACH', 'UND_ERR_CONNECT_TIMEOUT']);
 
-function sentOf(error: unknown): Sent {
-  return isTokenless(error) || NEVER_LEFT.has(networkCode(error)) ? 'no' : 'unknown';
+function wasSent(error: unknown): Sent {
+  return isTokenForgotten(error) || NEVER_CONNECTED.has(networkCode(error)) ? 'no' : 'unknown';
 }
 
 /** `ECONNREFUSED`, or the name of the error when it has no code; never its message, which may hold a URL. */
@@ -99,9 +100,10 @@ export function networkCode(error: unknown): string {
   return error.name;
 }
 
-/** What the log should hold of an error: our words, and for a mistake of ours where it was made. */
+/** The log gets our explanation of an error and, for a bug of ours, its stack. */
 export function logged(error: unknown, what: string): { reason: string; stack?: string } {
   const { kind, why } = explained(error, what).failure;
-  const ours = kind === 'internal' && error instanceof Error && !(error instanceof Failed);
-  return { reason: why, ...(ours && error.stack && { stack: error.stack }) };
+  const isOurBug = kind === 'internal' && error instanceof Error && !(error instanceof Failed);
+  if (isOurBug && error.stack) return { reason: why, stack: error.stack };
+  return { reason: why };
 }

@@ -1,4 +1,4 @@
-/** One thing worth a line in the log. Never holds tokens, URLs or what people wrote. */
+/** A line for the log. It never holds tokens, URLs or what people wrote. */
 export interface DiscordEvent {
   readonly level: 'info' | 'warn' | 'error';
   readonly says: string;

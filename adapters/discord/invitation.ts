@@ -1,6 +1,6 @@
 import { PermissionFlagsBits } from 'discord.js';
 
-/** What the bot may do on its server, as Discord's own settings call it. Without one of these no card appears. */
+/** If the bot lacks one of these permissions, no card appears. The keys are their names in Discord's settings. */
 export const NEEDED = {
   'View Channel': PermissionFlagsBits.ViewChannel,
   'Send Messages': PermissionFlagsBits.SendMessages,
@@ -14,8 +14,8 @@ export const USEFUL = {
   'Send Messages in Threads': PermissionFlagsBits.SendMessagesInThreads,
 };
 
-const PERMISSIONS = Object.values({ ...NEEDED, ...USEFUL }).reduce((all, one) => all | one, 0n);
+const PERMISSION_BITS = Object.values({ ...NEEDED, ...USEFUL }).reduce((bits, bit) => bits | bit, 0n);
 
-/** Where an admin of the server lets the bot in, with no more than it needs. */
+/** The link with which an admin adds the bot to a server, with no more permissions than it needs. */
 export const inviteUrl = (application: string): string =>
-  `https://discord.com/oauth2/authorize?client_id=${application}&scope=bot+applications.commands&permissions=${PERMISSIONS}`;
+  `https://discord.com/oauth2/authorize?client_id=${application}&scope=bot+applications.commands&permissions=${PERMISSION_BITS}`;

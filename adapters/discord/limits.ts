@@ -1,4 +1,5 @@
-/** What Discord accepts, in characters or pieces; sources of each number: limits.json discord.085 to discord.145. */
+/** Discord's limits, in characters or pieces. test/oracles/limits.json names the sources (discord.085 to discord.145). */
+
 export const CONTENT_MAX = 2000;
 export const EMBED_TITLE_MAX = 256;
 export const EMBED_DESCRIPTION_MAX = 4096;
@@ -14,9 +15,9 @@ export const MODAL_FIELDS_MAX = 5;
 export const MODAL_LABEL_MAX = 45;
 export const MODAL_HINT_MAX = 100;
 export const MODAL_INPUT_MAX = 4000;
-/** Bytes of one file on a server that nobody boosts: 10 MiB. */
+/** A file may have this many bytes on a server that nobody boosts. */
 export const FILE_MAX = 10 * 1024 ** 2;
-/** Of an attachment, read aloud. */
+/** This limits the description of an attachment, which screen readers read aloud. */
 export const ALT_MAX = 1024;
 export const NONCE_MAX = 25;
 export const THREAD_NAME_MAX = 100;
@@ -26,7 +27,7 @@ export const COMMAND_DESCRIPTION_MAX = 100;
 export const COMMAND_OPTIONS_MAX = 25;
 export const COMMAND_CHOICES_MAX = 25;
 export const COMMAND_TOTAL_MAX = 8000;
-/** Of both the shown name and the value of a choice. */
+/** This limits both the shown name and the value of a choice. */
 export const CHOICE_MAX = 100;
-/** Root commands of one server. */
+/** A server may have this many root commands. */
 export const COMMANDS_MAX = 100;

@@ -1,69 +1,78 @@
 import type { Part, Text } from '../../src/core/card.ts';
 import { partsOf, wordsOf } from '../../src/core/text/said.ts';
 import { cut, visible, visibleBlock } from '../../src/core/text/untrusted.ts';
+import { toSeconds } from '../../src/core/time-units.ts';
 
-/** Word joiner: breaks what looks like a mention or a fence where a backslash would be shown. It takes no room. */
-const BREAK = '\u2060';
+/** This invisible character breaks up a mention or a fence in places where a backslash would be shown. */
+const WORD_JOINER = '\u2060';
 
-/** Characters that mean something anywhere in a line. `<` opens mentions, timestamps, emoji and command links. */
-const ANYWHERE = /[\\*_~`|[\]<>]/g;
-/** Headings, subtext, lists and quotes; they count only where a line begins. */
+/** These characters mean something anywhere in a line. `<` opens mentions, timestamps, emoji and command links. */
+const INLINE_MARKUP = /[\\*_~`|[\]<>]/g;
+/** The marks of headings, subtext and lists count only where a line begins. */
 const AT_LINE_START = /^(\s*)([#+-]|\d+(?=\.\s))/;
 
 /**
- * One line of untrusted text as Discord markdown that shows exactly that text. Stricter than discord.js's
+ * Escapes one line of untrusted text, so that Discord shows exactly that text. This is stricter than discord.js's
  * escapeMarkdown, which leaves headings, lists and masked links alone by default and never touches the underscores
  * of a URL. Discord takes a backslash before any punctuation as "literally".
  */
 export function escaped(text: string): string {
   return visible(text)
-    .replace(ANYWHERE, '\\$&')
-    .replace(AT_LINE_START, (_, blank: string, mark: string) =>
-      /\d/.test(mark) ? `${blank}${mark}\\` : `${blank}\\${mark}`,
-    )
+    .replace(INLINE_MARKUP, '\\$&')
+    .replace(AT_LINE_START, (_, indent: string, mark: string) => indent + escapeLineMark(mark))
     .replace(/:\/\//g, '\\://')
     .replace(/@(?=everyone|here)/gi, '\\@');
 }
 
-/** {@link escaped}, at most `max` long after escaping, never cut within an escape. */
+/** In a numbered list it is the dot behind the number that must be escaped. */
+const escapeLineMark = (mark: string): string => (/\d/.test(mark) ? `${mark}\\` : `\\${mark}`);
+
+/** Escapes the text and cuts it to at most `max` characters, never within an escape. */
 export function escapedTo(text: string, max: number): string {
   for (let room = max; room > 0; room = Math.floor(room * 0.9)) {
-    const fits = escaped(cut(text, room));
-    if (fits.length <= max) return fits;
+    const candidate = escaped(cut(text, room));
+    if (candidate.length <= max) return candidate;
   }
   return '';
 }
 
-/** A line with its times and links, at most `max` long; words alone where that is too little. */
+/** Renders a line with its times and links. Where that is longer than `max`, only its words are shown. */
 export function lineTo(line: Text, max: number): string {
-  const whole = typeof line === 'string' ? undefined : partsOf(line).map(markup).join('');
-  return whole !== undefined && whole.length <= max ? whole : escapedTo(wordsOf(line), max);
+  if (typeof line !== 'string') {
+    const markdown = partsOf(line).map(renderPart).join('');
+    if (markdown.length <= max) return markdown;
+  }
+  return escapedTo(wordsOf(line), max);
 }
 
-function markup(part: Part): string {
+function renderPart(part: Part): string {
   if (typeof part === 'string') return escaped(part);
-  if ('says' in part) return part.url === undefined ? escaped(part.says) : `[${escaped(part.says)}](${part.url})`;
-  const at = Math.floor(part.at / 1000);
+  if ('says' in part) {
+    if (part.url === undefined) return escaped(part.says);
+    return `[${escaped(part.says)}](${part.url})`;
+  }
+  const at = Math.floor(toSeconds(part.at));
+  if (part.left === undefined) return `<t:${at}:f>`;
   // Only the relative form counts down in the reader's client.
-  return part.left === undefined ? `<t:${at}:f>` : `<t:${at}:t> (<t:${at}:R>)`;
+  return `<t:${at}:t> (<t:${at}:R>)`;
 }
 
-/** A line of a fenced block: verbatim, except that three backticks cannot be escaped in there (limits.json discord.145). */
+/** The lines of a code block stay verbatim, except for three backticks, which cannot be escaped there (discord.145 of the limits). */
 export function fencedLines(text: string, lineMax: number): string[] {
   return visibleBlock(text)
     .split('\n')
-    .map((line) => cut(line.replace(/``(?=`)/g, `\`\`${BREAK}`), lineMax));
+    .map((line) => cut(line.replace(/``(?=`)/g, `\`\`${WORD_JOINER}`), lineMax));
 }
 
 /**
- * Text for places that know no markup (footers, button labels, forms), with what would be a mention or a masked link
- * elsewhere taken apart, should a client ever read it as markup.
+ * Prepares text for places that know no markup (footers, button labels, forms). Mentions and masked links are broken up
+ * all the same, in case a client ever reads them as markup.
  */
 export function plain(text: string, max: number): string {
   return cut(
     visible(text)
       .trim()
-      .replace(/<(?=[@#/:at])|@(?=everyone|here)|\](?=\()/gi, `$&${BREAK}`),
+      .replace(/<(?=[@#/:at])|@(?=everyone|here)|\](?=\()/gi, `$&${WORD_JOINER}`),
     max,
   );
 }

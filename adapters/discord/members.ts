@@ -7,53 +7,53 @@ import { UNKNOWN_MEMBER, UNKNOWN_USER } from './refusals.ts';
 /** An approval never counts by a membership older than this. */
 const FRESH_MS = 10_000;
 
-interface Known {
-  /** When the question was sent, so that the answer is at most this old. */
+interface Lookup {
+  /** When the request was sent; its answer is no older than that. */
   readonly at: number;
   readonly roles: Promise<ReadonlySet<string>>;
 }
 
-/** Which roles people have in the server; one question per person and 10 s, shared by everybody who asks. */
-export function membership(calls: Calls, guildId: string, clock: Clock): Pick<Chat, 'groupsOf' | 'lastGroupsOf'> {
-  const known = new Map<string, Known>();
-  const told = new Map<string, { readonly at: number; readonly roles: ReadonlySet<string> }>();
+/** Looks up which roles people have on the server: once in 10 s for each person, shared by all who ask. */
+export function membership(api: Calls, guildId: string, clock: Clock): Pick<Chat, 'groupsOf' | 'lastGroupsOf'> {
+  const lookups = new Map<string, Lookup>();
+  const lastAnswers = new Map<string, { readonly at: number; readonly roles: ReadonlySet<string> }>();
 
-  async function ask(userId: string): Promise<ReadonlySet<string>> {
+  async function fetchRoles(userId: string): Promise<ReadonlySet<string>> {
     const at = clock.now();
     try {
-      const { roles } = await calls.member(guildId, userId);
+      const { roles } = await api.member(guildId, userId);
       // Everybody in a server has the role that carries the server's own id.
       const held = new Set([...roles, guildId]);
-      told.set(userId, { at, roles: held });
+      lastAnswers.set(userId, { at, roles: held });
       return held;
     } catch (error) {
       const code = codeOf(error);
       if (code === UNKNOWN_MEMBER || code === UNKNOWN_USER) {
-        told.delete(userId);
+        lastAnswers.delete(userId);
         return new Set();
       }
-      known.delete(userId);
+      lookups.delete(userId);
       throw explained(error, 'Discord roles of this person not read');
     }
   }
 
-  function forget(): void {
-    for (const [user, { at }] of known) if (clock.now() - at > FRESH_MS) known.delete(user);
-    for (const [user, { at }] of told) if (clock.now() - at > REMEMBERED_MS) told.delete(user);
+  function forgetExpired(): void {
+    for (const [user, { at }] of lookups) if (clock.now() - at > FRESH_MS) lookups.delete(user);
+    for (const [user, { at }] of lastAnswers) if (clock.now() - at > REMEMBERED_MS) lastAnswers.delete(user);
   }
 
   return {
     async groupsOf(userId, groups) {
       snowflake(userId);
-      forget();
-      const recent = known.get(userId) ?? { at: clock.now(), roles: ask(userId) };
-      known.set(userId, recent);
-      const roles = await recent.roles;
+      forgetExpired();
+      const lookup = lookups.get(userId) ?? { at: clock.now(), roles: fetchRoles(userId) };
+      lookups.set(userId, lookup);
+      const roles = await lookup.roles;
       return groups.filter((group) => roles.has(group));
     },
     lastGroupsOf(userId, groups) {
-      forget();
-      const roles = told.get(userId)?.roles;
+      forgetExpired();
+      const roles = lastAnswers.get(userId)?.roles;
       return groups.filter((group) => roles?.has(group));
     },
   };

@@ -24,20 +24,20 @@ export interface DiscordNamed {
 export interface DiscordSelf {
   readonly application: string;
   readonly name: string;
-  /** Who made the application, if it is no team. */
+  /** The user name of the application's owner, unless a team owns it. */
   readonly owner?: string;
 }
 
-/** Each throws Failed. */
+/** Every method throws Failed when Discord cannot be asked. */
 export interface NewBot {
   self(): Promise<DiscordSelf>;
-  /** Where the bot has been invited. */
+  /** The servers that the bot has been invited to. */
   servers(): Promise<readonly DiscordNamed[]>;
-  /** Where messages can be posted, in no order. */
+  /** The channels in which messages can be posted, in no order. */
   channels(server: string): Promise<readonly DiscordNamed[]>;
   /** Why the bot cannot post there, and what to do; undefined: it can. */
   problemIn(server: string, channel: string): Promise<string | undefined>;
-  /** People whose name begins so. It needs no privileged intent, as a list of all would. */
+  /** Finds people by the beginning of their name. Unlike a list of all, that needs no privileged intent. */
   members(server: string, name: string): Promise<readonly DiscordNamed[]>;
   close(): void;
 }
@@ -45,46 +45,50 @@ export interface NewBot {
 export function newBot(botToken: string, apiUrl: string): NewBot {
   const rest = newRest(apiUrl, botToken, 0);
   return {
-    self: () => ask(async () => selfOf((await rest.get(Routes.currentApplication())) as Partial<APIApplication>)),
+    self: () =>
+      explainErrors(async () =>
+        readApplication((await rest.get(Routes.currentApplication())) as Partial<APIApplication>),
+      ),
     servers: () =>
-      ask(async () => {
-        const all = (await rest.get(Routes.userGuilds())) as RESTAPIPartialCurrentUserGuild[];
-        return all.map(({ id, name }) => ({ id, name: visible(name) }));
+      explainErrors(async () => {
+        const listed = (await rest.get(Routes.userGuilds())) as RESTAPIPartialCurrentUserGuild[];
+        return listed.map(({ id, name }) => ({ id, name: visible(name) }));
       }),
     channels: (server) =>
-      ask(async () => {
-        const all = (await rest.get(Routes.guildChannels(snowflake(server)))) as APIChannel[];
-        return all
+      explainErrors(async () => {
+        const listed = (await rest.get(Routes.guildChannels(snowflake(server)))) as APIChannel[];
+        return listed
           .filter(({ type }) => type === ChannelType.GuildText || type === ChannelType.GuildAnnouncement)
           .map(({ id, name }) => ({ id, name: visible(name ?? id) }));
       }),
     async problemIn(server, channel) {
-      const [found] = await examineChannels(rest, server, [channel]);
-      return found?.state === 'wrong' ? `${found.says}. Next: ${found.remedy ?? 'run bascule doctor'}` : undefined;
+      const [finding] = await examineChannels(rest, server, [channel]);
+      if (finding?.state !== 'wrong') return undefined;
+      return `${finding.says}. Next: ${finding.remedy ?? 'run bascule doctor'}`;
     },
     members: (server, name) =>
-      ask(async () => {
+      explainErrors(async () => {
         const query = new URLSearchParams({ query: name.slice(0, 100), limit: '25' });
-        const all = (await rest.get(Routes.guildMembersSearch(snowflake(server)), { query })) as APIGuildMember[];
-        return all.filter(({ user }) => !user.bot).map(({ user, nick }) => personOf(user, nick ?? undefined));
+        const listed = (await rest.get(Routes.guildMembersSearch(snowflake(server)), { query })) as APIGuildMember[];
+        return listed.filter(({ user }) => !user.bot).map(({ user, nick }) => readPerson(user, nick ?? undefined));
       }),
     close: () => closeRest(rest),
   };
 }
 
-const selfOf = ({ id = '', name = 'the bot', owner, team }: Partial<APIApplication>): DiscordSelf => ({
+const readApplication = ({ id = '', name = 'the bot', owner, team }: Partial<APIApplication>): DiscordSelf => ({
   application: id,
   name: visible(name),
-  ...(owner && !team ? { owner: owner.username } : {}),
+  owner: team ? undefined : owner?.username,
 });
 
-const personOf = ({ id, username, global_name }: APIUser, nick?: string): DiscordNamed => ({
+const readPerson = ({ id, username, global_name }: APIUser, nick?: string): DiscordNamed => ({
   id,
   name: visible(nick ?? global_name ?? username),
   handle: visible(username),
 });
 
-async function ask<T>(work: () => Promise<T>): Promise<T> {
+async function explainErrors<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
@@ -92,16 +96,16 @@ async function ask<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-/** By how it looks: what people copy instead of the token. */
-const KINDS: readonly (readonly [RegExp, string])[] = [
+/** People often copy one of these instead of the token. */
+const LOOKALIKES: readonly (readonly [RegExp, string])[] = [
   [/^\d{17,20}$/, 'the application id'],
   [/^[0-9a-f]{64}$/, 'the public key'],
   [/^[\w-]{32}$/, 'the client secret'],
 ];
 
-/** What was pasted instead, in a sentence; undefined: it has the form of a bot token. */
+/** Says what was pasted instead of a bot token; undefined where the text has the form of one. */
 export function notABotToken(text: string): string | undefined {
   if (/^[\w-]{20,}\.[\w.-]{10,}$/.test(text)) return undefined;
-  const [, kind = 'not a bot token'] = KINDS.find(([pattern]) => pattern.test(text)) ?? [];
+  const [, kind = 'not a bot token'] = LOOKALIKES.find(([pattern]) => pattern.test(text)) ?? [];
   return `This is ${kind}. The bot token has three parts with dots between them: on the page Bot, press Reset Token`;
 }

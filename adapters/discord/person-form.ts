@@ -2,24 +2,24 @@ import type { Form } from '../../src/core/chat.ts';
 import { MODAL_FIELDS_MAX } from './limits.ts';
 import { form } from './render.ts';
 
-/** The form behind a command in the menu of a person. What stands in it is sent as that command. */
+/** Discord shows our command in the context menu of a person. It opens a form, whose fields become the command's options. */
 
-const PERSON = 'person.';
+const PERSON_PREFIX = 'person.';
 
-/** Those fields that a form of Discord has room for, required ones first. */
+/** The form has as many fields as Discord has room for; the required ones come first. */
 export function personForm(person: string, { fields, title }: Form) {
-  const open = fields.filter(({ name }) => name !== 'person').slice(0, MODAL_FIELDS_MAX);
-  return form(PERSON + person, {
+  const shown = fields.filter(({ name }) => name !== 'person').slice(0, MODAL_FIELDS_MAX);
+  return form(PERSON_PREFIX + person, {
     title,
-    fields: open.map(({ name, required, summary, value }) => ({
+    fields: shown.map(({ name, required, summary, value }) => ({
       name,
       label: name,
       hint: summary,
       optional: !required,
-      ...(value === undefined ? {} : { value }),
+      value,
     })),
   });
 }
 
-/** Whom a filled form is about; undefined for any other form. */
-export const personOf = (id: string): string | undefined => /^f:person\.(\d{17,20})$/.exec(id)?.[1];
+/** The id of the person whom a submitted form is about; undefined for any other form. */
+export const personOf = (customId: string): string | undefined => /^f:person\.(\d{17,20})$/.exec(customId)?.[1];

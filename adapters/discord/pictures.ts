@@ -4,7 +4,7 @@ import { ALT_MAX, EMBED_DESCRIPTION_MAX } from './limits.ts';
 import { escapedTo, plain } from './markdown.ts';
 import type { Body } from './render.ts';
 
-/** A message with the picture of its card, or with its words where it cannot be drawn. */
+/** Draws the picture of a message and attaches it. Where it cannot be drawn, its description is shown instead. */
 export async function illustrated(body: Body, draw: Draw | undefined, log: Log): Promise<Body> {
   if (!body.picture) return body;
   const png = await draw?.(body.picture).catch((error: unknown) => {
@@ -15,19 +15,13 @@ export async function illustrated(body: Body, draw: Draw | undefined, log: Log):
 }
 
 /**
- * The picture stands at the end of the embed. Discord reads its words aloud from the image of the embed, and from the
- * attachment where the embed is missing. Without `png` the words are the end of the text.
+ * The picture stands at the end of the embed. Discord reads its description aloud from the image of the embed, and from the
+ * attachment where the embed is missing. Without `png` the description ends the text.
  */
 export function withPicture({ picture, ...body }: Body, png: ArrayLike<number> | undefined): Body {
   if (!picture) return body;
+  if (!png) return withAltText(body, picture.alt);
   const [embed, ...others] = body.embeds;
-  if (!png) {
-    const { description = '' } = embed ?? {};
-    const room = EMBED_DESCRIPTION_MAX - description.length - 4;
-    const words = room > 0 ? [`-# ${escapedTo(picture.alt, room)}`] : [];
-    const text = [...(description ? [description] : []), ...words].join('\n');
-    return embed ? { ...body, embeds: [{ ...embed, description: text }, ...others] } : body;
-  }
   const { attachments = [], files = [] } = body;
   const name = pictureName(picture);
   const description = plain(picture.alt, ALT_MAX);
@@ -38,4 +32,15 @@ export function withPicture({ picture, ...body }: Body, png: ArrayLike<number> |
     attachments: [...attachments, { id: String(files.length), filename: name, description }],
     files: [...files, { name, type: 'image/png', text: new Uint8Array(png) }],
   };
+}
+
+function withAltText(body: Body, alt: string): Body {
+  const [embed, ...others] = body.embeds;
+  if (!embed) return body;
+  const { description = '' } = embed;
+  const room = EMBED_DESCRIPTION_MAX - description.length - '\n-# '.length;
+  const lines: string[] = [];
+  if (description) lines.push(description);
+  if (room > 0) lines.push(`-# ${escapedTo(alt, room)}`);
+  return { ...body, embeds: [{ ...embed, description: lines.join('\n') }, ...others] };
 }

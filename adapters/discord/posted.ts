@@ -7,22 +7,20 @@ import { markOf, nonceOf } from './message-ids.ts';
 import { EMPTY_MESSAGE, MISSING_PERMISSIONS, THREAD_ARCHIVED } from './refusals.ts';
 import { type Body, body, callsIn, textBody } from './render.ts';
 
-/** Where a place's messages are: on Discord a thread is a channel of its own. */
+/** Creates and edits the message of a card, with less on it where the bot lacks a permission. */
+
+/** The id under which Discord keeps the messages of a place: to Discord, a thread is a channel of its own. */
 export const roomOf = (place: Pick<Place, 'channel' | 'thread'>): string => place.thread ?? place.channel;
 
 export function posted(place: Pick<Place, 'channel' | 'thread'>, message: Pick<APIMessage, 'id'>): Posted {
-  return {
-    platform: 'discord',
-    channel: place.channel,
-    message: message.id,
-    ...(place.thread !== undefined && { thread: place.thread }),
-  };
+  const inChannel: Posted = { platform: 'discord', channel: place.channel, message: message.id };
+  return place.thread === undefined ? inChannel : { ...inChannel, thread: place.thread };
 }
 
 type Send = (content: Body) => Promise<APIMessage>;
 
-/** Without Attach Files Discord refuses the whole message. The card then has the words of its picture. */
-async function withOrWithoutFiles<T>(card: Card, show: (card: Card) => Promise<T>): Promise<T> {
+/** Without Attach Files Discord refuses the whole message. The card then shows the description of its picture. */
+async function retryWithoutFiles<T>(card: Card, show: (card: Card) => Promise<T>): Promise<T> {
   try {
     return await show(card);
   } catch (error) {
@@ -35,50 +33,51 @@ async function withOrWithoutFiles<T>(card: Card, show: (card: Card) => Promise<T
 
 /** Shows a card in a message that exists: as an embed, or where the bot may not send any, as text. */
 export const editCard = (edit: Send, card: Card, mark?: string): Promise<APIMessage> =>
-  withOrWithoutFiles(card, (shown) => editOnce(edit, shown, mark));
+  retryWithoutFiles(card, (shown) => editAsEmbedOrText(edit, shown, mark));
 
-async function editOnce(edit: Send, card: Card, mark?: string): Promise<APIMessage> {
-  const wanted = body(card, mark);
-  const made = await edit(wanted).catch((error: unknown) => {
-    if (!takesNoEmbed(error)) throw error;
+async function editAsEmbedOrText(edit: Send, card: Card, mark?: string): Promise<APIMessage> {
+  const withEmbed = body(card, mark);
+  const message = await edit(withEmbed).catch((error: unknown) => {
+    if (!isEmbedRefused(error)) throw error;
     return undefined;
   });
-  if (!made?.embeds.length) return await edit(textBody(card, mark));
-  // It was text before, and the bot may send embeds again.
-  const calls = callsIn(made.content);
-  return calls === made.content ? made : await edit({ ...wanted, content: calls });
+  if (!message?.embeds.length) return await edit(textBody(card, mark));
+  // Any text beside the mentions is the card as it was shown while the bot could send no embeds.
+  const mentions = callsIn(message.content);
+  if (mentions === message.content) return message;
+  return await edit({ ...withEmbed, content: mentions });
 }
 
 /** Posts a card with the rights of the bot. */
-export const createCard = (calls: Calls, room: string, card: Card, key: string): Promise<APIMessage> =>
-  withOrWithoutFiles(card, (shown) => createOnce(calls, room, shown, key));
+export const createCard = (api: Calls, channelId: string, card: Card, key: string): Promise<APIMessage> =>
+  retryWithoutFiles(card, (shown) => createAsEmbedOrText(api, channelId, shown, key));
 
-async function createOnce(calls: Calls, room: string, card: Card, key: string): Promise<APIMessage> {
-  const create: Send = (content) => calls.create(room, content, nonceOf(key));
-  const made = await create(body(card, markOf(key))).catch((error: unknown) => {
-    if (!takesNoEmbed(error)) throw error;
+async function createAsEmbedOrText(api: Calls, channelId: string, card: Card, key: string): Promise<APIMessage> {
+  const create: Send = (content) => api.create(channelId, content, nonceOf(key));
+  const message = await create(body(card, markOf(key))).catch((error: unknown) => {
+    if (!isEmbedRefused(error)) throw error;
     return create(textBody(card, markOf(key)));
   });
-  // Beside a text that calls people Discord leaves the embed out without a word.
-  return made.embeds.length > 0 || made.content.includes(markOf(key))
-    ? made
-    : await calls.edit(room, made.id, textBody(card, markOf(key)));
+  // If the message also has a text with mentions, Discord silently leaves the embed out instead of refusing it.
+  const showsCard = message.embeds.length > 0 || message.content.includes(markOf(key));
+  if (showsCard) return message;
+  return await api.edit(channelId, message.id, textBody(card, markOf(key)));
 }
 
-/** Discord's answers to an embed from a bot without Embed Links; the first one has other causes, too. */
-const takesNoEmbed = (error: unknown): boolean =>
+/** Discord answers with these codes to an embed from a bot without Embed Links. The first has other causes too. */
+const isEmbedRefused = (error: unknown): boolean =>
   [MISSING_PERMISSIONS, EMPTY_MESSAGE].some((code) => code === codeOf(error));
 
 /** Edits with the rights of the bot. A thread that closed by itself is opened for it; one that a moderator locked stays closed. */
-export async function editAsBot(calls: Calls, message: Posted, card: Card, mark?: string): Promise<void> {
-  const room = roomOf(message);
-  const edit = () => editCard((content) => calls.edit(room, message.message, content), card, mark);
+export async function editAsBot(api: Calls, message: Posted, card: Card, mark?: string): Promise<void> {
+  const channelId = roomOf(message);
+  const edit = () => editCard((content) => api.edit(channelId, message.message, content), card, mark);
   try {
     await edit();
   } catch (error) {
     if (codeOf(error) !== THREAD_ARCHIVED) throw error;
-    await calls.unarchiveThread(room).catch((refused: unknown) => {
-      throw isTransient(refused) ? refused : error;
+    await api.unarchiveThread(channelId).catch((unarchiveError: unknown) => {
+      throw isTransient(unarchiveError) ? unarchiveError : error;
     });
     await edit();
   }

@@ -2,7 +2,9 @@ import type { Card } from '../../src/core/card.ts';
 import type { Place, Posted } from '../../src/core/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
+import { forgetOldest } from '../../src/core/forget-oldest.ts';
 import { cut, visible } from '../../src/core/text/untrusted.ts';
+import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import type { Calls } from './api.ts';
 import { takesNoMessages } from './channels.ts';
 import { codeOf, explained, isBarred } from './errors.ts';
@@ -20,67 +22,69 @@ import {
 } from './refusals.ts';
 import { carriesMark } from './render.ts';
 
-const PAGE = 100;
+const PAGE_SIZE = 100;
 const NOT_POSTED = 'The message was not posted';
 
-const shownToAll = {
+const PRIVATE_CARD_IN_CHANNEL = {
   what: NOT_POSTED,
   why: 'it is for one person only, and a channel has several',
   next: 'report this with the log',
   sent: 'no',
 } as const;
 
-/** How far back an earlier try is looked for: 500 messages. */
-const PAGES = 5;
+/** An earlier try is looked for among the last 500 messages. */
+const MAX_PAGES = 5;
 
 /** Discord compares nonces for "a few minutes"; for this long it is sure to know one. */
-const NONCE_MS = 120_000;
-/** Keys of which it is remembered how their tries ended. */
-const REMEMBERED = 1000;
+const NONCE_LIFE_MS = toMs(2 * MINUTE);
+/** The failed tries of this many keys are remembered. */
+const MAX_FAILED_KEYS = 1000;
 
 export type Poster = (place: Place, card: Card, key: string, perhaps: boolean) => Promise<Posted>;
 
 /** Posts once per key: by nonce for the next few minutes, by the mark in the footer after that. */
-export function poster(calls: Calls, clock: Pick<Clock, 'now'>): Poster {
-  let self: string | undefined;
+export function poster(api: Calls, clock: Pick<Clock, 'now'>): Poster {
+  let botId: string | undefined;
   /** By key: when this process tried first, and whether a try may have arrived. */
-  const tries = new Map<string, { readonly at: number; readonly unsure: boolean }>();
-  /** By thread that takes nothing any more: the message of ours whose thread goes on with it. */
-  const moved = new Map<string, string>();
+  const failedTries = new Map<string, { readonly at: number; readonly mayHaveArrived: boolean }>();
+  /** For each closed thread, this has the message of ours whose thread continues it. */
+  const threadSuccessors = new Map<string, string>();
 
   async function send(place: Place, card: Card, key: string): Promise<Posted> {
-    const first = tries.get(key) ?? { at: clock.now(), unsure: false };
+    const first = failedTries.get(key) ?? { at: clock.now(), mayHaveArrived: false };
     try {
-      const made = await createCard(calls, roomOf(place), card, key);
-      tries.delete(key);
-      return posted(place, made);
+      const message = await createCard(api, roomOf(place), card, key);
+      failedTries.delete(key);
+      return posted(place, message);
     } catch (error) {
-      const unsure = first.unsure || explained(error, NOT_POSTED).failure.sent === 'unknown';
-      tries.set(key, { ...first, unsure });
-      if (tries.size > REMEMBERED) tries.delete(tries.keys().next().value!);
+      const mayHaveArrived = first.mayHaveArrived || explained(error, NOT_POSTED).failure.sent === 'unknown';
+      failedTries.set(key, { ...first, mayHaveArrived });
+      forgetOldest(failedTries, MAX_FAILED_KEYS);
       throw error;
     }
   }
 
-  async function earlier(place: Place, card: Card, key: string): Promise<Posted | undefined> {
-    self ??= (await calls.botUser()).id;
+  async function findEarlierTry(place: Place, card: Card, key: string): Promise<Posted | undefined> {
+    botId ??= (await api.botUser()).id;
     let before: string | undefined;
-    for (let page = 0; page < PAGES; page++) {
-      const messages = await calls.recentMessages(roomOf(place), PAGE, before);
-      const found = messages.find((message) => message.author.id === self && carriesMark(message, markOf(key)));
-      if (found) return posted(place, found);
-      if (page === 0 && messages.length === 0 && (await isHidden(calls, roomOf(place))))
-        return await unseen(place, card, key);
-      if (messages.length < PAGE) return undefined;
-      before = messages.at(-1)!.id;
+    for (let page = 0; page < MAX_PAGES; page++) {
+      const messages = await api.recentMessages(roomOf(place), PAGE_SIZE, before);
+      const match = messages.find((message) => message.author.id === botId && carriesMark(message, markOf(key)));
+      if (match) return posted(place, match);
+      if (page === 0 && messages.length === 0 && (await isHistoryHidden(api, roomOf(place))))
+        return await sendWithoutHistory(place, card, key);
+      const oldestOfFullPage = messages[PAGE_SIZE - 1];
+      if (!oldestOfFullPage) return undefined;
+      before = oldestOfFullPage.id;
     }
     return undefined;
   }
 
-  /** Where nothing can be looked up, only what this process knows of its own tries, or Discord of the nonce, keeps a message single. */
-  async function unseen(place: Place, card: Card, key: string): Promise<Posted> {
-    const known = tries.get(key);
-    if (known && (!known.unsure || clock.now() - known.at < NONCE_MS)) return await send(place, card, key);
+  /** Without the history, a message is sent again only if no earlier try can have arrived, or Discord still knows its nonce. */
+  async function sendWithoutHistory(place: Place, card: Card, key: string): Promise<Posted> {
+    const earlier = failedTries.get(key);
+    if (earlier && (!earlier.mayHaveArrived || clock.now() - earlier.at < NONCE_LIFE_MS))
+      return await send(place, card, key);
     return fail('refused', {
       what: NOT_POSTED,
       why: 'an earlier try may have posted it, and the bot may not read the messages there',
@@ -89,60 +93,62 @@ export function poster(calls: Calls, clock: Pick<Clock, 'now'>): Poster {
     });
   }
 
-  /** An earlier try may have shown what has changed since: what was found is made to show this card. */
-  async function found(place: Place, card: Card, key: string): Promise<Posted | undefined> {
-    const before = await earlier(place, card, key);
-    if (before) await editAsBot(calls, before, card, markOf(key));
-    return before;
+  /** The card may have changed since the earlier try, so the message that is found is edited to show this one. */
+  async function updateEarlierTry(place: Place, card: Card, key: string): Promise<Posted | undefined> {
+    const message = await findEarlierTry(place, card, key);
+    if (message) await editAsBot(api, message, card, markOf(key));
+    return message;
   }
 
-  async function inPlace(place: Place, card: Card, key: string, perhaps: boolean): Promise<Posted> {
-    const before = perhaps ? await lookedUp(() => found(place, card, key), place) : undefined;
-    if (before) return before;
+  async function postOnce(place: Place, card: Card, key: string, perhaps: boolean): Promise<Posted> {
+    if (perhaps) {
+      const existing = await guardLookup(() => updateEarlierTry(place, card, key), place);
+      if (existing) return existing;
+    }
     try {
       return await send(place, card, key);
     } catch (error) {
-      if (!needsThread(error, place)) throw error;
-      await startThread(calls, place, card);
+      if (!isThreadMissing(error, place)) throw error;
+      await startThread(api, place, card);
       return await send(place, card, key);
     }
   }
 
   return async (place, card, key, perhaps) => {
-    if (card.private) return fail('internal', shownToAll);
+    if (card.private) return fail('internal', PRIVATE_CARD_IN_CHANNEL);
     const { thread, ...channel } = place;
-    const goesOn = thread === undefined ? undefined : moved.get(thread);
+    const successor = thread && threadSuccessors.get(thread);
+    const target = successor ? { ...place, thread: successor } : place;
     try {
-      return await inPlace(goesOn ? { ...place, thread: goesOn } : place, card, key, perhaps);
+      return await postOnce(target, card, key, perhaps);
     } catch (error) {
-      if (thread === undefined || !isClosed(error)) throw await refusedBy(calls, place, error);
+      if (thread === undefined || !isThreadClosed(error)) throw await explainRefusal(api, place, error);
     }
     try {
-      const head = await inPlace(channel, card, key, perhaps);
-      moved.set(thread, head.message);
-      return head;
+      const firstMessage = await postOnce(channel, card, key, perhaps);
+      threadSuccessors.set(thread, firstMessage.message);
+      return firstMessage;
     } catch (error) {
-      throw await refusedBy(calls, channel, error);
+      throw await explainRefusal(api, channel, error);
     }
   };
 }
 
-/** In words: a channel that takes no messages by its name, and a thread that the bot may not write in as one to give up. */
-async function refusedBy(calls: Calls, { channel, thread }: Place, error: unknown): Promise<Failed> {
+/** Names a channel that takes no messages. A forbidden thread counts as not found, so that the outbox gives it up. */
+async function explainRefusal(api: Calls, { channel, thread }: Place, error: unknown): Promise<Failed> {
   const { failure } = explained(error, NOT_POSTED);
-  if (thread !== undefined) return new Failed(failure.status === 403 ? { ...failure, kind: 'not-found' } : failure);
-  if (!isWithoutText(codeOf(error))) return new Failed(failure);
-  const named = await calls.channel(channel).then(takesNoMessages, () => undefined);
-  return new Failed(named ? { ...failure, why: named } : failure);
+  if (thread !== undefined && failure.status === 403) return new Failed({ ...failure, kind: 'not-found' });
+  if (thread !== undefined || !isWithoutText(codeOf(error))) return new Failed(failure);
+  const why = await api.channel(channel).then(takesNoMessages, () => undefined);
+  return new Failed({ ...failure, why: why ?? failure.why });
 }
 
 /** Without Read Message History Discord lists nothing, whatever there is. */
-async function isHidden(calls: Calls, room: string): Promise<boolean> {
-  const channel = await calls.channel(room);
-  const last = 'last_message_id' in channel ? channel.last_message_id : undefined;
-  if (!last) return false;
+async function isHistoryHidden(api: Calls, channelId: string): Promise<boolean> {
+  const channel = await api.channel(channelId);
+  if (!('last_message_id' in channel) || !channel.last_message_id) return false;
   try {
-    await calls.message(room, last);
+    await api.message(channelId, channel.last_message_id);
     return false;
   } catch (error) {
     if (codeOf(error) === UNKNOWN_MESSAGE) return false;
@@ -152,33 +158,33 @@ async function isHidden(calls: Calls, room: string): Promise<boolean> {
 }
 
 /** A thread that does not exist yet holds nothing; a lookup that fails otherwise leaves it open whether we posted. */
-async function lookedUp(look: () => Promise<Posted | undefined>, place: Place): Promise<Posted | undefined> {
+async function guardLookup(lookup: () => Promise<Posted | undefined>, place: Place): Promise<Posted | undefined> {
   try {
-    return await look();
+    return await lookup();
   } catch (error) {
-    if (needsThread(error, place)) return undefined;
-    if (isClosed(error)) throw error;
+    if (isThreadMissing(error, place)) return undefined;
+    if (isThreadClosed(error)) throw error;
     const { failure } = explained(error, NOT_POSTED);
     throw new Failed({ ...failure, sent: 'unknown' });
   }
 }
 
 /** A thread that hangs on a message has that message's id, and exists only once somebody started it. */
-function needsThread(error: unknown, place: Place): boolean {
+function isThreadMissing(error: unknown, place: Place): place is Place & { readonly thread: string } {
   return codeOf(error) === UNKNOWN_CHANNEL && place.thread !== undefined && place.thread !== place.channel;
 }
 
 /** A moderator locked the thread, or the message that it hangs on was deleted. */
-function isClosed(error: unknown): boolean {
+function isThreadClosed(error: unknown): boolean {
   const code = codeOf(error);
   return code === THREAD_LOCKED || code === THREAD_ARCHIVED || code === UNKNOWN_MESSAGE;
 }
 
-/** Where threads cannot be, whoever waits to post in one may give up: the card above says the same in short. */
-async function startThread(calls: Calls, place: Place, card: Card): Promise<void> {
+/** Where no thread can be started, the reply may be given up: the card above it says the same in short. */
+async function startThread(api: Calls, place: Required<Place>, card: Card): Promise<void> {
   const name = cut(visible(card.title).trim(), THREAD_NAME_MAX) || 'Details';
   try {
-    await calls.startThread(place.channel, place.thread!, name);
+    await api.startThread(place.channel, place.thread, name);
   } catch (error) {
     const code = codeOf(error);
     if (code === THREAD_EXISTS) return;

@@ -1,6 +1,6 @@
 import type { FailureKind } from '../../src/core/failure.ts';
 
-/** Discord's numbers for errors that the code acts upon: docs, "Opcodes and Status Codes", JSON error codes. */
+/** These are the error codes that the adapter acts upon. Source: Discord's docs, "Opcodes and Status Codes", JSON error codes. */
 export const UNKNOWN_CHANNEL = 10003;
 const UNKNOWN_GUILD = 10004;
 export const UNKNOWN_MEMBER = 10007;
@@ -24,49 +24,52 @@ export interface Refusal {
   readonly next: string;
 }
 
-const later = (why: string): Refusal => ({ kind: 'unavailable', why, next: 'nothing: the bot tries again' });
-const gone = (why: string): Refusal => ({
+const temporary = (why: string): Refusal => ({ kind: 'unavailable', why, next: 'nothing: the bot tries again' });
+const deleted = (why: string): Refusal => ({
   kind: 'not-found',
   why,
   next: 'check whether it was deleted, and its id in the config',
 });
 const refused = (why: string, next: string): Refusal => ({ kind: 'refused', why, next });
 
-const RIGHTS =
+const GIVE_PERMISSIONS =
   'give the bot View Channel, Send Messages, Send Messages in Threads, Create Public Threads, Embed Links and Read Message History there';
-const NO_TEXT = refused('messages cannot be posted in a channel of this type', 'name a text channel in the config');
-const BLOCKED = refused(
+const NOT_A_TEXT_CHANNEL = refused(
+  'messages cannot be posted in a channel of this type',
+  'name a text channel in the config',
+);
+const BLOCKED_BY_AUTOMOD = refused(
   'the moderation of the server blocks this message',
   'Server Settings, AutoMod: let the role of the bot pass',
 );
 
 /**
- * By Discord's number: every refusal that a message, an edit or a new thread can meet. What is not listed is a mistake in
- * the request, which no other try and nobody in the server can mend.
+ * Every refusal that a message, an edit or a new thread can meet, by Discord's error code. A code that is not listed means
+ * a mistake in the request, which neither another try nor anybody on the server can fix.
  */
 const REFUSALS: ReadonlyMap<number, Refusal> = new Map([
-  [UNKNOWN_CHANNEL, gone('the channel or thread does not exist')],
-  [UNKNOWN_GUILD, gone('the server does not exist, or the bot is not on it')],
-  [UNKNOWN_MESSAGE, gone('the message was deleted')],
+  [UNKNOWN_CHANNEL, deleted('the channel or thread does not exist')],
+  [UNKNOWN_GUILD, deleted('the server does not exist, or the bot is not on it')],
+  [UNKNOWN_MESSAGE, deleted('the message was deleted')],
 
-  [20016, later('the channel is in slow mode')],
-  [20022, later('too many edits in an announcement channel')],
-  [20028, later('too many messages in the channel')],
-  [20029, later('too many messages on the server')],
-  [30046, later('too many edits of messages older than an hour')],
-  [40004, later('Discord takes no messages at the moment')],
-  [40006, later('Discord has switched this off for the moment')],
-  [40062, later('too many requests')],
-  [40333, later('Cloudflare, which stands before Discord, blocks the bot')],
-  [110001, later('Discord does not know the app yet')],
-  [130000, later('Discord is overloaded')],
+  [20016, temporary('the channel is in slow mode')],
+  [20022, temporary('too many edits in an announcement channel')],
+  [20028, temporary('too many messages in the channel')],
+  [20029, temporary('too many messages on the server')],
+  [30046, temporary('too many edits of messages older than an hour')],
+  [40004, temporary('Discord takes no messages at the moment')],
+  [40006, temporary('Discord has switched this off for the moment')],
+  [40062, temporary('too many requests')],
+  [40333, temporary('Cloudflare, which stands before Discord, blocks the bot')],
+  [110001, temporary('Discord does not know the app yet')],
+  [130000, temporary('Discord is overloaded')],
 
-  [MISSING_ACCESS, refused('the bot cannot view the channel', RIGHTS)],
-  [MISSING_PERMISSIONS, refused('the bot lacks a permission in the channel', RIGHTS)],
+  [MISSING_ACCESS, refused('the bot cannot view the channel', GIVE_PERMISSIONS)],
+  [MISSING_PERMISSIONS, refused('the bot lacks a permission in the channel', GIVE_PERMISSIONS)],
   [40058, refused('the channel is a forum, where only threads can be posted', 'name a text channel in the config')],
   [40067, refused('the channel is a forum, where only threads can be posted', 'name a text channel in the config')],
-  [50008, NO_TEXT],
-  [50024, NO_TEXT],
+  [50008, NOT_A_TEXT_CHANNEL],
+  [50024, NOT_A_TEXT_CHANNEL],
   [50009, refused('the verification level of the server keeps the bot out', 'Server Settings, Safety Setup: lower it')],
   [
     60003,
@@ -75,8 +78,8 @@ const REFUSALS: ReadonlyMap<number, Refusal> = new Map([
       'the owner of the app turns it on for their Discord account',
     ),
   ],
-  [200000, BLOCKED],
-  [200001, BLOCKED],
+  [200000, BLOCKED_BY_AUTOMOD],
+  [200001, BLOCKED_BY_AUTOMOD],
   [240000, refused('Discord blocks a link in this message', 'look at the same card with a command in another channel')],
 
   [50005, { kind: 'conflict', why: 'the message belongs to another bot', next: 'see the newer message' }],

@@ -9,13 +9,13 @@ import { closeRest, DISCORD_API, newRest } from './rest.ts';
 
 export interface RegisterOptions {
   readonly botToken: string;
-  /** Asked of Discord when not given. */
+  /** Without it, Discord is asked which application the token belongs to. */
   readonly applicationId?: string;
   readonly guildId: string;
   readonly apiUrl?: string;
 }
 
-/** Names of root commands, each list sorted. `changed` is false when Discord had everything and was left alone. */
+/** The sorted names of the root commands that differ. `changed` is false when Discord had everything and was left alone. */
 export interface Difference {
   readonly changed: boolean;
   readonly added: readonly string[];
@@ -27,18 +27,19 @@ export interface Registered extends Difference {
   readonly application: string;
 }
 
-type Stored = Partial<DiscordCommand> & { readonly name: string };
+type StoredCommand = Partial<DiscordCommand> & { readonly name: string };
 
 /**
  * Makes the server's commands those of the menu: one bulk overwrite, and only when something differs, since Discord
- * allows 200 new commands a day (limits.json discord.128). Throws Failed.
+ * allows 200 new commands a day (test/oracles/limits.json, discord.128). Throws Failed.
  */
 export async function register(options: RegisterOptions, menu: readonly MenuEntry[]): Promise<Registered> {
   const rest = newRest(options.apiUrl ?? DISCORD_API, options.botToken);
   try {
-    const application = options.applicationId ?? (await applicationOf(rest));
+    const application = options.applicationId ?? (await fetchApplicationId(rest));
     const difference = await compareCommands(rest, application, options.guildId, menu);
-    if (difference.changed) await rest.put(routeOf(application, options.guildId), { body: discordCommands(menu) });
+    if (difference.changed)
+      await rest.put(commandsRoute(application, options.guildId), { body: discordCommands(menu) });
     return { ...difference, application };
   } catch (error) {
     throw explained(error, 'Slash commands NOT registered on Discord');
@@ -47,7 +48,7 @@ export async function register(options: RegisterOptions, menu: readonly MenuEntr
   }
 }
 
-const routeOf = (application: string, guild: string) =>
+const commandsRoute = (application: string, guild: string) =>
   Routes.applicationGuildCommands(snowflake(application), snowflake(guild));
 
 /** How the server's commands differ from those of the menu. */
@@ -57,10 +58,10 @@ export async function compareCommands(
   guild: string,
   menu: readonly MenuEntry[],
 ): Promise<Difference> {
-  return compared((await rest.get(routeOf(application, guild))) as Stored[], discordCommands(menu));
+  return diffCommands((await rest.get(commandsRoute(application, guild))) as StoredCommand[], discordCommands(menu));
 }
 
-async function applicationOf(rest: REST): Promise<string> {
+async function fetchApplicationId(rest: REST): Promise<string> {
   const { id } = (await rest.get(Routes.currentApplication())) as { id?: string };
   if (id) return id;
   return fail('unavailable', {
@@ -70,38 +71,42 @@ async function applicationOf(rest: REST): Promise<string> {
   });
 }
 
-function compared(stored: readonly Stored[], wanted: readonly DiscordCommand[]): Difference {
-  const old = new Map(stored.map((command) => [command.name, essence(command)]));
+function diffCommands(stored: readonly StoredCommand[], wanted: readonly DiscordCommand[]): Difference {
+  const old = new Map(stored.map((command) => [command.name, comparable(command)]));
   const names = new Set(wanted.map((command) => command.name));
   const added = [...names].filter((name) => !old.has(name)).sort();
   const removed = [...old.keys()].filter((name) => !names.has(name)).sort();
   const altered = wanted
-    .filter((command) => old.has(command.name) && old.get(command.name) !== essence(command))
+    .filter((command) => old.has(command.name) && old.get(command.name) !== comparable(command))
     .map((command) => command.name)
     .sort();
   return { changed: added.length + removed.length + altered.length > 0, added, altered, removed };
 }
 
-/** What we mean by a command, without what Discord adds (ids, version, false and null where we said nothing). */
-function essence(command: Stored): string {
-  const said = (value: unknown): unknown => {
-    if (Array.isArray(value)) return value.map(said);
-    if (value === null || typeof value !== 'object') return value;
-    const told = Object.entries(value).filter(([, one]) => one !== null && one !== false && !isEmptyList(one));
-    return Object.fromEntries(told.map(([key, one]) => [key, said(one)]));
-  };
-  const { name, type = ApplicationCommandType.ChatInput, description, options } = command;
-  const permissions = command.default_member_permissions;
+/** A command as text to compare, without what Discord adds to it: ids, a version, and false or null for what we left out. */
+function comparable(command: StoredCommand): string {
+  const { name, type = ApplicationCommandType.ChatInput, description, options = [] } = command;
   // Discord answers with the bit set as text, and with no contexts for a server's own commands.
-  return canonical(said({ name, type, description, options: options ?? [], permissions: String(permissions) }));
+  const permissions = String(command.default_member_permissions);
+  return canonical(withoutDefaults({ name, type, description, options, permissions }));
 }
 
-const isEmptyList = (value: unknown): boolean => Array.isArray(value) && value.length === 0;
+function withoutDefaults(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withoutDefaults);
+  if (value === null || typeof value !== 'object') return value;
+  const fields = Object.entries(value).filter(([, field]) => !isDefault(field));
+  return Object.fromEntries(fields.map(([key, field]) => [key, withoutDefaults(field)]));
+}
 
-/** The outcome for the person at the terminal, one line each. */
+const isDefault = (value: unknown): boolean =>
+  value === null || value === false || (Array.isArray(value) && value.length === 0);
+
+/** Describes the difference for the person at the terminal, with one line for each kind of change. */
 export function told({ changed, added, altered, removed }: Difference): string[] {
   if (!changed) return ['Discord already has these commands. Nothing was changed.'];
-  const line = (what: string, names: readonly string[]) =>
-    names.length > 0 ? [`${what}: ${names.map((name) => (name === PERSON_MENU ? name : `/${name}`)).join(' ')}`] : [];
-  return [...line('added', added), ...line('changed', altered), ...line('removed', removed)];
+  return Object.entries({ added, changed: altered, removed })
+    .filter(([, names]) => names.length > 0)
+    .map(([change, names]) => `${change}: ${names.map(asPeopleSeeIt).join(' ')}`);
 }
+
+const asPeopleSeeIt = (name: string): string => (name === PERSON_MENU ? name : `/${name}`);

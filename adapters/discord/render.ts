@@ -3,6 +3,7 @@ import {
   type APILabelComponent,
   type APIMessage,
   type APIModalInteractionResponseCallbackData,
+  type APITextInputComponent,
   ButtonStyle,
   ComponentType,
   type MessageFlags,
@@ -32,7 +33,7 @@ import { escapedTo, lineTo, plain } from './markdown.ts';
 import { blockSection, type Section, section, squeezed, tableSection } from './section.ts';
 
 /**
- * Cards as classic embeds with action rows, not Components V2: an embed may hold 6,000 characters instead of 4,000,
+ * Cards are rendered as classic embeds with action rows, not Components V2: an embed may hold 6,000 characters instead of 4,000,
  * its footer is plain text, and its colour bar and title stay readable on a phone. Everything between title and
  * footer is one description, so the order of the card is the order people read.
  */
@@ -45,29 +46,34 @@ const COLOURS: Readonly<Record<Tone, number>> = {
   busy: 0x3498db,
 };
 
-const STYLES = { primary: ButtonStyle.Primary, danger: ButtonStyle.Danger, plain: ButtonStyle.Secondary } as const;
+const BUTTON_STYLES = {
+  primary: ButtonStyle.Primary,
+  danger: ButtonStyle.Danger,
+  plain: ButtonStyle.Secondary,
+} as const;
 
-/** Longest line, fact value and fact label, before anything has to be shared out. */
+/** A line, the value of a fact and its label are cut to these lengths before the room of the embed is shared out. */
 const LINE_MAX = 1000;
 const VALUE_MAX = 1000;
 const LABEL_MAX = 100;
 const BAR_WIDTH = 12;
 /** What is shown where a text is empty but Discord wants at least one character. */
-const NOTHING = '…';
+const PLACEHOLDER = '…';
 
-const BUTTON = 'b:';
-const FORM = 'f:';
+const BUTTON_PREFIX = 'b:';
+const FORM_PREFIX = 'f:';
 
+/** A message as Discord's API takes it; only `files` and `picture` are ours. */
 export interface Body {
   readonly embeds: APIEmbed[];
   readonly components: Row[];
-  /** Who is called; embeds call nobody. */
+  /** The mentions stand here, since one within an embed notifies nobody. */
   readonly content?: string;
-  /** All that the message has from now on; left out: it keeps what it has. */
+  /** These replace all attachments of the message. Without the field it keeps those that it has. */
   readonly attachments?: { readonly id: string; readonly filename: string; readonly description?: string }[];
-  /** Travel beside the JSON. */
+  /** The contents of the attachments are sent beside the JSON. */
   readonly files?: readonly SentFile[];
-  /** Still to be drawn. */
+  /** This is drawn and attached just before the message is sent. */
   readonly picture?: Picture;
   readonly allowed_mentions: { readonly parse: never[]; readonly users?: string[]; readonly roles?: string[] };
   readonly flags?: MessageFlags;
@@ -94,43 +100,48 @@ interface Button {
  * the message can be found again by what it was posted for.
  */
 export function body(card: Card, mark?: string): Body {
-  const description = squeezed(sections(card), EMBED_DESCRIPTION_MAX);
-  const footer = footerOf(card.footer, mark);
+  const description = squeezed(cardSections(card), EMBED_DESCRIPTION_MAX);
+  const footer = renderFooter(card.footer, mark);
   const embed: APIEmbed = {
-    title: escapedTo(card.title, EMBED_TITLE_MAX).trim() || NOTHING,
+    title: renderTitle(card),
     color: COLOURS[card.tone],
-    ...(description && { description }),
-    ...(footer && { footer: { text: footer } }),
   };
+  if (description) embed.description = description;
+  if (footer) embed.footer = { text: footer };
   return {
     embeds: [embed],
-    components: rows(buttonsOf(card).shown),
-    ...called(card.mentions ?? []),
-    ...attached(card),
-    ...(card.picture && { picture: card.picture }),
+    components: renderButtonRows(limitButtons(card).shown),
+    ...renderMentions(card.mentions ?? []),
+    ...renderAttachments(card),
+    picture: card.picture,
   };
 }
 
 /**
  * The same card without an embed, for channels where the bot lacks Embed Links: Discord then leaves embeds out, often
- * without a word. Shorter, and without colour.
+ * without a word. It is shorter, and has no colour.
  */
 export function textBody(card: Card, mark?: string): Body {
   const { content, embeds, ...rest } = body(card, mark);
   const footer = embeds[0]?.footer?.text;
-  const head = [...(content ? [content] : []), `**${escapedTo(card.title, EMBED_TITLE_MAX).trim() || NOTHING}**`];
-  const tail = footer ? [small(escapedTo(footer, FOOTER_MAX))] : [];
-  const room = CONTENT_MAX - [...head, ...tail].join('\n').length - 2;
-  const description = squeezed(sections(card), room);
-  const text = [...head, ...(description ? [description] : []), ...tail].join('\n');
-  return { ...rest, embeds: [], content: text };
+  const title = `**${renderTitle(card)}**`;
+  const footerLine = smallPrint(escapedTo(footer ?? '', FOOTER_MAX));
+  const joinLines = (...lines: (string | undefined)[]) => lines.filter(Boolean).join('\n');
+  const room = CONTENT_MAX - joinLines(content, title, footerLine).length - 2;
+  const description = squeezed(cardSections(card), room);
+  return { ...rest, embeds: [], content: joinLines(content, title, description, footerLine) };
 }
 
-/** What of a message's text calls people; the rest of it was {@link textBody}. */
-export const callsIn = (content: string): string => /^(<@&?\d+> ?)*$/.exec(content.split('\n')[0]!)?.[0] ?? '';
+const renderTitle = ({ title }: Card): string => escapedTo(title, EMBED_TITLE_MAX).trim() || PLACEHOLDER;
 
-/** Ids of the config alone; nothing in a card's text ever calls anybody. */
-function called(mentions: readonly string[]): Pick<Body, 'content' | 'allowed_mentions'> {
+/** The mentions in the first line of a message's text. Whatever else the text holds is the card in its text form. */
+export function callsIn(content: string): string {
+  const [firstLine = ''] = content.split('\n');
+  return /^(<@&?\d+> ?)*$/.test(firstLine) ? firstLine : '';
+}
+
+/** Only ids from the config become mentions; nothing in the text of a card ever notifies anybody. */
+function renderMentions(mentions: readonly string[]): Pick<Body, 'content' | 'allowed_mentions'> {
   const users = mentions.filter((id) => /^\d{17,20}$/.test(id));
   const roles = mentions.filter((id) => /^role:\d{17,20}$/.test(id)).map((id) => id.slice('role:'.length));
   if (users.length + roles.length === 0) return { allowed_mentions: { parse: [] } };
@@ -140,79 +151,79 @@ function called(mentions: readonly string[]): Pick<Body, 'content' | 'allowed_me
 
 const isTooLarge = ({ text }: CardFile): boolean => Buffer.byteLength(text) > FILE_MAX;
 
-function attached({ files }: Card): Pick<Body, 'attachments' | 'files'> {
+function renderAttachments({ files }: Card): Pick<Body, 'attachments' | 'files'> {
   if (!files) return {};
-  const fit = files.filter((file) => !isTooLarge(file));
+  const fitting = files.filter((file) => !isTooLarge(file));
   return {
-    attachments: fit.map(({ name }, n) => ({ id: String(n), filename: name })),
-    files: fit,
+    attachments: fitting.map(({ name }, index) => ({ id: String(index), filename: name })),
+    files: fitting,
   };
 }
 
 const markText = (mark: string): string => `ref ${mark}`;
 
-function footerOf(text: string | undefined, mark: string | undefined): string {
-  const tail = mark ? markText(mark) : '';
-  const own = plain(text ?? '', FOOTER_MAX - tail.length - 3);
-  return [own, tail].filter(Boolean).join(' · ');
+function renderFooter(text: string | undefined, mark: string | undefined): string {
+  const reference = mark ? markText(mark) : '';
+  const cardFooter = plain(text ?? '', FOOTER_MAX - reference.length - 3);
+  return [cardFooter, reference].filter(Boolean).join(' · ');
 }
 
-/** Whether the last words of a message say that it was posted under `mark`. */
+/** Whether the end of a message says that it was posted under `mark`. */
 export function carriesMark({ content, embeds }: Pick<APIMessage, 'content' | 'embeds'>, mark: string): boolean {
   return [content, ...embeds.map((embed) => embed.footer?.text)].some((text) => text?.endsWith(markText(mark)));
 }
 
 /** Discord refuses a message in which one custom id appears twice, and one with too many buttons. */
-function buttonsOf({ actions = [] }: Card): { readonly shown: readonly Action[]; readonly hidden: number } {
+function limitButtons({ actions = [] }: Card): { readonly shown: readonly Action[]; readonly hidden: number } {
   const all = [...new Map(actions.map((action) => [action.ref, action])).values()];
   const shown = all.slice(0, ROWS_MAX * BUTTONS_PER_ROW);
   return { shown, hidden: all.length - shown.length };
 }
 
-function sections(card: Card): Section[] {
-  const { hidden } = buttonsOf(card);
-  return [
-    section(card.lines ?? [], 'line', (line) => lineTo(line, LINE_MAX)),
-    section(card.progress ? [card.progress] : [], 'line', bar),
-    section(card.facts ?? [], 'fact', fact),
-    ...(card.table ? [tableSection(card.table)] : []),
-    ...(card.code ?? []).map(blockSection),
-    section(card.details ?? [], 'line', (line) => small(lineTo(line, LINE_MAX))),
-    section((card.files ?? []).filter(isTooLarge), 'line', ({ name }) =>
-      escapedTo(`${name} is missing: it is too large for Discord.`, LINE_MAX),
-    ),
-    section(hidden > 0 ? [hidden] : [], 'line', (count) => more(count, 'button')),
-  ].filter(({ items }) => items.some((item) => item.trim() !== ''));
+function cardSections(card: Card): Section[] {
+  const all = [section(card.lines ?? [], 'line', (text) => lineTo(text, LINE_MAX))];
+  if (card.progress) all.push(section([card.progress], 'line', renderProgress));
+  all.push(section(card.facts ?? [], 'fact', renderFact));
+  if (card.table) all.push(tableSection(card.table));
+  all.push(...(card.code ?? []).map(blockSection));
+  all.push(section(card.details ?? [], 'line', (text) => smallPrint(lineTo(text, LINE_MAX))));
+  const tooLarge = (card.files ?? []).filter(isTooLarge);
+  all.push(
+    section(tooLarge, 'line', ({ name }) => escapedTo(`${name} is missing: it is too large for Discord.`, LINE_MAX)),
+  );
+  const { hidden } = limitButtons(card);
+  if (hidden > 0) all.push(section([hidden], 'line', (count) => more(count, 'button')));
+  return all.filter(({ items }) => items.some((item) => item.trim() !== ''));
 }
 
 /** Discord's small print, `-# `, wants something behind it. */
-const small = (line: string): string => (line.trim() === '' ? '' : `-# ${line.trim()}`);
+const smallPrint = (text: string): string => (text.trim() === '' ? '' : `-# ${text.trim()}`);
 
-function fact({ label, value }: ShownFact): string {
-  return `**${escapedTo(label, LABEL_MAX).trim() || NOTHING}:** ${lineTo(value, VALUE_MAX)}`;
+function renderFact({ label, value }: ShownFact): string {
+  return `**${escapedTo(label, LABEL_MAX).trim() || PLACEHOLDER}:** ${lineTo(value, VALUE_MAX)}`;
 }
 
-function bar({ done, total, says }: Progress): string {
+function renderProgress({ done, total, says }: Progress): string {
   const share = total > 0 ? Math.min(1, Math.max(0, done / total)) : 0;
-  const full = Math.round(share * BAR_WIDTH);
-  return `${'▰'.repeat(full)}${'▱'.repeat(BAR_WIDTH - full)} ${done}/${total} ${escapedTo(says, LINE_MAX)}`;
+  const filledWidth = Math.round(share * BAR_WIDTH);
+  return `${'▰'.repeat(filledWidth)}${'▱'.repeat(BAR_WIDTH - filledWidth)} ${done}/${total} ${escapedTo(says, LINE_MAX)}`;
 }
 
-function rows(actions: readonly Action[]): Row[] {
-  const out: Row[] = [];
-  for (let at = 0; at < actions.length; at += BUTTONS_PER_ROW) {
-    const components = actions.slice(at, at + BUTTONS_PER_ROW).map(button);
-    out.push({ type: ComponentType.ActionRow, components });
+function renderButtonRows(actions: readonly Action[]): Row[] {
+  const rows: Row[] = [];
+  for (let start = 0; start < actions.length; start += BUTTONS_PER_ROW) {
+    const components = actions.slice(start, start + BUTTONS_PER_ROW).map(renderButton);
+    rows.push({ type: ComponentType.ActionRow, components });
   }
-  return out;
+  return rows;
 }
 
-function button(action: Action): Button {
+function renderButton(action: Action): Button {
   return {
     type: ComponentType.Button,
-    style: STYLES[action.style ?? 'plain'],
-    label: plain(action.label, BUTTON_LABEL_MAX) || NOTHING,
-    custom_id: customId(BUTTON, action.ref),
+    style: BUTTON_STYLES[action.style ?? 'plain'],
+    label: plain(action.label, BUTTON_LABEL_MAX) || PLACEHOLDER,
+    custom_id: customId(BUTTON_PREFIX, action.ref),
   };
 }
 
@@ -228,10 +239,12 @@ function customId(prefix: string, ref: string): string {
 
 /** The reference in a button's or form's custom id, or undefined when it is none of ours. */
 export function refOf(id: string): string | undefined {
-  return id.startsWith(BUTTON) || id.startsWith(FORM) ? id.slice(BUTTON.length) || undefined : undefined;
+  const prefix = [BUTTON_PREFIX, FORM_PREFIX].find((candidate) => id.startsWith(candidate));
+  if (prefix === undefined || id === prefix) return undefined;
+  return id.slice(prefix.length);
 }
 
-/** The form a button opens: text fields, whose custom ids are the names of their answers. */
+/** Renders the form that a button opens: text fields, whose custom ids are the names of their answers. */
 export function form(ref: string, { title, fields }: Prompt) {
   if (fields.length < 1 || fields.length > MODAL_FIELDS_MAX)
     return fail('internal', {
@@ -240,29 +253,27 @@ export function form(ref: string, { title, fields }: Prompt) {
       next: 'report this with the log',
     });
   return {
-    custom_id: customId(FORM, ref),
-    title: plain(title, MODAL_TITLE_MAX) || NOTHING,
-    components: fields.map(line),
+    custom_id: customId(FORM_PREFIX, ref),
+    title: plain(title, MODAL_TITLE_MAX) || PLACEHOLDER,
+    components: fields.map(renderField),
   } satisfies APIModalInteractionResponseCallbackData;
 }
 
-function line(field: PromptField): APILabelComponent {
+function renderField(field: PromptField): APILabelComponent {
   const { name, label, hint, optional = false, long = false, most = MODAL_INPUT_MAX, value } = field;
-  const about = hint?.trim() ? plain(hint, MODAL_HINT_MAX) : '';
-  const max = Math.min(most, MODAL_INPUT_MAX);
-  return {
-    type: ComponentType.Label,
-    label: plain(label, MODAL_LABEL_MAX) || NOTHING,
-    // A placeholder cannot be read once something stands in the field.
-    ...(about && value && { description: about }),
-    component: {
-      type: ComponentType.TextInput,
-      custom_id: name,
-      style: long ? TextInputStyle.Paragraph : TextInputStyle.Short,
-      required: !optional,
-      max_length: max,
-      ...(about && !value && { placeholder: about }),
-      ...(value && { value: cut(value, max) }),
-    },
+  const maxLength = Math.min(most, MODAL_INPUT_MAX);
+  const input: APITextInputComponent = {
+    type: ComponentType.TextInput,
+    custom_id: name,
+    style: long ? TextInputStyle.Paragraph : TextInputStyle.Short,
+    required: !optional,
+    max_length: maxLength,
   };
+  const shownHint = hint?.trim() && plain(hint, MODAL_HINT_MAX);
+  const labelled = { type: ComponentType.Label, label: plain(label, MODAL_LABEL_MAX) || PLACEHOLDER } as const;
+  if (value) input.value = cut(value, maxLength);
+  // A placeholder cannot be read once something stands in the field.
+  if (shownHint && value) return { ...labelled, description: shownHint, component: input };
+  if (shownHint) input.placeholder = shownHint;
+  return { ...labelled, component: input };
 }

@@ -7,24 +7,25 @@ import { fencedLines } from './markdown.ts';
 export interface Section {
   readonly items: readonly string[];
   readonly noun: 'row' | 'line' | 'fact';
-  /** Items that always stay and are not counted: a table's column names. */
+  /** How many leading items always stay and are not counted, such as the column names of a table. */
   readonly head?: number;
+  /** The items stand in a code block. */
   readonly fenced?: boolean;
-  /** Items that were never made since they could not fit. */
+  /** How many items were never rendered, since they could not fit. */
   readonly omitted?: number;
 }
 
 /** No more items than this can fit an embed in a readable form; the others are only counted. */
 const ITEMS_MAX = 400;
 
-/** A section of the first {@link ITEMS_MAX} of `all`. */
-export function section<T>(all: readonly T[], noun: Section['noun'], shown: (item: T) => string): Section {
-  return { items: all.slice(0, ITEMS_MAX).map(shown), noun, omitted: Math.max(0, all.length - ITEMS_MAX) };
+/** Makes a section of the first {@link ITEMS_MAX} items. */
+export function section<T>(items: readonly T[], noun: Section['noun'], render: (item: T) => string): Section {
+  return { items: items.slice(0, ITEMS_MAX).map(render), noun, omitted: Math.max(0, items.length - ITEMS_MAX) };
 }
 
-const OPEN = '```\n';
-const CLOSE = '\n```';
-const BETWEEN = '\n';
+const FENCE_OPEN = '```\n';
+const FENCE_CLOSE = '\n```';
+const SEPARATOR = '\n';
 const CODE_LINE_MAX = 1000;
 /** More parts than this would each get too little room to say anything. */
 const SECTIONS_MAX = 16;
@@ -44,57 +45,55 @@ export const blockSection = (text: string): Section => ({
   fenced: true,
 });
 
-/** All sections in at most `max` characters: small ones whole, the room that is left shared out among the large. */
+/** Renders all sections in at most `max` characters. Small ones stay whole, and the large ones share what is left. */
 export function squeezed(sections: readonly Section[], max: number): string {
   const kept = sections.slice(0, SECTIONS_MAX);
-  const dropped = sections.length - kept.length;
-  const last = dropped > 0 ? BETWEEN + more(dropped, 'block') : '';
-  const room = max - last.length - BETWEEN.length * Math.max(0, kept.length - 1);
-  const shares = shared(
-    kept.map((section) => whole(section).length),
-    room,
-  );
-  return kept.map((section, at) => shortened(section, shares[at]!)).join(BETWEEN) + last;
+  const droppedCount = sections.length - kept.length;
+  const ending = droppedCount > 0 ? SEPARATOR + more(droppedCount, 'block') : '';
+  const room = max - ending.length - SEPARATOR.length * Math.max(0, kept.length - 1);
+  const texts = shareRoom(kept, room).map(({ part, share }) => renderWithin(part, share));
+  return texts.join(SEPARATOR) + ending;
 }
 
-/** Divides `room`: whoever wants less than an even share gets it all, the others share the rest evenly. */
-function shared(wanted: readonly number[], room: number): number[] {
-  const out = new Array<number>(wanted.length).fill(0);
-  const order = wanted.map((_, at) => at).sort((a, b) => wanted[a]! - wanted[b]!);
+/** A section that needs less than an even share of `room` gets all that it needs; the others share the rest evenly. */
+function shareRoom(sections: readonly Section[], room: number): readonly { part: Section; share: number }[] {
+  const claims = sections.map((part) => ({ part, needed: renderWhole(part).length, share: 0 }));
   let left = room;
-  order.forEach((at, served) => {
-    out[at] = Math.min(wanted[at]!, Math.floor(left / (order.length - served)));
-    left -= out[at]!;
-  });
-  return out;
+  for (const [served, claim] of claims.toSorted((a, b) => a.needed - b.needed).entries()) {
+    claim.share = Math.min(claim.needed, Math.floor(left / (claims.length - served)));
+    left -= claim.share;
+  }
+  return claims;
 }
 
-const wrapped = (section: Section, text: string): string => (section.fenced ? OPEN + text + CLOSE : text);
+const withFence = (part: Section, text: string): string => (part.fenced ? FENCE_OPEN + text + FENCE_CLOSE : text);
 
-const whole = (section: Section): string => wrapped(section, ended(section, section.items.length));
+const renderWhole = (part: Section): string => withFence(part, renderItems(part, part.items.length));
 
-function shortened(section: Section, max: number): string {
-  if (whole(section).length <= max) return whole(section);
-  const room = max - wrapped(section, '').length;
-  const keep = fitting(section, room);
-  if (keep <= (section.head ?? 0)) return wrapped(section, cut(section.items.join('\n'), room));
-  return wrapped(section, ended(section, keep));
+function renderWithin(part: Section, max: number): string {
+  const whole = renderWhole(part);
+  if (whole.length <= max) return whole;
+  const room = max - withFence(part, '').length;
+  const keptCount = countFitting(part, room);
+  if (keptCount <= (part.head ?? 0)) return withFence(part, cut(part.items.join('\n'), room));
+  return withFence(part, renderItems(part, keptCount));
 }
 
 /** How many items fit into `room` together with the line that counts the others. */
-function fitting(section: Section, room: number): number {
-  const ending = more(countOf(section, 0), section.noun).length;
-  let length = 0;
-  const tooMuch = section.items.findIndex((item) => {
+function countFitting(part: Section, room: number): number {
+  let length = more(countLeftOut(part, 0), part.noun).length;
+  for (const [index, item] of part.items.entries()) {
     length += item.length + 1;
-    return length + ending > room;
-  });
-  return tooMuch < 0 ? section.items.length : tooMuch;
+    if (length > room) return index;
+  }
+  return part.items.length;
 }
 
-const countOf = (section: Section, kept: number): number => section.items.length - kept + (section.omitted ?? 0);
+const countLeftOut = (part: Section, keptCount: number): number => part.items.length - keptCount + (part.omitted ?? 0);
 
-function ended(section: Section, keep: number): string {
-  const rest = countOf(section, keep);
-  return [...section.items.slice(0, keep), ...(rest > 0 ? [more(rest, section.noun)] : [])].join('\n');
+function renderItems(part: Section, keptCount: number): string {
+  const lines = part.items.slice(0, keptCount);
+  const leftOut = countLeftOut(part, keptCount);
+  if (leftOut > 0) lines.push(more(leftOut, part.noun));
+  return lines.join('\n');
 }

@@ -1,27 +1,30 @@
 import type { Clock } from '../../src/core/clock.ts';
+import { HOUR, MINUTE, toMs } from '../../src/core/time-units.ts';
 
 /** Discord wants five seconds between two new sessions. */
-const SHORTEST_MS = 5000;
-const LONGEST_MS = 300_000;
-/** New sessions within an hour that a bad connection may well need. */
-const USUAL = 5;
-const HOUR_MS = 3_600_000;
+const SHORTEST_PAUSE_MS = 5000;
+const LONGEST_PAUSE_MS = toMs(5 * MINUTE);
+/** A bad connection may need this many new sessions an hour, so they get the shortest pause. */
+const USUAL_SESSIONS = 5;
 
 /**
- * Longer and longer pauses between new sessions: discord.js asks for the next one at once, and Discord resets the token of
+ * Makes the pauses between new sessions longer and longer: discord.js asks for the next one at once, and Discord resets the token of
  * a bot that begins 1,000 within a day (docs, "Gateway", Identifying). Resumed sessions do not count.
  */
 export function sessionPauses(clock: Clock) {
-  let begun: readonly number[] = [];
+  let startTimes: readonly number[] = [];
   return {
     async waitForIdentify(_shard: number, signal: AbortSignal): Promise<void> {
       const now = clock.now();
-      begun = begun.filter((at) => now - at < HOUR_MS);
-      const pause = Math.min(SHORTEST_MS * 2 ** Math.max(0, begun.length - USUAL), LONGEST_MS);
-      const last = begun.at(-1);
-      if (last !== undefined && last + pause > now) await clock.wait(last + pause - now, signal);
+      startTimes = startTimes.filter((at) => now - at < toMs(HOUR));
+      const pauseMs = Math.min(
+        SHORTEST_PAUSE_MS * 2 ** Math.max(0, startTimes.length - USUAL_SESSIONS),
+        LONGEST_PAUSE_MS,
+      );
+      const lastStart = startTimes.at(-1);
+      if (lastStart !== undefined && lastStart + pauseMs > now) await clock.wait(lastStart + pauseMs - now, signal);
       signal.throwIfAborted();
-      begun = [...begun, clock.now()];
+      startTimes = [...startTimes, clock.now()];
     },
   };
 }
