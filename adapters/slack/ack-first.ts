@@ -4,13 +4,14 @@ import type { App, Receiver } from '@slack/bolt';
 /** What a receiver needs of Bolt. */
 export type Processor = Pick<App, 'processEvent'>;
 
+/** One of our two ways in: Socket Mode or HTTP. */
 export interface OwnReceiver extends Receiver {
   init(bolt: Processor): void;
 }
 
 /**
  * The acknowledgement of our slash command is always empty, so it need not wait for Bolt to find the listener. All
- * that arrived together are acknowledged before the first is looked at.
+ * commands that arrived together are acknowledged before the first is handled.
  */
 export function ackFirst(bolt: Processor, root: string): Processor {
   return {

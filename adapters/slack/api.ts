@@ -2,6 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { webApi } from '@slack/bolt';
 import { Failed, type Failure, failure } from '../../src/core/failure.ts';
 import { tlsProblem } from '../../src/core/text/tls-problem.ts';
+import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import { httpPost } from './http-post.ts';
 import { boltLogger, type Log, reasonOf } from './log.ts';
 import type { MovedChannels } from './moved-channels.ts';
@@ -16,7 +17,7 @@ export interface SlackApi {
   once<T extends object>(method: string, args: Args): Promise<T>;
   /** As `once`, but waits out 429s, which are certain not to have been executed, for up to two minutes. */
   patient<T extends object>(method: string, args: Args): Promise<T>;
-  /** Rejects what waits and what comes later. */
+  /** Rejects the calls that are waiting, and all later ones. */
   stop(): void;
   /** Waits; throws when stopped. */
   wait(ms: number): Promise<void>;
@@ -25,9 +26,9 @@ export interface SlackApi {
 type Args = Record<string, unknown>;
 
 const TIMEOUT_MS = 10_000;
-const PATIENCE_MS = 120_000;
-/** Where Slack names no time to wait. */
-const UNTIMED_PAUSE_S = 5;
+const LONGEST_WAIT_MS = toMs(2 * MINUTE);
+/** The seconds to wait where Slack names no time. */
+const DEFAULT_RETRY_AFTER = 5;
 
 export function slackApi(token: string, apiUrl: string, log: Log, channels?: MovedChannels): SlackApi {
   const client = new webApi.WebClient(token, {
@@ -38,30 +39,31 @@ export function slackApi(token: string, apiUrl: string, log: Log, channels?: Mov
     timeout: TIMEOUT_MS,
     maxRequestConcurrency: 50,
     logger: boltLogger(log),
-    fetch: fetchWithWait,
+    fetch: fetchWithRetryAfter,
   });
-  const end = new AbortController();
+  const stopping = new AbortController();
 
   const once = async <T extends object>(method: string, args: Args): Promise<T> => {
-    if (end.signal.aborted) throw stopped(method);
-    const { channel } = args;
-    const there = typeof channel === 'string' ? (channels?.current(channel) ?? channel) : undefined;
+    if (stopping.signal.aborted) throw stoppedError(method);
+    const request = { ...args };
+    if (channels && typeof args.channel === 'string') request.channel = channels.current(args.channel);
     try {
-      return (await client.apiCall(method, there === undefined ? args : { ...args, channel: there })) as unknown as T;
+      return (await client.apiCall(method, request)) as unknown as T;
     } catch (error) {
-      const next = newChannelOf(error);
-      if (there !== undefined && next !== undefined && next !== there && channels) {
-        channels.moved(there, next);
-        if (channels.current(there) === next) return once<T>(method, args);
+      const oldId = request.channel;
+      const newId = newChannelOf(error);
+      if (channels && typeof oldId === 'string' && newId !== undefined && newId !== oldId) {
+        channels.noteMove(oldId, newId);
+        if (channels.current(oldId) === newId) return once<T>(method, args);
       }
-      throw new Failed(failureOf(error, method), { cause: error });
+      throw new Failed(explainError(error, method), { cause: error });
     }
   };
   const wait = async (ms: number) => {
     try {
-      await delay(ms, undefined, { signal: end.signal });
+      await delay(ms, undefined, { signal: stopping.signal });
     } catch (error) {
-      throw new Failed(stopped('wait').failure, { cause: error });
+      throw new Failed(stoppedError('wait').failure, { cause: error });
     }
   };
 
@@ -69,52 +71,54 @@ export function slackApi(token: string, apiUrl: string, log: Log, channels?: Mov
     once,
     wait,
     async patient<T extends object>(method: string, args: Args): Promise<T> {
-      for (let waited = 0; ; ) {
+      for (let waitedMs = 0; ; ) {
         try {
           return await once<T>(method, args);
         } catch (error) {
-          const pause = retryAfterMs(error);
-          if (pause === undefined || waited + pause > PATIENCE_MS) throw error;
-          waited += pause;
-          await wait(pause);
+          const pauseMs = retryAfterMs(error);
+          if (pauseMs === undefined || waitedMs + pauseMs > LONGEST_WAIT_MS) throw error;
+          waitedMs += pauseMs;
+          await wait(pauseMs);
         }
       }
     },
-    stop: () => end.abort(),
+    stop: () => stopping.abort(),
   };
 }
 
-/** How long Slack wants us to wait, milliseconds, if that is what the error says. */
+/** How long Slack wants us to wait, if the error is a rate limit. */
 export function retryAfterMs(error: unknown): number | undefined {
   const cause = error instanceof Failed ? error.cause : error;
-  if (cause instanceof webApi.WebAPIRateLimitedError) return Math.max(cause.retryAfter, 1) * 1000;
+  if (cause instanceof webApi.WebAPIRateLimitedError) return toMs(Math.max(cause.retryAfter, 1));
   // Slack also says it in an answer 200, without a time.
-  return /^rate_?limited$/.test(refusalOf(cause) ?? '') ? UNTIMED_PAUSE_S * 1000 : undefined;
+  if (/^rate_?limited$/.test(refusalOf(cause) ?? '')) return toMs(DEFAULT_RETRY_AFTER);
+  return undefined;
 }
 
 /** The new id of a channel, where a refusal names it. */
 function newChannelOf(error: unknown): string | undefined {
   if (!(error instanceof webApi.WebAPIPlatformError)) return undefined;
   const { new_channel_id: id } = error.data as { readonly new_channel_id?: unknown };
-  return typeof id === 'string' && /^[CG][A-Z0-9]{2,}$/.test(id) ? id : undefined;
+  if (typeof id !== 'string' || !/^[CG][A-Z0-9]{2,}$/.test(id)) return undefined;
+  return id;
 }
 
-/** Slack's own word for a refusal, such as `not_in_channel`. */
+/** Slack's error code, such as `not_in_channel`. */
 export function refusalOf(error: unknown): string | undefined {
   const cause = error instanceof Failed ? error.cause : error;
   return cause instanceof webApi.WebAPIPlatformError ? cause.data.error : undefined;
 }
 
 /** The SDK takes a 429 without a usable Retry-After for an unknown failure; it gets one here. */
-const fetchWithWait: webApi.FetchFunction = async (url, { body, ...init } = {}) => {
+const fetchWithRetryAfter: webApi.FetchFunction = async (url, { body, ...init } = {}) => {
   if (typeof body === 'object') throw new Error('a file goes to its upload address, not to the Web API');
   const response = await httpPost(url, { ...init, body });
   if (response.status !== 429 || /^\d+$/.test(response.headers.get('retry-after') ?? '')) return response;
-  const get = (name: string) => (name === 'retry-after' ? `${UNTIMED_PAUSE_S}` : response.headers.get(name));
+  const get = (name: string) => (name === 'retry-after' ? `${DEFAULT_RETRY_AFTER}` : response.headers.get(name));
   return { ...response, headers: { ...response.headers, get } };
 };
 
-const stopped = (method: string) =>
+const stoppedError = (method: string) =>
   new Failed(
     failure('unavailable', {
       what: `Slack was not asked: ${method}`,
@@ -124,8 +128,8 @@ const stopped = (method: string) =>
     }),
   );
 
-/** Codes of a connection that never came to be, so that nothing was sent. */
-const UNSENT = new Set([
+/** With these codes no connection was ever made, so nothing was sent. */
+const NEVER_CONNECTED = new Set([
   'ECONNREFUSED',
   'ENOTFOUND',
   'EAI_AGAIN',
@@ -133,7 +137,8 @@ const UNSENT = new Set([
   'EHOSTUNREACH',
   'UND_ERR_CONNECT_TIMEOUT',
 ]);
-function failureOf(error: unknown, method: string): Failure {
+
+function explainError(error: unknown, method: string): Failure {
   const what = `Slack refused ${method}`;
   if (error instanceof webApi.WebAPIRateLimitedError)
     return failure('unavailable', {
@@ -144,12 +149,15 @@ function failureOf(error: unknown, method: string): Failure {
       status: 429,
     });
   if (error instanceof webApi.WebAPIPlatformError && /^[a-z0-9_]{1,80}$/.test(error.data.error)) {
-    const word = error.data.error;
+    const code = error.data.error;
     const messages = error.data.response_metadata?.messages?.join('; ') ?? '';
-    const { kind = 'refused', why, next = 'check the log of the bot', unsure } = refusal(word) ?? {};
+    const { kind = 'refused', why, next = 'check the log of the bot', unsure } = refusal(code) ?? {};
+    let reason = `Slack says ${code}`;
+    if (why) reason = `${why} (${reason})`;
+    if (messages) reason += `: ${messages.slice(0, 300)}`;
     return failure(kind, {
       what,
-      why: `${why ? `${why} (Slack says ${word})` : `Slack says ${word}`}${messages && `: ${messages.slice(0, 300)}`}`,
+      why: reason,
       next,
       sent: unsure ? 'unknown' : 'refused',
     });
@@ -162,23 +170,25 @@ function failureOf(error: unknown, method: string): Failure {
       sent: error.statusCode < 500 ? 'refused' : 'unknown',
       status: error.statusCode,
     });
-  const tls = tlsProblem(codeOf(error));
+  const tls = tlsProblem(networkCodeOf(error));
   if (tls) return failure('unavailable', { what, why: `Slack was not asked: ${tls.why}`, next: tls.next, sent: 'no' });
-  const unsent = UNSENT.has(codeOf(error));
+  const next = 'check the network between the bot and Slack';
+  if (NEVER_CONNECTED.has(networkCodeOf(error)))
+    return failure('unavailable', { what, why: `Slack cannot be reached (${networkCodeOf(error)})`, next, sent: 'no' });
   return failure('unavailable', {
     what,
-    why: unsent ? `Slack cannot be reached (${codeOf(error)})` : `the answer of Slack was lost (${reasonOf(error)})`,
-    next: 'check the network between the bot and Slack',
-    sent: unsent ? 'no' : 'unknown',
+    why: `the answer of Slack was lost (${reasonOf(error)})`,
+    next,
+    sent: 'unknown',
   });
 }
 
-/** The system's code at the bottom of a chain of causes. */
-function codeOf(error: unknown): string {
-  for (let at = error; at instanceof Error; at = at instanceof webApi.WebAPIRequestError ? at.original : at.cause) {
-    const { code } = at as NodeJS.ErrnoException;
-    if (code && !code.startsWith('slack_')) return code;
-    if (at instanceof AggregateError) return codeOf(at.errors[0]);
-  }
-  return '';
+/** The system's code at the bottom of a chain of causes; empty where there is none. */
+function networkCodeOf(error: unknown): string {
+  if (!(error instanceof Error)) return '';
+  const { code } = error as NodeJS.ErrnoException;
+  if (code && !code.startsWith('slack_')) return code;
+  if (error instanceof AggregateError) return networkCodeOf(error.errors[0]);
+  if (error instanceof webApi.WebAPIRequestError) return networkCodeOf(error.original);
+  return networkCodeOf(error.cause);
 }

@@ -1,16 +1,17 @@
 import type { ReceiverEvent } from '@slack/bolt';
+import { MINUTE, toMs } from '../../src/core/time-units.ts';
 
 /**
  * Deliveries that arrive again (a lost ack, a refreshed socket, a replayed request) are acknowledged with the
- * first answer and not handled a second time. This remembers some minutes of one process; the Desk gets the same
- * `delivery` and is what keeps the promise for ever.
+ * first answer and not handled a second time. This covers some minutes of one process. Beyond that, the core
+ * recognises a repeat by its `delivery`.
  */
-export function onceOnly(now: () => number): (event: ReceiverEvent, handle: Handle) => Promise<void> {
+export function onceOnly(now: () => number): (event: ReceiverEvent, handle: EventHandler) => Promise<void> {
   const seen = new Map<string, { at: number; answer: Promise<unknown> }>();
-  const forget = () => {
-    const oldest = now() - REMEMBERED_MS;
+  const forgetExpired = () => {
+    const expiredBefore = now() - REMEMBERED_MS;
     for (const [id, { at }] of seen) {
-      if (at > oldest && seen.size <= REMEMBERED) return;
+      if (at > expiredBefore && seen.size <= MAX_DELIVERIES) return;
       seen.delete(id);
     }
   };
@@ -21,7 +22,7 @@ export function onceOnly(now: () => number): (event: ReceiverEvent, handle: Hand
     if (earlier) return await event.ack(await earlier.answer);
     const { promise, resolve } = Promise.withResolvers<unknown>();
     seen.set(id, { at: now(), answer: promise });
-    forget();
+    forgetExpired();
     let acked = false;
     const ack = async (answer?: unknown) => {
       acked = true;
@@ -32,20 +33,21 @@ export function onceOnly(now: () => number): (event: ReceiverEvent, handle: Hand
       await handle({ ...event, ack });
     } finally {
       resolve(undefined);
-      // Nobody was told that it arrived, so a repeat is the first real try.
+      // Slack got no acknowledgement, so its repeat must be handled.
       if (!acked) seen.delete(id);
     }
   };
 }
 
-type Handle = (event: ReceiverEvent) => Promise<void>;
+type EventHandler = (event: ReceiverEvent) => Promise<void>;
 
-const REMEMBERED_MS = 15 * 60_000;
-const REMEMBERED = 20_000;
+const REMEMBERED_MS = toMs(15 * MINUTE);
+const MAX_DELIVERIES = 20_000;
 
 /** Slack's id of one delivery, the same however often it is delivered; suggestions have none and change nothing. */
 export function deliveryId(body: ReceiverEvent['body']): string | undefined {
   if (body.type === 'block_suggestion') return undefined;
   const id = body.type === 'event_callback' ? body.event_id : body.trigger_id;
-  return typeof id === 'string' && id !== '' ? id : undefined;
+  if (typeof id !== 'string' || id === '') return undefined;
+  return id;
 }

@@ -2,7 +2,7 @@ import { visible } from '../../src/core/text/untrusted.ts';
 import { refusalOf, type SlackApi } from './api.ts';
 import { withSlack } from './new-app.ts';
 
-/** Channels and people by name, for `bascule init`: nobody should have to look for an id. */
+/** Finds channels and people by name for `bascule init`, so that nobody has to look for an id. */
 
 export interface SlackChannel {
   readonly id: string;
@@ -19,40 +19,34 @@ export interface SlackPerson {
 }
 
 /** Slack gives at most 999, and fewer as it likes. */
-const PAGE = 999;
+const PAGE_SIZE = 999;
 
-async function all<T>(api: SlackApi, method: string, args: object, take: (page: T) => void): Promise<void> {
-  for (let cursor = ''; ; ) {
+async function fetchAllPages<T>(api: SlackApi, method: string, args: object): Promise<T[]> {
+  const pages: T[] = [];
+  let cursor: string | undefined;
+  do {
     const page = await api.patient<T & { response_metadata?: { next_cursor?: string } }>(method, {
       ...args,
-      limit: PAGE,
-      ...(cursor ? { cursor } : {}),
+      limit: PAGE_SIZE,
+      cursor,
     });
-    take(page);
-    cursor = page.response_metadata?.next_cursor ?? '';
-    if (cursor === '') return;
-  }
+    pages.push(page);
+    cursor = page.response_metadata?.next_cursor;
+  } while (cursor);
+  return pages;
 }
 
-/** Public ones, and private ones that the bot is in. */
+interface ChannelPage {
+  readonly channels?: readonly { id: string; name?: string; is_member?: boolean }[];
+}
+
+/** Lists the public channels, and the private ones that the bot is in. */
 export const slackChannels = (token: string, apiUrl: string): Promise<readonly SlackChannel[]> =>
   withSlack(token, apiUrl, async (api) => {
-    const found: SlackChannel[] = [];
-    type Page = { channels?: readonly { id: string; name?: string; is_member?: boolean }[] };
-    await all<Page>(
-      api,
-      'conversations.list',
-      { types: 'public_channel,private_channel', exclude_archived: true },
-      ({ channels = [] }) =>
-        found.push(
-          ...channels.map(({ id, name = id, is_member }) => ({
-            id,
-            name: visible(name),
-            isMember: is_member === true,
-          })),
-        ),
-    );
-    return found;
+    const filter = { types: 'public_channel,private_channel', exclude_archived: true };
+    const pages = await fetchAllPages<ChannelPage>(api, 'conversations.list', filter);
+    const channels = pages.flatMap((page) => page.channels ?? []);
+    return channels.map(({ id, name = id, is_member }) => ({ id, name: visible(name), isMember: is_member === true }));
   });
 
 export const slackChannelName = (token: string, apiUrl: string, channel: string): Promise<string | undefined> =>
@@ -61,35 +55,32 @@ export const slackChannelName = (token: string, apiUrl: string, channel: string)
     return found.channel?.name === undefined ? undefined : visible(found.channel.name);
   });
 
-/** Nobody who has left, and no bots. */
+interface Member {
+  readonly id: string;
+  readonly name: string;
+  readonly deleted?: boolean;
+  readonly is_bot?: boolean;
+  readonly profile?: { readonly real_name?: string };
+}
+
+/** Lists the people of the workspace, without bots and those who have left. */
 export const slackPeople = (token: string, apiUrl: string): Promise<readonly SlackPerson[]> =>
   withSlack(token, apiUrl, async (api) => {
-    const found: SlackPerson[] = [];
-    interface Member {
-      readonly id: string;
-      readonly name: string;
-      readonly deleted?: boolean;
-      readonly is_bot?: boolean;
-      readonly profile?: { readonly real_name?: string };
-    }
-    await all<{ members?: readonly Member[] }>(api, 'users.list', {}, ({ members = [] }) =>
-      found.push(
-        ...members
-          .filter(({ id, deleted, is_bot }) => !deleted && !is_bot && id !== 'USLACKBOT')
-          .map(({ id, name, profile }) => ({ id, handle: visible(name), name: visible(profile?.real_name || name) })),
-      ),
-    );
-    return found;
+    const pages = await fetchAllPages<{ members?: readonly Member[] }>(api, 'users.list', {});
+    return pages
+      .flatMap((page) => page.members ?? [])
+      .filter(({ id, deleted, is_bot }) => !deleted && !is_bot && id !== 'USLACKBOT')
+      .map(({ id, name, profile }) => ({ id, handle: visible(name), name: visible(profile?.real_name || name) }));
   });
 
-/** Whether the bot is in it now. It can join a public channel by itself, a private one only by invitation. */
+/** Returns whether the bot is in the channel now. It can join a public channel by itself, a private one only by invitation. */
 export const joinChannel = (token: string, apiUrl: string, channel: string): Promise<boolean> =>
   withSlack(token, apiUrl, async (api) => {
     try {
       await api.patient('conversations.join', { channel });
       return true;
     } catch (error) {
-      // Missing scope, or a workspace where apps may not join: somebody invites it.
+      // The scope is missing, or the workspace lets no app join: then somebody has to invite it.
       if (refusalOf(error) === undefined) throw error;
       return false;
     }

@@ -7,13 +7,13 @@ export interface SlackToExamine {
   readonly botToken: string;
   readonly appToken?: string;
   readonly apiUrl: string;
-  /** Channels the config names. */
+  /** The channels that the config names. */
   readonly channels: readonly string[];
-  /** User groups the config names. */
+  /** The user groups that the config names. */
   readonly groups: readonly string[];
 }
 
-/** Tokens, scopes, channels and groups. Posts nothing. Throws Failed when the bot token is of no use at all. */
+/** Checks tokens, scopes, channels and groups, and posts nothing. Throws Failed when the bot token is of no use at all. */
 export async function examineSlack({
   botToken,
   appToken,
@@ -23,38 +23,43 @@ export async function examineSlack({
 }: SlackToExamine): Promise<readonly Finding[]> {
   const api = slackApi(botToken, apiUrl, () => undefined);
   try {
-    const self = await api.once<{ team?: string; response_metadata?: { scopes?: readonly string[] } }>('auth.test', {});
-    return [
-      { about: 'Slack: bot token', state: 'ok', says: `accepted by ${self.team ?? 'Slack'}` },
-      scopes(self.response_metadata?.scopes),
-      ...(appToken === undefined ? [] : [await socket(appToken, apiUrl)]),
-      ...(await Promise.all([...channels.map((one) => seen(api, one)), ...groups.map((one) => members(api, one))])),
+    const identity = await api.once<{ team?: string; response_metadata?: { scopes?: readonly string[] } }>(
+      'auth.test',
+      {},
+    );
+    const findings: Finding[] = [
+      { about: 'Slack: bot token', state: 'ok', says: `accepted by ${identity.team ?? 'Slack'}` },
+      examineScopes(identity.response_metadata?.scopes),
     ];
+    if (appToken !== undefined) findings.push(await examineAppToken(appToken, apiUrl));
+    const channelChecks = channels.map((channel) => examineChannel(api, channel));
+    const groupChecks = groups.map((group) => examineGroup(api, group));
+    return [...findings, ...(await Promise.all([...channelChecks, ...groupChecks]))];
   } finally {
     api.stop();
   }
 }
 
-const FILES = 'files:write';
+const FILES_SCOPE = 'files:write';
 
-function scopes(held: readonly string[] | undefined): Finding {
+function examineScopes(granted: readonly string[] | undefined): Finding {
   const about = 'Slack: scopes';
-  if (!held) return { about, state: 'unknown', says: 'Slack did not say which scopes the token has' };
+  if (!granted) return { about, state: 'unknown', says: 'Slack did not say which scopes the token has' };
   const all = [...SCOPES, ...HELPFUL_SCOPES];
-  const missing = all.filter((scope) => !held.includes(scope));
+  const missing = all.filter((scope) => !granted.includes(scope));
   if (missing.length === 0) return { about, state: 'ok', says: 'all that the bot needs' };
   const remedy = 'put what `bascule setup slack` prints into App Manifest, and install the app again';
   if (missing.some((scope) => SCOPES.includes(scope)))
     return { about, state: 'wrong', says: `missing: ${missing.join(', ')}`, remedy };
-  const lost = [
-    ...(missing.some((scope) => scope !== FILES) ? ['archived channels and some names stay unknown'] : []),
-    ...(missing.includes(FILES) ? ['the recovery plan comes without its files'] : []),
-  ];
-  return { about, state: 'warning', says: `missing: ${missing.join(', ')}. So ${lost.join(', and ')}`, remedy };
+  const consequences: string[] = [];
+  if (missing.some((scope) => scope !== FILES_SCOPE))
+    consequences.push('archived channels and some names stay unknown');
+  if (missing.includes(FILES_SCOPE)) consequences.push('the recovery plan comes without its files');
+  return { about, state: 'warning', says: `missing: ${missing.join(', ')}. So ${consequences.join(', and ')}`, remedy };
 }
 
 /** Asks for an address to connect to, and does not connect: a second connection would take events from the bot. */
-async function socket(appToken: string, apiUrl: string): Promise<Finding> {
+async function examineAppToken(appToken: string, apiUrl: string): Promise<Finding> {
   const about = 'Slack: app token';
   const api = slackApi(appToken, apiUrl, () => undefined);
   try {
@@ -78,29 +83,29 @@ interface Channel {
 }
 
 /** An archived channel can still be read, so only its description tells that nothing can be posted there. */
-async function seen(api: SlackApi, channel: string): Promise<Finding> {
+async function examineChannel(api: SlackApi, channel: string): Promise<Finding> {
   const about = `Slack: channel ${channel}`;
   const wrong = (says: string, remedy: string): Finding => ({ about, state: 'wrong', says, remedy });
-  return orWrong(about, async () => {
-    const found = await described(api, channel);
-    const name = found.name ? `#${found.name}` : 'the channel';
-    if (found.id !== undefined && found.id !== channel)
-      return wrong(`${name} has a new id: ${found.id}`, `write ${found.id} in the config`);
-    if (found.is_archived)
+  return reportFailure(about, async () => {
+    const info = await fetchChannel(api, channel);
+    const name = info.name ? `#${info.name}` : 'the channel';
+    if (info.id !== undefined && info.id !== channel)
+      return wrong(`${name} has a new id: ${info.id}`, `write ${info.id} in the config`);
+    if (info.is_archived)
       return wrong(
         `${name} is archived: nothing can be posted there`,
         'unarchive it, or name another channel in the config',
       );
-    if (found.is_member === false) return wrong(`the app is not in ${name}`, 'type /invite @bascule in that channel');
-    if (found.is_read_only)
+    if (info.is_member === false) return wrong(`the app is not in ${name}`, 'type /invite @bascule in that channel');
+    if (info.is_read_only)
       return wrong(`${name} is read-only for the app`, 'ask a manager of that channel to let the app post');
     await api.once('conversations.history', { channel, limit: 1 });
     return { about, state: 'ok', says: 'the bot is in it' };
   });
 }
 
-/** Nothing where the scope for it is missing, as with an app of before: `scopes` says so. */
-async function described(api: SlackApi, channel: string): Promise<Channel> {
+/** Returns nothing where an older app lacks the scope for it, which `examineScopes` reports. */
+async function fetchChannel(api: SlackApi, channel: string): Promise<Channel> {
   try {
     return (await api.patient<{ channel?: Channel }>('conversations.info', { channel })).channel ?? {};
   } catch (error) {
@@ -109,18 +114,18 @@ async function described(api: SlackApi, channel: string): Promise<Channel> {
   }
 }
 
-async function members(api: SlackApi, usergroup: string): Promise<Finding> {
+async function examineGroup(api: SlackApi, usergroup: string): Promise<Finding> {
   const about = `Slack: group ${usergroup}`;
-  return orWrong(about, async () => {
+  return reportFailure(about, async () => {
     const { users = [] } = await api.patient<{ users?: readonly string[] }>('usergroups.users.list', { usergroup });
     if (users.length > 0) return { about, state: 'ok', says: `${users.length} in it` };
     return { about, state: 'warning', says: 'nobody is in it', remedy: 'add its members in Slack' };
   });
 }
 
-async function orWrong(about: string, look: () => Promise<Finding>): Promise<Finding> {
+async function reportFailure(about: string, examine: () => Promise<Finding>): Promise<Finding> {
   try {
-    return await look();
+    return await examine();
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     return { about, state: 'wrong', says: error.failure.why, remedy: error.failure.next };

@@ -1,118 +1,123 @@
 import type { Card } from '../../src/core/card.ts';
 import type { Posted } from '../../src/core/chat.ts';
 import { Failed } from '../../src/core/failure.ts';
+import { toMs } from '../../src/core/time-units.ts';
 import { retryAfterMs, type SlackApi } from './api.ts';
+import { resultWithin } from './deadline.ts';
 import type { Log } from './log.ts';
 import type { SlackPictures } from './pictures.ts';
 import { NO_MARKUP } from './posting.ts';
 import { sendCard } from './sending.ts';
 
+/** An edit that got no answer is tried this often. */
+const MAX_TRIES = 5;
+const MAX_RATE_LIMITED_TRIES = 50;
+
+/** The state of the edits of one message. */
+interface MessageEdits {
+  lastSentAt: number;
+  /** Resolves when nothing is left to send; undefined while nothing is being sent. */
+  sending?: Promise<void>;
+  next?: PendingEdit;
+}
+
+interface PendingEdit {
+  readonly card: Card;
+  /** The callers who wait for this content, or for an older one that it replaced. */
+  readonly waiters: PromiseWithResolvers<void>[];
+}
+
 /**
- * Edits in place: at most one per message and `everyMs`, the latest content wins, and the final content always
- * arrives. An edit may be repeated after a lost answer, since it sets the whole content.
+ * Edits messages, each at most once in `everyMs`. The latest content wins, and the final content always arrives. An edit
+ * may be repeated after a lost answer, since it sets the whole content.
  */
 export function editor(api: SlackApi, now: () => number, everyMs: number, log: Log, pictures?: SlackPictures) {
-  const open = new Map<string, Edit>();
+  const messages = new Map<string, MessageEdits>();
 
-  /** Sends what is wanted until nothing newer is; one of these runs per message. */
-  const run = async (edit: Edit, posted: Posted) => {
+  /** Sends the newest content until there is none. Only one of these runs for a message. */
+  async function sendAll(edits: MessageEdits, posted: Posted): Promise<void> {
     try {
-      while (edit.wanted) {
-        const since = now() - edit.at;
-        if (since < everyMs && since >= 0) await api.wait(everyMs - since);
-        const { card, settled } = edit.wanted;
-        edit.wanted = undefined;
-        edit.at = now();
-        await attempt({ api, log, pictures }, posted, card, edit, settled);
+      while (edits.next) {
+        const elapsedMs = now() - edits.lastSentAt;
+        if (elapsedMs < everyMs && elapsedMs >= 0) await api.wait(everyMs - elapsedMs);
+        const edit = edits.next;
+        edits.next = undefined;
+        edits.lastSentAt = now();
+        await send(edit, edits, posted);
       }
     } catch (error) {
-      for (const one of edit.wanted?.settled ?? []) one.reject(error);
-      edit.wanted = undefined;
+      for (const waiter of edits.next?.waiters ?? []) waiter.reject(error);
+      edits.next = undefined;
     } finally {
-      edit.running = false;
-      edit.idle.resolve();
+      edits.sending = undefined;
     }
-  };
+  }
+
+  /** Sends one content until Slack has it, refuses it, or there is a newer one. */
+  async function send({ card, waiters }: PendingEdit, edits: MessageEdits, posted: Posted): Promise<void> {
+    const target = { channel: posted.channel, ts: posted.message };
+    for (let tries = 1; ; tries++) {
+      try {
+        await sendCard(
+          card,
+          (message) => api.once('chat.update', { ...target, ...message, ...NO_MARKUP }),
+          log,
+          pictures,
+        );
+        for (const waiter of waiters) waiter.resolve();
+        return;
+      } catch (error) {
+        const pauseMs = pauseBeforeRetryMs(error, tries);
+        if (pauseMs === undefined) {
+          for (const waiter of waiters) waiter.reject(error);
+          return;
+        }
+        try {
+          await api.wait(pauseMs);
+        } catch (stopped) {
+          for (const waiter of waiters) waiter.reject(stopped);
+          throw stopped;
+        }
+        // Something newer came meanwhile: that is sent instead, and settles these callers too.
+        if (edits.next) {
+          edits.next.waiters.push(...waiters);
+          return;
+        }
+      }
+    }
+  }
+
+  function forgetIdle(): void {
+    for (const [key, { sending, lastSentAt }] of messages)
+      if (!sending && now() - lastSentAt > everyMs) messages.delete(key);
+  }
 
   return {
     /** Resolves once this content, or a later one, is what people see. */
     update(posted: Posted, card: Card): Promise<void> {
       const key = `${posted.channel} ${posted.message}`;
-      const edit = open.get(key) ?? {
-        at: Number.NEGATIVE_INFINITY,
-        running: false,
-        idle: Promise.withResolvers<void>(),
-      };
-      open.set(key, edit);
-      const { promise, resolve, reject } = Promise.withResolvers<void>();
-      edit.wanted = { card, settled: [...(edit.wanted?.settled ?? []), { resolve, reject }] };
-      if (!edit.running) {
-        edit.running = true;
-        edit.idle = Promise.withResolvers<void>();
-        void run(edit, posted);
-      }
-      for (const [old, { running, at }] of open) if (!running && now() - at > everyMs) open.delete(old);
-      return promise;
+      const edits = messages.get(key) ?? { lastSentAt: Number.NEGATIVE_INFINITY };
+      messages.set(key, edits);
+      const waiter = Promise.withResolvers<void>();
+      edits.next = { card, waiters: [...(edits.next?.waiters ?? []), waiter] };
+      edits.sending ??= sendAll(edits, posted);
+      forgetIdle();
+      return waiter.promise;
     },
     /** Resolves when no edit is under way, or after `withinMs`: a long 429 must not hold up a stop. */
     async idle(withinMs: number): Promise<void> {
-      const late = Promise.withResolvers<void>();
-      const timer = setTimeout(late.resolve, withinMs);
-      const all = Promise.all([...open.values()].filter(({ running }) => running).map(({ idle }) => idle.promise));
-      await Promise.race([all, late.promise]);
-      clearTimeout(timer);
+      const underWay = [...messages.values()].flatMap(({ sending }) => sending ?? []);
+      await resultWithin(Promise.all(underWay), withinMs, []);
     },
   };
 }
 
-/** Sends one content until Slack has it, refuses it, or something newer is wanted. */
-async function attempt(
-  { api, log, pictures }: { readonly api: SlackApi; readonly log: Log; readonly pictures: SlackPictures | undefined },
-  posted: Posted,
-  card: Card,
-  edit: Edit,
-  settled: Settle[],
-): Promise<void> {
-  for (let tries = 1; ; tries++) {
-    try {
-      const at = { channel: posted.channel, ts: posted.message };
-      await sendCard(card, (message) => api.once('chat.update', { ...at, ...message, ...NO_MARKUP }), log, pictures);
-      for (const one of settled) one.resolve();
-      return;
-    } catch (error) {
-      const pause = retryAfterMs(error) ?? (unsure(error) && tries < TRIES ? 1000 * 2 ** (tries - 1) : undefined);
-      if (pause === undefined || tries > 10 * TRIES) {
-        for (const one of settled) one.reject(error);
-        return;
-      }
-      try {
-        await api.wait(pause);
-      } catch (stop) {
-        for (const one of settled) one.reject(stop);
-        throw stop;
-      }
-      // Something newer came meanwhile: that is sent instead, and settles these callers too.
-      if (edit.wanted) {
-        edit.wanted.settled.push(...settled);
-        return;
-      }
-    }
-  }
+/** Undefined means that the edit is not tried again. */
+function pauseBeforeRetryMs(error: unknown, tries: number): number | undefined {
+  if (tries > MAX_RATE_LIMITED_TRIES) return undefined;
+  const rateLimitMs = retryAfterMs(error);
+  if (rateLimitMs !== undefined) return rateLimitMs;
+  const wasNotRefused = error instanceof Failed && error.failure.sent !== 'refused';
+  if (wasNotRefused && tries < MAX_TRIES) return toMs(2 ** (tries - 1));
+  return undefined;
 }
-
-interface Edit {
-  /** When the last edit was sent. */
-  at: number;
-  running: boolean;
-  wanted?: { card: Card; settled: Settle[] };
-  idle: PromiseWithResolvers<void>;
-}
-
-interface Settle {
-  resolve(): void;
-  reject(error: unknown): void;
-}
-
-const TRIES = 5;
-
-const unsure = (error: unknown): boolean => error instanceof Failed && error.failure.sent !== 'refused';

@@ -3,15 +3,17 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from 'node:net';
 import type { ReceiverEvent } from '@slack/bolt';
 import { seldom } from '../../src/core/clock.ts';
+import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
 import type { OwnReceiver, Processor } from './ack-first.ts';
 import { onceOnly } from './deduplicate.ts';
 import { type Log, reasonOf } from './log.ts';
 
 /**
- * Signed requests over HTTP. Bolt's own receiver accepts a timestamp of tomorrow, an exact replay, and refuses a
+ * This receiver takes signed requests over HTTP. Bolt's own accepts a timestamp of tomorrow and an exact replay, and refuses a
  * content type with a charset (Bolt 5.1); here both directions of the clock count, a signature is good
  * once, and the body is read by its meaning.
  */
+
 export interface HttpOptions {
   readonly signingSecret: string;
   readonly port: number;
@@ -26,62 +28,66 @@ export interface HttpReceiver extends OwnReceiver {
 }
 
 const PATH = '/slack/events';
-const WINDOW_S = 300;
-const MAX_BODY = 1024 * 1024;
+/** The timestamp of a request may differ from our clock by this much. */
+const CLOCK_TOLERANCE = 5 * MINUTE;
+const MAX_BODY_BYTES = 1024 * 1024;
 /** Slack stops waiting after three seconds. */
 const DEADLINE_MS = 3_000;
 
 export function httpReceiver(options: HttpOptions): HttpReceiver {
   const { log, now } = options;
-  const once = onceOnly(now);
-  const fresh = signatures(now);
-  const isWorthALine = seldom(now);
-  let refused = 0;
+  const handleOnce = onceOnly(now);
+  const isNewSignature = signatureMemory(now);
+  const isTimeToLog = seldom(now);
+  let refusedCount = 0;
   let app: Processor | undefined;
   let server: Server | undefined;
 
   const serve = async (request: IncomingMessage, response: ServerResponse) => {
-    const raw = await bodyOf(request);
-    if (raw === undefined) return answer(response, 413, 'The body is too large');
-    if (new URL(request.url ?? '/', 'http://slack').pathname !== PATH) return answer(response, 404, 'Not found');
-    if (request.method !== 'POST') return answer(response, 405, 'Only POST');
+    const raw = await readBody(request);
+    if (raw === undefined) return respond(response, 413, 'The body is too large');
+    if (new URL(request.url ?? '/', 'http://slack').pathname !== PATH) return respond(response, 404, 'Not found');
+    if (request.method !== 'POST') return respond(response, 405, 'Only POST');
     const type = request.headers['content-type'] ?? '';
-    const why = refusal(request, raw, options.signingSecret, now());
+    const why = signatureProblem(request, raw, options.signingSecret, now());
     if (why) {
-      if (isCertificateCheck(decoded(raw.toString(), type))) return answer(response, 200);
-      refused += 1;
-      if (isWorthALine())
-        log({ level: 'warn', says: 'requests that are not Slack’s are refused', reason: why, refused });
-      return answer(response, 401, why);
+      if (isCertificateCheck(decoded(raw.toString(), type))) return respond(response, 200);
+      refusedCount += 1;
+      if (isTimeToLog())
+        log({ level: 'warn', says: 'requests that are not Slack’s are refused', reason: why, refused: refusedCount });
+      return respond(response, 401, why);
     }
-    if (!fresh(String(request.headers['x-slack-signature']))) {
+    if (!isNewSignature(String(request.headers['x-slack-signature']))) {
       log({ level: 'warn', says: 'a signed request came a second time' });
-      return answer(response, 409, 'This request was already delivered');
+      return respond(response, 409, 'This request was already delivered');
     }
     const body = decoded(raw.toString(), type);
-    if (!body) return answer(response, 400, 'The body is neither JSON nor a form');
-    if (isCertificateCheck(body)) return answer(response, 200);
-    if (body.type === 'url_verification') return answer(response, 200, { challenge: body.challenge });
+    if (!body) return respond(response, 400, 'The body is neither JSON nor a form');
+    if (isCertificateCheck(body)) return respond(response, 200);
+    if (body.type === 'url_verification') return respond(response, 200, { challenge: body.challenge });
     await dispatch(body, request, response);
   };
 
   const dispatch = async (body: ReceiverEvent['body'], request: IncomingMessage, response: ServerResponse) => {
-    const late = setTimeout(() => answer(response, 503, 'Nobody took this in time'), DEADLINE_MS);
+    const timeout = setTimeout(() => respond(response, 503, 'Nobody took this in time'), DEADLINE_MS);
     const retry = Number(request.headers['x-slack-retry-num'] ?? 0);
     const event: ReceiverEvent = {
       body,
       ack: async (content?: unknown) => {
-        clearTimeout(late);
-        answer(response, 200, content);
+        clearTimeout(timeout);
+        respond(response, 200, content);
       },
-      ...(retry > 0 ? { retryNum: retry, retryReason: String(request.headers['x-slack-retry-reason']) } : {}),
     };
+    if (retry > 0) {
+      event.retryNum = retry;
+      event.retryReason = String(request.headers['x-slack-retry-reason']);
+    }
     try {
-      await once(event, (first) => app?.processEvent(first) ?? Promise.resolve());
-      // Every listener of ours acknowledges before it works, so nobody felt meant.
-      answer(response, 404, 'Nobody handles this');
+      await handleOnce(event, (first) => app?.processEvent(first) ?? Promise.resolve());
+      // Every listener of ours acknowledges before it works, so no listener matched.
+      respond(response, 404, 'Nobody handles this');
     } finally {
-      clearTimeout(late);
+      clearTimeout(timeout);
     }
   };
 
@@ -93,17 +99,17 @@ export function httpReceiver(options: HttpOptions): HttpReceiver {
       app = bolt;
     },
     async start() {
-      const made = createServer((request, response) => {
+      const created = createServer((request, response) => {
         serve(request, response).catch((error: unknown) => {
           log({ level: 'error', says: 'a delivery of Slack was not handled', reason: reasonOf(error) });
-          answer(response, 500, 'Internal error');
+          respond(response, 500, 'Internal error');
         });
       });
-      made.requestTimeout = 10_000;
-      server = made;
+      created.requestTimeout = 10_000;
+      server = created;
       await new Promise<void>((resolve, reject) => {
-        made.once('error', reject);
-        made.listen(options.port, options.host, resolve);
+        created.once('error', reject);
+        created.listen(options.port, options.host, resolve);
       });
     },
     async stop() {
@@ -114,7 +120,8 @@ export function httpReceiver(options: HttpOptions): HttpReceiver {
 
 function addressOf(server: Server): string {
   const { address, port, family } = server.address() as AddressInfo;
-  return `http://${family === 'IPv6' ? `[${address}]` : address}:${port}${PATH}`;
+  const host = family === 'IPv6' ? `[${address}]` : address;
+  return `http://${host}:${port}${PATH}`;
 }
 
 /** Lets answers that are under way end, but for no longer than a second. */
@@ -127,16 +134,16 @@ function close(server: Server): Promise<void> {
 }
 
 /** Why a request is not Slack's, or undefined when it is. */
-function refusal(request: IncomingMessage, raw: Buffer, secret: string, now: number): string | undefined {
+function signatureProblem(request: IncomingMessage, raw: Buffer, secret: string, now: number): string | undefined {
   const signature = String(request.headers['x-slack-signature'] ?? '');
   const stamp = String(request.headers['x-slack-request-timestamp'] ?? '');
   if (!/^\d{1,12}$/.test(stamp) || signature === '') return 'The request is not signed';
-  const age = now / 1000 - Number(stamp);
-  if (age > WINDOW_S) return 'The request is too old';
-  if (age < -WINDOW_S) return 'The request is from the future; compare the clocks';
-  const wanted = Buffer.from(`v0=${createHmac('sha256', secret).update(`v0:${stamp}:`).update(raw).digest('hex')}`);
+  const age = toSeconds(now) - Number(stamp);
+  if (age > CLOCK_TOLERANCE) return 'The request is too old';
+  if (age < -CLOCK_TOLERANCE) return 'The request is from the future; compare the clocks';
+  const expected = Buffer.from(`v0=${createHmac('sha256', secret).update(`v0:${stamp}:`).update(raw).digest('hex')}`);
   const given = Buffer.from(signature);
-  if (given.length !== wanted.length || !timingSafeEqual(given, wanted)) return 'The signature is wrong';
+  if (given.length !== expected.length || !timingSafeEqual(given, expected)) return 'The signature is wrong';
   return undefined;
 }
 
@@ -149,12 +156,12 @@ function isCertificateCheck(body: ReceiverEvent['body'] | undefined): boolean {
   return ssl_check === '1' && (token === undefined || typeof token === 'string') && Object.keys(more).length === 0;
 }
 
-/** Tells whether a signature is seen for the first time; remembers longer than a timestamp is good for. */
-function signatures(now: () => number): (signature: string) => boolean {
+/** The returned function says whether a signature is new. It remembers one for longer than its timestamp is valid. */
+function signatureMemory(now: () => number): (signature: string) => boolean {
   const seen = new Map<string, number>();
   return (signature) => {
     for (const [old, at] of seen) {
-      if (now() - at < 3 * WINDOW_S * 1000) break;
+      if (now() - at < toMs(3 * CLOCK_TOLERANCE)) break;
       seen.delete(old);
     }
     if (seen.has(signature)) return false;
@@ -163,34 +170,38 @@ function signatures(now: () => number): (signature: string) => boolean {
   };
 }
 
-function bodyOf(request: IncomingMessage): Promise<Buffer | undefined> {
+/** Resolves with undefined where the body is too large. */
+function readBody(request: IncomingMessage): Promise<Buffer | undefined> {
   const chunks: Buffer[] = [];
   let size = 0;
   request.on('data', (chunk: Buffer) => {
     size += chunk.length;
-    if (size <= MAX_BODY) chunks.push(chunk);
+    if (size <= MAX_BODY_BYTES) chunks.push(chunk);
   });
   return new Promise((resolve, reject) => {
-    request.on('error', reject).on('end', () => resolve(size > MAX_BODY ? undefined : Buffer.concat(chunks)));
+    request.on('error', reject).on('end', () => resolve(size > MAX_BODY_BYTES ? undefined : Buffer.concat(chunks)));
   });
 }
 
 /** Commands come as a form, interactions as JSON inside a form, events as JSON. */
 export function decoded(raw: string, type: string): ReceiverEvent['body'] | undefined {
   try {
-    if (type.split(';')[0]?.trim().toLowerCase() === 'application/json') return object(JSON.parse(raw));
+    if (type.split(';')[0]?.trim().toLowerCase() === 'application/json') return asBody(JSON.parse(raw));
     const form = Object.fromEntries(new URLSearchParams(raw));
-    return form.payload === undefined ? form : object(JSON.parse(form.payload));
+    if (form.payload === undefined) return form;
+    return asBody(JSON.parse(form.payload));
   } catch {
     return undefined;
   }
 }
 
-const object = (value: unknown): ReceiverEvent['body'] | undefined =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as ReceiverEvent['body']) : undefined;
+function asBody(value: unknown): ReceiverEvent['body'] | undefined {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return undefined;
+  return value as ReceiverEvent['body'];
+}
 
-/** Answers once; what comes later is for a request that is over. */
-function answer(response: ServerResponse, status: number, content?: unknown): void {
+/** Only the first answer to a request is sent; later ones are dropped. */
+function respond(response: ServerResponse, status: number, content?: unknown): void {
   if (response.headersSent || response.destroyed) return;
   if (content === undefined || content === '') response.writeHead(status).end();
   else if (typeof content === 'string') response.writeHead(status, { 'content-type': 'text/plain' }).end(content);

@@ -22,9 +22,9 @@ export { type Rendered, renderCard } from './render.ts';
 
 export interface SlackOptions {
   readonly botToken: string;
-  /** Socket Mode: an app-level token with `connections:write`. */
+  /** Socket Mode needs this app-level token with `connections:write`. */
   readonly appToken?: string;
-  /** HTTP mode: needs `http` as well. */
+  /** HTTP mode needs this and `http`. */
   readonly signingSecret?: string;
   readonly http?: { readonly port: number; readonly host: string };
   /** Default `https://slack.com/api/`. */
@@ -32,17 +32,17 @@ export interface SlackOptions {
   /** The slash command: `/pve`. */
   readonly root: string;
   readonly log: Log;
-  /** Without it cards have the words of their pictures. */
+  /** Without it, cards show the description of a picture instead of the picture. */
   readonly draw?: Draw;
   /** Milliseconds since the epoch; default Date.now. */
   readonly now?: () => number;
-  /** Least time between two edits of one message; default 2000. */
+  /** The least time between two edits of one message; by default 2000. */
   readonly editEveryMs?: number;
 }
 
 export interface SlackChat extends Chat {
   readonly platform: 'slack';
-  /** HTTP mode: the address to give to Slack, once started. */
+  /** In HTTP mode, once started, this is the address to give to Slack. */
   readonly url: string | undefined;
 }
 
@@ -50,11 +50,11 @@ interface Identity {
   readonly user: string;
   readonly user_id: string;
   readonly bot_id: string;
-  /** Of the workspace: `https://off.slack.com/`. */
+  /** The address of the workspace: `https://off.slack.com/`. */
   readonly url?: string;
 }
 
-/** Slack over Socket Mode (`appToken`) or signed HTTP (`signingSecret` and `http`); exactly one of them. */
+/** Connects over either Socket Mode (`appToken`) or signed HTTP (`signingSecret` and `http`). */
 export function createSlack(options: SlackOptions): SlackChat {
   const {
     botToken,
@@ -67,31 +67,31 @@ export function createSlack(options: SlackOptions): SlackChat {
   } = options;
   const channels = new MovedChannels(log);
   const api = slackApi(botToken, apiUrl, log, channels);
-  const sockets = appToken === undefined ? undefined : slackApi(appToken, apiUrl, log);
-  const http = httpOf(options, now);
-  const socket = socketReceiver({ address: () => socketAddress(sockets), log, now });
+  const appApi = appToken === undefined ? undefined : slackApi(appToken, apiUrl, log);
+  const http = httpReceiverIfConfigured(options, now);
+  const socket = socketReceiver({ address: () => openSocketAddress(appApi), log, now });
   const receiver = http ?? socket;
   const pictures = new SlackPictures(api, log, options.draw);
   const edits = editor(api, now, editEveryMs, log, pictures);
   const attachFiles = attacher(api, log);
   const attach: Attach = async (posted, card) => {
-    // Nobody waits for a picture: the card has its words until it is there.
+    // Nobody waits for a picture: the card shows its description until it is there.
     void pictures.show(posted, card, edits.update);
     await attachFiles(posted, card);
   };
   const { post } = poster(api, log, attach, pictures);
   const groups = groupLookup(api, now);
-  let me: Identity | undefined;
-  let running = false;
+  let botIdentity: Identity | undefined;
+  let isRunning = false;
 
   return {
     platform: 'slack',
     get url() {
       return http?.url;
     },
-    async start(desk) {
-      const identity = await api.patient<Identity>('auth.test', {}).catch(cannotStart);
-      me = identity;
+    async start(core) {
+      const identity = await api.patient<Identity>('auth.test', {}).catch(failToStart);
+      botIdentity = identity;
       // The identity is known, so Bolt neither asks for it at start nor, as with an unverified token, per event.
       const authorize = async () => ({ botToken, botId: identity.bot_id, botUserId: identity.user_id });
       const app = new App({
@@ -99,16 +99,16 @@ export function createSlack(options: SlackOptions): SlackChat {
         authorize,
         convoStore: false,
         logger: boltLogger(log),
-        clientOptions: CLIENT(apiUrl),
+        clientOptions: boltClientOptions(apiUrl),
       });
       receiver.init(ackFirst(app, root));
       app.error(async (error) =>
         log({ level: 'error', says: 'a delivery of Slack was not handled', reason: reasonOf(error) }),
       );
-      const answers = replies({ api, post, log, pictures, name: () => me?.user ?? 'bascule' });
-      listen(app, { desk: channels.desk(desk), api, replies: answers, root, log, channels });
-      await receiver.start().catch(cannotStart);
-      running = true;
+      const answers = replies({ api, post, log, pictures, appName: () => botIdentity?.user ?? 'bascule' });
+      listen(app, { receiver: channels.withConfiguredIds(core), api, replies: answers, root, log, channels });
+      await receiver.start().catch(failToStart);
+      isRunning = true;
       log({ level: 'info', says: 'Slack is connected', mode: http ? 'http' : 'socket', as: identity.user });
     },
     post,
@@ -116,20 +116,23 @@ export function createSlack(options: SlackOptions): SlackChat {
       await edits.update(posted, card);
       await attach(posted, card);
     },
-    linkTo: (posted) => (me?.url === undefined ? undefined : permalink(me.url, posted)),
+    linkTo(posted) {
+      if (botIdentity?.url === undefined) return undefined;
+      return permalink(botIdentity.url, posted);
+    },
     ...groups,
     ended: () => socket.lost(),
     async stop() {
-      if (running) await receiver.stop();
-      running = false;
+      if (isRunning) await receiver.stop();
+      isRunning = false;
       await edits.idle(editEveryMs + 3000);
       api.stop();
-      sockets?.stop();
+      appApi?.stop();
     },
   };
 }
 
-/** As `chat.getPermalink` answers it, without asking each time. */
+/** Builds the link that `chat.getPermalink` would answer, which saves a call each time. */
 function permalink(workspace: string, { channel, message, thread }: Posted): string {
   const url = new URL(`archives/${channel}/p${message.replace('.', '')}`, workspace);
   if (thread !== undefined && thread !== message)
@@ -137,15 +140,15 @@ function permalink(workspace: string, { channel, message, thread }: Posted): str
   return url.href;
 }
 
-/** The client Bolt hands to listeners; ours never use it, and it must not retry either. */
-const CLIENT = (slackApiUrl: string) => ({
+/** Bolt hands listeners a client with these options. Ours never use it, but it must not retry either. */
+const boltClientOptions = (slackApiUrl: string) => ({
   slackApiUrl,
   retryConfig: { retries: 0 },
   allowAbsoluteUrls: false,
   timeout: 10_000,
 });
 
-function httpOf({ appToken, signingSecret, http, log }: SlackOptions, now: () => number) {
+function httpReceiverIfConfigured({ appToken, signingSecret, http, log }: SlackOptions, now: () => number) {
   if (appToken !== undefined && http === undefined) return undefined;
   if (http !== undefined && signingSecret !== undefined && appToken === undefined)
     return httpReceiver({ signingSecret, ...http, log, now });
@@ -156,12 +159,13 @@ function httpOf({ appToken, signingSecret, http, log }: SlackOptions, now: () =>
   });
 }
 
-async function socketAddress(sockets: SlackApi | undefined): Promise<string> {
-  const { url } = (await sockets?.patient<{ url: string }>('apps.connections.open', {})) ?? { url: '' };
+async function openSocketAddress(appApi: SlackApi | undefined): Promise<string> {
+  if (!appApi) throw new Error('Socket Mode needs an app token');
+  const { url } = await appApi.patient<{ url: string }>('apps.connections.open', {});
   return url;
 }
 
-const cannotStart = (error: unknown): never => {
+const failToStart = (error: unknown): never => {
   const {
     kind = 'unavailable',
     why = reasonOf(error),

@@ -1,10 +1,10 @@
-/** What Slack takes; it counts code points, and these are UTF-16 units (never fewer). */
+/** Slack's limits. It counts code points, and we count UTF-16 units, which are never fewer. */
 
-/** Text of one message over all blocks. Undocumented; a message of 11,341 was refused. */
+/** This limits the text of one message over all blocks. It is undocumented; a message of 11,341 was refused. */
 export const MESSAGE_BUDGET = 10_000;
-/** Fallback text beside blocks, after escaping; longer is allowed but not recommended. */
+/** This limits the fallback text beside blocks, after escaping. Slack allows more, but advises against it. */
 export const FALLBACK_MAX = 4_000;
-/** What an image says to whoever cannot see it. */
+/** This limits the description of an image. */
 export const ALT_MAX = 1_000;
 export const HEADER_MAX = 150;
 export const BUTTON_LABEL_MAX = 75;
@@ -20,15 +20,15 @@ export const PRIVATE_METADATA_MAX = 3_000;
 export const INPUT_TEXT_MAX = 2_000;
 export const TYPED_MAX = 3_000;
 
-/** Ours, so that one endless line does not push out all others. */
+/** This limit is ours, so that one endless line does not push out all others. */
 export const LINE_MAX = 600;
 export const FOOTER_MAX = 400;
-/** Below a field of a form; Slack names no limit. */
+/** An error stands below its field in a form. Slack names no limit for it. */
 export const FIELD_ERROR_MAX = 300;
 /** Slack folds nothing: details are small print, and there is not much of it. */
 export const DETAILS_MAX = 1_500;
-/** Rows of one table with the column names, and cells of a row. A message holds one table. */
+/** The column names count as a row. A message holds one table. */
 export const TABLE_ROWS_MAX = 100;
 export const TABLE_CELLS_MAX = 20;
-/** Ours, of one cell. */
+/** This limit for one cell is ours. */
 export const CELL_MAX = 600;

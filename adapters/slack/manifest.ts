@@ -6,7 +6,7 @@ import { SHORTCUTS } from './shortcuts.ts';
 export type Mode = { readonly socket: true } | { readonly url: string };
 
 /**
- * No `chat:write.public`: a channel the app may write to but not read could not be searched for a message whose
+ * `chat:write.public` is left out on purpose: a channel the app may write to but not read could not be searched for a message whose
  * answer was lost, so the app has to be invited.
  */
 export const SCOPES: readonly string[] = [
@@ -28,13 +28,13 @@ export const HELPFUL_SCOPES: readonly string[] = [
   'users:read', // what people are called whose roles come from a user group
 ];
 
-/** Only for `bascule init`, which then needs no invitation to a public channel. Nobody misses it later. */
+/** With this, `bascule init` needs no invitation to a public channel. The running bot does not use it. */
 const SETUP_SCOPES: readonly string[] = ['channels:join'];
 
 /** The app manifest that `bascule setup slack` prints, to be pasted at api.slack.com/apps. */
 export function slackManifest(menu: readonly MenuEntry[], root: string, mode: Mode): SlackManifest {
-  const address = 'url' in mode ? { url: mode.url } : {};
-  const request = 'url' in mode ? { request_url: mode.url } : {};
+  // In Socket Mode there is no address, and the manifest's JSON leaves its fields out.
+  const url = 'url' in mode ? mode.url : undefined;
   const nouns = [...new Set(menu.map(({ name }) => name.split(' ')[0]))].join(', ');
   return {
     display_information: {
@@ -52,23 +52,23 @@ export function slackManifest(menu: readonly MenuEntry[], root: string, mode: Mo
           description: cut(`Proxmox VE: ${nouns}`, 2000),
           usage_hint: cut(menu[0]?.examples[0] ?? 'help', 1000),
           should_escape: true,
-          ...address,
+          url,
         },
       ],
     },
     oauth_config: { scopes: { bot: [...SCOPES, ...HELPFUL_SCOPES, ...SETUP_SCOPES] } },
     settings: {
       event_subscriptions: {
-        ...request,
+        request_url: url,
         bot_events: ['app_home_opened', 'app_mention', 'channel_id_changed', 'message.im'],
       },
       interactivity: {
         is_enabled: true,
-        ...request,
-        ...('url' in mode && { message_menu_options_url: mode.url }),
+        request_url: url,
+        message_menu_options_url: url,
       },
       org_deploy_enabled: false,
-      socket_mode_enabled: !('url' in mode),
+      socket_mode_enabled: url === undefined,
       token_rotation_enabled: false,
     },
   };

@@ -8,43 +8,47 @@ import type { Log } from './log.ts';
  */
 export class MovedChannels {
   readonly #log: Log;
-  readonly #now = new Map<string, string>();
+  /** The new id of each channel, by its old one. */
+  readonly #newIds = new Map<string, string>();
 
   constructor(log: Log) {
     this.#log = log;
   }
 
-  moved(was: string, is: string): void {
-    if (was === is || this.current(is) === was || this.#now.get(was) === is) return;
-    this.#now.set(was, is);
+  noteMove(was: string, is: string): void {
+    if (was === is || this.current(is) === was || this.#newIds.get(was) === is) return;
+    this.#newIds.set(was, is);
     this.#log({ level: 'error', says: 'a channel has a new id: write it into the config', was, is });
   }
 
-  /** As Slack calls it. */
+  /** The id by which Slack knows the channel now. */
   current(channel: string): string {
-    let at = channel;
-    for (let next = this.#now.get(at); next !== undefined; next = this.#now.get(at)) at = next;
-    return at;
+    let id = channel;
+    for (let next = this.#newIds.get(id); next !== undefined; next = this.#newIds.get(id)) id = next;
+    return id;
   }
 
-  /** As the config calls it. */
-  #configured({ channel, ...place }: Place): Place {
-    const first = [...this.#now.keys()].find((old) => this.current(old) === channel);
-    return { ...place, channel: first ?? channel };
+  /** The place with the id that the config has for its channel. */
+  #configuredPlace({ channel, ...place }: Place): Place {
+    const oldestId = [...this.#newIds.keys()].find((old) => this.current(old) === channel);
+    return { ...place, channel: oldestId ?? channel };
   }
 
-  /** The same desk, which knows the channels by their old ids. */
-  desk(desk: Receiver): Receiver {
-    const there = <T extends { readonly place: Place }>(one: T): T => ({ ...one, place: this.#configured(one.place) });
+  /** Wraps the core, so that it goes on seeing the channels by their old ids. */
+  withConfiguredIds(receiver: Receiver): Receiver {
+    const translate = <T extends { readonly place: Place }>(input: T): T => ({
+      ...input,
+      place: this.#configuredPlace(input.place),
+    });
     return {
-      menu: desk.menu,
-      command: (ask) => desk.command(there(ask)),
-      click: (click) => desk.click(there(click)),
-      prompt: (press) => desk.prompt(there(press)),
-      form: (text, who) => desk.form(text, there(who)),
-      check: (filled) => desk.check(there(filled)),
-      complete: (query) => desk.complete(there(query)),
-      home: (actor) => desk.home(actor),
+      menu: receiver.menu,
+      command: (ask) => receiver.command(translate(ask)),
+      click: (click) => receiver.click(translate(click)),
+      prompt: (press) => receiver.prompt(translate(press)),
+      form: (text, who) => receiver.form(text, translate(who)),
+      check: (filled) => receiver.check(translate(filled)),
+      complete: (query) => receiver.complete(translate(query)),
+      home: (actor) => receiver.home(actor),
     };
   }
 }

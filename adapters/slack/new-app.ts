@@ -1,4 +1,5 @@
 import { Failed } from '../../src/core/failure.ts';
+import { sentence } from '../../src/core/text/format.ts';
 import { refusalOf, type SlackApi, slackApi } from './api.ts';
 import { HELPFUL_SCOPES, SCOPES, type SlackManifest } from './manifest.ts';
 
@@ -7,20 +8,24 @@ import { HELPFUL_SCOPES, SCOPES, type SlackManifest } from './manifest.ts';
 /** Some proxies refuse longer addresses. */
 const LONGEST_LINK = 8000;
 
-/** Opens Slack's page for new apps with the manifest filled in; undefined where it would be too long for a link. */
+/** The link opens Slack's page for new apps with the manifest filled in; undefined where it would be too long for a link. */
 export function newAppLink(manifest: SlackManifest): string | undefined {
   const link = `https://api.slack.com/apps?new_app=1&manifest_json=${encodeURIComponent(JSON.stringify(manifest))}`;
   return link.length > LONGEST_LINK ? undefined : link;
 }
 
-/** A page of the settings of the app, which an app-level token names. */
+/** An app-level token holds the id of its app. */
+const appIdIn = (appToken: string): string | undefined => /^xapp-\d+-(A[A-Z0-9]+)-/.exec(appToken)?.[1];
+
+/** The link to a page of the app's settings. */
 export function appPage(appToken: string, page: 'oauth' | 'general' | 'install-on-team'): string {
-  const [, app] = /^xapp-\d+-(A[A-Z0-9]+)-/.exec(appToken) ?? [];
-  return app === undefined ? 'https://api.slack.com/apps' : `https://api.slack.com/apps/${app}/${page}`;
+  const app = appIdIn(appToken);
+  if (app === undefined) return 'https://api.slack.com/apps';
+  return `https://api.slack.com/apps/${app}/${page}`;
 }
 
-/** By how it looks: what people copy instead. */
-const KINDS: readonly (readonly [RegExp, string])[] = [
+/** People often copy one of these instead of the token that is asked for. */
+const LOOKALIKES: readonly (readonly [RegExp, string])[] = [
   [/^xapp-/, 'the app-level token'],
   [/^xoxb-/, 'the bot token'],
   [/^xoxp-/, 'a user token, which acts as a person'],
@@ -30,18 +35,19 @@ const KINDS: readonly (readonly [RegExp, string])[] = [
   [/^A[A-Z0-9]{8,}$/, 'the id of the app'],
 ];
 
-/** What was pasted instead of a token that begins so, in a sentence; undefined: it is one. */
-function otherKind(text: string, prefix: 'xapp-' | 'xoxb-'): string | undefined {
+/** Says what was pasted instead of a token with that prefix; undefined where the text is such a token. */
+function describeWrongPaste(text: string, prefix: 'xapp-' | 'xoxb-'): string | undefined {
   if (text.startsWith(prefix) && !/\s/.test(text)) return undefined;
-  const [, kind] = KINDS.find(([pattern]) => pattern.test(text)) ?? [];
+  const [, kind] = LOOKALIKES.find(([pattern]) => pattern.test(text)) ?? [];
   const asked = prefix === 'xapp-' ? 'the app-level token' : 'the bot token';
-  return `This is ${kind === undefined || kind === asked ? 'not a whole token' : kind}. Here ${asked} is needed, which begins with ${prefix}`;
+  const pasted = kind === undefined || kind === asked ? 'not a whole token' : kind;
+  return `This is ${pasted}. Here ${asked} is needed, which begins with ${prefix}`;
 }
 
-/** What is wrong with it, in a sentence. Opens no connection: it would take events from a bot that runs. */
+/** Says what is wrong with an app-level token. It opens no connection, which would take events from a running bot. */
 export async function appTokenProblem(token: string, apiUrl: string): Promise<string | undefined> {
-  const other = otherKind(token, 'xapp-');
-  if (other !== undefined) return other;
+  const wrongPaste = describeWrongPaste(token, 'xapp-');
+  if (wrongPaste !== undefined) return wrongPaste;
   return withSlack(token, apiUrl, async (api) => {
     try {
       await api.once('apps.connections.open', {});
@@ -51,12 +57,12 @@ export async function appTokenProblem(token: string, apiUrl: string): Promise<st
         return `This token lacks the scope connections:write. Make another one with it: ${appPage(token, 'general')}`;
       if (refusalOf(error) === 'invalid_auth')
         return `Slack does not know this token. Copy it again: ${appPage(token, 'general')}`;
-      return words(error);
+      return describeFailure(error);
     }
   });
 }
 
-interface Self {
+interface AuthTest {
   readonly team?: string;
   readonly user?: string;
   readonly bot_id?: string;
@@ -66,49 +72,49 @@ interface Self {
 /** Who the bot is once its token is accepted. */
 export interface SlackSelf {
   readonly workspace: string;
-  /** As people mention it: `bascule`. */
+  /** The name by which people mention it: `bascule`. */
   readonly bot: string;
 }
 
-/** Who it is, or what is wrong with its token, in a sentence. `appToken`: the other token, of the same app. */
+/** Says who the bot is, or what is wrong with its token. `appToken` must belong to the same app. */
 export async function slackSelf(
   token: string,
   { apiUrl, appToken }: { readonly apiUrl: string; readonly appToken: string },
 ): Promise<SlackSelf | { readonly problem: string }> {
-  const other = otherKind(token, 'xoxb-');
-  if (other !== undefined) return { problem: other };
+  const wrongPaste = describeWrongPaste(token, 'xoxb-');
+  if (wrongPaste !== undefined) return { problem: wrongPaste };
   return withSlack(token, apiUrl, async (api) => {
     try {
-      const self = await api.once<Self>('auth.test', {});
-      const held = self.response_metadata?.scopes;
-      const missing = held ? [...SCOPES, ...HELPFUL_SCOPES].filter((scope) => !held.includes(scope)) : [];
+      const identity = await api.once<AuthTest>('auth.test', {});
+      const granted = identity.response_metadata?.scopes;
+      const missing = [...SCOPES, ...HELPFUL_SCOPES].filter((scope) => granted && !granted.includes(scope));
       if (missing.length > 0)
         return {
           problem: `The app lacks ${missing.join(', ')}. Add this under Bot Token Scopes, press Reinstall, and copy the token again: ${appPage(appToken, 'oauth')}`,
         };
-      if (await isOtherApp(api, self.bot_id, appToken))
+      if (await isOtherApp(api, identity.bot_id, appToken))
         return {
           problem: `This token belongs to another app than the first one. Copy it here: ${appPage(appToken, 'oauth')}`,
         };
-      return { workspace: self.team ?? 'Slack', bot: self.user ?? 'bascule' };
+      return { workspace: identity.team ?? 'Slack', bot: identity.user ?? 'bascule' };
     } catch (error) {
-      const word = refusalOf(error) ?? '';
-      if (/^(invalid_auth|token_revoked|account_inactive|token_expired)$/.test(word))
+      const code = refusalOf(error) ?? '';
+      if (/^(invalid_auth|token_revoked|account_inactive|token_expired)$/.test(code))
         return {
-          problem: `Slack does not accept this token (${word}). Install the app and copy it again: ${appPage(appToken, 'install-on-team')}`,
+          problem: `Slack does not accept this token (${code}). Install the app and copy it again: ${appPage(appToken, 'install-on-team')}`,
         };
-      return { problem: words(error) };
+      return { problem: describeFailure(error) };
     }
   });
 }
 
-/** Commands would then never reach the bot. Where Slack does not say it, nothing is wrong. */
+/** With tokens of two apps, commands would never reach the bot. Where Slack does not name the app, they count as one. */
 async function isOtherApp(api: SlackApi, bot: string | undefined, appToken: string): Promise<boolean> {
-  const [, own] = /^xapp-\d+-(A[A-Z0-9]+)-/.exec(appToken) ?? [];
-  if (own === undefined || bot === undefined) return false;
+  const expectedApp = appIdIn(appToken);
+  if (expectedApp === undefined || bot === undefined) return false;
   try {
     const { bot: found } = await api.once<{ bot?: { app_id?: string } }>('bots.info', { bot });
-    return found?.app_id !== undefined && found.app_id !== own;
+    return found?.app_id !== undefined && found.app_id !== expectedApp;
   } catch (error) {
     if (refusalOf(error) === undefined) throw error;
     return false;
@@ -124,9 +130,9 @@ export async function withSlack<T>(token: string, apiUrl: string, work: (api: Sl
   }
 }
 
-/** What went wrong and what to do. Whatever is no failure of Slack is a mistake of ours. */
-function words(error: unknown): string {
+/** Says what went wrong and what to do. Any error that is no failure of Slack is our bug, and is thrown on. */
+function describeFailure(error: unknown): string {
   if (!(error instanceof Failed)) throw error;
   const { why, next } = error.failure;
-  return `${why.charAt(0).toUpperCase()}${why.slice(1)}. Next: ${next}`;
+  return `${sentence(why)}. Next: ${next}`;
 }

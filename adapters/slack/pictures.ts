@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Card } from '../../src/core/card.ts';
 import type { Posted } from '../../src/core/chat.ts';
+import { forgetOldest } from '../../src/core/forget-oldest.ts';
 import { type Draw, type Picture, pictureName } from '../../src/core/picture.ts';
 import { cut, visible } from '../../src/core/text/untrusted.ts';
 import { refusalOf, type SlackApi } from './api.ts';
@@ -12,23 +13,24 @@ import { type Rendered, renderCard } from './render.ts';
 
 /** A file can be shown only some seconds after its upload: until then Slack refuses the message (`invalid slack file`). */
 const PAUSES_MS = [500, 1_000, 2_000, 4_000, 8_000];
-const KEPT = 500;
+const MAX_REMEMBERED = 500;
 
-interface File {
+interface UploadedFile {
   readonly id: string;
-  /** Messages may show it. */
+  /** Whether messages may show it yet. */
   usable: boolean;
 }
 
-/** Pictures of cards as files of Slack, which an image block shows. */
+/** Uploads the pictures of cards as files, which an image block can then show. */
 export class SlackPictures {
   readonly #api: SlackApi;
   readonly #log: Log;
   readonly #draw: Draw | undefined;
-  readonly #files = new Map<string, Promise<File>>();
-  readonly #there = new Map<string, File>();
-  /** By message: what it shows, so that a picture that comes late brings back no older card. */
-  readonly #newest = new Map<string, Card>();
+  /** Both of these are by the hash of a picture. */
+  readonly #uploads = new Map<string, Promise<UploadedFile>>();
+  readonly #uploadedFiles = new Map<string, UploadedFile>();
+  /** The newest card of each message, so that a picture that comes late brings back no older card. */
+  readonly #newestCards = new Map<string, Card>();
 
   constructor(api: SlackApi, log: Log, draw: Draw | undefined) {
     this.#api = api;
@@ -36,30 +38,30 @@ export class SlackPictures {
     this.#draw = draw;
   }
 
-  /** Of a picture that can be shown by now. */
+  /** The id of the picture's file, if it can be shown by now. */
   fileOf(picture: Picture): string | undefined {
-    const file = this.#there.get(hashOf(picture));
+    const file = this.#uploadedFiles.get(hashOf(picture));
     return file?.usable ? file.id : undefined;
   }
 
-  refused(picture: Picture): void {
-    const file = this.#there.get(hashOf(picture));
+  markRefused(picture: Picture): void {
+    const file = this.#uploadedFiles.get(hashOf(picture));
     if (file) file.usable = false;
   }
 
   /** Edits the picture into its card as soon as Slack can show it. Never throws. */
   async show(posted: Posted, card: Card, update: (posted: Posted, card: Card) => Promise<void>): Promise<void> {
     const message = `${posted.channel} ${posted.message}`;
-    this.#newest.delete(message);
-    this.#newest.set(message, card);
-    if (this.#newest.size > KEPT) this.#newest.delete(this.#newest.keys().next().value!);
+    this.#newestCards.delete(message);
+    this.#newestCards.set(message, card);
+    forgetOldest(this.#newestCards, MAX_REMEMBERED);
     const { picture } = card;
     if (!picture || !this.#draw || this.fileOf(picture) !== undefined) return;
     try {
-      const file = await this.#uploaded(picture, this.#draw);
-      for (const pause of PAUSES_MS) {
-        await this.#api.wait(pause);
-        if (this.#newest.get(message) !== card) return;
+      const file = await this.#uploadOnce(picture, this.#draw);
+      for (const pauseMs of PAUSES_MS) {
+        await this.#api.wait(pauseMs);
+        if (this.#newestCards.get(message) !== card) return;
         file.usable = true;
         await update(posted, card);
         if (file.usable) return;
@@ -71,24 +73,24 @@ export class SlackPictures {
   }
 
   /**
-   * A private answer cannot be edited, so it waits for its picture. It is false where nothing was sent, and the card is
-   * then sent with its words.
+   * A private answer cannot be edited, so it waits for its picture. Returns false where nothing was sent; the
+   * caller then sends the card with the picture's description.
    */
   async sendWithPicture(card: Card, send: (message: Rendered) => Promise<unknown>): Promise<boolean> {
     const { picture } = card;
     if (!picture || !this.#draw) return false;
-    const file = await this.#uploaded(picture, this.#draw).catch((error: unknown) => this.#giveUp(error));
+    const file = await this.#uploadOnce(picture, this.#draw).catch((error: unknown) => this.#giveUp(error));
     if (!file) return false;
-    for (const pause of PAUSES_MS.slice(0, -1)) {
-      await this.#api.wait(pause);
+    for (const pauseMs of PAUSES_MS.slice(0, -1)) {
+      await this.#api.wait(pauseMs);
       try {
         await send(renderCard(card, file.id));
         return true;
       } catch (error) {
-        const word = refusalOf(error);
+        const code = refusalOf(error);
         // Without a refusal nobody knows whether it arrived, and a second one might show it twice.
-        if (word === undefined) throw error;
-        if (!refusal(word)?.form) return this.#giveUp(error);
+        if (code === undefined) throw error;
+        if (!refusal(code)?.form) return this.#giveUp(error);
       }
     }
     return this.#giveUp(new Error('Slack refused the file'));
@@ -99,22 +101,23 @@ export class SlackPictures {
     return false;
   }
 
-  #uploaded(picture: Picture, draw: Draw): Promise<File> {
+  #uploadOnce(picture: Picture, draw: Draw): Promise<UploadedFile> {
     const hash = hashOf(picture);
-    const known = this.#files.get(hash);
-    if (known) return known;
-    const made = this.#upload(picture, draw).then((file) => {
-      this.#there.set(hash, file);
+    const earlier = this.#uploads.get(hash);
+    if (earlier) return earlier;
+    const uploading = this.#upload(picture, draw).then((file) => {
+      this.#uploadedFiles.set(hash, file);
       return file;
     });
-    this.#files.set(hash, made);
-    made.catch(() => this.#files.delete(hash));
-    for (const files of [this.#files, this.#there]) if (files.size > KEPT) files.delete(files.keys().next().value!);
-    return made;
+    this.#uploads.set(hash, uploading);
+    uploading.catch(() => this.#uploads.delete(hash));
+    forgetOldest(this.#uploads, MAX_REMEMBERED);
+    forgetOldest(this.#uploadedFiles, MAX_REMEMBERED);
+    return uploading;
   }
 
-  /** Shared with nobody by itself: whoever sees the message sees it. */
-  async #upload(picture: Picture, draw: Draw): Promise<File> {
+  /** The file is shared with nobody; people see it only as part of the message. */
+  async #upload(picture: Picture, draw: Draw): Promise<UploadedFile> {
     const name = pictureName(picture);
     const alt = cut(visible(picture.alt), ALT_MAX);
     const id = await upload(this.#api, { name, type: 'image/png', text: await draw(picture), alt });

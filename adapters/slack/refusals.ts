@@ -1,15 +1,15 @@
 import type { FailureKind } from '../../src/core/failure.ts';
 
 /**
- * What becomes of a call that Slack refuses, by Slack's own word for it. `why` is for people; what is not listed is
- * refused, and keeps Slack's word alone.
+ * What becomes of a call that Slack refuses, by its error code. `why` is for people. A code that is not listed counts
+ * as refused, and is shown as it is.
  */
 export interface Refusal {
   /** `unavailable`: worth another try. `not-found`: deleted. `conflict`: it stands, but cannot be edited any more. */
   readonly kind: FailureKind;
   readonly why?: string;
   readonly next?: string;
-  /** Nobody can read an answer in that place, so whoever asked gets it alone. */
+  /** Nobody can read an answer in that place, so the asker gets it privately. */
   readonly closed?: true;
   /** Slack does not take the form of the message: its text alone may pass. */
   readonly form?: true;
@@ -17,27 +17,27 @@ export interface Refusal {
   readonly unsure?: true;
 }
 
-const later = (why: string): Refusal => ({ kind: 'unavailable', why, next: 'try again later' });
-const unsure: Refusal = { kind: 'unavailable', next: 'try again later', unsure: true };
-const closed = (why: string, next: string): Refusal => ({ kind: 'refused', why, next, closed: true });
-const form: Refusal = { kind: 'refused', next: 'report this with the log', form: true };
-const token = (next: string): Refusal => ({ kind: 'refused', next });
+const temporary = (why: string): Refusal => ({ kind: 'unavailable', why, next: 'try again later' });
+const UNKNOWN_OUTCOME: Refusal = { kind: 'unavailable', next: 'try again later', unsure: true };
+const closedPlace = (why: string, next: string): Refusal => ({ kind: 'refused', why, next, closed: true });
+const BAD_BLOCKS: Refusal = { kind: 'refused', next: 'report this with the log', form: true };
+const badSetup = (next: string): Refusal => ({ kind: 'refused', next });
 
-const MANAGER = 'ask a manager of that channel to let the app post, or use another channel';
+const ASK_MANAGER = 'ask a manager of that channel to let the app post, or use another channel';
 const INVITE = 'invite the app into that channel';
 
 export const REFUSALS: Readonly<Record<string, Refusal>> = {
-  fatal_error: unsure,
-  internal_error: unsure,
-  request_timeout: unsure,
-  service_unavailable: unsure,
-  ratelimited: later('too many requests'),
-  rate_limited: later('too many messages'),
-  message_limit_exceeded: later('the workspace posts too many messages'),
-  accesslimited: later('access is limited on this network'),
-  team_added_to_org: later('the workspace is being moved'),
-  org_login_required: later('the workspace is being moved'),
-  ekm_access_denied: later('an administrator has suspended posting'),
+  fatal_error: UNKNOWN_OUTCOME,
+  internal_error: UNKNOWN_OUTCOME,
+  request_timeout: UNKNOWN_OUTCOME,
+  service_unavailable: UNKNOWN_OUTCOME,
+  ratelimited: temporary('too many requests'),
+  rate_limited: temporary('too many messages'),
+  message_limit_exceeded: temporary('the workspace posts too many messages'),
+  accesslimited: temporary('access is limited on this network'),
+  team_added_to_org: temporary('the workspace is being moved'),
+  org_login_required: temporary('the workspace is being moved'),
+  ekm_access_denied: temporary('an administrator has suspended posting'),
 
   message_not_found: { kind: 'not-found', why: 'the message was deleted', next: 'nothing' },
   thread_not_found: { kind: 'not-found', why: 'the thread was deleted', next: 'nothing' },
@@ -48,44 +48,46 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
     next: 'in the workspace settings, allow editing at any time',
   },
 
-  not_in_channel: closed('the app is not in that channel', INVITE),
-  channel_not_found: closed('the channel does not exist, or the app is not in it', `check the id, and ${INVITE}`),
-  is_archived: closed('the channel is archived', 'unarchive it, or name another channel in the config'),
-  is_inactive: closed('the channel is archived', 'unarchive it, or name another channel in the config'),
-  restricted_action: closed('the workspace does not let the app post there', MANAGER),
-  restricted_action_read_only_channel: closed('the channel is read-only for the app', MANAGER),
-  restricted_action_thread_only_channel: closed('the channel takes replies in threads only', MANAGER),
-  restricted_action_non_threadable_channel: closed('the channel has no threads', MANAGER),
-  restricted_action_thread_locked: closed('the thread is locked', 'ask in the channel instead'),
-  cannot_reply_to_message: closed('that message takes no replies', 'ask in the channel instead'),
-  posting_to_channel_denied: closed('the channel does not let the app post', MANAGER),
-  no_permission: closed('the workspace does not let the app post there', MANAGER),
-  user_not_in_channel: closed('the person is not in that channel', 'ask in a channel you are in'),
+  not_in_channel: closedPlace('the app is not in that channel', INVITE),
+  channel_not_found: closedPlace('the channel does not exist, or the app is not in it', `check the id, and ${INVITE}`),
+  is_archived: closedPlace('the channel is archived', 'unarchive it, or name another channel in the config'),
+  is_inactive: closedPlace('the channel is archived', 'unarchive it, or name another channel in the config'),
+  restricted_action: closedPlace('the workspace does not let the app post there', ASK_MANAGER),
+  restricted_action_read_only_channel: closedPlace('the channel is read-only for the app', ASK_MANAGER),
+  restricted_action_thread_only_channel: closedPlace('the channel takes replies in threads only', ASK_MANAGER),
+  restricted_action_non_threadable_channel: closedPlace('the channel has no threads', ASK_MANAGER),
+  restricted_action_thread_locked: closedPlace('the thread is locked', 'ask in the channel instead'),
+  cannot_reply_to_message: closedPlace('that message takes no replies', 'ask in the channel instead'),
+  posting_to_channel_denied: closedPlace('the channel does not let the app post', ASK_MANAGER),
+  no_permission: closedPlace('the workspace does not let the app post there', ASK_MANAGER),
+  user_not_in_channel: closedPlace('the person is not in that channel', 'ask in a channel you are in'),
 
-  invalid_blocks: form,
-  invalid_blocks_format: form,
-  msg_blocks_too_long: form,
-  msg_too_long: form,
+  invalid_blocks: BAD_BLOCKS,
+  invalid_blocks_format: BAD_BLOCKS,
+  msg_blocks_too_long: BAD_BLOCKS,
+  msg_too_long: BAD_BLOCKS,
 
-  invalid_auth: token('check the bot token in the config'),
-  not_authed: token('check the bot token in the config'),
-  not_allowed_token_type: token('botToken begins with xoxb-, appToken with xapp-: put each in its place'),
-  account_inactive: token('the app was removed: install it again and update the bot token'),
-  token_revoked: token('install the app again and update the bot token'),
-  token_expired: token('install the app again and update the bot token'),
-  missing_scope: token('update the app with the manifest of `bascule setup slack` and install it again'),
-  plan_upgrade_required: token('user groups need a paid Slack plan: list people under roles in the config instead'),
-  no_such_subteam: token('check the user group id in the config'),
+  invalid_auth: badSetup('check the bot token in the config'),
+  not_authed: badSetup('check the bot token in the config'),
+  not_allowed_token_type: badSetup('botToken begins with xoxb-, appToken with xapp-: put each in its place'),
+  account_inactive: badSetup('the app was removed: install it again and update the bot token'),
+  token_revoked: badSetup('install the app again and update the bot token'),
+  token_expired: badSetup('install the app again and update the bot token'),
+  missing_scope: badSetup('update the app with the manifest of `bascule setup slack` and install it again'),
+  plan_upgrade_required: badSetup('user groups need a paid Slack plan: list people under roles in the config instead'),
+  no_such_subteam: badSetup('check the user group id in the config'),
 };
 
-/** Refusals of a reply that hold for its whole thread. */
+/** These refusals of a reply hold for its whole thread. */
 const NO_REPLIES = new Set([
   'restricted_action_non_threadable_channel',
   'restricted_action_thread_locked',
   'cannot_reply_to_message',
 ]);
 
-export const takesNoReplies = (word: string | undefined): boolean => word !== undefined && NO_REPLIES.has(word);
+export const takesNoReplies = (code: string | undefined): boolean => code !== undefined && NO_REPLIES.has(code);
 
-export const refusal = (word: string | undefined): Refusal | undefined =>
-  word !== undefined && Object.hasOwn(REFUSALS, word) ? REFUSALS[word] : undefined;
+export function refusal(code: string | undefined): Refusal | undefined {
+  if (code === undefined || !Object.hasOwn(REFUSALS, code)) return undefined;
+  return REFUSALS[code];
+}

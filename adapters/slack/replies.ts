@@ -5,6 +5,7 @@ import type { Place, Posted, Reply } from '../../src/core/chat.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { refusalOf, type SlackApi } from './api.ts';
 import { httpPost } from './http-post.ts';
+import { slackPlace } from './inputs.ts';
 import { type Log, reasonOf } from './log.ts';
 import type { SlackPictures } from './pictures.ts';
 import { NO_MARKUP } from './posting.ts';
@@ -20,30 +21,31 @@ export interface Origin {
   readonly responseUrl?: string;
 }
 
-interface Tools {
+interface ReplyParts {
   readonly api: SlackApi;
   readonly post: (place: Place, card: Card, key: string, perhaps: boolean) => Promise<Posted>;
   readonly log: Log;
   readonly pictures: SlackPictures;
   /** The app's name, for `/invite @name`. */
-  readonly name: () => string;
+  readonly appName: () => string;
 }
 
-/** Where an invitation helps. */
+/** With these refusals it helps to invite the app. */
 const UNINVITED = new Set(['not_in_channel', 'channel_not_found']);
 const TIMEOUT_MS = 10_000;
 
-export function replies({ api, post, log, name, pictures }: Tools) {
-  /** Only the person sees it. */
+export function replies({ api, post, log, appName, pictures }: ReplyParts) {
+  /** Sends a card that only the person sees. */
   const privately = async (origin: Origin, card: Card): Promise<void> => {
     const { place, user } = origin;
     // In a conversation with the app itself there is nobody else to hide from.
-    const alone = place.channel === user || place.channel.startsWith('D');
+    const isDirectMessage = place.channel === user || place.channel.startsWith('D');
+    const method = isDirectMessage ? 'chat.postMessage' : 'chat.postEphemeral';
     const send = (message: Rendered) =>
-      api.patient(alone ? 'chat.postMessage' : 'chat.postEphemeral', {
+      api.patient(method, {
         channel: place.channel,
-        ...(!alone && { user }),
-        ...(place.thread && { thread_ts: place.thread }),
+        user: isDirectMessage ? undefined : user,
+        thread_ts: place.thread,
         ...message,
         ...NO_MARKUP,
       });
@@ -53,21 +55,21 @@ export function replies({ api, post, log, name, pictures }: Tools) {
     try {
       await sendCard(card, send, log);
     } catch (error) {
-      if (alone || !refusal(refusalOf(error))?.closed) throw error;
-      await privately(direct(origin), card);
+      if (isDirectMessage || !refusal(refusalOf(error))?.closed) throw error;
+      await privately(toDirectMessages(origin), card);
     }
   };
 
-  const direct = (origin: Origin): Origin => ({
+  const toDirectMessages = (origin: Origin): Origin => ({
     ...origin,
     responseUrl: undefined,
-    place: { platform: 'slack', channel: origin.user },
+    place: slackPlace(origin.user),
   });
 
-  /** In the direct messages of whoever asked, where it can be edited; undefined where they are switched off. */
-  const inDirectMessages = async (origin: Origin, card: Card, key: string): Promise<Posted | undefined> => {
+  /** Posts in the asker's direct messages, where the card can be edited; undefined where they are switched off. */
+  const postInDirectMessages = async (origin: Origin, card: Card, key: string): Promise<Posted | undefined> => {
     try {
-      return await post(direct(origin).place, card, key, false);
+      return await post(toDirectMessages(origin).place, card, key, false);
     } catch (error) {
       // Whether it arrived is not known: a second copy would have the same buttons.
       if (!(error instanceof Failed) || error.failure.sent === 'unknown') throw error;
@@ -77,24 +79,31 @@ export function replies({ api, post, log, name, pictures }: Tools) {
   };
 
   /**
-   * The channel takes nothing from the app. Whoever asked still gets the answer, and learns why it is not there. Once the
+   * When the channel takes nothing from the app, the asker still gets the answer, and learns why it is not there. Once the
    * app is invited, the card appears in the channel. Where it never can, what will change (buttons, progress) goes on in
    * their direct messages, since only a message can be edited.
    */
-  const fromOutside = async (origin: Origin, card: Card, key: string, word: string): Promise<Posted | undefined> => {
-    const uninvited = UNINVITED.has(word);
-    const hint = uninvited
-      ? `I am not in this channel: type /invite @${name()}`
-      : `I cannot post here: ${refusal(word)?.why ?? word}`;
-    const finished = !card.actions?.length && card.tone !== 'busy' && !card.progress;
-    const going = finished || uninvited ? undefined : await inDirectMessages(origin, card, key);
+  const answerOutsideChannel = async (
+    origin: Origin,
+    card: Card,
+    key: string,
+    code: string,
+  ): Promise<Posted | undefined> => {
+    const needsInvitation = UNINVITED.has(code);
+    let hint = `I cannot post here: ${refusal(code)?.why ?? code}`;
+    if (needsInvitation) hint = `I am not in this channel: type /invite @${appName()}`;
+    const isFinal = !card.actions?.length && card.tone !== 'busy' && !card.progress;
+    let moved: Posted | undefined;
+    if (!isFinal && !needsInvitation) moved = await postInDirectMessages(origin, card, key);
+
     const { title, tone, footer } = card;
     const pointer: Card = { title, tone, lines: ['It goes on in your direct messages with me.'], footer: hint };
-    const shown = going ? pointer : { ...card, footer: [footer, hint].filter(Boolean).join('. ') };
-    const type = finished && uninvited ? 'in_channel' : 'ephemeral';
-    if (origin.responseUrl && (await respond(origin.responseUrl, shown, type, log))) return going;
-    if (!going) await privately(direct(origin), shown);
-    return going;
+    const withHint: Card = { ...card, footer: [footer, hint].filter(Boolean).join('. ') };
+    const shown = moved ? pointer : withHint;
+    const type = isFinal && needsInvitation ? 'in_channel' : 'ephemeral';
+    if (origin.responseUrl && (await respond(origin.responseUrl, shown, type, log))) return moved;
+    if (!moved) await privately(toDirectMessages(origin), shown);
+    return moved;
   };
 
   return {
@@ -110,9 +119,9 @@ export function replies({ api, post, log, name, pictures }: Tools) {
         try {
           return await post(origin.place, card, key, false);
         } catch (error) {
-          const word = refusalOf(error);
-          if (word === undefined || !refusal(word)?.closed) throw error;
-          return fromOutside(origin, card, key, word);
+          const code = refusalOf(error);
+          if (code === undefined || !refusal(code)?.closed) throw error;
+          return answerOutsideChannel(origin, card, key, code);
         }
       },
     /** Answers a click: only the person who clicked sees it. */
@@ -126,12 +135,13 @@ export function replies({ api, post, log, name, pictures }: Tools) {
 }
 
 /**
- * Uses up one answer of a response_url, or more where Slack refuses the form of the card. False when it is certain that
- * nothing appeared (expired, used up, never reached); a lost answer throws, since a second try might show the card twice.
+ * Sends a card to a response_url. That uses up one of its answers, or more where Slack refuses the form of the card.
+ * Returns false when it is certain that nothing appeared (expired, used up, never reached). A lost answer throws,
+ * since a second try might show the card twice.
  */
 async function respond(url: string, card: Card, type: 'ephemeral' | 'in_channel', log: Log): Promise<boolean> {
   try {
-    await sendCard(card, (message) => answerAt(url, message, type), log);
+    await sendCard(card, (message) => postToResponseUrl(url, message, type), log);
     return true;
   } catch (error) {
     const reason = refusalOf(error);
@@ -142,10 +152,14 @@ async function respond(url: string, card: Card, type: 'ephemeral' | 'in_channel'
 }
 
 /** Throws what the Web API throws where Slack refuses the message. */
-async function answerAt(url: string, { text, blocks }: Rendered, type: 'ephemeral' | 'in_channel'): Promise<void> {
+async function postToResponseUrl(
+  url: string,
+  { text, blocks }: Rendered,
+  type: 'ephemeral' | 'in_channel',
+): Promise<void> {
   const body = JSON.stringify({ response_type: type, replace_original: false, text, blocks });
   let status: number;
-  let said: string;
+  let answer: string;
   try {
     const response = await httpPost(url, {
       headers: { 'content-type': 'application/json' },
@@ -153,7 +167,7 @@ async function answerAt(url: string, { text, blocks }: Rendered, type: 'ephemera
       signal: AbortSignal.timeout(TIMEOUT_MS),
     });
     status = response.status;
-    said = await response.text();
+    answer = await response.text();
   } catch (error) {
     return fail(
       'unavailable',
@@ -161,29 +175,30 @@ async function answerAt(url: string, { text, blocks }: Rendered, type: 'ephemera
       error,
     );
   }
-  const word = refusedWith(status, said);
-  if (status >= 500 || refusal(word)?.unsure)
+  const code = readErrorCode(status, answer);
+  if (status >= 500 || refusal(code)?.unsure)
     return fail('unavailable', {
       what: 'An answer may not have arrived',
-      why: `Slack answered ${word ?? status}`,
+      why: `Slack answered ${code ?? status}`,
       next: 'ask again',
       sent: 'unknown',
       status,
     });
-  if (word !== undefined) throw new webApi.WebAPIPlatformError({ ok: false, error: word });
+  if (code !== undefined) throw new webApi.WebAPIPlatformError({ ok: false, error: code });
 }
 
-const refused = z.object({ ok: z.literal(false), error: z.string().default('no reason') });
+const refusalSchema = z.object({ ok: z.literal(false), error: z.string().default('no reason') });
 
-/** Slack's word for a refusal: in an answer 200 as of the Web API, else as the whole text. Undefined: it took the message. */
-function refusedWith(status: number, said: string): string | undefined {
-  const word = refused.safeParse(parsed(said)).data?.error;
-  if (word !== undefined || status < 300) return word;
-  return /^[a-z_]{3,60}$/.test(said) ? said : `HTTP ${status}`;
+/** Slack's error code, which is either JSON as from the Web API or the whole body; undefined if it took the message. */
+function readErrorCode(status: number, answer: string): string | undefined {
+  const code = refusalSchema.safeParse(parseIfJson(answer)).data?.error;
+  if (code !== undefined || status < 300) return code;
+  if (/^[a-z_]{3,60}$/.test(answer)) return answer;
+  return `HTTP ${status}`;
 }
 
-/** It answers `ok` as plain text, too. */
-function parsed(text: string): unknown {
+/** A response_url also answers in plain text, such as `ok`. */
+function parseIfJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

@@ -9,18 +9,18 @@ import { type Rendered, renderCard } from './render.ts';
 
 export interface Sent<T> {
   readonly answer: T;
-  /** What people there do not get of it, and why. */
+  /** What is missing from the card as it was sent, and why. */
   readonly note?: string;
 }
 
-/** What a plain section holds. */
+/** A plain section holds this many characters. */
 const SECTION_MAX = 3_000;
-const WITHOUT_FORM = 'Buttons and tables are missing: Slack refused them.';
+const BLOCKS_REFUSED = 'Buttons and tables are missing: Slack refused them.';
 
-const NOT_CALLED = '@here is missing: the workspace does not let the app use it there';
+const HERE_REFUSED = '@here is missing: the workspace does not let the app use it there';
 
 /**
- * Sends a card as it is, or as much of it as Slack takes: an alarm that nobody is called for, or without its buttons, is
+ * Sends a card as it is, or as much of it as Slack takes: an alert that mentions nobody, or without its buttons, is
  * better than none. Many workspaces let only some people write `@here`, and refuse the whole message of others
  * (`restricted_action`).
  */
@@ -36,32 +36,32 @@ export async function sendCard<T>(
       return { answer: await send(renderCard(card, file)) };
     } catch (error) {
       if (!refusal(refusalOf(error))?.form) throw error;
-      pictures?.refused(card.picture);
+      pictures?.markRefused(card.picture);
     }
-  const calls = card.mentions?.includes('here');
+  const mentionsHere = card.mentions?.includes('here');
   try {
     return { answer: await send(renderCard(card)) };
   } catch (error) {
-    const word = refusalOf(error);
-    if (refusal(word)?.form) {
-      const plain = card.table && (await withPlainTable(card, send, log));
-      if (plain) return plain;
+    const code = refusalOf(error);
+    if (refusal(code)?.form) {
+      const withTextTable = card.table && (await sendWithTextTable(card, send, log));
+      if (withTextTable) return withTextTable;
       log({
         level: 'error',
         says: 'Slack refused the form of a message; its text is sent alone',
         reason: reasonOf(error),
       });
-      return { answer: await send(textAlone(card)), note: 'buttons and tables are missing: Slack refused them' };
+      return { answer: await send(renderTextOnly(card)), note: 'buttons and tables are missing: Slack refused them' };
     }
-    if (word !== 'restricted_action' || !calls) throw error;
-    const rest = card.mentions?.filter((id) => id !== 'here') ?? [];
-    const lines = [...(card.lines ?? []), `${NOT_CALLED}.`];
-    return { answer: await send(renderCard({ ...card, lines, mentions: rest })), note: NOT_CALLED };
+    if (code !== 'restricted_action' || !mentionsHere) throw error;
+    const otherMentions = card.mentions?.filter((id) => id !== 'here') ?? [];
+    const lines = [...(card.lines ?? []), `${HERE_REFUSED}.`];
+    return { answer: await send(renderCard({ ...card, lines, mentions: otherMentions })), note: HERE_REFUSED };
   }
 }
 
 /** Not every Slack takes its own tables: the same card with the table as text keeps its buttons. */
-async function withPlainTable<T>(
+async function sendWithTextTable<T>(
   card: Card,
   send: (message: Rendered) => Promise<T>,
   log: Log,
@@ -76,10 +76,10 @@ async function withPlainTable<T>(
   }
 }
 
-function textAlone(card: Card): Rendered {
+function renderTextOnly(card: Card): Rendered {
   const { title, tone, lines = [] } = card;
   const shown = cut([title, ...lines.slice(0, 10)].map((line) => visible(wordsOf(line))).join('\n'), SECTION_MAX - 100);
-  const text = `${shown}\n${WITHOUT_FORM}`;
+  const text = `${shown}\n${BLOCKS_REFUSED}`;
   const { text: notification } = renderCard({ title, tone });
   return { text: notification, blocks: [{ type: 'section', text: { type: 'plain_text', text, emoji: false } }] };
 }

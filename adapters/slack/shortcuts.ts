@@ -1,7 +1,8 @@
 import type { App, types } from '@slack/bolt';
-import type { Actor, Place, Receiver } from '../../src/core/chat.ts';
+import type { Receiver } from '../../src/core/chat.ts';
 import { ACKNOWLEDGE } from '../../src/core/incident.ts';
 import { commandView, FIELD, filled, type Memory, promptView } from './forms.ts';
+import { slackActor, slackPlace } from './inputs.ts';
 import { BUTTON_ID } from './render.ts';
 import type { Origin, replies } from './replies.ts';
 import { typedText } from './text.ts';
@@ -13,7 +14,7 @@ const ACKNOWLEDGE_ALERT = 'acknowledge-alert';
 const ASK_FORM = 'ask-form';
 const QUESTION = 'question';
 
-/** For the manifest; an app that was made without them never sends them. */
+/** These go into the manifest; an app that was made without them never sends them. */
 export const SHORTCUTS = [
   { name: 'Ask Bascule', type: 'global', callback_id: ASK, description: 'The answer comes in your direct messages' },
   {
@@ -24,29 +25,20 @@ export const SHORTCUTS = [
   },
 ] as const;
 
-interface Tools {
-  readonly desk: Receiver;
+interface ShortcutParts {
+  readonly receiver: Receiver;
   readonly replies: ReturnType<typeof replies>;
   readonly root: string;
-  readonly open: (trigger: string, view: types.ModalView) => Promise<boolean>;
+  readonly openView: (trigger: string, view: types.ModalView) => Promise<boolean>;
 }
 
-const actorOf = ({ id, username }: { readonly id: string; readonly username?: string }): Actor => ({
-  platform: 'slack',
-  id,
-  name: username ?? id,
-});
-
-/** The direct messages of the bot with somebody, which a shortcut without a channel is answered in. */
-const direct = (user: string): Place => ({ platform: 'slack', channel: user });
-
-export function shortcuts(app: App, tools: Tools): void {
+export function shortcuts(app: App, parts: ShortcutParts): void {
   app.shortcut({ type: 'shortcut', callback_id: ASK }, async ({ ack, shortcut }) => {
     await ack();
-    await tools.open(shortcut.trigger_id, questionView(shortcut.user.id));
+    await parts.openView(shortcut.trigger_id, questionView(shortcut.user.id));
   });
-  question(app, tools);
-  acknowledge(app, tools);
+  listenToQuestionForm(app, parts);
+  listenToAcknowledge(app, parts);
 }
 
 function questionView(user: string): types.ModalView {
@@ -55,40 +47,38 @@ function questionView(user: string): types.ModalView {
   return { ...promptView({ title: 'Ask Bascule', fields }, { channel: user }), callback_id: ASK_FORM };
 }
 
-function question(app: App, { desk, replies, root }: Tools): void {
+function listenToQuestionForm(app: App, { receiver, replies, root }: ShortcutParts): void {
   app.view(ASK_FORM, async ({ ack, body, view }) => {
     const typed = filled(view.state.values)[QUESTION] ?? '';
-    const text = typedText(typed.startsWith(`${root} `) ? typed.slice(root.length) : typed).trim();
+    const withoutRoot = typed.startsWith(`${root} `) ? typed.slice(root.length) : typed;
+    const text = typedText(withoutRoot).trim();
     if (text === '') return await ack({ response_action: 'errors', errors: { [FIELD + QUESTION]: 'Try: help' } });
-    const actor = actorOf({ id: body.user.id, username: body.user.name });
-    const place = direct(actor.id);
-    const form = await desk.form(text, { actor, place });
-    const memory: Memory = { channel: actor.id };
+    const actor = slackActor({ id: body.user.id, name: body.user.name });
+    // This shortcut has no channel, so it is answered in the person's direct messages.
+    const place = slackPlace(actor.id);
+    const form = await receiver.form(text, { actor, place });
+    const metadata: Memory = { channel: actor.id };
     // What is missing is asked for in the same window.
-    if (form) return await ack({ response_action: 'update', view: commandView(form, memory) });
+    if (form) return await ack({ response_action: 'update', view: commandView(form, metadata) });
     await ack();
     const origin: Origin = { delivery: `view-${view.id}`, user: actor.id, place };
-    await desk.command({ delivery: origin.delivery, actor, place, input: { text }, reply: replies.toAsk(origin) });
+    await receiver.command({ delivery: origin.delivery, actor, place, input: { text }, reply: replies.toAsk(origin) });
   });
 }
 
-/** As if the button on the message had been pressed: whoever may press that may do this. */
-function acknowledge(app: App, { desk, replies, root }: Tools): void {
+/** Counts as a click on the button of the message, and is allowed or refused like one. */
+function listenToAcknowledge(app: App, { receiver, replies, root }: ShortcutParts): void {
   app.shortcut({ type: 'message_action', callback_id: ACKNOWLEDGE_ALERT }, async ({ ack, shortcut }) => {
     await ack();
     if (shortcut.type !== 'message_action') return;
     const { channel, message, response_url: responseUrl, trigger_id: delivery, user } = shortcut;
     const thread: unknown = message['thread_ts'];
-    const place: Place = {
-      platform: 'slack',
-      channel: channel.id,
-      ...(typeof thread === 'string' ? { thread } : {}),
-    };
+    const place = slackPlace(channel.id, typeof thread === 'string' ? thread : undefined);
     const origin: Origin = { delivery, user: user.id, place, responseUrl };
-    const ref = buttonOf(message['blocks']);
+    const ref = findAcknowledgeRef(message['blocks']);
     if (ref !== undefined) {
-      const actor = actorOf({ id: user.id, username: user.name });
-      return await desk.click({ delivery, actor, place, ref, reply: replies.toClick(origin) });
+      const actor = slackActor({ id: user.id, name: user.name });
+      return await receiver.click({ delivery, actor, place, ref, reply: replies.toClick(origin) });
     }
     await replies.privately(origin, {
       title: 'Nothing to acknowledge on this message',
@@ -99,10 +89,11 @@ function acknowledge(app: App, { desk, replies, root }: Tools): void {
 }
 
 /** The reference behind the button of a message that acknowledges its alert. */
-function buttonOf(blocks: unknown): string | undefined {
-  const elements = (Array.isArray(blocks) ? blocks : []).flatMap(
-    (block: { readonly elements?: unknown }) =>
-      (Array.isArray(block?.elements) ? block.elements : []) as types.Button[],
-  );
+function findAcknowledgeRef(blocks: unknown): string | undefined {
+  if (!Array.isArray(blocks)) return undefined;
+  const elements: types.Button[] = [];
+  for (const block of blocks as readonly { readonly elements?: unknown }[]) {
+    if (Array.isArray(block?.elements)) elements.push(...(block.elements as types.Button[]));
+  }
   return elements.find(({ action_id, text }) => action_id?.startsWith(BUTTON_ID) && text?.text === ACKNOWLEDGE)?.value;
 }

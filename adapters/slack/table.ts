@@ -3,43 +3,42 @@ import type { Table } from '../../src/core/card.ts';
 import { foldedRow, isFolded, tableTexts } from '../../src/core/text/table.ts';
 import { cut, more, visible } from '../../src/core/text/untrusted.ts';
 import { CELL_MAX, TABLE_CELLS_MAX, TABLE_ROWS_MAX } from './limits.ts';
+import { firstLinesWithin, NOTE_ROOM } from './text.ts';
 
-/** Room for a note such as `… 123456 more rows`. */
-const NOTE = 32;
 /** Slack refuses a cell without text. */
-const EMPTY = '–';
+const EMPTY_CELL = '–';
 
-interface Shown {
+interface RenderedTable {
   readonly block: types.TableBlock;
   readonly length: number;
-  /** Rows that are not in it. */
+  /** How many rows were left out. */
   readonly left: number;
 }
 
 /**
- * Slack's own table, within `room` characters. Phone and desktop get the same message, so more than three columns become
+ * Renders a table block within `room` characters. Phone and desktop get the same message, so more than three columns become
  * two: what stands below the second value is everything else. Undefined where not even one row fits.
  */
-export function tableBlock(table: Table, room: number): Shown | undefined {
-  const rows = [table.columns, ...table.rows.slice(0, TABLE_ROWS_MAX - 1)].map((row, at) =>
-    cellsOf(table, row, at === 0),
+export function tableBlock(table: Table, room: number): RenderedTable | undefined {
+  const rows = [table.columns, ...table.rows.slice(0, TABLE_ROWS_MAX - 1)].map((row, index) =>
+    cellsOf(table, row, index === 0),
   );
   const width = Math.min(Math.max(...rows.map((row) => row.length)), TABLE_CELLS_MAX);
   if (width < 1) return undefined;
   const shown: string[][] = [];
-  let length = NOTE;
+  let length = NOTE_ROOM;
   for (const row of rows) {
-    const cells = Array.from({ length: width }, (_, at) => row[at] || EMPTY);
-    const more = cells.reduce((sum, cell) => sum + cell.length, 0);
-    if (length + more > room) break;
-    length += more;
+    const cells = Array.from({ length: width }, (_, index) => row[index] || EMPTY_CELL);
+    const rowLength = cells.reduce((sum, text) => sum + text.length, 0);
+    if (length + rowLength > room) break;
+    length += rowLength;
     shown.push(cells);
   }
   if (shown.length < 2) return undefined;
   return {
     block: {
       type: 'table',
-      rows: shown.map((cells) => cells.map(cell)),
+      rows: shown.map((cells) => cells.map(renderCell)),
       column_settings: Array.from({ length: width }, () => ({ is_wrapped: true })),
     },
     length,
@@ -49,45 +48,39 @@ export function tableBlock(table: Table, room: number): Shown | undefined {
 
 function cellsOf(table: Table, row: readonly string[], isHead: boolean): string[] {
   if (!isFolded(table)) return row.map((text) => cut(visible(text).trim(), CELL_MAX));
-  const { first, second, rest } = foldedRow(table.columns, isHead ? row.slice(0, 2) : row);
+  const values = isHead ? row.slice(0, 2) : row;
+  const { first, second, rest } = foldedRow(table.columns, values);
   return [first, [second, rest].filter(Boolean).join('\n')].map((text) => cut(text, CELL_MAX));
 }
 
-/** Rich text, which Slack does not parse. */
-const cell = (text: string): types.RichTextBlock => ({
+/** A cell is rich text, since Slack does not parse that. */
+const renderCell = (text: string): types.RichTextBlock => ({
   type: 'rich_text',
   elements: [{ type: 'rich_text_section', elements: [{ type: 'text', text }] }],
 });
 
-export const cellElements = ({ rows }: types.TableBlock): types.RichTextElement[] =>
-  rows
-    .flat()
-    .flatMap((each) =>
-      each.type === 'rich_text' ? each.elements.flatMap((part) => part.elements as types.RichTextElement[]) : [],
-    );
+export function cellElements({ rows }: types.TableBlock): types.RichTextElement[] {
+  const richCells = rows.flat().filter((content) => content.type === 'rich_text');
+  return richCells.flatMap(({ elements }) => elements.flatMap((part) => part.elements as types.RichTextElement[]));
+}
 
-/** As text of fixed width, for the home tab and wherever Slack takes no table. */
+/** Renders a table as text of fixed width, for the home tab and wherever Slack takes no table. */
 export function tableText(table: Table, room: number): string {
   // Rows beyond these can never fit, since each takes at least its line break.
   const [head = '', ...texts] = tableTexts({ ...table, rows: table.rows.slice(0, 1000) });
-  const out = head.trim() === '' ? [] : [head];
-  let used = NOTE + head.length;
-  let shown = 0;
-  for (const text of texts) {
-    if (used + text.length + 1 > room) break;
-    out.push(text);
-    used += text.length + 1;
-    shown += 1;
-  }
-  if (shown < table.rows.length) out.push(more(table.rows.length - shown, 'row'));
-  return out.join('\n');
+  const lines = firstLinesWithin(texts, room - head.length);
+  const leftOut = table.rows.length - lines.length;
+  if (head.trim() !== '') lines.unshift(head);
+  if (leftOut > 0) lines.push(more(leftOut, 'row'));
+  return lines.join('\n');
 }
 
-/** A line for each of the first `most` rows, as one reads it out. */
+/** Renders each of the first `most` rows as one line that can be read aloud. */
 export function tableLines(table: Table, most: number): string[] {
   const rows = table.rows.slice(0, most).map((row) => {
     const { first, second, rest } = foldedRow(table.columns, row);
     return cut([first, second, rest].filter(Boolean).join(' · '), CELL_MAX);
   });
-  return [...rows, ...(table.rows.length > most ? [more(table.rows.length - most, 'row')] : [])];
+  if (table.rows.length > most) rows.push(more(table.rows.length - most, 'row'));
+  return rows;
 }

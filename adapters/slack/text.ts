@@ -1,70 +1,70 @@
 import { cut, more, visible, visibleBlock } from '../../src/core/text/untrusted.ts';
 
-/** Room for a note such as `… 123456 more columns`. */
-const NOTE = 32;
+/** This much is kept free for a note such as `… 123456 more columns`. */
+export const NOTE_ROOM = 32;
 
-/** Text for a plain_text field: visible, never empty (Slack refuses empty and blank text), at most `max`. */
+/** Fits text into a plain_text field. Slack refuses empty and blank text, so `otherwise` stands in for that. */
 export function plain(text: string, max: number, otherwise: string): string {
   const shown = cut(visible(text.trim()), max);
   return shown === '' ? otherwise : shown;
 }
 
-/** As many of `lines` as fit into `room`, each cut to `each`; the last line says how many are missing. */
-export function fitting(lines: readonly string[], room: number, each: number, what: 'line' | 'fact'): string[] {
-  const shown = lines.map((line) => cut(line, each)).filter((line) => line.trim() !== '');
-  const total = shown.reduce((sum, line) => sum + line.length + 1, 0);
-  if (total <= room) return shown;
+/** The first lines that fit into `room`, with their line breaks and a note about the others. */
+export function firstLinesWithin(lines: readonly string[], room: number): string[] {
   const kept: string[] = [];
-  let used = NOTE;
-  for (const line of shown) {
-    if (used + line.length + 1 > room) break;
-    kept.push(line);
+  let used = NOTE_ROOM;
+  for (const line of lines) {
     used += line.length + 1;
+    if (used > room) break;
+    kept.push(line);
   }
-  return [...kept, more(shown.length - kept.length, what)];
+  return kept;
 }
 
-/** A block of code within `room`, cut after a whole line where there are several, with a note of what is left. */
+/** As many of `lines` as fit into `room`, each cut to `each`; the last line says how many are missing. */
+export function fitting(lines: readonly string[], room: number, lineMax: number, noun: 'line' | 'fact'): string[] {
+  const shown = lines.map((line) => cut(line, lineMax)).filter((line) => line.trim() !== '');
+  const total = shown.reduce((sum, line) => sum + line.length + 1, 0);
+  if (total <= room) return shown;
+  const kept = firstLinesWithin(shown, room);
+  return [...kept, more(shown.length - kept.length, noun)];
+}
+
+/** Fits a block of code into `room`. It is cut after a whole line where there are several, with a note of what is left. */
 export function fittingCode(code: string, room: number): string {
   const text = visibleBlock(code).replace(/\n+$/, '');
   if (text.length <= room) return text;
   const lines = text.split('\n');
-  const kept: string[] = [];
-  let used = NOTE;
-  for (const line of lines) {
-    if (used + line.length + 1 > room) break;
-    kept.push(line);
-    used += line.length + 1;
-  }
+  const kept = firstLinesWithin(lines, room);
   if (kept.length === 0) return cut(text, room);
   return [...kept, more(lines.length - kept.length, 'line')].join('\n');
 }
 
-/** `▓▓▓▓░░░░░░ 2/5`; tolerates any numbers. */
+/** Draws `▓▓▓▓░░░░░░ 2/5`, and tolerates any numbers. */
 export function progressBar(done: number, total: number): string {
   const ratio = total > 0 && done > 0 ? Math.min(done / total, 1) : 0;
   const full = Math.round(ratio * 10);
   return `${'▓'.repeat(full)}${'░'.repeat(10 - full)} ${done}/${total}`;
 }
 
-/** Slack's three entities; everything else in a text is taken as it is. */
+/** Slack has only three entities; it takes everything else in a text as it is. */
 export function escaped(text: string): string {
   return text.replace(/[&<>]/g, (character) => ({ '&': '&amp;', '<': '&lt;', '>': '&gt;' })[character] ?? character);
 }
 
-/** Escaped and at most `max` after escaping, without cutting an entity. */
+/** Escapes the text and cuts it to at most `max` characters, never within an entity. */
 export function escapedWithin(text: string, max: number): string {
   let source = cut(text, max);
-  let out = escaped(source);
-  while (out.length > max) {
-    source = cut(source, Math.min(source.length - 1, Math.floor((source.length * max) / out.length)));
-    out = escaped(source);
+  let encoded = escaped(source);
+  while (encoded.length > max) {
+    source = cut(source, Math.min(source.length - 1, Math.floor((source.length * max) / encoded.length)));
+    encoded = escaped(source);
   }
-  return out;
+  return encoded;
 }
 
 /**
- * Text as the person typed it. Slack encodes three characters, turns names into `<@U1|alice>` with `should_escape`
+ * Restores text to what the person typed. Slack encodes three characters, turns names into `<@U1|alice>` with `should_escape`
  * and what looks like an address into `<http://ovh1.example.org|ovh1.example.org>`. Of a name only the id can be
  * trusted, so `<@U1>` is left; of an address what was typed is left.
  */

@@ -1,0 +1,157 @@
+import type { types } from '@slack/bolt';
+import type { Card, Progress, ShownFact, Table, Text } from '../../src/core/card.ts';
+import { wordsOf } from '../../src/core/text/said.ts';
+import { more, visible } from '../../src/core/text/untrusted.ts';
+import { LINE_MAX } from './limits.ts';
+import { lengthOf, lineElements, textElements } from './line.ts';
+import { cellElements, tableBlock, tableText } from './table.ts';
+import { fitting, fittingCode, plain, progressBar } from './text.ts';
+
+/** Renders what stands between the title and the buttons of a card. */
+
+type Block = types.KnownBlock;
+type RichElement = types.RichTextSection | types.RichTextPreformatted;
+type Part = RichElement | types.TableBlock;
+
+/** With `text`, a table is shown as a block of code, for places where Slack takes no table block. */
+export type TableStyle = 'native' | 'text';
+
+/** The body takes at most `room` characters. */
+export function cardBodyBlocks(card: Card, room: number, tableStyle: TableStyle): Block[] {
+  return groupIntoBlocks(bodyParts(card, room, tableStyle));
+}
+
+export const visibleWords = (text: Text): string => visible(wordsOf(text));
+
+const section = (...elements: types.RichTextElement[]): types.RichTextSection => ({
+  type: 'rich_text_section',
+  elements,
+});
+const preformatted = (text: string): types.RichTextPreformatted => ({
+  type: 'rich_text_preformatted',
+  elements: [{ type: 'text', text }],
+});
+
+/** Each part may use its even share of `room`, and what earlier ones left. */
+function bodyParts(card: Card, room: number, tableStyle: TableStyle): Part[] {
+  const parts: ((share: number) => Part[])[] = [];
+  const { code = [], facts = [], lines = [], progress, table } = card;
+  if (progress) parts.push((share) => progressPart(progress, share));
+  if (lines.length > 0) parts.push((share) => linesPart(lines, share));
+  if (facts.length > 0) parts.push((share) => factsPart(facts, share));
+  if (table) parts.push((share) => tablePart(table, share, tableStyle));
+  if (code.length > 0) parts.push((share) => codePart(code, share));
+  let left = room;
+  return parts.flatMap((part, index) => {
+    const elements = part(Math.floor(left / (parts.length - index)));
+    left -= countCharacters(elements);
+    return elements;
+  });
+}
+
+/** A table is a block of its own between the others. */
+function groupIntoBlocks(parts: readonly Part[]): Block[] {
+  const blocks: Block[] = [];
+  let elements: RichElement[] = [];
+  const endRichText = () => {
+    if (elements.length > 0) blocks.push({ type: 'rich_text', elements: joinSections(elements) });
+    elements = [];
+  };
+  for (const part of parts) {
+    if (part.type === 'table') {
+      endRichText();
+      blocks.push(part);
+    } else elements.push(part);
+  }
+  endRichText();
+  return blocks;
+}
+
+/** Joins neighbouring sections and drops the line break at their end, since Slack shows either as an empty line. */
+function joinSections(elements: readonly RichElement[]): RichElement[] {
+  const joined: RichElement[] = [];
+  for (const element of elements) {
+    const last = joined.at(-1);
+    if (element.type === 'rich_text_section' && last?.type === 'rich_text_section')
+      joined[joined.length - 1] = section(...last.elements, ...element.elements);
+    else joined.push(element);
+  }
+  return joined.map(withoutFinalBreak);
+}
+
+function withoutFinalBreak(element: RichElement): RichElement {
+  const last = element.elements.at(-1);
+  if (element.type !== 'rich_text_section' || last?.type !== 'text') return element;
+  const before = element.elements.slice(0, -1);
+  const text = last.text.replace(/\n$/, '');
+  if (text === '') return section(...before);
+  return section(...before, { ...last, text });
+}
+
+/** How many characters of a message the parts use up. */
+function countCharacters(parts: readonly Part[]): number {
+  let characters = 0;
+  for (const part of parts) {
+    const elements = part.type === 'table' ? cellElements(part) : part.elements;
+    for (const element of elements) characters += lengthOf(element);
+  }
+  return characters;
+}
+
+function linesPart(lines: readonly Text[], share: number): RichElement[] {
+  const shown = lineElements(lines, share);
+  if (shown.length === 0) return [];
+  return [section(...shown)];
+}
+
+function factsPart(facts: readonly ShownFact[], share: number): RichElement[] {
+  const labels = facts.map(({ label }) => plain(label, 80, '–'));
+  const lines = facts.map(({ value }, index) => `${labels[index] ?? ''}: ${visibleWords(value)}`);
+  const shown = fitting(lines, share, LINE_MAX, 'fact');
+  const elements = shown.flatMap((line, index): types.RichTextElement[] => {
+    const label = labels[index] ?? '';
+    const value = facts[index]?.value ?? '';
+    const bold = { type: 'text', text: `${label}:`, style: { bold: true } } as const;
+    // A value keeps its links and times only where it was not cut.
+    if (typeof value !== 'string' && line === lines[index])
+      return [bold, ...textElements([' ', ...value]), { type: 'text', text: '\n' }];
+    // The line that counts the facts that were left out has no label.
+    if (!line.startsWith(`${label}:`)) return [{ type: 'text', text: `${line}\n` }];
+    return [bold, { type: 'text', text: `${line.slice(label.length + 1)}\n` }];
+  });
+  return [section(...elements)];
+}
+
+function progressPart(progress: Progress, share: number): RichElement[] {
+  const says = plain(progress.says, Math.min(LINE_MAX, share - 60), '');
+  return [
+    section({ type: 'text', text: `${progressBar(progress.done, progress.total)} ${says}`.trimEnd().concat('\n') }),
+  ];
+}
+
+function tablePart(table: Table, share: number, tableStyle: TableStyle): Part[] {
+  const native = tableStyle === 'native' && tableBlock(table, share);
+  if (!native) {
+    const text = tableText(table, share);
+    return [preformatted(text.trim() === '' ? 'nothing' : text)];
+  }
+  if (native.left === 0) return [native.block];
+  return [native.block, section({ type: 'text', text: `${more(native.left, 'row')}\n` })];
+}
+
+function codePart(code: readonly string[], share: number): RichElement[] {
+  const blocks = code.filter((block) => block.trim() !== '');
+  const elements: RichElement[] = [];
+  let left = share - 40;
+  for (const [index, block] of blocks.entries()) {
+    const room = Math.floor(left / Math.min(blocks.length - index, 4));
+    if (room < 80) {
+      elements.push(section({ type: 'text', text: `${more(blocks.length - index, 'block')}\n` }));
+      break;
+    }
+    const text = fittingCode(block, room);
+    elements.push(preformatted(text));
+    left -= text.length;
+  }
+  return elements;
+}
