@@ -10,68 +10,69 @@ import { type FindLink, withLinks } from './links.ts';
  */
 export const withRoot = (text: string, root: string): string => text.replaceAll('{root}', root);
 
-/** What a person is called by whose id a text names them. */
+/** Gives the name of a person by their id. */
 type NameOf = (id: string) => string;
 
-/** Ids of people who are not listed in the config; in a command (`person:slack:U0…`) they have to stay. */
 const ACCOUNTS = PLATFORM_IDS.map((platform) => `${platform}:${PLATFORMS[platform].accountId.source}`);
+/** This matches the id of a person who is not listed in the config, except within a command (`person:slack:U0…`). */
 const PERSON_ID = new RegExp(`(?<![\\w:(])(?:${ACCOUNTS.join('|')})`, 'g');
-const mayName = (text: string): boolean => text.includes(':');
 
-/** Not in code: it holds what stands in files. */
+/** Fills in the command prefix and the names of people. Blocks of code stay as they are, since they quote files. */
 function cardWithPrefix(card: Card, root: string, nameOf: NameOf): Card {
-  const { details, facts, footer, lines, progress, table, title } = card;
-  const named = (text: string) => (mayName(text) ? text.replace(PERSON_ID, (id) => nameOf(id)) : text);
-  const fill = (text: string) => named(withRoot(text, root));
-  const fillText = (text: Text) => withWords(text, fill);
-  return {
-    ...card,
-    ...(table
-      ? { table: { ...table, rows: table.rows.map((row) => (row.some(mayName) ? row.map(named) : row)) } }
-      : {}),
-    title: fill(title),
-    ...(lines ? { lines: lines.map(fillText) } : {}),
-    ...(facts ? { facts: facts.map(({ label, value }) => ({ label, value: fillText(value) })) } : {}),
-    ...(progress ? { progress: { ...progress, says: fill(progress.says) } } : {}),
-    ...(details ? { details: details.map(fillText) } : {}),
-    ...(footer === undefined ? {} : { footer: fill(footer) }),
+  const withNames = (text: string) => {
+    // A table may have thousands of cells, and few hold an id.
+    if (!text.includes(':')) return text;
+    return text.replace(PERSON_ID, (id) => nameOf(id));
   };
+  const fill = (text: string) => withNames(withRoot(text, root));
+  const fillText = (text: Text) => withWords(text, fill);
+
+  const { details, facts, footer, lines, progress, table, title } = card;
+  const filled = { ...card, title: fill(title) };
+  if (table) filled.table = { ...table, rows: table.rows.map((row) => row.map(withNames)) };
+  if (lines) filled.lines = lines.map(fillText);
+  if (facts) filled.facts = facts.map(({ label, value }) => ({ label, value: fillText(value) }));
+  if (progress) filled.progress = { ...progress, says: fill(progress.says) };
+  if (details) filled.details = details.map(fillText);
+  if (footer !== undefined) filled.footer = fill(footer);
+  return filled;
 }
 
-/** The chat, with its own root command, the names of people and the addresses of messages in every card. */
+/** Wraps a chat, so that every card gets its command prefix, the names of people and the addresses of its links. */
 export function chatWithPrefix(
   chat: Chat,
   root: string,
   nameOf: NameOf = (id) => id,
-  find: FindLink = async () => undefined,
+  findLink: FindLink = async () => undefined,
 ): Chat {
-  const ready = (card: Card, reader: Pick<Place, 'platform' | 'channel'>) =>
-    withLinks(cardWithPrefix(card, root, nameOf), reader, find);
-  const replying = <T extends { readonly place: Place; readonly reply: Reply }>(ask: T): T => ({
+  const prepare = (card: Card, reader: Pick<Place, 'platform' | 'channel'>) =>
+    withLinks(cardWithPrefix(card, root, nameOf), reader, findLink);
+  const withPreparedReplies = <T extends { readonly place: Place; readonly reply: Reply }>(ask: T): T => ({
     ...ask,
-    reply: async (card: Card, key?: string) => ask.reply(await ready(card, ask.place), key),
+    reply: async (card: Card, key?: string) => ask.reply(await prepare(card, ask.place), key),
   });
   return {
     platform: chat.platform,
-    start: (desk) =>
+    start: (receiver) =>
       chat.start({
-        menu: desk.menu,
-        command: (ask) => desk.command(replying(ask)),
-        click: (click) => desk.click(replying(click)),
-        prompt: (press) => desk.prompt(press),
-        form: (text, who) => desk.form(text, who),
-        check: async (filled) =>
-          Object.fromEntries(
-            Object.entries(await desk.check(filled)).map(([name, text]) => [name, withRoot(text, root)]),
-          ),
-        complete: (query) => desk.complete(query),
+        menu: receiver.menu,
+        command: (ask) => receiver.command(withPreparedReplies(ask)),
+        click: (click) => receiver.click(withPreparedReplies(click)),
+        prompt: (press) => receiver.prompt(press),
+        form: (text, who) => receiver.form(text, who),
+        check: async (filled) => {
+          const errors = Object.entries(await receiver.check(filled));
+          return Object.fromEntries(errors.map(([name, text]) => [name, withRoot(text, root)]));
+        },
+        complete: (query) => receiver.complete(query),
         home: async (actor) => {
           const reader = { platform: chat.platform, channel: 'home' };
-          return Promise.all((await desk.home(actor)).map((card) => ready(card, reader)));
+          const cards = await receiver.home(actor);
+          return Promise.all(cards.map((card) => prepare(card, reader)));
         },
       }),
-    post: async (place, card, key, perhaps) => chat.post(place, await ready(card, place), key, perhaps),
-    update: async (posted, card) => chat.update(posted, await ready(card, posted)),
+    post: async (place, card, key, perhaps) => chat.post(place, await prepare(card, place), key, perhaps),
+    update: async (posted, card) => chat.update(posted, await prepare(card, posted)),
     linkTo: (posted) => chat.linkTo?.(posted),
     groupsOf: (userId, groups) => chat.groupsOf(userId, groups),
     lastGroupsOf: (userId, groups) => chat.lastGroupsOf(userId, groups),

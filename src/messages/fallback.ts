@@ -4,20 +4,22 @@ import { alertPlace, placeKey } from './places.ts';
 
 export interface Fallback {
   readonly place: Place;
-  /** The message that tells the same there already, if it exists. */
+  /** The key that the same alert has there, in case it is posted there anyway. */
   readonly twin: string;
 }
 
 /**
- * Where an incident is told when its own platform is away: the first alert channel on another platform of a cluster whose
- * alerts go there. Lines of threads stay: the card holds what they say.
+ * Finds where an alert is posted while its own platform is unreachable: in the cluster's first alert channel on another
+ * platform. Replies in threads are not moved, since the card holds what they say.
  */
 export function elsewhere(config: Pick<Config, 'clusters'>): (key: string, place: Place) => Fallback | undefined {
-  const clusters = Object.values(config.clusters).map(({ alerts }) => alerts.map(alertPlace));
-  return (key, own) => {
-    if (!key.startsWith('incident/') || own.thread !== undefined) return undefined;
-    const places = clusters.find((alerts) => alerts.some((place) => placeKey(place) === placeKey(own)));
-    const place = places?.find(({ platform }) => platform !== own.platform);
-    return place && { place, twin: key.replace(placeKey(own), placeKey(place)) };
+  const alertPlacesByCluster = Object.values(config.clusters).map(({ alerts }) => alerts.map(alertPlace));
+  return (key, unreachable) => {
+    if (!key.startsWith('incident/') || unreachable.thread !== undefined) return undefined;
+    const clusterPlaces = alertPlacesByCluster.find((alerts) =>
+      alerts.some((place) => placeKey(place) === placeKey(unreachable)),
+    );
+    const place = clusterPlaces?.find(({ platform }) => platform !== unreachable.platform);
+    return place && { place, twin: key.replace(placeKey(unreachable), placeKey(place)) };
   };
 }

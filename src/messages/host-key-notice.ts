@@ -1,7 +1,7 @@
 import type { ChangedKey } from '../core/nodes.ts';
 import type { Notice } from '../core/schedule.ts';
 
-/** The alarm about a machine that is not the one it was; one notice per machine and key, however often it is tried. */
+/** Reports a changed SSH host key: once for each machine and key, however often the bot tries to connect. */
 export function changedKeyNotice({ node, expected, seen }: ChangedKey): Notice {
   return {
     key: `host-key/${node}/${seen}`,

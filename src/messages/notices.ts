@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto';
 import type { Config } from '../config/schema.ts';
-import type { Card, Offer } from '../core/card.ts';
+import type { Action, Card, Offer } from '../core/card.ts';
 import type { Clock } from '../core/clock.ts';
 import { heededCard, type NodeOrders } from '../core/keep-off.ts';
 import { canonical } from '../core/plan.ts';
 import type { Notice } from '../core/schedule.ts';
 import type { Store, StoredOffer } from '../core/store.ts';
+import { HOUR, toMs } from '../core/time-units.ts';
 import type { Outbox } from './outbox.ts';
 import { places, tellsOfAll } from './places.ts';
 
@@ -18,7 +19,7 @@ export interface NoticeParts {
   readonly clock: Clock;
 }
 
-/** Messages of the bot's own accord, at every place where a cluster's alerts go. */
+/** Posts what the bot reports by itself, in every channel where the alerts of a cluster go. */
 export class Notices {
   readonly #parts: NoticeParts;
 
@@ -30,49 +31,56 @@ export class Notices {
   async post(cluster: string, { key, card, offers = [], whole }: Notice): Promise<void> {
     const { clock, config, outbox, store } = this.#parts;
     const at = clock.now();
-    const stored = offers.map((offer) => ({ ...storedOffer(cluster, key, offer), at }));
-    await store.saveOffers(stored);
-    const actions = offers.map(({ label, style }, n) => ({
-      ref: stored[n]!.ref,
-      label,
-      ...(style ? { style } : {}),
-    }));
-    // A message of a channel has no asker who alone could see it.
-    const { private: _, ...open } = heededCard(card, await this.#parts.orders(cluster));
-    const shown: Card = { ...open, ...(actions.length > 0 ? { actions } : {}) };
-    for (const [n, place] of places(config, cluster, whole && tellsOfAll).entries())
-      await outbox.show(noticeKey(cluster, key, n), place, shown);
+    const buttons = offers.map((offer) => ({ offer, stored: { ...storedOffer(cluster, key, offer), at } }));
+    await store.saveOffers(buttons.map(({ stored }) => stored));
+    // A notice has no asker, so it cannot be private.
+    const { private: _, ...publicCard } = heededCard(card, await this.#parts.orders(cluster));
+    const actions = buttons.map(({ offer, stored }) => buttonFor(offer, stored));
+    const shown: Card = actions.length > 0 ? { ...publicCard, actions } : publicCard;
+    for (const [index, place] of places(config, cluster, whole && tellsOfAll).entries())
+      await outbox.show(noticeKey(cluster, key, index), place, shown);
   }
 
-  /** Whether the notice still shows this button: an older state of it offered what nobody would offer now. */
+  /** Whether the notice still shows this button. One from an older state of the notice may no longer make sense. */
   async stands({ cluster, notice, ref }: StoredOffer): Promise<boolean> {
-    for (const n of places(this.#parts.config, cluster).keys()) {
-      const message = await this.#parts.store.message(noticeKey(cluster, notice, n));
+    for (const index of places(this.#parts.config, cluster).keys()) {
+      const message = await this.#parts.store.message(noticeKey(cluster, notice, index));
       if (message?.card.actions?.some((action) => action.ref === ref)) return true;
     }
     return false;
   }
 }
 
-/** The buttons of an answer, which nobody edits: they hold as long as it is fresh. */
+function buttonFor({ label, style }: Offer, { ref }: StoredOffer): Action {
+  if (style) return { ref, label, style };
+  return { ref, label };
+}
+
+/** Adds buttons to the answer to a command; `labels` has the label of each stored offer, in the same order. */
 export function withButtons(card: Card, offers: readonly StoredOffer[], labels: readonly Offer[]): Card {
   if (offers.length === 0) return card;
-  const actions = labels.map(({ label, style }, n) => ({ ref: offers[n]!.ref, label, ...(style ? { style } : {}) }));
+  const actions = labels.map((offer, index) => {
+    const stored = offers[index];
+    if (!stored) throw new Error(`the button ${offer.label} has no stored offer`);
+    return buttonFor(offer, stored);
+  });
   return { ...card, actions: [...(card.actions ?? []), ...actions] };
 }
 
+/** The stored offers of an answer have a `notice` that begins with this. */
 export const ANSWER = 'answer/';
-const FRESH = 3_600_000;
+/** An answer is never edited, so its buttons expire instead. */
+const ANSWER_BUTTONS_LIFE_MS = toMs(HOUR);
 
 export const isFreshAnswer = ({ at, notice }: StoredOffer, now: number): boolean =>
-  notice.startsWith(ANSWER) && now - at < FRESH;
+  notice.startsWith(ANSWER) && now - at < ANSWER_BUTTONS_LIFE_MS;
 
-const noticeKey = (cluster: string, key: string, n: number): string => `notice/${cluster}/${key}/${n}`;
+const noticeKey = (cluster: string, key: string, index: number): string => `notice/${cluster}/${key}/${index}`;
 
-/** The same for the same button of the same notice, so that a restart makes no second one. */
+/** The same button of the same notice always gets the same reference, so that a restart stores no second one. */
 export function storedOffer(cluster: string, notice: string, { command, options }: Offer): Omit<StoredOffer, 'at'> {
-  const print = createHash('sha256')
+  const hash = createHash('sha256')
     .update(canonical([cluster, notice, command, options]))
     .digest('hex');
-  return { ref: `offer.${print.slice(0, 20)}`, notice, cluster, command, options };
+  return { ref: `offer.${hash.slice(0, 20)}`, notice, cluster, command, options };
 }

@@ -5,16 +5,18 @@ import type { Clock } from '../core/clock.ts';
 import { Failed } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
 import type { Message, Store } from '../core/store.ts';
+import { DAY, MINUTE, toMs } from '../core/time-units.ts';
 import type { Fallback } from './fallback.ts';
 
-/** Waits between tries while a platform is down, milliseconds; the last one repeats. */
-const TRIES = [1000, 2000, 5000, 15_000, 60_000, 300_000] as const;
+/** These are the pauses after the first failed tries; after every later one comes the longest. */
+const FIRST_PAUSES_MS = [1, 2, 5, 15, MINUTE].map(toMs);
+const LONGEST_PAUSE_MS = toMs(5 * MINUTE);
 
-/** By platform, since the start. */
+/** Each map counts by platform, since the start of the process. */
 export interface OutboxCounts {
   readonly delivered: ReadonlyMap<string, number>;
   readonly failed: ReadonlyMap<string, number>;
-  /** Alerts told on another platform because theirs was away. */
+  /** Alerts that were posted on another platform because theirs was unreachable. */
   readonly elsewhere: ReadonlyMap<string, number>;
 }
 
@@ -23,18 +25,19 @@ export interface OutboxParts {
   readonly chats: readonly Chat[];
   readonly clock: Clock;
   readonly log: Log;
-  /** Milliseconds after which a message that was never posted is a dead letter, and an alert is told elsewhere. */
+  /** Milliseconds after which a message that was never posted is a dead letter, and an alert is posted on another platform. */
   readonly limit?: number;
   /** Where an alert goes whose own place cannot be reached; undefined: nowhere, or it is no alert. */
   readonly elsewhere?: (key: string, place: Place) => Fallback | undefined;
 }
 
-/** Ten minutes. */
-const UNDELIVERED = 600_000;
-/** What a platform refuses for so long is let go: nobody mends that channel, or reads that message any more. */
-const REFUSED = 86_400_000;
+const DEAD_LETTER_AFTER_MS = toMs(10 * MINUTE);
+/** A message that is refused for this long is given up: nobody is going to fix that channel, or read the message. */
+const GIVE_UP_AFTER_MS = toMs(DAY);
 /** How long a person waits to hear whether a message arrived. */
-const FATE = 8_000;
+const FIRST_TRY_WITHIN_MS = 8_000;
+/** The status counts no further. */
+const MAX_DEAD_LETTERS = 100;
 
 /** What became of a message: posted, perhaps without something, or not, and why. */
 export interface Fate {
@@ -43,27 +46,27 @@ export interface Fate {
 }
 
 /**
- * Messages that must arrive: what a message should show is stored first, then sent, then edited in place until
- * it shows the latest wish. Survives restarts; never posts a message twice (Chat.post with `perhaps`). In a thread
- * nothing overtakes what was said before it, unless the platform refuses just that.
+ * Delivers messages that must arrive: what a message should show is stored first, then sent, then edited in place until
+ * it shows the latest content. The outbox survives restarts, and never posts a message twice (Chat.post with `perhaps`). In a thread
+ * no message overtakes an earlier one, unless the platform refuses that one.
  */
 export class Outbox {
   readonly #store: Store;
   readonly #chats: ReadonlyMap<Platform, Chat>;
   readonly #clock: Clock;
   readonly #log: Log;
-  readonly #busy = new Map<string, Work>();
-  /** By message: why the last try failed. */
-  readonly #troubles = new Map<string, string>();
-  /** By place: why a message for it was given up, until one arrives there. */
+  readonly #deliveries = new Map<string, Delivery>();
+  /** Why the last try failed, by the key of the message. */
+  readonly #lastErrors = new Map<string, string>();
+  /** Why a message was given up, by its channel. The entry stays until a message arrives there. */
   readonly #givenUp = new Map<string, string>();
   readonly #stop = new AbortController();
-  readonly #limit: number;
-  readonly #elsewhere: NonNullable<OutboxParts['elsewhere']>;
-  /** By thread: resolves when the last message before has been said or given up its turn. */
-  readonly #lanes = new Map<string, Promise<void>>();
-  /** Where messages are told whose own platform is away. */
-  readonly #copies = new Map<string, Place>();
+  readonly #limitMs: number;
+  readonly #findFallback: NonNullable<OutboxParts['elsewhere']>;
+  /** For each thread, this resolves when its last queued message has been posted or has given up its turn. */
+  readonly #threadQueues = new Map<string, Promise<void>>();
+  /** Where each message is copied to while its own platform is unreachable. */
+  readonly #copyPlaces = new Map<string, Place>();
   readonly #counts = {
     delivered: new Map<string, number>(),
     failed: new Map<string, number>(),
@@ -71,46 +74,50 @@ export class Outbox {
   };
 
   constructor(parts: OutboxParts) {
-    this.#limit = parts.limit ?? UNDELIVERED;
-    this.#elsewhere = parts.elsewhere ?? (() => undefined);
+    this.#limitMs = parts.limit ?? DEAD_LETTER_AFTER_MS;
+    this.#findFallback = parts.elsewhere ?? (() => undefined);
     this.#store = parts.store;
     this.#chats = new Map(parts.chats.map((chat) => [chat.platform, chat]));
     this.#clock = parts.clock;
     this.#log = parts.log;
   }
 
-  /** Wants `key` to show `card`; resolves when the wish is stored, delivery goes on by itself. `reply` carries the first post. */
+  /** Makes the message `key` show `card`. Resolves once that is stored; delivery goes on by itself, first through `reply`. */
   async show(key: string, place: Place, card: Card, reply?: Reply): Promise<void> {
     await this.#store.wish({ key, place, card, at: this.#clock.now() });
     this.#deliver(key, place, reply);
     // Its own platform may not be tried again for minutes.
-    const copy = this.#copies.get(key);
-    if (copy) await this.show(copyOf(key), copy, card);
+    const copy = this.#copyPlaces.get(key);
+    if (copy) await this.show(copyKeyOf(key), copy, card);
   }
 
   /** Takes up what an earlier process left undelivered. */
   async resume(): Promise<void> {
-    for (const { key, place } of await this.#store.undelivered()) if (!isNewer(key)) this.#deliver(key, place);
+    for (const { key, place } of await this.#store.undelivered()) if (!isReplacement(key)) this.#deliver(key, place);
   }
 
   /** What became of the first try, if that is known soon. */
   async fate(key: string): Promise<Fate> {
-    const tried = this.#busy.get(key)?.tried.promise;
+    const tried = this.#deliveries.get(key)?.tried.promise;
     if (tried) {
-      const late = new AbortController();
-      // Of the network's time: a platform that answers does so whatever our clock says.
-      const enough = delay(FATE, undefined, { signal: late.signal, ref: false }).catch(() => undefined);
-      await Promise.race([tried, enough]);
-      late.abort();
+      const settled = new AbortController();
+      // This waits in real time, since a platform answers whatever our clock says.
+      const deadline = delay(FIRST_TRY_WITHIN_MS, undefined, { signal: settled.signal, ref: false }).catch(
+        () => undefined,
+      );
+      await Promise.race([tried, deadline]);
+      settled.abort();
     }
     const posted = (await this.#store.message(key))?.posted;
-    if (posted?.message === NOWHERE && posted.note) return { why: posted.note };
-    return posted ? { posted } : { why: this.#troubles.get(key) ?? 'the platform has not answered yet' };
+    if (posted?.message === NEVER_POSTED && posted.note) return { why: posted.note };
+    if (posted) return { posted };
+    return { why: this.#lastErrors.get(key) ?? 'the platform has not answered yet' };
   }
 
   /** Resolves when nothing is on its way any more. */
   async settled(): Promise<void> {
-    while (this.#busy.size > 0) await Promise.allSettled([...this.#busy.values()].map((work) => work.done));
+    while (this.#deliveries.size > 0)
+      await Promise.allSettled([...this.#deliveries.values()].map((delivery) => delivery.done));
   }
 
   stop(): void {
@@ -121,121 +128,142 @@ export class Outbox {
     return this.#counts;
   }
 
-  /** What waits, for people: nothing but numbers and places. */
+  /** Describes the backlog for people, with numbers and channels but no content. */
   async status(): Promise<readonly string[]> {
     const { backlog } = await this.#store.figures();
-    const dead = await this.#store.deadLetters(this.#clock.now() - this.#limit, 100);
-    const named = ({ key, place }: Message) =>
-      [`${place.platform} ${place.channel}`, this.#troubles.get(key)].filter(Boolean).join(': ');
-    const places = [...new Set(dead.map(named))];
+    const dead = await this.#store.deadLetters(this.#clock.now() - this.#limitMs, MAX_DEAD_LETTERS);
+    const describe = ({ key, place }: Message) =>
+      [`${place.platform} ${place.channel}`, this.#lastErrors.get(key)].filter(Boolean).join(': ');
+    const places = [...new Set(dead.map(describe))];
+    let deadLetters = `dead letters: ${dead.length}`;
+    if (dead.length === MAX_DEAD_LETTERS) deadLetters += ' or more';
+    if (places.length > 0) deadLetters += ` (${places.join(', ')})`;
     return [
       `undelivered messages: ${backlog}`,
-      `dead letters: ${dead.length}${dead.length === 100 ? ' or more' : ''}${places.length > 0 ? ` (${places.join(', ')})` : ''}`,
+      deadLetters,
       ...[...this.#givenUp].map(([place, why]) => `given up for ${place}: ${why}`),
     ];
   }
 
   #deliver(key: string, place: Place, reply?: Reply): void {
-    const busy = this.#busy.get(key);
-    if (busy) {
-      busy.again = true;
+    const underWay = this.#deliveries.get(key);
+    if (underWay) {
+      underWay.hasNewContent = true;
       return;
     }
-    const work: Work = { again: true, done: Promise.resolve(), tried: Promise.withResolvers<void>() };
-    this.#busy.set(key, work);
-    work.done = this.#inTurn(place, (said) => this.#work(key, place, work, said, reply));
+    const delivery: Delivery = { hasNewContent: true, done: Promise.resolve(), tried: Promise.withResolvers<void>() };
+    this.#deliveries.set(key, delivery);
+    delivery.done = this.#inThreadOrder(place, (endTurn) =>
+      this.#sendUntilDelivered(key, place, delivery, endTurn, reply),
+    );
   }
 
   /** Order is kept in threads only: in a channel one message waits for no other. */
-  async #inTurn({ platform, channel, thread }: Place, work: (said: () => void) => Promise<void>): Promise<void> {
-    if (thread === undefined) return work(() => undefined);
-    const lane = `${platform}/${channel}/${thread}`;
-    const before = this.#lanes.get(lane);
+  async #inThreadOrder(
+    { platform, channel, thread }: Place,
+    send: (endTurn: () => void) => Promise<void>,
+  ): Promise<void> {
+    if (thread === undefined) return send(() => undefined);
+    const queueKey = `${platform}/${channel}/${thread}`;
+    const before = this.#threadQueues.get(queueKey);
     const turn = Promise.withResolvers<void>();
-    this.#lanes.set(lane, turn.promise);
+    this.#threadQueues.set(queueKey, turn.promise);
     await before;
     try {
-      await work(turn.resolve);
+      await send(turn.resolve);
     } finally {
       turn.resolve();
-      if (this.#lanes.get(lane) === turn.promise) this.#lanes.delete(lane);
+      if (this.#threadQueues.get(queueKey) === turn.promise) this.#threadQueues.delete(queueKey);
     }
   }
 
-  async #work(key: string, place: Place, work: Work, said: () => void, reply?: Reply): Promise<void> {
-    let since: number | undefined;
-    for (let tries = 0; work.again && !this.#stop.signal.aborted; ) {
-      work.again = false;
+  async #sendUntilDelivered(
+    key: string,
+    place: Place,
+    delivery: Delivery,
+    endTurn: () => void,
+    reply?: Reply,
+  ): Promise<void> {
+    let failingSince: number | undefined;
+    for (let tries = 0; delivery.hasNewContent && !this.#stop.signal.aborted; ) {
+      delivery.hasNewContent = false;
       try {
-        await this.#send(key, tries === 0 ? reply : undefined);
+        await this.#send(key, reply);
         reply = undefined;
         tries = 0;
-        since = undefined;
-        this.#copies.delete(key);
-        this.#troubles.delete(key);
-        work.tried.resolve();
-        said();
+        failingSince = undefined;
+        this.#copyPlaces.delete(key);
+        this.#lastErrors.delete(key);
+        delivery.tried.resolve();
+        endTurn();
       } catch (error) {
-        const wait = TRIES[Math.min(tries, TRIES.length - 1)] ?? 300_000;
+        // A reply is used for the very first try only.
+        reply = undefined;
+        const pauseMs = FIRST_PAUSES_MS[tries] ?? LONGEST_PAUSE_MS;
         tries += 1;
-        count(this.#counts.failed, place.platform);
+        increment(this.#counts.failed, place.platform);
+        const failure = error instanceof Failed ? error.failure : undefined;
         this.#log.warn(
-          { key, tries, error: error instanceof Failed ? error.failure : String(error) },
+          { key, tries, error: failure ?? String(error) },
           'a message could not be delivered; it is tried again',
         );
-        // A platform that is away takes nothing else either; one that refuses just this must not hold up the rest.
-        if (error instanceof Failed && error.failure.sent === 'refused') said();
-        since ??= this.#clock.now();
-        this.#troubles.set(key, error instanceof Failed ? error.failure.why : 'an error in Bascule, see its log');
-        work.tried.resolve();
-        if (await this.#letGo(key, since, error)) continue;
-        await this.#tellElsewhere(key, since);
-        await this.#clock.wait(wait, this.#stop.signal);
-        work.again = true;
+        // A platform that is down takes nothing else either; one that refuses just this must not hold up the rest.
+        if (failure?.sent === 'refused') endTurn();
+        failingSince ??= this.#clock.now();
+        this.#lastErrors.set(key, failure?.why ?? 'an error in Bascule, see its log');
+        delivery.tried.resolve();
+        if (await this.#giveUpIfHopeless(key, failingSince, error)) continue;
+        await this.#copyToFallback(key, failingSince);
+        await this.#clock.wait(pauseMs, this.#stop.signal);
+        delivery.hasNewContent = true;
       }
     }
-    // In the same breath as the last look at `again`: a wish that came in between would never be sent.
-    this.#busy.delete(key);
-    work.tried.resolve();
+    // No await may come between the last check of `hasNewContent` and this: content stored in between would never be sent.
+    this.#deliveries.delete(key);
+    delivery.tried.resolve();
   }
 
-  /** What is refused and refused, over restarts too. A test alert that comes later would only confuse. */
-  async #letGo(key: string, since: number, error: unknown): Promise<boolean> {
+  /** Gives up a message that has been refused for a day, and a test alert at once: a late one would only confuse. */
+  async #giveUpIfHopeless(key: string, failingSince: number, error: unknown): Promise<boolean> {
     if (!(error instanceof Failed) || error.failure.sent !== 'refused') return false;
     const message = await this.#store.message(key);
     const { kind, why } = error.failure;
     const now = this.#clock.now();
     if (message?.posted) {
-      if (now - since < REFUSED) return false;
+      if (now - failingSince < GIVE_UP_AFTER_MS) return false;
       this.#log.warn({ key, why }, 'a message could not be updated for a day; it stays as it is');
       await this.#store.delivered(key, message.posted, message.version);
-      this.#troubles.delete(key);
+      this.#lastErrors.delete(key);
       return true;
     }
-    if (!message || kind === 'unavailable' || (now - message.at < REFUSED && !isTest(key))) return false;
+    if (!message || kind === 'unavailable') return false;
+    // The age of the message counts, so a restart does not begin the day anew.
+    if (now - message.at < GIVE_UP_AFTER_MS && !isTestAlert(key)) return false;
     this.#log.warn({ key, why }, 'a message was refused and is given up');
     this.#givenUp.set(`${message.place.platform} ${message.place.channel}`, why);
-    await this.#store.delivered(key, { ...message.place, message: NOWHERE, note: why }, message.version);
+    await this.#store.delivered(key, { ...message.place, message: NEVER_POSTED, note: why }, message.version);
     return true;
   }
 
   /**
-   * An alert that nobody could read for too long, or whose newest state nobody could, at its other place; it is edited
-   * there as it goes on. `since`: when it failed first.
+   * Copies an alert to another platform when it, or its newest state, has been undelivered for too long. The copy is
+   * kept up to date from then on.
    */
-  async #tellElsewhere(key: string, since: number): Promise<void> {
+  async #copyToFallback(key: string, failingSince: number): Promise<void> {
     if (isCopy(key)) return;
     try {
       const message = await this.#store.message(key);
-      if (!message || this.#clock.now() - (message.posted ? since : message.at) < this.#limit) return;
-      const { place, twin } = this.#elsewhere(key, message.place) ?? {};
+      if (!message) return;
+      const undeliveredSince = message.posted ? failingSince : message.at;
+      if (this.#clock.now() - undeliveredSince < this.#limitMs) return;
+      const { place, twin } = this.#findFallback(key, message.place) ?? {};
       if (!place || !this.#chats.has(place.platform) || (twin && (await this.#store.message(twin)))) return;
-      const isNew = (await this.#store.message(copyOf(key))) === undefined;
-      // Nobody there knew of it: that it is over can wait.
+      const isNew = (await this.#store.message(copyKeyOf(key))) === undefined;
+      // Nobody there knew of the alert, so the news that it is resolved can wait.
       if (isNew && message.posted && message.card.tone === 'good') return;
-      if (isNew) count(this.#counts.elsewhere, place.platform);
-      this.#copies.set(key, place);
-      await this.show(copyOf(key), place, message.card);
+      if (isNew) increment(this.#counts.elsewhere, place.platform);
+      this.#copyPlaces.set(key, place);
+      await this.show(copyKeyOf(key), place, message.card);
     } catch (error) {
       this.#log.warn(
         { key, error: String(error) },
@@ -244,44 +272,46 @@ export class Outbox {
     }
   }
 
-  /** A copy told elsewhere goes on with its original. */
-  async #copyFollows(key: string, card: Card): Promise<void> {
-    const copy = isCopy(key) ? undefined : await this.#store.message(copyOf(key));
+  /** A copy on another platform is kept in step with its original. */
+  async #updateCopy(key: string, card: Card): Promise<void> {
+    if (isCopy(key)) return;
+    const copy = await this.#store.message(copyKeyOf(key));
     if (copy) await this.show(copy.key, copy.place, card);
   }
 
   /**
-   * A message that can never be edited again. One that somebody deleted comes back once while people are needed; one that
-   * stands and cannot be changed is followed by a newer one once, and once more when it is over, since it shows what was.
-   * Nobody is called again. Where it stands now, or undefined: it stays as it is.
+   * Replaces a message that can never be edited again. A deleted one comes back once, while people still have to act. One
+   * that is still there is followed by a new one once, and once more when it is resolved, since it shows an old state.
+   * Nobody is mentioned again. Returns the new message, or undefined where none was posted.
    */
-  async #anew({ key, posted, card }: Message, error: unknown): Promise<Posted | undefined> {
+  async #replaceUneditable({ key, posted, card }: Message, error: unknown): Promise<Posted | undefined> {
     const { kind, why } = error instanceof Failed ? error.failure : {};
     if (!posted || (kind !== 'not-found' && kind !== 'conflict')) throw error;
-    const over = !card.actions?.length && (card.tone === 'good' || card.tone === 'plain');
-    const newer = `${key}${over ? OVER : ANEW}`;
-    if (over) await this.#abandon(`${key}${ANEW}`);
-    if ((await this.#store.message(newer))?.posted || (over && kind === 'not-found')) {
+    const isResolved = !card.actions?.length && (card.tone === 'good' || card.tone === 'plain');
+    const suffix = isResolved ? RESOLVED_SUFFIX : REPOSTED_SUFFIX;
+    const replacementKey = `${key}${suffix}`;
+    if (isResolved) await this.#abandon(`${key}${REPOSTED_SUFFIX}`);
+    if ((await this.#store.message(replacementKey))?.posted || (isResolved && kind === 'not-found')) {
       this.#log.warn({ key, why }, 'a message cannot be updated any more; it stays as it is');
       return undefined;
     }
     this.#log.warn({ key, why }, 'a message cannot be updated any more; it is posted anew');
-    const { mentions: _, ...quiet } = card;
+    const { mentions: _, ...withoutMentions } = card;
     const { message: _old, note: _note, ...place } = posted;
-    await this.#store.wish({ key: newer, place, card: quiet, at: this.#clock.now() });
-    await this.#send(newer);
-    return (await this.#store.message(newer))?.posted;
+    await this.#store.wish({ key: replacementKey, place, card: withoutMentions, at: this.#clock.now() });
+    await this.#send(replacementKey);
+    return (await this.#store.message(replacementKey))?.posted;
   }
 
-  /** What could not be posted so far need not be any more. */
+  /** Drops a message that has not been posted so far. */
   async #abandon(key: string): Promise<void> {
     const message = await this.#store.message(key);
     if (message && !message.posted)
-      await this.#store.delivered(key, { ...message.place, message: NOWHERE }, message.version);
+      await this.#store.delivered(key, { ...message.place, message: NEVER_POSTED }, message.version);
   }
 
-  /** A thread that is gone or locked takes nothing for good; what stands above it holds the state. */
-  async #withoutThread({ key, place }: Message, error: unknown): Promise<void> {
+  /** A thread that is gone or locked will never take the reply, and the card above it shows the state anyway. */
+  async #dropIfThreadIsGone({ key, place }: Message, error: unknown): Promise<void> {
     if (place.thread === undefined || !(error instanceof Failed) || error.failure.kind !== 'not-found') throw error;
     this.#log.warn({ key, why: error.failure.why }, 'a reply was not posted: its thread takes none');
     await this.#abandon(key);
@@ -292,55 +322,67 @@ export class Outbox {
     if (!message) return;
     const chat = this.#chats.get(message.place.platform);
     if (!chat) return;
-    if (message.posted) {
-      // The wish looked like the one before.
-      if (message.shows >= message.version) return;
-      const { posted, card } = message;
-      const newer =
-        posted.message === NOWHERE
-          ? undefined
-          : await chat.update(posted, card).catch((error: unknown) => this.#anew(message, error));
-      await this.#store.delivered(key, newer ?? posted, message.version);
-      count(this.#counts.delivered, message.place.platform);
-      await this.#copyFollows(key, message.card);
+    if (message.posted) await this.#update(chat, message, message.posted);
+    else await this.#post(chat, message, reply);
+  }
+
+  async #update(chat: Chat, message: Message, posted: Posted): Promise<void> {
+    // The new content was the same as the one before.
+    if (message.shows >= message.version) return;
+    let current = posted;
+    if (posted.message !== NEVER_POSTED) {
+      try {
+        await chat.update(posted, message.card);
+      } catch (error) {
+        current = (await this.#replaceUneditable(message, error)) ?? posted;
+      }
+    }
+    await this.#noteDelivered(message, current);
+  }
+
+  async #post(chat: Chat, message: Message, reply?: Reply): Promise<void> {
+    const { card, key, place } = message;
+    await this.#store.sending(key);
+    let posted = await reply?.(card, key);
+    try {
+      posted ??= await chat.post(place, card, key, message.perhaps || reply !== undefined);
+    } catch (error) {
+      await this.#dropIfThreadIsGone(message, error);
       return;
     }
-    await this.#store.sending(key);
-    const answered = await reply?.(message.card, key);
-    const posted =
-      answered ??
-      (await chat
-        .post(message.place, message.card, key, message.perhaps || reply !== undefined)
-        .catch((error: unknown) => this.#withoutThread(message, error)));
-    if (!posted) return;
-    this.#givenUp.delete(`${message.place.platform} ${message.place.channel}`);
-    await this.#store.delivered(key, posted, message.version);
-    count(this.#counts.delivered, message.place.platform);
-    await this.#copyFollows(key, message.card);
+    this.#givenUp.delete(`${place.platform} ${place.channel}`);
+    await this.#noteDelivered(message, posted);
+  }
+
+  async #noteDelivered({ card, key, place, version }: Message, posted: Posted): Promise<void> {
+    await this.#store.delivered(key, posted, version);
+    increment(this.#counts.delivered, place.platform);
+    await this.#updateCopy(key, card);
   }
 }
 
-const COPY = '/elsewhere';
-const copyOf = (key: string): string => `${key}${COPY}`;
-const isCopy = (key: string): boolean => key.endsWith(COPY);
+const COPY_SUFFIX = '/elsewhere';
+const copyKeyOf = (key: string): string => `${key}${COPY_SUFFIX}`;
+const isCopy = (key: string): boolean => key.endsWith(COPY_SUFFIX);
 
-/** Messages that stand in for one that cannot be edited; they are sent with it, never by themselves. */
-const ANEW = '/anew';
-const OVER = '/over';
-const isNewer = (key: string): boolean => key.endsWith(ANEW) || key.endsWith(OVER);
+/** These suffixes mark the replacement of a message that cannot be edited. It is sent with that one, never by itself. */
+const REPOSTED_SUFFIX = '/anew';
+const RESOLVED_SUFFIX = '/over';
+const isReplacement = (key: string): boolean => key.endsWith(REPOSTED_SUFFIX) || key.endsWith(RESOLVED_SUFFIX);
 
-const isTest = (key: string): boolean => key.startsWith('incident/test-');
+const isTestAlert = (key: string): boolean => key.startsWith('incident/test-');
 
-/** In place of an id: it was never posted, and never will be. */
-const NOWHERE = '';
+/** This stands in place of the id of a message that was never posted, and never will be. */
+const NEVER_POSTED = '';
 
-interface Work {
-  again: boolean;
+interface Delivery {
+  /** Something is left to send: new content, or a try that failed. */
+  hasNewContent: boolean;
   done: Promise<void>;
   /** Resolves after the first try, whatever came of it. */
   readonly tried: PromiseWithResolvers<void>;
 }
 
-function count(counts: Map<string, number>, name: string): void {
+function increment(counts: Map<string, number>, name: string): void {
   counts.set(name, (counts.get(name) ?? 0) + 1);
 }

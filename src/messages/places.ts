@@ -3,67 +3,84 @@ import type { Place, Platform } from '../core/chat.ts';
 import { type ChatService, PLATFORM_IDS, PLATFORMS, platformOfChannel } from '../core/platforms.ts';
 import type { RequestRecord } from '../core/request.ts';
 
-type Spoken = Pick<Config, 'clusters' | ChatService>;
-type Asked = Pick<RequestRecord, 'cluster' | 'place' | 'plan'>;
-/** As the config names one. */
-type Channel = Readonly<Partial<Record<Platform, string>>>;
+/** Works out from the config in which channels a notice or a request is shown. */
 
-type Alert = Config['clusters'][string]['alerts'][number];
+type ChannelConfig = Pick<Config, 'clusters' | ChatService>;
+type Request = Pick<RequestRecord, 'cluster' | 'place' | 'plan'>;
+/** The config writes a channel as `PLATFORM: ID`. */
+type ChannelSetting = Readonly<Partial<Record<Platform, string>>>;
+type AlertRule = Config['clusters'][string]['alerts'][number];
 
 /**
- * Where the bot speaks of a cluster of its own accord: its alerts, or else its first channel; empty: nowhere. Notices have
- * no kind, tag or pool: they go where no rule asks for one, or else everywhere that `fits`.
+ * Where the bot posts about a cluster by itself: in its alert channels, or else in its first channel. A notice has no
+ * kind, tag or pool, so it goes to the alert channels without a filter or, if all have one, to those that `fits` accepts.
  */
 export function places(
-  config: Spoken,
+  config: ChannelConfig,
   cluster: string,
-  fits: (alert: Alert) => boolean = () => true,
+  fits: (rule: AlertRule) => boolean = () => true,
 ): readonly Place[] {
-  const { alerts = [], channels: [first] = [] } = config.clusters[cluster] ?? {};
-  if (alerts.length === 0) return first === undefined ? [] : [channelPlace(first, config)];
-  const open = alerts.filter(({ kinds, tags, pools }) => kinds.length + tags.length + pools.length === 0);
-  return (open.length > 0 ? open : alerts.filter(fits)).map(alertPlace);
+  const { alerts = [], channels = [] } = config.clusters[cluster] ?? {};
+  if (alerts.length === 0) return channels.slice(0, 1).map((channel) => channelPlace(channel, config));
+  const unfiltered = alerts.filter(({ kinds, tags, pools }) => kinds.length + tags.length + pools.length === 0);
+  if (unfiltered.length > 0) return unfiltered.map(alertPlace);
+  return alerts.filter(fits).map(alertPlace);
 }
 
-/** Whether a channel is told of every guest. */
-export const tellsOfAll = ({ pools, tags }: Alert): boolean => pools.length + tags.length === 0;
+/** Whether a channel gets the alerts of every guest. */
+export const tellsOfAll = ({ pools, tags }: AlertRule): boolean => pools.length + tags.length === 0;
 
-/** The same for a request: who is only told of some guests is not shown what is asked for others. */
-function placesAbout(config: Spoken, { cluster, plan: { target } }: Asked): readonly Place[] {
-  return places(config, cluster, (alert) => {
-    const { pools, tags } = alert;
-    if (tellsOfAll(alert)) return true;
-    return pools.includes(target.pool ?? '') || (target.tags ?? []).some((tag) => tags.includes(tag.toLowerCase()));
+/** A channel that gets the alerts of only some guests is not shown what is requested for others. */
+function placesAboutTarget(config: ChannelConfig, { cluster, plan: { target } }: Request): readonly Place[] {
+  return places(config, cluster, (rule) => {
+    if (tellsOfAll(rule)) return true;
+    if (rule.pools.includes(target.pool ?? '')) return true;
+    return (target.tags ?? []).some((tag) => rule.tags.includes(tag.toLowerCase()));
   });
 }
 
-/** A conversation with the bot, which only one person sees. Elsewhere than in Slack commands come from channels alone. */
+/** Whether the place is a conversation with the bot, which only one person sees. */
 export const isDirect = ({ platform, channel }: Place): boolean => PLATFORMS[platform].isDirectChannel(channel);
 
-/** Where a request is shown beside where it was made, so that whoever may approve it sees it on their platform. */
-export function approvalPlaces(config: Spoken, request: Asked): readonly Place[] {
-  const { place: own, cluster } = request;
-  const { approvals, channels = [] } = config.clusters[cluster] ?? {};
-  const known = channels.map((channel) => channelPlace(channel, config));
-  const seen = isDirect(own) ? [...known, ...placesAbout(config, request)] : [own, ...known];
-  const first = seen.filter((place, n) => seen.findIndex(({ platform }) => platform === place.platform) === n);
-  const named = approvals?.shownIn?.map(alertPlace);
-  // Of those who are on the platform of a direct message nobody else would see it.
-  const here = named?.some(({ platform }) => platform === own.platform)
-    ? []
-    : first.filter(({ platform }) => platform === own.platform);
-  return (named ? [...named, ...here] : first).filter((place) => placeKey(place) !== placeKey(own));
+/** Where a request is shown beside where it was made, so that every approver sees it on their platform. */
+export function approvalPlaces(config: ChannelConfig, request: Request): readonly Place[] {
+  const { place: origin, cluster } = request;
+  const isOnSamePlatform = ({ platform }: Place) => platform === origin.platform;
+  const isElsewhere = (place: Place) => placeKey(place) !== placeKey(origin);
+
+  const defaults = defaultApprovalPlaces(config, request);
+  const configured = config.clusters[cluster]?.approvals.shownIn?.map(alertPlace);
+  if (!configured) return defaults.filter(isElsewhere);
+  // Without a channel on its own platform, nobody else there would see a request from a direct message.
+  if (!configured.some(isOnSamePlatform)) configured.push(...defaults.filter(isOnSamePlatform));
+  return configured.filter(isElsewhere);
 }
 
-/** Where others than who asks look, by the config: where alerts go, or else where requests are shown. */
-export function sharedPlaces(config: Spoken, cluster: string, alerts = places(config, cluster)): readonly Place[] {
-  return alerts.length > 0 ? alerts : (config.clusters[cluster]?.approvals.shownIn ?? []).map(alertPlace);
+/** The first shared channel on each platform. */
+function defaultApprovalPlaces(config: ChannelConfig, request: Request): readonly Place[] {
+  const { channels = [] } = config.clusters[request.cluster] ?? {};
+  const candidates = channels.map((channel) => channelPlace(channel, config));
+  if (isDirect(request.place)) candidates.push(...placesAboutTarget(config, request));
+  else candidates.unshift(request.place);
+  const firstByPlatform = new Map<Platform, Place>();
+  for (const place of candidates) if (!firstByPlatform.has(place.platform)) firstByPlatform.set(place.platform, place);
+  return [...firstByPlatform.values()];
 }
 
-/** Where everybody looks, or else where it was asked; empty: where only who asked would see it. */
+/** The channels that the team reads: where alerts go, or else where requests are shown. */
+export function sharedPlaces(
+  config: ChannelConfig,
+  cluster: string,
+  alerts = places(config, cluster),
+): readonly Place[] {
+  if (alerts.length > 0) return alerts;
+  return (config.clusters[cluster]?.approvals.shownIn ?? []).map(alertPlace);
+}
+
+/** The channels that the team reads, or else the channel of the request. Empty where only the requester would see it. */
 export function loudPlaces(
-  config: Spoken,
-  { cluster, place }: Pick<Asked, 'cluster' | 'place'>,
+  config: ChannelConfig,
+  { cluster, place }: Pick<Request, 'cluster' | 'place'>,
   alerts = places(config, cluster),
 ): readonly Place[] {
   const shared = sharedPlaces(config, cluster, alerts);
@@ -71,17 +88,17 @@ export function loudPlaces(
   return [{ platform: place.platform, channel: place.channel }];
 }
 
-/** Where a request comes again that nobody answered. */
-export const calledPlaces = (config: Spoken, request: Asked): readonly Place[] =>
-  loudPlaces(config, request, placesAbout(config, request));
+/** Where a request is shown again when nobody has answered it. */
+export const calledPlaces = (config: ChannelConfig, request: Request): readonly Place[] =>
+  loudPlaces(config, request, placesAboutTarget(config, request));
 
-/** Those of the ids to be called that belong to a platform. */
+/** Of the ids that the config lists to be mentioned, those that belong to the platform. */
 export const onPlatform = (ids: readonly string[], platform: Platform): readonly string[] =>
   ids.filter((id) => PLATFORMS[platform].mentionId.test(id));
 
-export function alertPlace(alert: Channel): Place {
+export function alertPlace(setting: ChannelSetting): Place {
   for (const platform of PLATFORM_IDS) {
-    const channel = alert[platform];
+    const channel = setting[platform];
     if (channel !== undefined) return { platform, channel };
   }
   throw new Error('a channel of the config names no platform');
@@ -89,7 +106,6 @@ export function alertPlace(alert: Channel): Place {
 
 export const placeKey = ({ platform, channel }: Place): string => `${platform}:${channel}`;
 
-const channelPlace = (channel: string, config: Spoken): Place => ({
-  platform: platformOfChannel(channel, config),
-  channel,
-});
+function channelPlace(channel: string, config: ChannelConfig): Place {
+  return { platform: platformOfChannel(channel, config), channel };
+}
