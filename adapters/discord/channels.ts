@@ -112,7 +112,10 @@ function judgeChannel(channel: APIChannel, guildId: string, bot: BotMember): Omi
   };
 }
 
-/** Overwrites apply in the order of Discord's docs ("Permission Overwrites"): everybody's, those of the roles together, the bot's own. */
+/**
+ * Overwrites apply in the order of Discord's docs ("Permission Overwrites"): everybody's, those of the roles together,
+ * the bot's own.
+ */
 function permissionsIn({ permission_overwrites = [] }: APIGuildChannel, guildId: string, bot: BotMember): bigint {
   if ((bot.permissions & PermissionFlagsBits.Administrator) !== 0n) return ~0n;
   let granted = bot.permissions;

@@ -5,7 +5,10 @@ export const NEEDED = {
   'View Channel': PermissionFlagsBits.ViewChannel,
   'Send Messages': PermissionFlagsBits.SendMessages,
 };
-/** Without these cards are plain text, pictures and files or threads with details are missing, or a message waits after a lost answer. */
+/**
+ * Without these, cards are plain text, pictures and files or threads with details are missing, or a message waits
+ * after a lost answer.
+ */
 export const USEFUL = {
   'Embed Links': PermissionFlagsBits.EmbedLinks,
   'Attach Files': PermissionFlagsBits.AttachFiles,

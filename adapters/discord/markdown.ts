@@ -57,7 +57,10 @@ function renderPart(part: Part): string {
   return `<t:${at}:t> (<t:${at}:R>)`;
 }
 
-/** The lines of a code block stay verbatim, except for three backticks, which cannot be escaped there (discord.145 of the limits). */
+/**
+ * The lines of a code block stay verbatim, except for three backticks, which cannot be escaped there (discord.145 of
+ * the limits).
+ */
 export function fencedLines(text: string, lineMax: number): string[] {
   return visibleBlock(text)
     .split('\n')

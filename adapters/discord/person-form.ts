@@ -2,7 +2,10 @@ import type { Form } from '../../src/core/chat.ts';
 import { MODAL_FIELDS_MAX } from './limits.ts';
 import { form } from './render.ts';
 
-/** Discord shows our command in the context menu of a person. It opens a form, whose fields become the command's options. */
+/**
+ * Discord shows our command in the context menu of a person. It opens a form, whose fields become the command's
+ * options.
+ */
 
 const PERSON_PREFIX = 'person.';
 

@@ -68,7 +68,10 @@ async function createAsEmbedOrText(api: Calls, channelId: string, card: Card, ke
 const isEmbedRefused = (error: unknown): boolean =>
   [MISSING_PERMISSIONS, EMPTY_MESSAGE].some((code) => code === codeOf(error));
 
-/** Edits with the rights of the bot. A thread that closed by itself is opened for it; one that a moderator locked stays closed. */
+/**
+ * Edits with the rights of the bot. A thread that closed by itself is opened for it; one that a moderator locked stays
+ * closed.
+ */
 export async function editAsBot(api: Calls, message: Posted, card: Card, mark?: string): Promise<void> {
   const channelId = roomOf(message);
   const edit = () => editCard((content) => api.edit(channelId, message.message, content), card, mark);

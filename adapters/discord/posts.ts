@@ -80,7 +80,10 @@ export function poster(api: Calls, clock: Pick<Clock, 'now'>): Poster {
     return undefined;
   }
 
-  /** Without the history, a message is sent again only if no earlier try can have arrived, or Discord still knows its nonce. */
+  /**
+   * Without the history, a message is sent again only if no earlier try can have arrived, or Discord still knows its
+   * nonce.
+   */
   async function sendWithoutHistory(place: Place, card: Card, key: string): Promise<Posted> {
     const earlier = failedTries.get(key);
     if (earlier && (!earlier.mayHaveArrived || clock.now() - earlier.at < NONCE_LIFE_MS))

@@ -83,7 +83,10 @@ function diffCommands(stored: readonly StoredCommand[], wanted: readonly Discord
   return { changed: added.length + removed.length + altered.length > 0, added, altered, removed };
 }
 
-/** A command as text to compare, without what Discord adds to it: ids, a version, and false or null for what we left out. */
+/**
+ * A command as text to compare, without what Discord adds to it: ids, a version, and false or null for what we left
+ * out.
+ */
 function comparable(command: StoredCommand): string {
   const { name, type = ApplicationCommandType.ChatInput, description, options = [] } = command;
   // Discord answers with the bit set as text, and with no contexts for a server's own commands.

@@ -73,7 +73,10 @@ export const slackPeople = (token: string, apiUrl: string): Promise<readonly Sla
       .map(({ id, name, profile }) => ({ id, handle: visible(name), name: visible(profile?.real_name || name) }));
   });
 
-/** Returns whether the bot is in the channel now. It can join a public channel by itself, a private one only by invitation. */
+/**
+ * Returns whether the bot is in the channel now. It can join a public channel by itself, a private one only by
+ * invitation.
+ */
 export const joinChannel = (token: string, apiUrl: string, channel: string): Promise<boolean> =>
   withSlack(token, apiUrl, async (api) => {
     try {

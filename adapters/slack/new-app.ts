@@ -8,7 +8,10 @@ import { HELPFUL_SCOPES, SCOPES, type SlackManifest } from './manifest.ts';
 /** Some proxies refuse longer addresses. */
 const LONGEST_LINK = 8000;
 
-/** The link opens Slack's page for new apps with the manifest filled in; undefined where it would be too long for a link. */
+/**
+ * The link opens Slack's page for new apps with the manifest filled in; undefined where it would be too long for a
+ * link.
+ */
 export function newAppLink(manifest: SlackManifest): string | undefined {
   const link = `https://api.slack.com/apps?new_app=1&manifest_json=${encodeURIComponent(JSON.stringify(manifest))}`;
   return link.length > LONGEST_LINK ? undefined : link;

@@ -25,7 +25,10 @@ export interface OutboxParts {
   readonly chats: readonly Chat[];
   readonly clock: Clock;
   readonly log: Log;
-  /** Milliseconds after which a message that was never posted is a dead letter, and an alert is posted on another platform. */
+  /**
+   * Milliseconds after which a message that was never posted is a dead letter, and an alert is posted on another
+   * platform.
+   */
   readonly limit?: number;
   /** Where an alert goes whose own place cannot be reached; undefined: nowhere, or it is no alert. */
   readonly elsewhere?: (key: string, place: Place) => Fallback | undefined;
@@ -82,7 +85,10 @@ export class Outbox {
     this.#log = parts.log;
   }
 
-  /** Makes the message `key` show `card`. Resolves once that is stored; delivery goes on by itself, first through `reply`. */
+  /**
+   * Makes the message `key` show `card`. Resolves once that is stored; delivery goes on by itself, first through
+   * `reply`.
+   */
   async show(key: string, place: Place, card: Card, reply?: Reply): Promise<void> {
     await this.#store.wish({ key, place, card, at: this.#clock.now() });
     this.#deliver(key, place, reply);
