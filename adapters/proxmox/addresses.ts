@@ -1,6 +1,6 @@
 import { fail } from '../../src/core/failure.ts';
 
-/** What a cluster is asked with: base URLs, the token, and paths. */
+/** These functions check base URLs, the token and paths before anything is sent with them. */
 
 export function baseUrl(text: string): string {
   const url = URL.parse(text);

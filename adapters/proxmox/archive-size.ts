@@ -6,78 +6,83 @@ import { ARCHIVE_LIMIT, MOST_LISTED } from '../../src/core/nodes.ts';
 import type { BackupSource } from '../../src/core/plan.ts';
 import { brokeOff } from './backup-archive.ts';
 
-/** Of one connection: nobody changes a backup, and what is planned twice is read once. */
-const weighed = new WeakMap<object, Map<string, Promise<BackupWeight>>>();
-const MOST = 100;
+/** Weights are cached by connection: nobody changes a backup, so what is planned twice is read once. */
+const caches = new WeakMap<object, Map<string, Promise<BackupWeight>>>();
+const CACHE_SIZE = 100;
 
 export function weighOnce(
   connection: object,
   source: BackupSource,
-  archive: (source: BackupSource) => AsyncIterable<Uint8Array>,
+  openArchive: (source: BackupSource) => AsyncIterable<Uint8Array>,
 ): Promise<BackupWeight> {
-  const known = weighed.get(connection) ?? new Map<string, Promise<BackupWeight>>();
-  weighed.set(connection, known);
+  const cache = caches.get(connection) ?? new Map<string, Promise<BackupWeight>>();
+  caches.set(connection, cache);
   const key = JSON.stringify(source);
-  const before = known.get(key);
-  if (before) return before;
-  if (known.size >= MOST) known.clear();
-  const found = weigh(archive(source)).then(
+  const cached = cache.get(key);
+  if (cached) return cached;
+  if (cache.size >= CACHE_SIZE) cache.clear();
+  const weighing = weigh(openArchive(source)).then(
     (weight) => {
-      // Whatever broke it off may be over when somebody tries again.
-      if (!weight.whole) known.delete(key);
+      // Whatever broke the download off may be over when somebody tries again.
+      if (!weight.whole) cache.delete(key);
       return weight;
     },
     (error: unknown) => {
-      known.delete(key);
+      cache.delete(key);
       throw error instanceof Failed ? error : brokeOff(error);
     },
   );
-  known.set(key, found);
-  return found;
+  cache.set(key, weighing);
+  return weighing;
 }
 
 /** Two empty blocks end an archive. */
-const END = 1024;
+const END_BYTES = 1024;
 
-/** Reads an archive once through, or to the limit. */
+/** This reads an archive to its end, or to the limit. */
 async function weigh(archive: AsyncIterable<Uint8Array>): Promise<BackupWeight> {
-  const sum = createHash('sha256');
+  const hash = createHash('sha256');
   const decoder = createTarDecoder();
   const counted = countEntries(decoder.readable as unknown as AsyncIterable<ParsedTarEntry>);
-  // Told by whoever awaits it below, and not twice.
+  // A failure is reported where it is awaited below, and must not count as unhandled before.
   counted.catch(() => undefined);
   const writer = decoder.writable.getWriter();
   let bytes = 0;
-  let last = Buffer.alloc(0);
+  let tail = Buffer.alloc(0);
   for await (const piece of archive) {
     bytes += piece.length;
     if (bytes > ARCHIVE_LIMIT) {
       await writer.abort();
-      return { bytes, sha256: '', ...NOTHING, whole: false };
+      return { bytes, sha256: '', ...NOTHING_COUNTED, whole: false };
     }
-    sum.update(piece);
-    last = Buffer.concat([last, piece.subarray(-END)]).subarray(-END);
+    hash.update(piece);
+    tail = Buffer.concat([tail, piece.subarray(-END_BYTES)]).subarray(-END_BYTES);
     await writer.write(piece);
   }
-  const whole = last.length === END && last.every((byte) => byte === 0);
-  await (whole ? writer.close() : writer.abort());
-  return { bytes, sha256: sum.digest('hex'), ...(whole ? await counted : NOTHING), whole };
+  const whole = tail.length === END_BYTES && tail.every((byte) => byte === 0);
+  if (!whole) {
+    await writer.abort();
+    return { bytes, sha256: hash.digest('hex'), ...NOTHING_COUNTED, whole };
+  }
+  await writer.close();
+  return { bytes, sha256: hash.digest('hex'), ...(await counted), whole };
 }
 
 type Counted = Pick<BackupWeight, 'entries' | 'empty' | 'owner' | 'below'>;
-const NOTHING: Counted = { entries: 0, empty: 0, owner: { uid: 0, gid: 0, mode: 0 } };
+const NOTHING_COUNTED: Counted = { entries: 0, empty: 0, owner: { uid: 0, gid: 0, mode: 0 } };
 
 async function countEntries(entries: AsyncIterable<ParsedTarEntry>): Promise<Counted> {
-  let { entries: seen, empty, owner } = NOTHING;
+  let { entries: entryCount, empty, owner } = NOTHING_COUNTED;
   const below: string[] = [];
   for await (const { header, body } of entries) {
     const { type, size, uid = 0, gid = 0, mode = 0 } = header;
-    if (seen === 0) owner = { uid, gid, mode: mode & 0o7777 };
+    if (entryCount === 0) owner = { uid, gid, mode: mode & 0o7777 };
     // Every name begins with that of the folder.
-    else if (seen <= MOST_LISTED) below.push(header.name.replace(/^(?:\.?\/)?[^/]+\/|\/$/g, ''));
+    else if (entryCount <= MOST_LISTED) below.push(header.name.replace(/^(?:\.?\/)?[^/]+\/|\/$/g, ''));
     if (type === 'file' && size === 0) empty += 1;
-    seen += 1;
+    entryCount += 1;
     await body.cancel();
   }
-  return { entries: seen, empty, owner, ...(below.length === seen - 1 ? { below } : {}) };
+  const areAllListed = below.length === entryCount - 1;
+  return { entries: entryCount, empty, owner, below: areAllListed ? below : undefined };
 }

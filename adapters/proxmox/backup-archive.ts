@@ -4,30 +4,32 @@ import { createZstdDecompress } from 'node:zlib';
 import { createTarPacker } from 'modern-tar';
 import { Failed, failure } from '../../src/core/failure.ts';
 import type { BackupSource } from '../../src/core/plan.ts';
+import { toMs } from '../../src/core/time-units.ts';
 
 /**
- * What file-restore downloads as a tar archive. Proxmox sends folders as tar.zst, with the name of the folder first;
- * a single file as it is and never packed (`cannot extract single files as archive`), so it is packed here.
+ * This turns what file-restore downloads into a tar archive. Proxmox sends a folder as tar.zst, with the name of the
+ * folder first. It never packs a single file (`cannot extract single files as archive`), so that is packed here.
  */
 export async function* archiveOfBackup(
   source: BackupSource,
   download: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   try {
-    yield* source.file ? packedFile(source, source.file, download) : unpackedFolder(download);
+    if (source.file) yield* packFile(source, source.file, download);
+    else yield* decompressFolder(download);
   } catch (error) {
     throw error instanceof Failed ? error : brokeOff(error);
   }
 }
 
-function unpackedFolder(download: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+function decompressFolder(download: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   const zstd = createZstdDecompress();
   // Whatever breaks the download breaks what is read here, too.
   pipeline(Readable.from(download), zstd).catch(() => undefined);
   return zstd;
 }
 
-function packedFile(
+function packFile(
   { pathBase64 }: BackupSource,
   { size, mode, uid, gid, mtime }: NonNullable<BackupSource['file']>,
   download: AsyncIterable<Uint8Array>,
@@ -36,7 +38,7 @@ function packedFile(
   const name = path.slice(path.lastIndexOf('/') + 1);
   const { readable, controller } = createTarPacker();
   const fill = async (): Promise<void> => {
-    const writer = controller.add({ name, size, mode, uid, gid, mtime: new Date(mtime * 1000) }).getWriter();
+    const writer = controller.add({ name, size, mode, uid, gid, mtime: new Date(toMs(mtime)) }).getWriter();
     for await (const piece of download) await writer.write(piece);
     await writer.close();
     controller.finalize();
@@ -45,7 +47,7 @@ function packedFile(
   return readable as unknown as AsyncIterable<Uint8Array>;
 }
 
-/** Proxmox tells why only in its task. */
+/** Proxmox gives the reason only in its task. */
 export function brokeOff(error: unknown): Failed {
   return new Failed(
     failure('unavailable', {

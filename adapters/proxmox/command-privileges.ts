@@ -1,29 +1,36 @@
 import { type Privileges, shownName } from '../../src/core/command.ts';
 
-/** What commands declare that they need of Proxmox, added up for a token. */
+/** Each command declares what it needs of Proxmox. The functions here add that up for a token. */
 export interface Needing {
   readonly name: string;
   readonly shownAs?: string;
   readonly privileges?: readonly Privileges[];
 }
 
-/** What looks there. A role replaces those given higher up, so each repeats it. */
+const AUDIT_PRIVILEGES: Readonly<Record<string, string>> = {
+  vms: 'VM.Audit',
+  storage: 'Datastore.Audit',
+  nodes: 'Sys.Audit',
+  sdn: 'SDN.Audit',
+};
+
+/** This returns the privilege to read at a path. A role replaces those given higher up, so each role repeats it. */
 export function looking(path: string): readonly string[] {
-  const privilege = { vms: 'VM.Audit', storage: 'Datastore.Audit', nodes: 'Sys.Audit', sdn: 'SDN.Audit' }[
-    path.split('/')[1]!
-  ];
+  const [, top = ''] = path.split('/');
+  const privilege = AUDIT_PRIVILEGES[top];
   return privilege === undefined ? [] : [privilege];
 }
 
-/** Whether a command's privileges are given only to who asks for them by name. */
+/** The privileges of such a command are given only when somebody asks for it by name. */
 export const isOnRequest = ({ privileges = [] }: Needing): boolean => privileges.some(({ onRequest }) => onRequest);
 
-/** What these commands need of that major version, one entry for each path, privileges sorted. */
+/** The result has one entry for each path on which these commands need privileges in that major version. */
 export function privilegesFor(commands: readonly Needing[], major: number, replicates = true): readonly Privileges[] {
+  const supportedMajor = major >= 9 ? 9 : 8;
   const paths = new Map<Privileges['path'], Set<string>>();
   for (const { path, privileges, only, replicated } of commands.flatMap((command) => command.privileges ?? [])) {
     if (replicated && !replicates) continue;
-    if (only !== undefined && only !== (major >= 9 ? 9 : 8)) continue;
+    if (only !== undefined && only !== supportedMajor) continue;
     paths.set(path, new Set([...(paths.get(path) ?? []), ...privileges]));
   }
   return [...paths].sort().map(([path, privileges]) => ({ path, privileges: [...privileges].sort() }));
@@ -32,34 +39,36 @@ export function privilegesFor(commands: readonly Needing[], major: number, repli
 export interface Lack {
   readonly path: Privileges['path'];
   readonly privilege: string;
-  /** Commands that are refused for want of it, by the names that people read. */
+  /** These commands are refused without the privilege. The names are those that people read. */
   readonly commands: readonly string[];
-  /** They are not refused: what they cannot do. */
+  /** When it is set, the commands still work, and this says what they cannot do. */
   readonly without?: string;
 }
 
-/** What a token lacks for these commands. `held`: path and privileges, as `/access/permissions` lists our own. */
+/** This lists what a token lacks for these commands. `held` has its privileges by path, as `/access/permissions` does. */
 export function lacks(
   held: ReadonlyMap<string, ReadonlySet<string>>,
   commands: readonly Needing[],
   major: number,
   replicates = true,
 ): readonly Lack[] {
-  // Held from above, or on something below: a token for some guests only is meant so.
-  const holds = (path: string, privilege: string) =>
+  // A privilege counts when it is held from above or on something below: a token for some guests only is meant so.
+  const isHeld = (path: string, privilege: string) =>
     [...held].some(
-      ([at, all]) => all.has(privilege) && (at === '/' || `${path}/`.startsWith(`${at}/`) || at.startsWith(`${path}/`)),
+      ([at, names]) =>
+        names.has(privilege) && (at === '/' || `${path}/`.startsWith(`${at}/`) || at.startsWith(`${path}/`)),
     );
   return privilegesFor(commands, major, replicates).flatMap(({ path, privileges }) =>
-    privileges.filter((privilege) => !holds(path, privilege)).map((privilege) => lackOf(path, privilege)),
+    privileges.filter((privilege) => !isHeld(path, privilege)).map((privilege) => describeLack(path, privilege)),
   );
 
-  function lackOf(path: Privileges['path'], privilege: string): Lack {
-    const needs = (one: Privileges) => one.path === path && one.privileges.includes(privilege);
-    const needing = commands.filter((command) => privilegesFor([command], major, replicates).some(needs));
-    const reasons = needing.map(({ privileges = [] }) => privileges.filter(needs).map(({ without }) => without));
-    const [without] = reasons.flat();
-    const isMild = without !== undefined && reasons.flat().every((reason) => reason === without);
-    return { path, privilege, commands: needing.map(shownName), ...(isMild ? { without } : {}) };
+  function describeLack(path: Privileges['path'], privilege: string): Lack {
+    const isThisNeed = (need: Privileges) => need.path === path && need.privileges.includes(privilege);
+    const needing = commands.filter((command) => privilegesFor([command], major, replicates).some(isThisNeed));
+    const needs = needing.flatMap(({ privileges = [] }) => privileges.filter(isThisNeed));
+    const without = needs[0]?.without;
+    const lack = { path, privilege, commands: needing.map(shownName) };
+    const allWorkWithout = without !== undefined && needs.every((need) => need.without === without);
+    return allWorkWithout ? { ...lack, without } : lack;
   }
 }

@@ -3,16 +3,16 @@ import type { GuestType } from '../../src/core/plan.ts';
 import { apiPath } from '../../src/core/pve/operations.ts';
 
 /**
- * Every question we ever ask Proxmox. A test holds each of them against the API description of 8.4 and of 9.2, so
- * a path or parameter that one of them does not know must name its version in `only`.
+ * This file lists every read that commands make. A test holds each of them against the API description of 8.4 and of
+ * 9.2, so a path or parameter that one of them does not know must name its version in `only`.
  */
 export interface Read {
-  /** For people: `the guests` could not be read. */
+  /** A failure names the read by these words: `the guests` could not be read. */
   readonly says: string;
-  /** Below /api2/json, encoded. */
+  /** The path is below /api2/json, and encoded. */
   readonly path: string;
   readonly query: { readonly [name: string]: string | number };
-  /** The major version this exists in, when not in both. */
+  /** The read exists only in this major version. */
   readonly only?: 8 | 9;
 }
 
@@ -22,7 +22,7 @@ const read = (says: string, segments: readonly (string | number)[], query: Read[
   query,
 });
 
-/** `CT 103`, `VM 200`: for texts about a guest whose name is not at hand. */
+/** Texts say `CT 103` or `VM 200` of a guest whose name is not at hand. */
 export const guestWord = (type: GuestType, vmid: number): string => `${type === 'lxc' ? 'CT' : 'VM'} ${vmid}`;
 
 export const reads = {
@@ -39,11 +39,11 @@ export const reads = {
   haStatus: () => read('the HA status', ['cluster', 'ha', 'status', 'current']),
   haResources: () => read('the guests under HA', ['cluster', 'ha', 'resources']),
   haRules: (): Read => ({ ...read('the HA rules', ['cluster', 'ha', 'rules']), only: 9 }),
-  /** With 9 they are gone, once they were made into rules. */
+  /** In Proxmox VE 9 the groups are gone, once they were made into rules. */
   haGroups: () => read('the HA groups', ['cluster', 'ha', 'groups']),
-  haEntry: (of: 'resources' | 'rules' | 'groups', id: string): Read => ({
-    ...read(`${id} in HA`, ['cluster', 'ha', of, id]),
-    ...(of === 'rules' ? { only: 9 } : {}),
+  haEntry: (collection: 'resources' | 'rules' | 'groups', id: string): Read => ({
+    ...read(`${id} in HA`, ['cluster', 'ha', collection, id]),
+    only: collection === 'rules' ? 9 : undefined,
   }),
   ceph: () => read('the state of Ceph', ['cluster', 'ceph', 'status']),
   cephNoout: () => read('the flag noout of Ceph', ['cluster', 'ceph', 'flags', 'noout']),
@@ -62,7 +62,7 @@ export const reads = {
   }),
   guestCards: (node: string) => read(`which guests have a network card on ${node}`, ['nodes', node, 'netstat']),
   nodeTime: (node: string) => read(`the clock of ${node}`, ['nodes', node, 'time']),
-  /** any_bridge: Linux and Open vSwitch bridges, and the vnets of SDN. */
+  /** `any_bridge` takes in Linux and Open vSwitch bridges, and the vnets of SDN. */
   bridges: (node: string) => read(`the bridges of ${node}`, ['nodes', node, 'network'], { type: 'any_bridge' }),
   vnets: () => read('the vnets of SDN', ['cluster', 'sdn', 'vnets']),
   machineMove: (node: string, vmid: number) =>
@@ -103,7 +103,7 @@ export const reads = {
       volume,
       filepath,
     }),
-  /** A folder, as tar.zst. */
+  /** A folder comes as tar.zst. */
   backupFolder: (node: string, storage: string, volume: string, filepath: string) =>
     read(`a folder out of ${volume}`, ['nodes', node, 'storage', storage, 'file-restore', 'download'], {
       volume,
@@ -113,7 +113,7 @@ export const reads = {
   replicationState: (node: string) => read(`the replication state of ${node}`, ['nodes', node, 'replication']),
   replicationStatus: (node: string, id: string) =>
     read(`the state of replication job ${id}`, ['nodes', node, 'replication', id, 'status']),
-  /** What it has now. */
+  /** This is what the guest has now, without what is pending. */
   currentConfig: (node: string, type: GuestType, vmid: number) =>
     read(`the configuration of ${guestWord(type, vmid)}`, ['nodes', node, type, vmid, 'config'], { current: 1 }),
   /** What is pending stands here as if it were so. */
@@ -138,7 +138,7 @@ export const reads = {
     read(`whether ${guestWord(type, vmid)} can be snapshotted`, ['nodes', node, type, vmid, 'feature'], {
       feature: 'snapshot',
     }),
-  /** source=all: the default shows no running task. `since` is in seconds of the node's clock. */
+  /** Without `source=all` Proxmox shows no running task. `since` is in seconds of the node's clock. */
   tasks: (node: string, vmid: number, since: number) =>
     read(`the tasks of ${vmid} on ${node}`, ['nodes', node, 'tasks'], { source: 'all', vmid, since, limit: 100 }),
   shutdowns: (node: string, since: number, type: 'vzshutdown' | 'qmshutdown') =>

@@ -1,23 +1,24 @@
 import { type Failure, type FailureKind, failure, type Sent } from '../../src/core/failure.ts';
+import { sentence } from '../../src/core/text/format.ts';
 import { grantLine, type Held, type MissingRight, missingRight, tokenId } from './missing-privileges.ts';
 import { cannotBegin } from './retry.ts';
 import { PinMismatch } from './tls.ts';
 
-/** What was tried, for the words of a failure. `token` is never shown, only its id. */
+/** An attempt says what was tried, so that a failure can name it. Only the id of `token` is ever shown. */
 export interface Attempt {
-  /** Our name of the cluster. */
+  /** This is Bascule's name for the cluster. */
   readonly cluster: string;
   readonly method: string;
   readonly path: string;
-  /** `the guests` for reads. */
+  /** A read names its subject, such as `the guests`. */
   readonly says?: string;
   readonly token: string;
-  /** The token's rights, where they were read for the line that grants one more. */
+  /** The token's privileges are here if they were read for the line that grants one more. */
   readonly held?: Held | undefined;
   readonly params?: Readonly<Record<string, string | number | boolean>>;
 }
 
-/** An answer of Proxmox that is not a success. */
+/** Proxmox answered, but not with a success. */
 export interface Refusal {
   readonly status: number;
   readonly reason: string;
@@ -26,44 +27,47 @@ export interface Refusal {
 
 const isWrite = (attempt: Attempt) => attempt.method !== 'GET';
 
-/** The title of a card; `unknown` where a write may have taken effect. */
-function whatOf({ cluster, method, path, says = path }: Attempt, sent: Sent = 'refused'): string {
-  if (method !== 'GET')
-    return `${sent === 'unknown' ? 'Result UNKNOWN' : 'Not done'} on cluster ${cluster}: ${method} ${path}`;
-  const subject = says.charAt(0).toUpperCase() + says.slice(1);
-  return `${subject} could not be ${says.startsWith('whether ') ? 'checked' : 'read'}: cluster ${cluster}`;
+/** This words the title of the card. `sent` is `unknown` where a write may have taken effect. */
+function describeAttempt({ cluster, method, path, says = path }: Attempt, sent: Sent = 'refused'): string {
+  if (method !== 'GET') {
+    const result = sent === 'unknown' ? 'Result UNKNOWN' : 'Not done';
+    return `${result} on cluster ${cluster}: ${method} ${path}`;
+  }
+  const verb = says.startsWith('whether ') ? 'checked' : 'read';
+  return `${sentence(says)} could not be ${verb}: cluster ${cluster}`;
 }
 
 /** What a write did is unknown once it may have left; for a read only the answer is missing. */
-const lostKind = (attempt: Attempt, sent: Sent): FailureKind =>
+const kindWithoutAnswer = (attempt: Attempt, sent: Sent): FailureKind =>
   isWrite(attempt) && sent === 'unknown' ? 'in-doubt' : 'unavailable';
 
 /** The message is the first line of the body's message, or the reason phrase (before PVE 8.4 there is no body). */
 export function messageOf({ reason, body }: Refusal): string {
   const inBody = (body as { message?: unknown } | null | undefined)?.message;
   const text = typeof inBody === 'string' && inBody.trim() !== '' ? inBody : reason;
-  return text.trim().split('\n', 1)[0]!.trim().slice(0, 600);
+  const [firstLine = ''] = text.trim().split('\n', 1);
+  return firstLine.trim().slice(0, 600);
 }
 
-/** Per-parameter messages of a 400, trimmed, one line each. */
-function parametersOf(body: unknown): Readonly<Record<string, string>> | undefined {
+/** A 400 has a message for each wrong parameter. */
+function readParameterErrors(body: unknown): Readonly<Record<string, string>> | undefined {
   const errors = (body as { errors?: unknown } | null | undefined)?.errors;
   if (errors === null || typeof errors !== 'object' || Array.isArray(errors)) return undefined;
-  const entries = Object.entries(errors).map(
-    ([name, text]) =>
-      [
-        name.slice(0, 60),
-        (typeof text === 'string' ? text : (JSON.stringify(text) ?? ''))
-          .trim()
-          .replaceAll(/\s*\n\s*/g, '; ')
-          .slice(0, 300),
-      ] as const,
-  );
-  return entries.length === 0 ? undefined : Object.fromEntries(entries);
+  const entries = Object.entries(errors).map(([name, message]) => [name.slice(0, 60), asOneLine(message)] as const);
+  if (entries.length === 0) return undefined;
+  return Object.fromEntries(entries);
 }
 
-/** Takes the token's secret, and values of parameters that are secrets, out of a text. */
-function scrub(text: string, attempt: Attempt): string {
+function asOneLine(message: unknown): string {
+  const text = typeof message === 'string' ? message : (JSON.stringify(message) ?? '');
+  return text
+    .trim()
+    .replaceAll(/\s*\n\s*/g, '; ')
+    .slice(0, 300);
+}
+
+/** This takes the token's secret, and values of parameters that are secrets, out of a text. */
+function maskSecrets(text: string, attempt: Attempt): string {
   const secrets = [attempt.token.slice(tokenId(attempt.token).length + 1)];
   for (const [name, value] of Object.entries(attempt.params ?? {}))
     if (/password|secret|token/i.test(name)) secrets.push(String(value));
@@ -75,8 +79,8 @@ function scrub(text: string, attempt: Attempt): string {
  * 9.2; they become kinds here and nothing behind this border looks at words again.
  */
 // biome-ignore format: this is a table
-const sentences: readonly (readonly [RegExp, FailureKind, string])[] = [
-  // Three ways to say that this node may not write; the third is pmxcfs gone read-only.
+const KNOWN_MESSAGES: readonly (readonly [RegExp, FailureKind, string])[] = [
+  // Proxmox has three ways to say that this node may not write; the third is pmxcfs gone read-only.
   [/no quorum[?!]/i,                                          'no-quorum', 'check the quorum first: {root}quorum'],
   [/unable to open file '\/etc\/pve\/.*tmp.*Permission denied/, 'no-quorum', 'check the quorum first: {root}quorum'],
   [/Configuration file '.*' does not exist|unable to find configuration file for VM/, 'not-found', 'check whether the guest was moved or destroyed: {root}ct list, {root}vm list'],
@@ -99,51 +103,51 @@ const sentences: readonly (readonly [RegExp, FailureKind, string])[] = [
   [/is already at specified size|reserved name/,              'conflict',  'choose another value'],
 ];
 
-const slow = 'opening the backup takes more than 25 s: ask again in a minute';
+const WAIT_FOR_BACKUP = 'opening the backup takes more than 25 s: ask again in a minute';
 
-/** Of the conflicts, those that say that the wanted state may hold already. */
-const soAlready = /already (exists|defined|running|used|a pool member|at specified size)|(CT|VM) \d+ not running/;
+/** These conflicts say that the wanted state may hold already. */
+const ALREADY_SO = /already (exists|defined|running|used|a pool member|at specified size)|(CT|VM) \d+ not running/;
 
-const rootOnly = /only root|root@pam/i;
+const ROOT_ONLY = /only root|root@pam/i;
 
-function kindOf(message: string): readonly [FailureKind, string] | undefined {
-  const hit = sentences.find(([pattern]) => pattern.test(message));
-  return hit && [hit[1], hit[2]];
+function classifyMessage(message: string): { readonly kind: FailureKind; readonly next: string } | undefined {
+  for (const [pattern, kind, next] of KNOWN_MESSAGES) if (pattern.test(message)) return { kind, next };
+  return undefined;
 }
 
-/** Turns an answer that is not a success into one of our failures. */
+/** This turns an answer that is not a success into one of our failures. */
 export function refused(attempt: Attempt, answer: Refusal): Failure {
-  const found = refusalOf(attempt, answer);
-  const isNeedless = isWrite(attempt) && (found.kind === 'not-found' || soAlready.test(found.why));
-  return isNeedless ? { ...found, needless: true } : found;
+  const refusal = classifyRefusal(attempt, answer);
+  const isNeedless = isWrite(attempt) && (refusal.kind === 'not-found' || ALREADY_SO.test(refusal.why));
+  return isNeedless ? { ...refusal, needless: true } : refusal;
 }
 
-function refusalOf(attempt: Attempt, answer: Refusal): Failure {
-  const message = scrub(messageOf(answer), attempt) || `HTTP ${answer.status}`;
-  const given = parametersOf(answer.body);
+function classifyRefusal(attempt: Attempt, answer: Refusal): Failure {
+  const message = maskSecrets(messageOf(answer), attempt) || `HTTP ${answer.status}`;
+  const given = readParameterErrors(answer.body);
   const parameters =
-    given && Object.fromEntries(Object.entries(given).map(([name, text]) => [name, scrub(text, attempt)]));
-  const base = { what: whatOf(attempt), why: message, status: answer.status, sent: 'refused' as const };
-  if (/list not finished in time/.test(message)) return failure('unavailable', { ...base, next: slow });
+    given && Object.fromEntries(Object.entries(given).map(([name, text]) => [name, maskSecrets(text, attempt)]));
+  const base = { what: describeAttempt(attempt), why: message, status: answer.status, sent: 'refused' as const };
+  if (/list not finished in time/.test(message)) return failure('unavailable', { ...base, next: WAIT_FOR_BACKUP });
   if (cannotBegin({ ...answer, reason: message }))
     return failure('unavailable', { ...base, next: 'on the node that answers: systemctl status pve-cluster' });
-  // It had its lock and had begun: Proxmox stops such work after 60 s (PVE 9.2, source).
+  // The call had its lock and had begun: Proxmox stops such work after 60 s (PVE 9.2, source).
   if (isWrite(attempt) && /-locked command timed out/.test(message))
     return failure('in-doubt', {
       ...base,
-      what: whatOf(attempt, 'unknown'),
+      what: describeAttempt(attempt, 'unknown'),
       next: nextStep(attempt, 'unknown'),
       sent: 'unknown',
     });
   if (answer.status >= 595 || [502, 503, 504].includes(answer.status))
-    return unreached(attempt, answer.status, message);
-  if (answer.status === 401) return failure('no-privilege', { ...base, ...badToken(attempt, message) });
+    return unreachableNodeFailure(attempt, answer.status, message);
+  if (answer.status === 401) return failure('no-privilege', { ...base, ...explainBadToken(attempt, message) });
   const right = missingRight(message);
   if (right) return failure('no-privilege', { ...base, next: grantHint(right, attempt) });
-  if (parameters) return badParameters(base, parameters);
-  const known = kindOf(message);
-  if (known) return failure(known[0], { ...base, next: known[1] });
-  if (answer.status === 403 || rootOnly.test(message))
+  if (parameters) return badParametersFailure(base, parameters);
+  const known = classifyMessage(message);
+  if (known) return failure(known.kind, { ...base, next: known.next });
+  if (answer.status === 403 || ROOT_ONLY.test(message))
     return failure('no-privilege', { ...base, next: 'do it as root on a node: no API token may' });
   if (answer.status === 404) return failure('not-found', { ...base, next: 'check the name and try again' });
   if (answer.status === 400) return failure('bad-input', { ...base, next: 'correct the value, then ask again' });
@@ -156,30 +160,33 @@ function refusalOf(attempt: Attempt, answer: Refusal): Failure {
  * 595…599 are the entry node's words about the node it asked for us. What was asked for may still be done, even
  * after the answer (PVE 8.4), so a write is in doubt.
  */
-function unreached(attempt: Attempt, status: number, message: string): Failure {
+function unreachableNodeFailure(attempt: Attempt, status: number, message: string): Failure {
   const node = /^\/nodes\/([^/]+)/.exec(attempt.path)?.[1];
   const who = node ? decodeURIComponent(node) : 'the entry node';
-  const why =
-    status === 596 ? `${who} did not answer in time, or its certificate is wrong` : `${who} cannot be reached`;
-  return failure(lostKind(attempt, 'unknown'), {
-    what: whatOf(attempt, 'unknown'),
-    why: `${why} (${status} ${message})`,
+  const trouble = status === 596 ? 'did not answer in time, or its certificate is wrong' : 'cannot be reached';
+  return failure(kindWithoutAnswer(attempt, 'unknown'), {
+    what: describeAttempt(attempt, 'unknown'),
+    why: `${who} ${trouble} (${status} ${message})`,
     next: node ? `check whether ${who} is online: {root}node list` : 'try again in a minute',
     sent: 'unknown',
     status,
   });
 }
 
-function badToken(attempt: Attempt, message: string) {
+function explainBadToken(attempt: Attempt, message: string) {
   return {
     why: `Proxmox does not accept the token ${tokenId(attempt.token)}: ${message}`,
     next: 'check that the token exists, has not expired and its user is enabled: pveum user token list',
   };
 }
 
-function badParameters(base: Omit<Failure, 'kind' | 'next'>, parameters: Readonly<Record<string, string>>): Failure {
+function badParametersFailure(
+  base: Omit<Failure, 'kind' | 'next'>,
+  parameters: Readonly<Record<string, string>>,
+): Failure {
   const list = Object.entries(parameters).map(([name, text]) => `${name}: ${text}`);
-  const [kind, next] = list.map(kindOf).find((hit) => hit !== undefined) ?? ['bad-input', 'correct these values'];
+  const known = list.map(classifyMessage).find((match) => match !== undefined);
+  const { kind, next } = known ?? { kind: 'bad-input', next: 'correct these values' };
   return failure(kind, { ...base, why: list.join(' · '), next, parameters });
 }
 
@@ -189,38 +196,38 @@ function grantHint(right: MissingRight, { token, held }: Attempt): string {
   return `on a node, as root: ${grantLine(right.path, right.privileges, token, held)}`;
 }
 
-/** Our own finding that an empty list means missing rights: Proxmox answers 200 and nothing, not 403. */
+/** Where rights are missing, Proxmox answers some lists with 200 and no rows instead of 403. */
 export function nothingVisible(attempt: Attempt, path: string, privilege: string): Failure {
   return failure('no-privilege', {
-    what: whatOf(attempt),
+    what: describeAttempt(attempt),
     why: `the list is empty and the token ${tokenId(attempt.token)} lacks ${privilege} on ${path}`,
     next: `on a node, as root: ${grantLine(path, [privilege], attempt.token, attempt.held)}`,
     sent: 'refused',
   });
 }
 
-/** An answer that is a success but not what we can read. A write was executed all the same. */
+/** The answer is a success, but cannot be read. A write was executed all the same. */
 export function unreadable(attempt: Attempt, why: string): Failure {
-  return failure(isWrite(attempt) ? 'in-doubt' : 'refused', {
-    what: whatOf(attempt, 'unknown'),
-    why: `unexpected answer: ${scrub(why, attempt)}`,
+  const details = {
+    what: describeAttempt(attempt, 'unknown'),
+    why: `unexpected answer: ${maskSecrets(why, attempt)}`,
     next: 'check that this address is Proxmox VE itself, and not a proxy in front of it',
-    sent: isWrite(attempt) ? 'unknown' : 'refused',
     status: 200,
-  });
+  };
+  if (isWrite(attempt)) return failure('in-doubt', { ...details, sent: 'unknown' });
+  return failure('refused', { ...details, sent: 'refused' });
 }
 
-/** No answer at all. `sent` is `no` only when it is certain that nothing of the request was written. */
+/** There was no answer at all. `sent` is `no` only when it is certain that nothing of the request was written. */
 export function unanswered(attempt: Attempt, url: string, error: unknown, sent: Sent): Failure {
-  if (error instanceof PinMismatch) return wrongCertificate(attempt, url, error);
+  if (error instanceof PinMismatch) return wrongCertificateFailure(attempt, url, error);
   const { code = '', message } = error as NodeJS.ErrnoException;
-  if (UNKNOWN_AUTHORITY.has(code) || code === 'ERR_TLS_CERT_ALTNAME_INVALID') return untrusted(attempt, url, code);
-  const why = scrub(
-    `${url} ${sent === 'no' ? 'cannot be reached' : 'gave no answer'}: ${reasonFor(code, message)}`,
-    attempt,
-  );
-  return failure(lostKind(attempt, sent), {
-    what: whatOf(attempt, sent),
+  if (UNKNOWN_AUTHORITY.has(code) || code === 'ERR_TLS_CERT_ALTNAME_INVALID')
+    return untrustedCertificateFailure(attempt, url, code);
+  const trouble = sent === 'no' ? 'cannot be reached' : 'gave no answer';
+  const why = maskSecrets(`${url} ${trouble}: ${describeNetworkError(code, message)}`, attempt);
+  return failure(kindWithoutAnswer(attempt, sent), {
+    what: describeAttempt(attempt, sent),
     why,
     next: nextStep(attempt, sent),
     sent,
@@ -229,10 +236,11 @@ export function unanswered(attempt: Attempt, url: string, error: unknown, sent: 
 
 function nextStep(attempt: Attempt, sent: Sent): string {
   if (sent === 'no') return 'check the address, and whether a node of the cluster is up';
-  return isWrite(attempt) ? 'check in Proxmox whether it was done' : 'try again in a minute';
+  if (isWrite(attempt)) return 'check in Proxmox whether it was done';
+  return 'try again in a minute';
 }
 
-/** What Node calls a certificate that no authority it knows has signed, as those of every new Proxmox node. */
+/** Node gives these codes to a certificate that no known authority has signed, as that of every new Proxmox node. */
 const UNKNOWN_AUTHORITY = new Set([
   'DEPTH_ZERO_SELF_SIGNED_CERT',
   'SELF_SIGNED_CERT_IN_CHAIN',
@@ -241,31 +249,34 @@ const UNKNOWN_AUTHORITY = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
 ]);
 
-function untrusted(attempt: Attempt, url: string, code: string): Failure {
-  const isUnknown = UNKNOWN_AUTHORITY.has(code);
+function untrustedCertificateFailure(attempt: Attempt, url: string, code: string): Failure {
+  const notSent = { what: describeAttempt(attempt), sent: 'no' as const };
+  if (UNKNOWN_AUTHORITY.has(code))
+    return failure('unavailable', {
+      ...notSent,
+      why: `${url} has a certificate from an unknown authority; nothing was sent`,
+      next: 'set fingerprints: or ca: of the cluster in the config',
+    });
   return failure('unavailable', {
-    what: whatOf(attempt),
-    why: `${url} has a certificate ${isUnknown ? 'from an unknown authority' : 'for another name or address'}; nothing was sent`,
-    next: isUnknown
-      ? 'set fingerprints: or ca: of the cluster in the config'
-      : 'write an address from the certificate under urls:, or set fingerprints: instead of ca:',
-    sent: 'no',
+    ...notSent,
+    why: `${url} has a certificate for another name or address; nothing was sent`,
+    next: 'write an address from the certificate under urls:, or set fingerprints: instead of ca:',
   });
 }
 
 /** We hung up ourselves: the bot is going down. */
 export function closed(attempt: Attempt): Failure {
   return failure('internal', {
-    what: whatOf(attempt, 'unknown'),
+    what: describeAttempt(attempt, 'unknown'),
     why: 'the connection to the cluster was closed',
     next: 'ask again when the bot is back',
     sent: 'unknown',
   });
 }
 
-function wrongCertificate(attempt: Attempt, url: string, error: PinMismatch): Failure {
+function wrongCertificateFailure(attempt: Attempt, url: string, error: PinMismatch): Failure {
   return failure('unavailable', {
-    what: whatOf(attempt),
+    what: describeAttempt(attempt),
     why: `${url} has another certificate than the config expects (${error.expected.join(' or ')}): ${error.seen}; nothing was sent`,
     next: 'run `pvenode cert info` on the node; if it shows the same fingerprint, the certificate was renewed: put it into the config',
     sent: 'no',
@@ -273,7 +284,7 @@ function wrongCertificate(attempt: Attempt, url: string, error: PinMismatch): Fa
 }
 
 // biome-ignore format: this is a table
-const reasons: Readonly<Record<string, string>> = {
+const NETWORK_ERRORS: Readonly<Record<string, string>> = {
   ECONNREFUSED:              'connection refused',
   ENOTFOUND:                 'the name does not resolve',
   EAI_AGAIN:                 'the name does not resolve now',
@@ -288,5 +299,7 @@ const reasons: Readonly<Record<string, string>> = {
   EPIPE:                     'the connection was cut',
 };
 
-const reasonFor = (code: string, message: string): string =>
-  code === '' ? message : (reasons[code] ?? `${code} ${message}`.slice(0, 300));
+function describeNetworkError(code: string, message: string): string {
+  if (code === '') return message;
+  return NETWORK_ERRORS[code] ?? `${code} ${message}`.slice(0, 300);
+}

@@ -7,7 +7,7 @@ import { statusOf } from './guests.ts';
 import { type Since, settingsAt, sinceOn, statusAt, wherever } from './probes/lookups.ts';
 import { taskState, tasksOf } from './tasks.ts';
 
-/** Its own node is asked, since the cluster's list of guests is up to ten seconds old. */
+/** The guest's own node is asked, since the cluster's list of guests is up to ten seconds old. */
 export async function guestNow(client: Asker, expected: GuestSpot): Promise<GuestNow | undefined> {
   const found = await wherever(client, expected, async (asker, spot) => {
     const [status, settings] = await Promise.all([statusAt(asker, spot), settingsAt(asker, spot)]);
@@ -16,7 +16,7 @@ export async function guestNow(client: Asker, expected: GuestSpot): Promise<Gues
   if (!found) return undefined;
   const { status, settings } = found.seen;
   const { node, type, vmid } = found.spot;
-  const setup = fromConfig(inForce(settings));
+  const setup = fromConfig(currentValues(settings));
   return {
     node,
     type,
@@ -32,12 +32,15 @@ export async function guestNow(client: Asker, expected: GuestSpot): Promise<Gues
   };
 }
 
-const inForce = (settings: Settings): Record<string, string> =>
-  Object.fromEntries([...settings].flatMap(([key, { now }]) => (now === undefined ? [] : [[key, now]])));
+function currentValues(settings: Settings): Record<string, string> {
+  const values: Record<string, string> = {};
+  for (const [key, { now }] of settings) if (now !== undefined) values[key] = now;
+  return values;
+}
 
 /** Every destroy leaves a task on its node, also that of somebody at a shell. */
 export async function wasDestroyed(client: Asker, { node, vmid }: GuestSpot, since: Since): Promise<boolean> {
   const upids = await tasksOf(client, node, vmid, ['vzdestroy', 'qmdestroy'], await sinceOn(client, node, since));
-  const ends = await Promise.all(upids.map((upid) => taskState(client, upid, node)));
-  return ends.some(({ exit }) => succeeded(exit));
+  const states = await Promise.all(upids.map((upid) => taskState(client, upid, node)));
+  return states.some(({ exit }) => succeeded(exit));
 }

@@ -17,23 +17,28 @@ export function nodesFrom(rows: readonly ResourceRow[]): readonly Node[] {
       memoryUsed: row.mem,
       memoryTotal: row.maxmem,
       uptime: row.uptime,
-      ...(row.hastate ? { hastate: row.hastate } : {}),
+      hastate: row.hastate,
     }))
     .sort((a, b) => naturalOrder(a.name, b.name));
 }
 
 /**
- * Guests without templates. Those of a dead node keep their last values for five minutes and then lose status and
- * name: their status is `unknown` at once, and `names` remembers what they were called.
+ * The result leaves out templates. Guests of an unreachable node keep their last values for five minutes and then lose
+ * status and name: their status is `unknown` at once, and `names` remembers what they were called.
  */
 export function guestsFrom(rows: readonly ResourceRow[], names: Map<number, string>): readonly Guest[] {
-  const up = new Set(nodesFrom(rows).flatMap((node) => (node.online ? [node.name] : [])));
-  const tags = new Map<string | undefined, Guest['tags']>();
+  const onlineNodes = new Set(
+    nodesFrom(rows)
+      .filter(({ online }) => online)
+      .map(({ name }) => name),
+  );
+  // Guests that have the same tags share one list.
+  const tagLists = new Map<string | undefined, Guest['tags']>();
   const guests: Guest[] = [];
   for (const row of rows.filter(isGuestResource)) {
     if (row.template) continue;
-    if (!tags.has(row.tags)) tags.set(row.tags, tagsOf(row.tags));
-    guests.push(guestFrom(row, up, names, tags.get(row.tags)));
+    if (!tagLists.has(row.tags)) tagLists.set(row.tags, tagsOf(row.tags));
+    guests.push(guestFrom(row, onlineNodes, names, tagLists.get(row.tags)));
   }
   return guests.sort((a, b) => a.vmid - b.vmid);
 }
@@ -48,18 +53,18 @@ export const guestTemplatesFrom = (rows: readonly ResourceRow[]): readonly Guest
 
 function guestFrom(
   row: GuestResource,
-  up: ReadonlySet<string>,
+  onlineNodes: ReadonlySet<string>,
   names: Map<number, string>,
   tags = tagsOf(row.tags),
 ): Guest {
-  const vmid = row.vmid;
+  const { vmid } = row;
   if (row.name) names.set(vmid, row.name);
   return {
     vmid,
     type: row.type,
     name: row.name || (names.get(vmid) ?? ''),
     node: row.node,
-    status: up.has(row.node) ? statusOf(row.status, undefined) : 'unknown',
+    status: onlineNodes.has(row.node) ? statusOf(row.status, undefined) : 'unknown',
     tags,
     pool: row.pool,
     lock: row.lock,
@@ -75,21 +80,27 @@ function guestFrom(
 }
 
 /**
- * `qmp`: what QEMU says of a VM; in the list that stands in `status`. Whatever it is, from `io-error` to `prelaunch`: its
- * process is there and its processor stands still (PVE 9.2, source).
+ * `qmp` is what QEMU says of a VM; the list of resources has that in `status`. With any other word, from `io-error` to
+ * `prelaunch`, the VM's process is there and its processor stands still (PVE 9.2, source).
  */
 export function statusOf(status: string | undefined, qmp: string | undefined): Guest['status'] {
-  const said = status === 'running' ? (qmp ?? status) : status;
-  if (said === 'running' || said === 'stopped') return said;
-  return said === undefined || said === 'unknown' ? 'unknown' : 'paused';
+  const reported = status === 'running' ? (qmp ?? status) : status;
+  if (reported === 'running' || reported === 'stopped') return reported;
+  if (reported === undefined || reported === 'unknown') return 'unknown';
+  return 'paused';
 }
 
-function pendingIn(now: Config, next: Config): Pick<GuestDetail, 'next'> {
-  const differs = Object.keys({ ...now, ...next }).some((key) => now[key] !== next[key]);
-  return differs ? { next: fromConfig(next) } : {};
+function setupAtNextStart(now: Config, next: Config): GuestDetail['next'] {
+  const hasPendingChanges = Object.keys({ ...now, ...next }).some((key) => now[key] !== next[key]);
+  return hasPendingChanges ? fromConfig(next) : undefined;
 }
 
-/** One guest in full, from its status, its configuration of now and of its next start and, for pool and HA, its row in the list. */
+function haStateOf({ ha }: z.output<typeof GuestStatus>, row: Guest | undefined): string | undefined {
+  if (!ha?.managed) return undefined;
+  return ha.state ?? row?.hastate ?? 'unknown';
+}
+
+/** The details come from the status and from the current and the next configuration. `row` adds the pool and HA. */
 export function detailFrom(
   guest: Pick<Guest, 'vmid' | 'node' | 'type'>,
   status: z.output<typeof GuestStatus>,
@@ -105,7 +116,7 @@ export function detailFrom(
     tags: tagsOf(config['tags'] ?? status.tags),
     pool: row?.pool,
     lock: config['lock'] ?? status.lock,
-    hastate: status.ha?.managed ? (status.ha.state ?? row?.hastate ?? 'unknown') : undefined,
+    hastate: haStateOf(status, row),
     template: status.template || config['template'] === '1',
     cores: status.cpus,
     memoryUsed: status.mem,
@@ -114,7 +125,7 @@ export function detailFrom(
     diskTotal: status.maxdisk,
     uptime: status.uptime,
     ...fromConfig(config),
-    ...pendingIn(config, next),
+    next: setupAtNextStart(config, next),
   };
 }
 

@@ -4,40 +4,40 @@ import { stateInHaStatus } from '../../src/core/pve/answers/ha.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import type { HaGroups, HaResources, HaRows, HaRules } from './schema.ts';
 
-/** Where HA lets its guests run: rules in Proxmox VE 9, groups in 8, told alike. */
+/** Rules say where HA lets its guests run in Proxmox VE 9, and groups in 8. Both are read into the same form. */
 
 type Resource = z.output<typeof HaResources>[number];
 type Rule = z.output<typeof HaRules>[number];
 type Group = z.output<typeof HaGroups>[number];
 
-const list = (text = ''): readonly string[] => text.split(/[,;\s]+/).filter(Boolean);
+const splitList = (text = ''): readonly string[] => text.split(/[,;\s]+/).filter(Boolean);
 
 export function homesFrom(
   resources: readonly Resource[],
   rules: readonly Rule[],
   groups: readonly Group[],
 ): readonly HaHome[] {
-  const active = rules.filter(({ disable }) => !disable);
-  return resources
-    .map(({ sid, group: name, failback }): HaHome => {
-      const own = active.filter((rule) => list(rule.resources).includes(sid));
-      const beside = (affinity: string) =>
-        own
-          .filter((rule) => rule.type === 'resource-affinity' && rule.affinity === affinity)
-          .flatMap((rule) => list(rule.resources).filter((other) => other !== sid));
-      const rule = own.find(({ type }) => type === 'node-affinity');
-      const group = rule ? undefined : groups.find((each) => each.group === name);
-      return {
-        sid,
-        ...(rule ? { rule: rule.rule } : group ? { rule: group.group } : {}),
-        nodes: rankedNodes(rule?.nodes ?? group?.nodes),
-        strict: rule?.strict ?? group?.restricted ?? false,
-        failback: group ? !group.nofailback : failback,
-        together: beside('positive'),
-        apart: beside('negative'),
-      };
-    })
-    .sort((a, b) => naturalOrder(a.sid, b.sid));
+  const enabledRules = rules.filter(({ disable }) => !disable);
+  return resources.map((resource) => homeOf(resource, enabledRules, groups)).sort((a, b) => naturalOrder(a.sid, b.sid));
+}
+
+function homeOf(resource: Resource, rules: readonly Rule[], groups: readonly Group[]): HaHome {
+  const { sid, failback } = resource;
+  const ownRules = rules.filter((rule) => splitList(rule.resources).includes(sid));
+  const guestsWithAffinity = (affinity: string) =>
+    ownRules
+      .filter((rule) => rule.type === 'resource-affinity' && rule.affinity === affinity)
+      .flatMap((rule) => splitList(rule.resources).filter((other) => other !== sid));
+  const neighbours = { together: guestsWithAffinity('positive'), apart: guestsWithAffinity('negative') };
+
+  const rule = ownRules.find(({ type }) => type === 'node-affinity');
+  if (rule)
+    return { sid, rule: rule.rule, nodes: rankedNodes(rule.nodes), strict: rule.strict, failback, ...neighbours };
+
+  const group = groups.find((row) => row.group === resource.group);
+  if (!group) return { sid, nodes: [], strict: false, failback, ...neighbours };
+  const nodes = rankedNodes(group.nodes);
+  return { sid, rule: group.group, nodes, strict: group.restricted, failback: !group.nofailback, ...neighbours };
 }
 
 export function setupFrom(
@@ -54,7 +54,7 @@ export function setupFrom(
         nodes: rankedNodes(nodes),
         strict,
         failback: true,
-        guests: list(guests),
+        guests: splitList(guests),
         disabled: disable,
       }),
     );
@@ -64,7 +64,10 @@ export function setupFrom(
       nodes: rankedNodes(nodes),
       strict: restricted,
       failback: !nofailback,
-      guests: resources.flatMap((each) => (each.group === group ? [each.sid] : [])).sort(),
+      guests: resources
+        .filter((resource) => resource.group === group)
+        .map(({ sid }) => sid)
+        .sort(),
       disabled: false,
     }),
   );
@@ -72,17 +75,16 @@ export function setupFrom(
   return { kind: groups.length > 0 ? 'migrating' : 'rules', rules: ofRules };
 }
 
-/** Their state stands in a text alone: `ovh1 (active, watchdog active, Tue Dec 22 19:28:03 2026)`. */
 export function managerFrom(rows: z.output<typeof HaRows>): HaManager {
-  const parts = (wanted: string): readonly HaPart[] =>
+  const partsOfType = (wanted: string): readonly HaPart[] =>
     rows
       .filter(({ type, node }) => type === wanted && node !== undefined)
       .map(({ node = '', status }) => ({ node, state: stateInHaStatus(status) ?? 'unknown' }));
-  const [master] = parts('master');
+  const [master] = partsOfType('master');
   const fencing = rows.find(({ type }) => type === 'fencing')?.['armed-state'];
   return {
-    ...(master ? { master } : {}),
-    nodes: parts('lrm').toSorted((a, b) => naturalOrder(a.node, b.node)),
+    master,
+    nodes: partsOfType('lrm').toSorted((a, b) => naturalOrder(a.node, b.node)),
     disarmed: fencing === 'disarmed' || fencing === 'disarming',
   };
 }

@@ -2,7 +2,7 @@ import type { z } from 'zod';
 import type { Sample } from '../../src/core/history.ts';
 import type * as schema from './schema.ts';
 
-/** Guests and nodes have other names for the same values. Proxmox leaves out what it did not record. */
+/** Guests and nodes have different names for the same values. */
 export function samplesFrom(rows: z.output<typeof schema.History>): readonly Sample[] {
   const samples = rows.map((row) => ({
     at: row.time,

@@ -1,6 +1,6 @@
 import type { Dispatcher } from 'undici';
 
-/** What a call looks like on the wire: its parameters there, its answer back. */
+/** This file puts the parameters of a call on the wire, and takes its answer off it. */
 
 export interface Raw {
   readonly status: number;
@@ -10,16 +10,17 @@ export interface Raw {
 
 export type Params = Readonly<Record<string, string | number | boolean>>;
 
-/** Booleans as 1 and 0: `True` is refused. */
+/** Booleans are sent as 1 and 0, since Proxmox refuses `True`. */
 export function encode(params: Params): string {
-  if (Object.keys(params).length === 0) return '';
   const form = new URLSearchParams();
   for (const [name, value] of Object.entries(params))
-    form.append(name, typeof value === 'boolean' ? (value ? '1' : '0') : String(value));
+    form.append(name, String(typeof value === 'boolean' ? Number(value) : value));
   return form.toString();
 }
 
-/** The result is undefined for what is not JSON: 401 and 595 to 599 have none, and the caller refuses a 200 without it. */
+/**
+ * The result is undefined for what is not JSON: 401 and 595 to 599 have none, and the caller refuses a 200 without it.
+ */
 export function parseBody(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -30,11 +31,14 @@ export function parseBody(text: string): unknown {
 
 const decoder = new TextDecoder();
 
-/** One call and its whole answer, without a stream between: most answers are smaller than what a stream costs. */
+/**
+ * This collects the whole answer to a call without a stream between: most answers are smaller than what a stream costs.
+ */
 export function exchange(dispatcher: Dispatcher, call: Dispatcher.DispatchOptions): Promise<Raw> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
-    let [status, reason] = [0, ''];
+    let status = 0;
+    let reason = '';
     dispatcher.dispatch(call, {
       onRequestStart: () => undefined,
       onResponseStart(_, code, _headers, text = '') {
@@ -46,7 +50,7 @@ export function exchange(dispatcher: Dispatcher, call: Dispatcher.DispatchOption
       },
       onResponseEnd() {
         const body = parseBody(decoder.decode(Buffer.concat(chunks)));
-        resolve({ status, reason: status === 200 ? reason : utf8(reason), body });
+        resolve({ status, reason: status === 200 ? reason : rereadAsUtf8(reason), body });
       },
       onResponseError: (_, error) => reject(error),
     });
@@ -55,11 +59,11 @@ export function exchange(dispatcher: Dispatcher, call: Dispatcher.DispatchOption
 
 export const statusOf = (response: Dispatcher.ResponseData) => ({
   status: response.statusCode,
-  reason: utf8(response.statusText),
+  reason: rereadAsUtf8(response.statusText),
 });
 
 /** Node reads the status line as latin1; Proxmox writes UTF-8. */
-function utf8(reason: string): string {
+function rereadAsUtf8(reason: string): string {
   const text = Buffer.from(reason, 'latin1').toString('utf8');
   return text.includes('\ufffd') ? reason : text;
 }

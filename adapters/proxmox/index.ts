@@ -11,30 +11,33 @@ import { ClusterWriter } from './writer.ts';
 export type { ProxmoxEvent } from './client.ts';
 
 export interface ProxmoxOptions {
-  /** Our name of the cluster. */
+  /** This is Bascule's name for the cluster. */
   readonly name: string;
-  /** `https://ovh1.example:8006`, several for fail-over. */
+  /** Each reads like `https://ovh1.example:8006`. With several, the next is asked when one fails. */
   readonly urls: readonly string[];
-  /** `user@realm!id=secret`. */
+  /** The token reads `user@realm!id=secret`. */
   readonly token: string;
   readonly tls: Trust;
   readonly clock: Clock;
   readonly onEvent?: (event: ProxmoxEvent) => void;
-  /** Network limits in real milliseconds, and how tasks are followed in the clock's. */
+  /** Network timeouts count real milliseconds. The pauses while a task is followed count those of `clock`. */
   readonly timings?: Partial<Timings>;
   readonly patience?: Partial<Patience>;
 }
 
-/** Connects to one Proxmox VE cluster. Throws Failed bad-input for an address, token or fingerprint that cannot be right; asks nothing yet. */
+/**
+ * This makes the connection to one Proxmox VE cluster, and asks nothing yet. It throws Failed (bad-input) for an
+ * address, token or fingerprint that cannot be right.
+ */
 export function connectProxmox(options: ProxmoxOptions): ClusterConnection {
   const client = new Client(options);
-  const names = new Map<number, string>();
-  const looker = new RawReader(client, options.clock);
+  const guestNames = new Map<number, string>();
+  const rawReader = new RawReader(client, options.clock);
   return {
     name: options.name,
-    reader: () => new View(client, options.clock, names),
-    look: (endpoint, wish) => looker.look(endpoint, wish),
-    lookEverywhere: (endpoint) => looker.lookEverywhere(endpoint),
+    reader: () => new View(client, options.clock, guestNames),
+    look: (endpoint, lookOptions) => rawReader.look(endpoint, lookOptions),
+    lookEverywhere: (endpoint) => rawReader.lookEverywhere(endpoint),
     writer: new ClusterWriter(client, options.clock, { ...usualPatience, ...options.patience }),
     lookout: {
       now: (expected) => guestNow(client, expected),

@@ -5,12 +5,12 @@ import { changedList } from '../../src/core/pve/backup-jobs.ts';
 import { backupJobsFrom } from './backup-jobs.ts';
 import type { Asker, Client } from './client.ts';
 import { reads } from './endpoints.ts';
-import { BackupJobs, readAs } from './schema.ts';
+import { fetchAnswer } from './fetch-answer.ts';
+import { BackupJobs } from './schema.ts';
 
-/** From the list, which every version answers alike, whether there is such a job or not. */
+/** The job is taken from the list, which every version answers alike, whether there is such a job or not. */
 export async function backupJobNow(client: Asker, id: string): Promise<BackupJob | undefined> {
-  const read = reads.backupJobs();
-  const rows = readAs(BackupJobs, (await client.get(read)).data, client.attempt(read));
+  const rows = await fetchAnswer(client, reads.backupJobs(), BackupJobs);
   return backupJobsFrom(rows).find((job) => job.id === id);
 }
 
@@ -20,16 +20,17 @@ export async function changeMembers(
   call: Call,
   members: NonNullable<Call['members']>,
 ): Promise<Answer> {
-  const id = decodeURIComponent(call.path.split('/').at(-1)!);
+  const id = decodeURIComponent(call.path.slice(call.path.lastIndexOf('/') + 1));
   const job = await backupJobNow(client, id);
-  if (!job || job.pool) {
-    return fail('changed', {
+  const failAsChanged = (why: string) =>
+    fail('changed', {
       what: `Backup job ${id} was not changed`,
-      why: job?.pool ? `It is now a job for the pool ${job.pool}` : 'There is no such job any more',
+      why,
       next: 'see what there is: {root}backup jobs',
       sent: 'no',
     });
-  }
+  if (!job) return failAsChanged('There is no such job any more');
+  if (job.pool) return failAsChanged(`It is now a job for the pool ${job.pool}`);
   const params = changedList(job, members);
   if (!params) return { already: true };
   await client.send({ ...call, params });

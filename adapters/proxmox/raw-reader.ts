@@ -1,20 +1,21 @@
 import type { Clock } from '../../src/core/clock.ts';
 import type { Observation } from '../../src/core/news.ts';
 import { ClusterStatusRow } from '../../src/core/pve/answers/cluster.ts';
+import { toSeconds } from '../../src/core/time-units.ts';
 import type { Client, RawAnswer } from './client.ts';
 import { reads } from './endpoints.ts';
 import { messageOf } from './errors.ts';
 import type { Raw } from './http.ts';
 
-/** A watch that waits longer than this for one node misses what happens to the others. Milliseconds. */
-const PATIENCE = 8_000;
+/** If monitoring waits longer than this for one node, it misses what happens to the others. */
+const TIMEOUT_MS = 8_000;
 
-/** Answers as they come, with the name of the node that gave them. */
+/** Monitoring gets answers from here as they come, with the name of the node that gave them. */
 export class RawReader {
   readonly #client: Pick<Client, 'name' | 'raw' | 'urls'>;
   readonly #clock: Clock;
-  /** By base URL: the node behind it. */
-  readonly #nodes = new Map<string, string>();
+  /** This names the node behind each base URL. */
+  readonly #nodeNames = new Map<string, string>();
 
   constructor(client: Pick<Client, 'name' | 'raw' | 'urls'>, clock: Clock) {
     this.#client = client;
@@ -22,8 +23,8 @@ export class RawReader {
   }
 
   async look(endpoint: string, { not = [] }: { readonly not?: readonly string[] } = {}): Promise<Observation> {
-    const skip = new Set(this.#client.urls.filter((url) => not.includes(this.#nodes.get(url) ?? hostOf(url))));
-    return this.#told(endpoint, await this.#client.raw(readOf(endpoint), skip, PATIENCE));
+    const skip = new Set(this.#client.urls.filter((url) => not.includes(this.#nodeNames.get(url) ?? hostOf(url))));
+    return this.#toObservation(endpoint, await this.#client.raw(parseEndpoint(endpoint), skip, TIMEOUT_MS));
   }
 
   lookEverywhere(endpoint: string): Promise<readonly Observation[]> {
@@ -31,38 +32,46 @@ export class RawReader {
     return Promise.all(
       urls.map(async (url) => {
         const others = new Set(urls.filter((other) => other !== url));
-        return this.#told(endpoint, await this.#client.raw(readOf(endpoint), others, PATIENCE, false));
+        return this.#toObservation(
+          endpoint,
+          await this.#client.raw(parseEndpoint(endpoint), others, TIMEOUT_MS, false),
+        );
       }),
     );
   }
 
-  async #told(endpoint: string, { url, answer, error }: RawAnswer): Promise<Observation> {
+  async #toObservation(endpoint: string, { url, answer, error }: RawAnswer): Promise<Observation> {
     const { name: cluster } = this.#client;
-    const at = this.#clock.now() / 1000;
+    const at = toSeconds(this.#clock.now());
     if (!answer)
-      return { cluster, at, via: this.#nodes.get(url) ?? hostOf(url), endpoint, status: 0, error: error ?? '' };
+      return { cluster, at, via: this.#nodeNames.get(url) ?? hostOf(url), endpoint, status: 0, error: error ?? '' };
     const via = await this.#nodeAt(url, endpoint, answer);
     return { cluster, at, via, endpoint, ...contentOf(answer) };
   }
 
-  /** Learnt from what passes by, or asked once. A node that gets another address is known again by `/cluster/status`. */
+  /**
+   * The name is learnt from passing answers, or asked for once. A node that gets another address is known again by
+   * `/cluster/status`.
+   */
   async #nodeAt(url: string, endpoint: string, answer: Raw): Promise<string> {
-    const told = endpoint === '/cluster/status' ? localNode(answer) : undefined;
-    if (told !== undefined) this.#nodes.set(url, told);
-    const known = this.#nodes.get(url);
+    if (endpoint === '/cluster/status') {
+      const name = localNode(answer);
+      if (name !== undefined) this.#nodeNames.set(url, name);
+    }
+    const known = this.#nodeNames.get(url);
     if (known !== undefined) return known;
     const others = new Set(this.#client.urls.filter((other) => other !== url));
-    const asked = await this.#client.raw(reads.clusterStatus(), others, PATIENCE);
+    const asked = await this.#client.raw(reads.clusterStatus(), others, TIMEOUT_MS);
     const node = asked.answer && localNode(asked.answer);
-    if (node !== undefined) this.#nodes.set(url, node);
+    if (node !== undefined) this.#nodeNames.set(url, node);
     return node ?? hostOf(url);
   }
 }
 
-/** `/nodes/ovh1/tasks?limit=50` as path and query. */
-function readOf(endpoint: string) {
+/** This splits `/nodes/ovh1/tasks?limit=50` into path and query. */
+function parseEndpoint(endpoint: string) {
   const [path = '', query = ''] = endpoint.split('?', 2);
-  return { path, query: query === '' ? {} : Object.fromEntries(new URLSearchParams(query)), says: path };
+  return { path, query: Object.fromEntries(new URLSearchParams(query)), says: path };
 }
 
 function contentOf(answer: Raw): Pick<Observation, 'status' | 'data' | 'error'> {

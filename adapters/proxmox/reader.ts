@@ -27,6 +27,7 @@ import { perObject } from '../../src/core/per-object.ts';
 import { fromConfig, tagsOf } from '../../src/core/pve/guest-config.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
+import { toMs } from '../../src/core/time-units.ts';
 import { backupJobsFrom, runningBackupsFrom } from './backup-jobs.ts';
 import { cephFrom } from './ceph.ts';
 import type { Asker } from './client.ts';
@@ -46,17 +47,22 @@ import { StorageReader } from './storage-reader.ts';
 import { tasksOf } from './tasks.ts';
 import { nextVmid } from './vmids.ts';
 
-/** Proxmox reads one address of each family, and keeps other lines as they are: `post-up ip addr add 10.1.0.1/24 dev vmbr1`. */
+type GuestAddress = Pick<Guest, 'vmid' | 'node' | 'type'>;
+
+/**
+ * Proxmox reads one address of each family, and keeps other lines as they are: `post-up ip addr add 10.1.0.1/24 dev
+ * vmbr1`.
+ */
 const FURTHER_ADDRESS = /(?:^address|\bip (?:-[46] )?a(?:ddr(?:ess)?)? add) +([\da-f.:]+)/i;
 
-/** All that is asked of a cluster. */
+/** Commands ask everything about a cluster through this reader. */
 export class View extends StorageReader implements ClusterReader {
-  /** Outlives the view: names of guests whose node is down. */
-  readonly #names: Map<number, string>;
+  /** This map outlives the reader, and keeps the names of guests whose node is unreachable. */
+  readonly #guestNames: Map<number, string>;
 
   constructor(client: Asker, clock: Clock, names: Map<number, string>) {
     super(client, clock);
-    this.#names = names;
+    this.#guestNames = names;
   }
 
   get tokenId(): string {
@@ -85,7 +91,7 @@ export class View extends StorageReader implements ClusterReader {
   }
 
   membership(): Promise<Membership> {
-    return this.once('membership', () => membership(this.client, this.clock));
+    return this.askOnce('membership', () => membership(this.client, this.clock));
   }
 
   async stillAnswers(name: string): Promise<boolean> {
@@ -94,7 +100,7 @@ export class View extends StorageReader implements ClusterReader {
   }
 
   async node(name: string): Promise<NodeDetail> {
-    const node = await this.named(name);
+    const node = await this.findNode(name);
     const status = await this.get(reads.nodeStatus(node.name), schema.NodeStatus);
     return {
       ...node,
@@ -103,25 +109,22 @@ export class View extends StorageReader implements ClusterReader {
       load: status.loadavg,
       rootUsed: status.rootfs?.used,
       rootTotal: status.rootfs?.total,
-      ...(status.cpuinfo?.model ? { cpuModel: status.cpuinfo.model } : {}),
+      cpuModel: status.cpuinfo?.model,
     };
   }
 
   async nodeHistory(name: string, period: Period): Promise<readonly Sample[]> {
-    const node = await this.named(name);
+    const node = await this.findNode(name);
     return samplesFrom(await this.get(reads.nodeHistory(node.name, period), schema.History));
   }
 
-  async guestHistory(
-    { node, type, vmid }: Pick<Guest, 'vmid' | 'node' | 'type'>,
-    period: Period,
-  ): Promise<readonly Sample[]> {
+  async guestHistory({ node, type, vmid }: GuestAddress, period: Period): Promise<readonly Sample[]> {
     return samplesFrom(await this.get(reads.guestHistory(node, type, vmid, period), schema.History));
   }
 
   async movesConnections(node: string): Promise<boolean> {
     if ((await this.version()).major < 9) return false;
-    const { name } = await this.named(node);
+    const { name } = await this.findNode(node);
     return (await this.get(reads.migrationAbilities(name), schema.MigrationAbilities))['has-dbus-vmstate'];
   }
 
@@ -129,14 +132,14 @@ export class View extends StorageReader implements ClusterReader {
     return (await this.get(reads.options(), schema.Options)).max_workers;
   }
 
-  #listed(): Promise<readonly Guest[]> {
-    return this.once('guests', async () => guestsFrom(await this.resources(), this.#names));
+  #listGuests(): Promise<readonly Guest[]> {
+    return this.askOnce('guests', async () => guestsFrom(await this.resources(), this.#guestNames));
   }
 
   async guests(): Promise<readonly Guest[]> {
-    const guests = await this.#listed();
+    const guests = await this.#listGuests();
     if (guests.length === 0 && !(await this.resources()).some(isGuestResource))
-      await this.mustSee(reads.resources(), ['VM.Audit'], ['/vms', '/pool']);
+      await this.assertMayList(reads.resources(), ['VM.Audit'], ['/vms', '/pool']);
     return guests;
   }
 
@@ -150,30 +153,30 @@ export class View extends StorageReader implements ClusterReader {
       this.get(reads.nodeGuests(node, 'lxc'), schema.NodeGuests),
       this.get(reads.nodeGuests(node, 'qemu'), schema.NodeGuests),
     ]);
-    const running = new Set(
-      [...containers, ...machines].flatMap((row) => (row.status === 'running' ? [row.vmid] : [])),
-    );
+    const runningRows = [...containers, ...machines].filter(({ status }) => status === 'running');
+    const runningVmids = new Set(runningRows.map(({ vmid }) => vmid));
     return all
       .filter((guest) => guest.node === node)
-      .map((guest) =>
-        guest.status === 'stopped' && running.has(guest.vmid) ? { ...guest, status: 'running' } : guest,
-      );
+      .map((guest): Guest => {
+        if (guest.status === 'stopped' && runningVmids.has(guest.vmid)) return { ...guest, status: 'running' };
+        return guest;
+      });
   }
 
   async cardsOn(node: string): Promise<readonly number[]> {
-    const { name } = await this.named(node);
+    const { name } = await this.findNode(node);
     const rows = await this.get(reads.guestCards(name), schema.GuestCards);
     return [...new Set(rows.map(({ vmid }) => vmid))];
   }
 
-  async guestDetail(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<GuestDetail> {
+  async guestDetail(guest: GuestAddress): Promise<GuestDetail> {
     const { node, type, vmid } = guest;
     // The list of pending settings would tell both, but lacks the raw lines of a container (PVE 9.2, source).
     const [status, now, next, listed] = await Promise.all([
       this.get(reads.guestStatus(node, type, vmid), schema.GuestStatus),
-      this.get(reads.currentConfig(node, type, vmid), schema.GuestConfig),
-      this.get(reads.guestConfig(node, type, vmid), schema.GuestConfig),
-      this.#listed(),
+      this.get(reads.currentConfig(node, type, vmid), schema.GuestConfigAnswer),
+      this.get(reads.guestConfig(node, type, vmid), schema.GuestConfigAnswer),
+      this.#listGuests(),
     ]);
     const row = byVmid(listed).get(vmid)?.[0];
     return detailFrom(guest, status, { now, next }, row);
@@ -182,16 +185,16 @@ export class View extends StorageReader implements ClusterReader {
   async guestConfigured(guest: Guest): Promise<GuestDetail> {
     const { node, type, vmid, status } = guest;
     if (status === 'unknown') return this.guestDetail(guest);
-    const config = await this.get(reads.currentConfig(node, type, vmid), schema.GuestConfig);
+    const config = await this.get(reads.currentConfig(node, type, vmid), schema.GuestConfigAnswer);
     return { ...guest, tags: tagsOf(config['tags']), lock: config['lock'], ...fromConfig(config) };
   }
 
-  async settings({ node, type, vmid }: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<Settings> {
+  async settings({ node, type, vmid }: GuestAddress): Promise<Settings> {
     return settingsFrom(await this.get(reads.guestSettings(node, type, vmid), schema.Pending));
   }
 
   async bridges(node: string): Promise<readonly string[]> {
-    const { name } = await this.named(node);
+    const { name } = await this.findNode(node);
     const rows = await this.get(reads.bridges(name), schema.Interfaces);
     return rows
       .filter((row) => row.type === undefined || /bridge|vnet/i.test(row.type))
@@ -203,17 +206,17 @@ export class View extends StorageReader implements ClusterReader {
     return new Map((await this.get(reads.vnets(), schema.Vnets)).map(({ vnet, zone }) => [vnet, zone]));
   }
 
-  async moveObjections({ node, type, vmid }: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<MoveObjections> {
+  async moveObjections({ node, type, vmid }: GuestAddress): Promise<MoveObjections> {
     if (type === 'lxc' && (await this.version()).major < 9) return { notAlive: [], alive: [], nodes: new Map() };
     const read = type === 'lxc' ? reads.containerMove : reads.machineMove;
     return objectionsFrom(await this.get(read(node, vmid), schema.MovePrecondition));
   }
 
   async nodeAddresses(node: string): Promise<readonly string[]> {
-    const { name } = await this.named(node);
+    const { name } = await this.findNode(node);
     const rows = await this.get(reads.interfaces(name), schema.Interfaces);
     return rows.flatMap(({ address, address6, options = [], options6 = [] }) => [
-      ...[address, address6].filter((one) => one !== undefined),
+      ...[address, address6].filter((found) => found !== undefined),
       ...[...options, ...options6].flatMap((line) => FURTHER_ADDRESS.exec(line)?.[1] ?? []),
     ]);
   }
@@ -239,81 +242,81 @@ export class View extends StorageReader implements ClusterReader {
   async replicationJobs(): Promise<readonly ReplicationJob[]> {
     const read = reads.replicationJobs();
     const rows = await this.get(read, schema.ReplicationJobs);
-    if (rows.length === 0) await this.mustSee(read, ['VM.Audit'], ['/vms', '/pool']);
+    if (rows.length === 0) await this.assertMayList(read, ['VM.Audit'], ['/vms', '/pool']);
     return rows.map(jobFrom).sort((a, b) => naturalOrder(a.id, b.id));
   }
 
   async replicationState(node: string): Promise<readonly ReplicationState[]> {
-    const { name } = await this.named(node);
+    const { name } = await this.findNode(node);
     const read = reads.replicationState(name);
     const rows = await this.get(read, schema.ReplicationStates);
-    if (rows.length === 0) await this.mustSee(read, ['VM.Audit'], ['/vms', '/pool']);
+    if (rows.length === 0) await this.assertMayList(read, ['VM.Audit'], ['/vms', '/pool']);
     return rows.map(stateFrom).sort((a, b) => naturalOrder(a.id, b.id));
   }
 
   async haServices(): Promise<readonly HaService[]> {
     const rows = await this.get(reads.haStatus(), schema.HaRows);
-    return rows
-      .filter((row) => row.type === 'service' && row.sid !== undefined)
-      .map((row) => ({
-        sid: row.sid!,
-        node: row.node ?? '',
-        crmState: row.crm_state,
-        state: row.state,
-        requested: row.request_state,
-      }))
-      .sort((a, b) => naturalOrder(a.sid, b.sid));
+    const services: HaService[] = [];
+    for (const { type, sid, node = '', crm_state, state, request_state } of rows) {
+      if (type !== 'service' || sid === undefined) continue;
+      services.push({ sid, node, crmState: crm_state, state, requested: request_state });
+    }
+    return services.sort((a, b) => naturalOrder(a.sid, b.sid));
   }
 
   async haHomes(): Promise<readonly HaHome[]> {
-    const { resources, rules, groups } = await this.#haConfig();
+    const { resources, rules, groups } = await this.#readHaConfig();
     return homesFrom(resources, rules, groups);
   }
 
   async haSetup(): Promise<HaSetup> {
-    const { resources, rules, groups, major } = await this.#haConfig();
+    const { resources, rules, groups, major } = await this.#readHaConfig();
     return setupFrom(resources, rules, groups, major);
   }
 
   async haTakenFrom(): Promise<ReadonlyMap<string, string>> {
-    const services = Object.entries(await this.get(reads.haManagerStatus(), schema.HaServiceStatuses));
-    return new Map(services.flatMap(([sid, { maintenance_node: node }]) => (node ? [[sid, node] as const] : [])));
+    const services = await this.get(reads.haManagerStatus(), schema.HaServiceStatuses);
+    const nodesInMaintenance = new Map<string, string>();
+    for (const [sid, { maintenance_node: node }] of Object.entries(services))
+      if (node) nodesInMaintenance.set(sid, node);
+    return nodesInMaintenance;
   }
 
   async haManager(): Promise<HaManager> {
     return managerFrom(await this.get(reads.haStatus(), schema.HaRows));
   }
 
-  async #haConfig() {
+  async #readHaConfig() {
     const [{ major }, resources] = await Promise.all([
       this.version(),
       this.get(reads.haResources(), schema.HaResources),
     ]);
     const rules = major >= 9 ? await this.get(reads.haRules(), schema.HaRules) : [];
     // An upgrade from 8 has both for a while.
-    const grouped = major < 9 || resources.some(({ group }) => group !== undefined);
-    return { major, resources, rules, groups: grouped ? await this.get(reads.haGroups(), schema.HaGroups) : [] };
+    const hasGroups = major < 9 || resources.some(({ group }) => group !== undefined);
+    const groups = hasGroups ? await this.get(reads.haGroups(), schema.HaGroups) : [];
+    return { major, resources, rules, groups };
   }
 
   ceph(): Promise<Ceph | undefined> {
-    return this.once('ceph', () => this.#ceph());
+    return this.askOnce('ceph', () => this.#readCeph());
   }
 
-  async #ceph(): Promise<Ceph | undefined> {
-    const flag = unlessMissing(this.get(reads.cephNoout(), schema.CephFlag));
+  async #readCeph(): Promise<Ceph | undefined> {
+    const nooutFlag = unlessMissing(this.get(reads.cephNoout(), schema.CephFlag));
     // Without Ceph nobody waits for the flag, and its failure says nothing.
-    flag.catch(() => undefined);
-    const status = await unlessMissing(this.get(reads.ceph(), schema.CephStatus));
+    nooutFlag.catch(() => undefined);
+    const status = await unlessMissing(this.get(reads.ceph(), schema.CephStatusAnswer));
     if (!status) return undefined;
-    const noout = await flag;
+    const noout = await nooutFlag;
     // Only a node that has Ceph can say the rest; monitors are named after theirs.
     const node = (await this.nodes()).find(({ name, online }) => online && status.quorum_names?.includes(name));
     if (!node) return { ...cephFrom(status, [], ''), noout };
-    const [pools, map] = await Promise.all([
+    const [pools, crushMap] = await Promise.all([
       this.get(reads.cephPools(node.name), schema.CephPools),
       this.get(reads.cephMap(node.name), schema.CephMap),
     ]);
-    return { ...cephFrom(status, pools, map), noout };
+    return { ...cephFrom(status, pools, crushMap), noout };
   }
 
   async backupJobs(): Promise<readonly BackupJob[]> {
@@ -321,35 +324,35 @@ export class View extends StorageReader implements ClusterReader {
   }
 
   async runningBackups(node: string): Promise<readonly RunningBackup[]> {
-    const { name } = await this.named(node);
+    const { name } = await this.findNode(node);
     return runningBackupsFrom(await this.get(reads.runningBackups(name), schema.Tasks), this.client.tokenId);
   }
 
   async madeAt({ node, vmid }: Pick<Guest, 'vmid' | 'node'>, since: number): Promise<number | undefined> {
     // The task of a clone has the number of its original.
     const types = ['vzcreate', 'vzrestore', 'qmcreate', 'qmrestore'];
-    const [newest] = await tasksOf(this.client, node, vmid, types, since * 1000);
+    const [newest] = await tasksOf(this.client, node, vmid, types, toMs(since));
     return readUpid(newest)?.start;
   }
 
-  async snapshots({ node, type, vmid }: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<Snapshots> {
+  async snapshots({ node, type, vmid }: GuestAddress): Promise<Snapshots> {
     return snapshotsFrom(await this.get(reads.snapshots(node, type, vmid), schema.SnapshotRows));
   }
 
-  async canSnapshot({ node, type, vmid }: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<boolean> {
+  async canSnapshot({ node, type, vmid }: GuestAddress): Promise<boolean> {
     return (await this.get(reads.canSnapshot(node, type, vmid), schema.Feature)).hasFeature;
   }
 
-  async snapshotSetup({ node, type, vmid }: Pick<Guest, 'vmid' | 'node' | 'type'>, name: string): Promise<GuestSetup> {
-    return fromConfig(await this.get(reads.snapshotConfig(node, type, vmid, name), schema.GuestConfig));
+  async snapshotSetup({ node, type, vmid }: GuestAddress, name: string): Promise<GuestSetup> {
+    return fromConfig(await this.get(reads.snapshotConfig(node, type, vmid, name), schema.GuestConfigAnswer));
   }
 
-  async snapshotVolumes(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<readonly Volume[]> {
+  async snapshotVolumes(guest: GuestAddress): Promise<readonly Volume[]> {
     const { node, type, vmid } = guest;
     const { all } = await this.snapshots(guest);
     const lists = await Promise.all(
       all.map(async ({ name }) => {
-        const config = await this.get(reads.snapshotConfig(node, type, vmid, name), schema.GuestConfig);
+        const config = await this.get(reads.snapshotConfig(node, type, vmid, name), schema.GuestConfigAnswer);
         return fromConfig(config).volumes.map((volume) => ({ ...volume, key: `${volume.key} in snapshot ${name}` }));
       }),
     );
@@ -357,10 +360,10 @@ export class View extends StorageReader implements ClusterReader {
   }
 
   async clockAhead(node: string): Promise<number> {
-    const { name } = await this.named(node);
-    return this.once(`clock of ${name}`, async () => {
+    const { name } = await this.findNode(node);
+    return this.askOnce(`clock of ${name}`, async () => {
       const { time } = await this.get(reads.nodeTime(name), schema.NodeTime);
-      return time * 1000 - this.clock.now();
+      return toMs(time) - this.clock.now();
     });
   }
 

@@ -2,20 +2,20 @@ import type { ReplicationJob, ReplicationState } from '../../src/core/cluster.ts
 import type { ReplicationJobRow, ReplicationStateRow } from '../../src/core/pve/answers/replication.ts';
 
 /** The vmid is the first half of the id as well. */
-const guestOf = (row: { readonly id: string; readonly guest?: number }) =>
+const vmidOf = (row: { readonly id: string; readonly guest?: number }) =>
   row.guest ?? (Number.parseInt(row.id, 10) || 0);
 
-/** A job without a schedule runs every 15 minutes; remove_job is `full` or `local` once it is to go. */
+/** A job without a schedule runs every 15 minutes. */
 export function jobFrom(row: ReplicationJobRow): ReplicationJob {
   return {
     id: row.id,
-    guest: guestOf(row),
+    guest: vmidOf(row),
     source: row.source,
     target: row.target ?? '',
     schedule: row.schedule ?? '*/15',
     disabled: row.disable,
     comment: (row.comment ?? '').trimEnd(),
-    ...(row.rate === undefined ? {} : { rate: row.rate }),
+    rate: row.rate,
     removing: Boolean(row.remove_job),
   };
 }
@@ -23,7 +23,7 @@ export function jobFrom(row: ReplicationJobRow): ReplicationJob {
 export function stateFrom(row: ReplicationStateRow): ReplicationState {
   return {
     id: row.id,
-    guest: guestOf(row),
+    guest: vmidOf(row),
     source: row.source,
     target: row.target ?? '',
     lastSync: row.last_sync,

@@ -1,7 +1,7 @@
 import type { Raw } from './http.ts';
 import { NotConnected } from './tls.ts';
 
-/** When a call is asked again, on the same address or on the next one. */
+/** These functions decide whether a call is tried again, at the same address or at the next one. */
 
 /**
  * The node cannot read /etc/pve, since pmxcfs is down there: it refuses each call before it begins, also those that it
@@ -11,8 +11,8 @@ export const cannotBegin = ({ status, reason }: Pick<Raw, 'status' | 'reason'>):
   status === 500 && reason.startsWith('RPCEnvironment init request failed');
 
 /**
- * The daemons behind the entry node are down: 595…599 for a path that no other node had to answer, or a refused
- * connection, which is the same in both cases and quickly asked again elsewhere.
+ * The daemons behind the entry node are down when it answers 595 to 599 for a path that no other node had to answer. A
+ * refused connection looks the same whichever node refused it, and is quickly tried again elsewhere.
  */
 export function entryBroken(answer: Raw, path: string): boolean {
   if (cannotBegin(answer)) return true;

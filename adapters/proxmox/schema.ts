@@ -20,9 +20,8 @@ import { type Attempt, unreadable } from './errors.ts';
  * refused whole, since a plan must not rest on half an answer.
  */
 
-export { CephStatusAnswer as CephStatus } from '../../src/core/pve/answers/ceph.ts';
-export { QdeviceStatus as Qdevice } from '../../src/core/pve/answers/cluster.ts';
-export { GuestConfigAnswer as GuestConfig } from '../../src/core/pve/answers/guest-config.ts';
+export { CephStatusAnswer } from '../../src/core/pve/answers/ceph.ts';
+export { GuestConfigAnswer } from '../../src/core/pve/answers/guest-config.ts';
 export { TaskStatus } from '../../src/core/pve/answers/tasks.ts';
 
 // Monitoring reads the following answers too, so their rows are defined in src/core/pve/answers.
@@ -208,7 +207,10 @@ export function readAs<S extends z.ZodType>(schema: S, data: unknown, attempt: A
 
 const ROWS_PER_SLICE = 1000;
 
-/** This is {@link readAs}, but other commands get their turn within a long list. So a list may have rules for single rows only. */
+/**
+ * This is {@link readAs}, but other commands get their turn within a long list. So a list may have rules for single
+ * rows only.
+ */
 export async function readInSlices<S extends z.ZodType>(
   schema: S,
   data: unknown,

@@ -3,24 +3,26 @@ import type { Settings, StoredVolume } from '../../src/core/guest-settings.ts';
 import type { Content, Pending } from './schema.ts';
 
 /** A VM's memory is written as `4096` or `current=4096`. */
-const plain = (key: string, value: string | undefined): string | undefined =>
-  key === 'memory' ? value?.replace(/^current=/, '') : value;
+function normalise(key: string, value: string | undefined): string | undefined {
+  return key === 'memory' ? value?.replace(/^current=/, '') : value;
+}
 
+/** `next` is null for a setting that goes away at the next start. */
 export const settingsFrom = (rows: z.output<typeof Pending>): Settings =>
   new Map(
-    rows.map(({ key, value, pending, delete: removed }) => {
-      const now = plain(key, value);
-      const next = removed ? null : plain(key, pending);
-      return [key, { ...(now === undefined ? {} : { now }), ...(next === undefined ? {} : { next }) }];
+    rows.map(({ key, value, pending, delete: isRemoved }) => {
+      const now = normalise(key, value);
+      const next = isRemoved ? null : normalise(key, pending);
+      return [key, { now, next }];
     }),
   );
 
 export const contentsFrom = (rows: z.output<typeof Content>): readonly StoredVolume[] =>
-  rows.map(({ volid, content = '', vmid, size = 0, ctime = 0, protected: kept }) => ({
+  rows.map(({ volid, content = '', vmid, size = 0, ctime = 0, protected: isProtected }) => ({
     volid,
     content,
-    ...(vmid === undefined ? {} : { vmid }),
+    vmid,
     size,
     at: ctime,
-    protected: kept,
+    protected: isProtected,
   }));

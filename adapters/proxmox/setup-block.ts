@@ -1,7 +1,10 @@
 import type { Needing } from './command-privileges.ts';
 import { AGENTS, BACKUPS, backupStorage, changingRoles, type Role, WATCH } from './rights.ts';
 
-/** What `bascule init` has pasted into a root shell of any node: role, user and token, and one line to paste back. */
+/**
+ * `bascule init` prints this block for a root shell of any node. It adds roles, user and token, and prints one line to
+ * paste back.
+ */
 
 const USER = 'bascule@pve';
 
@@ -11,6 +14,7 @@ const USER = 'bascule@pve';
  */
 export function setupBlock(changes: readonly Needing[], replicates = false): string {
   const token = changes.length > 0 ? 'operate' : 'watch';
+  const furtherRoles = changes.length > 0 ? changingRolesByVersion(changes, replicates) : backupRoles();
   return [
     "bash <<'BASCULE_END'",
     '{',
@@ -26,34 +30,34 @@ export function setupBlock(changes: readonly Needing[], replicates = false): str
     `while [[ "$TOKENS" =~ \\"tokenid\\"\\ *:\\ *\\"$NAME\\" ]]; do NAME=${token}-$N; N=$((N+1)); done`,
     `ID='${USER}!'"$NAME"`,
     `SECRET=$(pveum user token add ${USER} "$NAME" --privsep 1 --output-format json | sed -E 's/.*"value" *: *"([^"]*)".*/\\1/')`,
-    ...granted([WATCH]),
-    ...(changes.length > 0 ? bothVersions(changes, replicates) : seeBackups()),
+    ...grantLines([WATCH]),
+    ...furtherRoles,
     '# How full the disks in VMs are. Proxmox VE 8 has no right that only reads this.',
-    `case "$(pveversion)" in pve-manager/8*) ;; *) ${granted([AGENTS]).join('; ')} ;; esac`,
+    `case "$(pveversion)" in pve-manager/8*) ;; *) ${grantLines([AGENTS]).join('; ')} ;; esac`,
     'printf \'\\nPaste this line where bascule init asks for it:\\n%s=%s\\n\' "$ID" "$SECRET"',
     '} </dev/null',
     'BASCULE_END',
   ].join('\n');
 }
 
-const granted = (roles: readonly Role[]): readonly string[] =>
+const grantLines = (roles: readonly Role[]): readonly string[] =>
   roles.flatMap(({ name, path, privileges }) => [`role ${name} ${privileges.join(',')}`, `give ${path} ${name}`]);
 
-/** One unknown privilege, and Proxmox makes no role at all: 8 and 9 know different ones. */
-function bothVersions(changes: readonly Needing[], replicates: boolean): readonly string[] {
-  const of = (major: number) => granted(changingRoles(changes, major, replicates)).map((line) => `  ${line}`);
-  return ['case "$(pveversion)" in', 'pve-manager/8*)', ...of(8), '  ;;', '*)', ...of(9), '  ;;', 'esac'];
+/** Proxmox makes no role at all if one privilege is unknown, and versions 8 and 9 know different ones. */
+function changingRolesByVersion(changes: readonly Needing[], replicates: boolean): readonly string[] {
+  const linesFor = (major: number) => grantLines(changingRoles(changes, major, replicates)).map((line) => `  ${line}`);
+  return ['case "$(pveversion)" in', 'pve-manager/8*)', ...linesFor(8), '  ;;', '*)', ...linesFor(9), '  ;;', 'esac'];
 }
 
-/** On storages with backups and without disks of guests. */
-function seeBackups(): readonly string[] {
+/** The right to see backups is given on storages that have backups and no disks of guests. */
+function backupRoles(): readonly string[] {
   const storage = backupStorage('"$S"');
-  const list = `for (@{decode_json $_}) { my %c = map { $_ => 1 } split /,/, $_->{content} // ""; print "$_->{storage}\\n" if $c{backup} && !$c{images} && !$c{rootdir} }`;
+  const perlFilter = `for (@{decode_json $_}) { my %c = map { $_ => 1 } split /,/, $_->{content} // ""; print "$_->{storage}\\n" if $c{backup} && !$c{images} && !$c{rootdir} }`;
   return [
     '# Proxmox shows backups only to those who may also make some.',
-    ...granted([BACKUPS]),
+    ...grantLines([BACKUPS]),
     `role ${storage.name} ${storage.privileges.join(',')}`,
-    `STORAGES=$(pvesh get /storage --output-format json | perl -MJSON::PP -0777 -ne '${list}')`,
+    `STORAGES=$(pvesh get /storage --output-format json | perl -MJSON::PP -0777 -ne '${perlFilter}')`,
     `for S in $STORAGES; do give "/storage/$S" ${storage.name}; done`,
   ];
 }

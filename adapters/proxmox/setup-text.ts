@@ -1,52 +1,70 @@
 import { shownName } from '../../src/core/command.ts';
+import { sentence } from '../../src/core/text/format.ts';
 import { isOnRequest, lacks, type Needing, privilegesFor } from './command-privileges.ts';
 import { AGENTS, BACKUPS, backupStorage, changingRoles, roleLine, WATCH } from './rights.ts';
 
-/** `bascule setup pve`: what an administrator pastes on a node so that Proxmox VE speaks to the bot. Touches nothing. */
+/**
+ * `bascule setup pve` prints what an administrator pastes on a node so that Proxmox VE speaks to the bot. It changes
+ * nothing.
+ */
 export interface PveSetup {
-  /** Our name of the cluster. */
+  /** This is Bascule's name for the cluster. */
   readonly cluster: string;
-  /** Where the nodes reach our webhooks, without a path: `https://bot.example`. */
+  /** The nodes reach our webhooks here. It has no path: `https://bot.example`. */
   readonly url: string;
-  /** Where our config has the secret from; the secret itself is never printed. */
+  /** It says whether the config has a secret for webhooks. The secret itself is never printed. */
   readonly hasSecret: boolean;
-  /** Whether the address is one that other machines can reach. */
+  /** It says whether other machines can reach the address. */
   readonly reachable: boolean;
-  /** Commands that change something and shall be possible; none for a bot that only looks. */
+  /** These commands change something and shall be possible. A bot that only reads has none. */
   readonly changes: readonly Needing[];
-  /** Major version of Proxmox VE. */
+  /** This is the major version of Proxmox VE. */
   readonly major: number;
-  /** Whether new containers are replicated. */
+  /** It says whether new containers are replicated. */
   readonly replicates: boolean;
 }
 
-/** Measured on Proxmox VE 8.4 and 9.1: it parses whatever the title and the message hold. */
+/** The body is valid JSON whatever the title and the message hold (measured on Proxmox VE 8.4 and 9.1). */
 function bodyTemplate(cluster: string): string {
   return `{"v":1,"cluster":"${cluster}","severity":"{{ severity }}","timestamp":{{ timestamp }},"title":"{{ escape title }}","message":"{{ escape message }}","fields":{{ json fields }}}`;
 }
 
 const TARGET = 'bascule';
 
-export function pveSetupText({ cluster, url, hasSecret, reachable, changes, major, replicates }: PveSetup): string {
+export function pveSetupText(setup: PveSetup): string {
+  const { cluster, url, changes, major, replicates } = setup;
   const hook = `${url}/hooks/pve/${cluster}`;
-  const base64 = (text: string) => Buffer.from(text).toString('base64');
   return [
     `# Proxmox VE, cluster ${cluster}: rights to look, and notifications to ${hook}`,
     '# Everything below is run once, as root, on any one node of the cluster. Nothing was changed by printing it.',
-    ...(hasSecret
-      ? []
-      : [
-          '#',
-          `# ! clusters.${cluster}.watch.hookSecret is not set: its webhooks are refused until it is. Make one with`,
-          '#   openssl rand -base64 33',
-        ]),
-    ...(reachable
-      ? []
-      : [
-          '#',
-          `# ! ${url} cannot be reached from the nodes: set hooks: with a host and publicUrl, and print this again.`,
-        ]),
+    ...warningsText(setup),
     '',
+    ...readingText(),
+    ...agentsText(major),
+    ...changesText(changes, major, replicates),
+    '',
+    ...notificationsText(cluster, hook),
+  ].join('\n');
+}
+
+function warningsText({ cluster, url, hasSecret, reachable }: PveSetup): readonly string[] {
+  const lines: string[] = [];
+  if (!hasSecret)
+    lines.push(
+      '#',
+      `# ! clusters.${cluster}.watch.hookSecret is not set: its webhooks are refused until it is. Make one with`,
+      '#   openssl rand -base64 33',
+    );
+  if (!reachable)
+    lines.push(
+      '#',
+      `# ! ${url} cannot be reached from the nodes: set hooks: with a host and publicUrl, and print this again.`,
+    );
+  return lines;
+}
+
+function readingText(): readonly string[] {
+  return [
     '# 1. Rights: looking only.',
     roleLine(WATCH),
     `pveum user add bascule@pve --comment 'Bascule, the chat bot'`,
@@ -60,9 +78,12 @@ export function pveSetupText({ cluster, url, hasSecret, reachable, changes, majo
     roleLine(backupStorage('NAS')),
     `pveum acl modify /vms --roles BasculeBackups --users 'bascule@pve' --tokens 'bascule@pve!watch'`,
     `pveum acl modify /storage/NAS --roles BasculeBackupStorage --users 'bascule@pve' --tokens 'bascule@pve!watch'`,
-    ...agentsText(major),
-    ...changesText(changes, major, replicates),
-    '',
+  ];
+}
+
+function notificationsText(cluster: string, hook: string): readonly string[] {
+  const base64 = (text: string) => Buffer.from(text).toString('base64');
+  return [
     '# 2. The target. Type the secret when you are asked: it stays out of the history and of this text.',
     `read -rsp 'hookSecret of ${cluster}: ' SECRET; echo`,
     `pvesh create /cluster/notifications/endpoints/webhook --name ${TARGET} --method post \\`,
@@ -93,7 +114,7 @@ export function pveSetupText({ cluster, url, hasSecret, reachable, changes, majo
     '',
     '# TLS: the node checks the certificate of the address against its own authorities. A self-signed one must be added on',
     '# every node (/usr/local/share/ca-certificates, update-ca-certificates). http_proxy of datacenter.cfg is used as well.',
-  ].join('\n');
+  ];
 }
 
 function agentsText(major: number): readonly string[] {
@@ -106,43 +127,40 @@ function agentsText(major: number): readonly string[] {
   ];
 }
 
-/** The second token, and one role for each place it works on. */
+/** Changes get a second token, with one role for each path that it works on. */
 function changesText(changes: readonly Needing[], major: number, replicates: boolean): readonly string[] {
   const wanted = changes.filter((command) => !isOnRequest(command));
   const roles = changingRoles(changes, major, replicates);
   const rights = privilegesFor(wanted, major, replicates);
   const given = new Map(rights.map(({ path, privileges }) => [path, new Set(privileges)]));
   const onRequest = changes.filter(isOnRequest).flatMap((command) => onRequestText(command, major));
+  const caveat = major >= 9 ? '' : ', which also allows to change storage definitions';
   const replication = lacks(given, wanted, major).flatMap(({ path, privilege, commands }) => [
-    `#    Where containers are replicated, ${commands.join(' and ')} need ${privilege} on ${path} too${major >= 9 ? '' : ', which also allows to change storage definitions'}.`,
+    `#    Where containers are replicated, ${commands.join(' and ')} need ${privilege} on ${path} too${caveat}.`,
     '#    house.ct.replicateTo is empty, so it is left out. If you want it:',
     `#    pveum role add BasculeReplicate --privs '${privilege}'`,
     `#    pveum acl modify ${path} --roles BasculeReplicate --users 'bascule@pve' --tokens 'bascule@pve!operate'`,
   ]);
   if (rights.length === 0) return onRequest;
-  return [
+  const version = major >= 9 ? `${major} (for 8: --pve 8.4)` : String(major);
+  const lines = [
     '',
-    `#    Rights to change, for a second token, on Proxmox VE ${major}${major >= 9 ? ' (for 8: --pve 8.4)' : ''}. These commands need them:`,
+    `#    Rights to change, for a second token, on Proxmox VE ${version}. These commands need them:`,
     `#    ${wanted.map(shownName).join(', ')}`,
     '#    Fewer: print this again with --for "ct start" --for snapshot, and so on. Nothing here may change users, rights or the settings of nodes.',
     ...roles.map(roleLine),
     'pveum user token add bascule@pve operate --privsep 1',
     `pveum acl modify / --roles BasculeWatch --tokens 'bascule@pve!operate'`,
-    ...(major >= 9 ? [`pveum acl modify ${AGENTS.path} --roles ${AGENTS.name} --tokens 'bascule@pve!operate'`] : []),
-    ...roles.map(
-      ({ name, path }) =>
-        `pveum acl modify ${path} --roles ${name} --users 'bascule@pve' --tokens 'bascule@pve!operate'`,
-    ),
-    ...replication,
-    ...onRequest,
   ];
+  if (major >= 9) lines.push(`pveum acl modify ${AGENTS.path} --roles ${AGENTS.name} --tokens 'bascule@pve!operate'`);
+  for (const { name, path } of roles)
+    lines.push(`pveum acl modify ${path} --roles ${name} --users 'bascule@pve' --tokens 'bascule@pve!operate'`);
+  return [...lines, ...replication, ...onRequest];
 }
 
 function onRequestText(command: Needing, major: number): readonly string[] {
-  const role = `Bascule${command.name
-    .split(' ')
-    .at(-1)!
-    .replace(/^./, (first) => first.toUpperCase())}`;
+  const verb = command.name.slice(command.name.lastIndexOf(' ') + 1);
+  const role = `Bascule${sentence(verb)}`;
   return [
     `#    ${shownName(command)} deletes newer data by its nature, so it is left out. If you want it:`,
     ...privilegesFor([command], major).flatMap(({ path, privileges }) => [

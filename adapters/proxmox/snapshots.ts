@@ -5,23 +5,25 @@ import type { SnapshotRows } from './schema.ts';
 
 type Row = z.output<typeof SnapshotRows>[number];
 
-/** The list as it is; `current` is no snapshot, but its parent is where the guest has gone on from. */
+/** The row `current` is no snapshot, but its parent is where the guest has gone on from. */
 export function snapshotsFrom(rows: readonly Row[]): Snapshots {
   const base = rows.find((row) => row.name === 'current')?.parent;
-  const own = rows.filter((row) => row.name !== 'current').map(snapshotFrom);
-  const all = own.toSorted(
-    // Two of one second: the one that goes on from the other is the newer.
-    (a, b) => a.at - b.at || ancestors(a, own) - ancestors(b, own) || naturalOrder(a.name, b.name),
+  const snapshots = rows.filter((row) => row.name !== 'current').map(snapshotFrom);
+  const all = snapshots.toSorted(
+    // Of two that were made in one second, the one that descends from the other is the newer.
+    (a, b) =>
+      a.at - b.at || countAncestors(a, snapshots) - countAncestors(b, snapshots) || naturalOrder(a.name, b.name),
   );
-  return { all, ...(base ? { base } : {}) };
+  return { all, base };
 }
 
-/** How many it goes on from. Counts no further than there are snapshots, should the config hold a circle. */
-function ancestors({ parent }: Snapshot, all: readonly Snapshot[]): number {
-  let [name, count] = [parent, 0];
+/** The count goes no further than there are snapshots, should the config hold a circle. */
+function countAncestors({ parent }: Snapshot, all: readonly Snapshot[]): number {
+  let name = parent;
+  let count = 0;
   while (name !== undefined && count < all.length) {
     count += 1;
-    name = all.find((one) => one.name === name)?.parent;
+    name = all.find((snapshot) => snapshot.name === name)?.parent;
   }
   return count;
 }
@@ -34,6 +36,6 @@ function snapshotFrom(row: Row): Snapshot {
     description: (row.description ?? '').trimEnd(),
     usable: !row.snapstate,
     memory: row.vmstate,
-    ...(row.parent ? { parent: row.parent } : {}),
+    parent: row.parent,
   };
 }

@@ -1,26 +1,28 @@
 import { Failed } from '../../src/core/failure.ts';
 import type { Asker } from './client.ts';
 import { reads } from './endpoints.ts';
-import { ClusterStatus, readAs } from './schema.ts';
+import { fetchAnswer } from './fetch-answer.ts';
+import { ClusterStatus } from './schema.ts';
 
 /**
- * Whether a node still answers at any address there is, whatever the others say of it: cut off, it does, and its guests run.
- * Each answer names the node that gave it; an error names nobody, and then the address tells.
+ * A node that is only cut off still answers, whatever the others say of it, and its guests run. So every address is
+ * asked. Each answer names the node that gave it. An error names nobody, and then the address decides.
  */
 export async function stillAnswers(client: Asker, node: string, address: string | undefined): Promise<boolean> {
   const read = reads.clusterStatus();
-  const asked = client.urls.map(async (url) => {
-    const isIts = isAddressOf(new URL(url).hostname, node, address);
+  const answers = client.urls.map(async (url) => {
+    const isItsAddress = isAddressOf(new URL(url).hostname, node, address);
     try {
-      const rows = readAs(ClusterStatus, (await client.get(read, url)).data, client.attempt(read));
+      const rows = await fetchAnswer(client, read, ClusterStatus, url);
       const local = rows.find((row) => row.type === 'node' && row.local);
-      return local ? local.name === node : isIts;
+      if (!local) return isItsAddress;
+      return local.name === node;
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      return isIts && error.failure.kind !== 'unavailable';
+      return isItsAddress && error.failure.kind !== 'unavailable';
     }
   });
-  return (await Promise.all(asked)).includes(true);
+  return (await Promise.all(answers)).includes(true);
 }
 
 const isAddressOf = (host: string, node: string, address: string | undefined): boolean =>

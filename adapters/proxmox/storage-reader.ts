@@ -31,30 +31,30 @@ import { backupsOf, offeredTemplateFrom, placesOf, storageFrom, templatesOf } fr
 const newestFirst = (a: { readonly name: string }, b: { readonly name: string }): number =>
   naturalOrder(b.name, a.name);
 
-/** What storages hold: disks, templates, and backups with what is in them. */
+/** This part of the reader asks what storages hold: disks, templates, and backups with what is in them. */
 export class StorageReader extends Questions {
   async storages(node: string): Promise<readonly Storage[]> {
-    const { name } = await this.named(node);
+    const { name } = await this.findNode(node);
     const read = reads.storages(name);
     const rows = await this.get(read, schema.Storages);
-    if (rows.length === 0) await this.mustSee(read, ['Datastore.Audit', 'Datastore.AllocateSpace'], ['/storage']);
+    if (rows.length === 0) await this.assertMayList(read, ['Datastore.Audit', 'Datastore.AllocateSpace'], ['/storage']);
     return rows.map(storageFrom).sort((a, b) => a.id.localeCompare(b.id, 'en'));
   }
 
   async contents(node: string, storage: string): Promise<readonly StoredVolume[]> {
-    const { name } = await this.named(node);
+    const { name } = await this.findNode(node);
     return contentsFrom(await this.get(reads.contents(name, storage), schema.Content));
   }
 
   async templates(node: string): Promise<readonly Template[]> {
-    const { name } = await this.named(node);
-    const holders = (await this.storages(name)).filter((one) => one.active && one.content.includes('vztmpl'));
+    const { name } = await this.findNode(node);
+    const storages = (await this.storages(name)).filter(({ active, content }) => active && content.includes('vztmpl'));
     const lists = await Promise.all(
-      holders.map(async ({ id }) => {
+      storages.map(async ({ id }) => {
         const read = reads.content(name, id, 'vztmpl');
         const rows = await this.get(read, schema.Content);
         // With Datastore.AllocateSpace alone the list is there and empty (PVE 8.4 and 9.2).
-        if (rows.length === 0) await this.mustSee(read, ['Datastore.Audit'], [`/storage/${id}`], false);
+        if (rows.length === 0) await this.assertMayList(read, ['Datastore.Audit'], [`/storage/${id}`], false);
         return templatesOf(id, rows);
       }),
     );
@@ -62,19 +62,20 @@ export class StorageReader extends Questions {
   }
 
   async offeredTemplates(node: string): Promise<readonly OfferedTemplate[]> {
-    const { name } = await this.named(node);
+    const { name } = await this.findNode(node);
     const rows = await this.get(reads.offeredTemplates(name), schema.Appliances);
     // Whoever asks for `debian-13` wants Debian, and no appliance that is built on it.
-    const [plain, built] = [true, false].map((isPlain) => rows.filter((row) => (row.section === 'system') === isPlain));
-    return [plain!, built!].flatMap((some) => some.map(offeredTemplateFrom).sort(newestFirst));
+    const distributions = rows.filter(({ section }) => section === 'system').map(offeredTemplateFrom);
+    const appliances = rows.filter(({ section }) => section !== 'system').map(offeredTemplateFrom);
+    return [...distributions.sort(newestFirst), ...appliances.sort(newestFirst)];
   }
 
   async disksOf({ node, vmid, type = 'lxc' }: Parameters<ClusterReader['disksOf']>[0]): Promise<readonly string[]> {
-    const { name } = await this.named(node);
+    const { name } = await this.findNode(node);
     const kind = diskContent(type);
-    const holders = (await this.storages(name)).filter(({ active, content }) => active && content.includes(kind));
+    const storages = (await this.storages(name)).filter(({ active, content }) => active && content.includes(kind));
     const lists = await Promise.all(
-      holders.map(({ id }) => this.ifAllowed(reads.disks(name, id, vmid), schema.Content)),
+      storages.map(({ id }) => this.getIfAllowed(reads.disks(name, id, vmid), schema.Content)),
     );
     return lists
       .flat()
@@ -84,11 +85,11 @@ export class StorageReader extends Questions {
   }
 
   async backups(guest: Pick<Guest, 'vmid' | 'node'>): Promise<readonly Backup[]> {
-    const { name } = await this.named(guest.node);
-    const holders = (await this.storages(name)).filter((one) => one.active && one.content.includes('backup'));
+    const { name } = await this.findNode(guest.node);
+    const storages = (await this.storages(name)).filter(({ active, content }) => active && content.includes('backup'));
     const lists = await Promise.all(
-      holders.map(async ({ id }) => {
-        const rows = await this.ifAllowed(reads.backups(name, id, guest.vmid), schema.Content);
+      storages.map(async ({ id }) => {
+        const rows = await this.getIfAllowed(reads.backups(name, id, guest.vmid), schema.Content);
         return backupsOf(id, rows);
       }),
     );
@@ -98,9 +99,9 @@ export class StorageReader extends Questions {
   }
 
   async storedBackups(node: string, storage: string): Promise<readonly Backup[]> {
-    const { name } = await this.named(node);
+    const { name } = await this.findNode(node);
     const rows = await this.get(reads.storedBackups(name, storage), schema.Content);
-    return inSlices(rows, (some) => backupsOf(storage, some), 1000);
+    return inSlices(rows, (slice) => backupsOf(storage, slice), 1000);
   }
 
   async backupPlaces(): Promise<readonly BackupPlace[]> {
@@ -109,49 +110,51 @@ export class StorageReader extends Questions {
 
   async zfsPools(): Promise<ReadonlyMap<string, string>> {
     const rows = await this.get(reads.storageConfig(), schema.StorageConfig);
-    return new Map(rows.flatMap(({ storage, type, pool }) => (type === 'zfspool' && pool ? [[storage, pool]] : [])));
+    const pools = new Map<string, string>();
+    for (const { storage, type, pool } of rows) if (type === 'zfspool' && pool) pools.set(storage, pool);
+    return pools;
   }
 
   async backupRule(node: string, storage: string): Promise<Keep> {
-    const { name } = await this.named(node);
-    const told = await this.get(reads.backupDefaults(name, storage), schema.BackupDefaults);
-    return keepFrom(told['prune-backups']) ?? 'all';
+    const { name } = await this.findNode(node);
+    const defaults = await this.get(reads.backupDefaults(name, storage), schema.BackupDefaults);
+    return keepFrom(defaults['prune-backups']) ?? 'all';
   }
 
   async backupLimit(node: string, storage: string): Promise<number | undefined> {
-    const { name } = await this.named(node);
+    const { name } = await this.findNode(node);
     return limitFrom(await this.get(reads.backupDefaults(name, storage), schema.BackupDefaults));
   }
 
   async backupFiles(node: string, storage: string, volid: string, path: string): Promise<readonly BackupFile[]> {
-    const { name } = await this.named(node);
-    const archive = await this.#archive(name, storage, volid);
+    const { name } = await this.findNode(node);
+    const archive = await this.#findArchive(name, storage, volid);
     return filesOf(
       await this.get(reads.backupFiles(name, storage, volid, inArchive(archive, path)), schema.BackupFiles),
     );
   }
 
   async backupOwner(node: string, volid: string): Promise<{ readonly name?: string; readonly mac?: string }> {
-    const { name } = await this.named(node);
+    const { name } = await this.findNode(node);
     return ownerIn(await this.get(reads.backupConfig(name, volid), schema.BackupConfig));
   }
 
   async backupGuest(node: string, volid: string): Promise<ArchivedGuest> {
-    const { name } = await this.named(node);
+    const { name } = await this.findNode(node);
     return archivedIn(await this.get(reads.backupConfig(name, volid), schema.BackupConfig));
   }
 
   /** Each download is a task of its own in Proxmox's list, and one that is cut short fails there. */
   async backupFile(node: string, storage: string, volid: string, path: string, limit: number): Promise<Uint8Array> {
-    const { name } = await this.named(node);
-    const archive = await this.#archive(name, storage, volid);
+    const { name } = await this.findNode(node);
+    const archive = await this.#findArchive(name, storage, volid);
     return this.client.download(reads.backupFile(name, storage, volid, inArchive(archive, path)), limit);
   }
 
   async *backupArchive(source: BackupSource): AsyncGenerator<Uint8Array> {
     const { node, storage, volid, pathBase64, file } = source;
-    const { name } = await this.named(node);
-    const path = inArchive(await this.#archive(name, storage, volid), Buffer.from(pathBase64, 'base64').toString());
+    const { name } = await this.findNode(node);
+    const path = inArchive(await this.#findArchive(name, storage, volid), Buffer.from(pathBase64, 'base64').toString());
     const read = (file ? reads.backupFile : reads.backupFolder)(name, storage, volid, path);
     yield* archiveOfBackup(source, this.client.stream(read));
   }
@@ -160,7 +163,7 @@ export class StorageReader extends Questions {
     return weighOnce(this.client, source, (wanted) => this.backupArchive(wanted));
   }
 
-  async #archive(node: string, storage: string, volid: string): Promise<string> {
+  async #findArchive(node: string, storage: string, volid: string): Promise<string> {
     const read = reads.backupFiles(node, storage, volid, '/');
     return archiveOf(await this.get(read, schema.BackupFiles), volid);
   }

@@ -3,15 +3,18 @@ import type { Backup, BackupPlace, OfferedTemplate, Storage, Template } from '..
 import { StorageLocation, vmidOfBackup } from '../../src/core/pve/answers/storage.ts';
 import type { Appliances, Content, StorageConfig, Storages } from './schema.ts';
 
+function splitContent(content = ''): string[] {
+  return content
+    .split(',')
+    .map((kind) => kind.trim())
+    .filter(Boolean);
+}
+
 export function storageFrom(row: z.output<typeof Storages>[number]): Storage {
   return {
     id: row.storage,
     type: row.type ?? '',
-    content: (row.content ?? '')
-      .split(',')
-      .map((kind) => kind.trim())
-      .filter(Boolean)
-      .sort(),
+    content: splitContent(row.content).sort(),
     shared: row.shared,
     active: row.active,
     // An inactive storage reports zeroes, which would read as full.
@@ -22,17 +25,24 @@ export function storageFrom(row: z.output<typeof Storages>[number]): Storage {
 
 export function placesOf(rows: z.output<typeof StorageConfig>): readonly BackupPlace[] {
   return rows
-    .filter(({ content }) => (content ?? '').split(',').some((kind) => kind.trim() === 'backup'))
+    .filter(({ content }) => splitContent(content).includes('backup'))
     .map((row) => ({
       id: row.storage,
       type: row.type ?? '',
-      settings: Object.fromEntries(
-        StorageLocation.keyof().options.flatMap((key) => (row[key] ? [[key, row[key]]] : [])),
-      ),
+      settings: locationSettings(row),
       shared: row.shared || row.server !== undefined || row.type === 'cephfs',
       encrypted: Boolean(row['encryption-key']),
     }))
     .sort((a, b) => a.id.localeCompare(b.id, 'en'));
+}
+
+function locationSettings(row: z.output<typeof StorageConfig>[number]): Record<string, string> {
+  const settings: Record<string, string> = {};
+  for (const key of StorageLocation.keyof().options) {
+    const value = row[key];
+    if (value) settings[key] = value;
+  }
+  return settings;
 }
 
 type Rows = Readonly<z.output<typeof Content>>;
@@ -43,22 +53,22 @@ export function templatesOf(storage: string, rows: Rows): readonly Template[] {
     .map(({ volid }) => ({
       volid,
       storage,
-      name: nameOf(volid.slice(volid.indexOf('/') + 1)),
+      name: templateName(volid.slice(volid.indexOf('/') + 1)),
     }));
 }
 
-const nameOf = (file: string): string => file.replace(/\.tar(\.(gz|xz|zst|bz2))?$|\.tgz$/, '');
+const templateName = (file: string): string => file.replace(/\.tar(\.(gz|xz|zst|bz2))?$|\.tgz$/, '');
 
 export const offeredTemplateFrom = ({
   template,
   location = '',
 }: z.output<typeof Appliances>[number]): OfferedTemplate => ({
   file: template,
-  name: nameOf(template),
+  name: templateName(template),
   from: URL.parse(location)?.hostname ?? 'its makers',
 });
 
-/** One whose guest is named nowhere is nobody's. */
+/** A backup whose guest is named nowhere is left out. */
 export function backupsOf(storage: string, rows: Rows): readonly Backup[] {
   return rows.flatMap((row) => {
     const vmid = vmidOfBackup(row);
@@ -71,8 +81,8 @@ export function backupsOf(storage: string, rows: Rows): readonly Backup[] {
       at: row.ctime ?? 0,
       size: row.size ?? 0,
       protected: row.protected,
-      ...(row.notes ? { notes: row.notes } : {}),
-      ...(state === 'ok' || state === 'failed' ? { verified: state } : {}),
+      notes: row.notes || undefined,
+      verified: state === 'ok' || state === 'failed' ? state : undefined,
     };
   });
 }

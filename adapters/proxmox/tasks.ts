@@ -4,42 +4,45 @@ import { Failed, fail } from '../../src/core/failure.ts';
 import { num } from '../../src/core/pve/answers/fields.ts';
 import { withoutRawSecret } from '../../src/core/pve/raw-lines.ts';
 import { readUpid, succeeded, type Upid, wasKilled } from '../../src/core/pve/upid.ts';
+import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
 import type { Asker } from './client.ts';
 import { reads } from './endpoints.ts';
+import { fetchAnswer } from './fetch-answer.ts';
 import { MigrationLog } from './migration-log.ts';
 import { readAs, TaskLog, TaskStatus, Tasks } from './schema.ts';
 import { TaskFindings } from './task-findings.ts';
 
-/** Milliseconds. */
+/** These times, in milliseconds, set how a task is followed. */
 export interface Patience {
-  /** First and longest pause between looks; each pause is half as long again as the one before. */
+  /** The pauses between polls begin at `first`, and grow by half each time up to `longest`. */
   readonly first: number;
   readonly longest: number;
-  /** How long a task's node may be out of reach, or deny the task, before we give up. */
+  /** A task's node may be unreachable, or deny the task, for this long before we give up. */
   readonly tolerance: number;
 }
 
-export const usualPatience: Patience = { first: 500, longest: 2_000, tolerance: 120_000 };
+export const usualPatience: Patience = { first: 500, longest: 2_000, tolerance: toMs(2 * MINUTE) };
 
-/** Lines kept of a log, and how many are asked for at once. */
-const tailLines = 40;
-const pageLines = 500;
-const pagesPerLook = 10;
+/** Only the tail of a log is kept. It is read a page at a time. */
+const TAIL_LINES = 40;
+const PAGE_LINES = 500;
+const PAGES_PER_POLL = 10;
 
 export interface TaskState {
   readonly running: boolean;
-  /** Empty while it runs. */
+  /** The exit status is empty while the task runs. */
   readonly exit: string;
 }
 
-/** Decided by the status of the task itself: after a node crash the list still says RUNNING (PVE 8.4). */
+/** The status of the task itself decides: after a node crash the list still says RUNNING (PVE 8.4). */
 export async function taskState(client: Asker, upid: string, node: string): Promise<TaskState> {
   const read = reads.taskStatus(node, upid);
-  const { status, exitstatus } = readAs(TaskStatus, (await client.get(read)).data, client.attempt(read));
-  return { running: status === 'running', exit: exitstatus ?? (status === 'running' ? '' : 'unknown') };
+  const { status, exitstatus } = await fetchAnswer(client, read, TaskStatus);
+  if (status === 'running') return { running: true, exit: exitstatus ?? '' };
+  return { running: false, exit: exitstatus ?? 'unknown' };
 }
 
-/** Follows a task at the node in its UPID, which may not be the node that was asked. */
+/** A task is followed at the node in its UPID, which may not be the node that was asked. */
 export async function followTask(
   client: Asker,
   clock: Clock,
@@ -47,37 +50,37 @@ export async function followTask(
   upid: string,
   onLog?: (line: string) => void,
 ): Promise<TaskEnd> {
-  const { node } = needUpid(upid);
+  const { node } = requireUpid(upid);
   const log = new LogReader(client, upid, onLog);
-  let pause = patience.first;
-  let silentSince: number | undefined;
+  let pauseMs = patience.first;
+  let unreachableSince: number | undefined;
   for (;;) {
     try {
       const state = await taskState(client, upid, node);
-      silentSince = undefined;
+      unreachableSince = undefined;
       if (!state.running) return await log.finish(state.exit);
-      if (onLog) await log.tell();
+      if (onLog) await log.passOnNewLines();
     } catch (error) {
-      if (silentSince === undefined) onLog?.(`${node} does not answer; waiting for it`);
-      silentSince ??= clock.now();
-      if (!passing(error)) throw lost(upid, error);
-      if (clock.now() - silentSince >= patience.tolerance) throw lost(upid, error);
+      if (unreachableSince === undefined) onLog?.(`${node} does not answer; waiting for it`);
+      unreachableSince ??= clock.now();
+      if (!isTemporary(error)) throw lostTaskError(upid, error);
+      if (clock.now() - unreachableSince >= patience.tolerance) throw lostTaskError(upid, error);
     }
-    await clock.wait(pause, client.closing);
-    pause = Math.min(pause * 1.5, patience.longest);
+    await clock.wait(pauseMs, client.closing);
+    pauseMs = Math.min(pauseMs * 1.5, patience.longest);
   }
 }
 
-/** How a task ended whose exit status is known already. */
+/** This reads the log of a task whose exit status is known already. */
 export const endOf = (client: Asker, upid: string, exit: string): Promise<TaskEnd> =>
   new LogReader(client, upid).finish(exit);
 
 /** The node may come back, and a task just started may not be known yet (400 `no such task`). */
-const passing = (error: unknown) =>
+const isTemporary = (error: unknown) =>
   error instanceof Failed && (error.failure.kind === 'unavailable' || error.failure.kind === 'not-found');
 
 /** Whatever stops us from following, the task goes on without us. */
-function lost(upid: string, error: unknown): unknown {
+function lostTaskError(upid: string, error: unknown): unknown {
   if (!(error instanceof Failed)) return error;
   const { failure } = error;
   return new Failed(
@@ -86,9 +89,9 @@ function lost(upid: string, error: unknown): unknown {
   );
 }
 
-function needUpid(upid: string): Upid {
-  const read = readUpid(upid);
-  if (read) return read;
+function requireUpid(upid: string): Upid {
+  const task = readUpid(upid);
+  if (task) return task;
   return fail('internal', {
     what: 'the task cannot be followed',
     why: `${JSON.stringify(upid.slice(0, 100))} is not a UPID`,
@@ -100,29 +103,29 @@ function needUpid(upid: string): Upid {
 /** The restore of a VM then speaks of half restored disks, also where it has touched none (qemu-server 9.2, source). */
 const AFTER_EVERY_ERROR = 'error before or during data restore';
 
-/** Reads a log from the front, as far as somebody listens, and its end in any case. */
+/** This reads a log from the front, as far as somebody listens, and its end in any case. */
 class LogReader {
   readonly #client: Asker;
   readonly #node: string;
   readonly #upid: string;
   readonly #onLog: ((line: string) => void) | undefined;
-  readonly #moving: MigrationLog | undefined;
+  readonly #migration: MigrationLog | undefined;
   readonly #findings = new TaskFindings();
-  #next = 0;
-  #total = 0;
+  #nextLine = 0;
+  #totalLines = 0;
   #tail: string[] = [];
 
   constructor(client: Asker, upid: string, onLog?: (line: string) => void) {
-    const { node, type } = needUpid(upid);
+    const { node, type } = requireUpid(upid);
     this.#client = client;
     this.#node = node;
     this.#upid = upid;
     this.#onLog = onLog;
-    this.#moving = /^(vz|q)migrate$/.test(type) ? new MigrationLog() : undefined;
+    this.#migration = /^(vz|q)migrate$/.test(type) ? new MigrationLog() : undefined;
   }
 
-  /** News for the listener; what cannot be read now is read at the end, which also says so. */
-  async tell(): Promise<void> {
+  /** The listener gets the new lines. What cannot be read now is read at the end, which also says so. */
+  async passOnNewLines(): Promise<void> {
     try {
       await this.#catchUp();
     } catch (error) {
@@ -131,13 +134,13 @@ class LogReader {
   }
 
   async #catchUp(): Promise<void> {
-    for (let page = 0; page < pagesPerLook; page++) if ((await this.#page()) < pageLines) return;
+    for (let page = 0; page < PAGES_PER_POLL; page++) if ((await this.#readPage()) < PAGE_LINES) return;
   }
 
   async finish(exit: string): Promise<TaskEnd> {
     const unread = await this.#readToEnd();
     const ok = succeeded(exit);
-    const result = this.#moving?.result();
+    const result = this.#migration?.result();
     return {
       ok,
       warnings: Number(/^WARNINGS: (\d+)$/.exec(exit)?.[1] ?? 0),
@@ -146,7 +149,7 @@ class LogReader {
       log: [...this.#tail, ...unread],
       warned: this.#findings.warnings,
       cause: ok ? [] : [...this.#findings.cause(exit), ...unread],
-      ...(result === undefined ? {} : { result }),
+      result,
     };
   }
 
@@ -154,9 +157,9 @@ class LogReader {
   async #readToEnd(): Promise<readonly string[]> {
     try {
       await this.#catchUp();
-      if (this.#total > this.#next) {
-        this.#next = Math.max(this.#next, this.#total - pageLines);
-        await this.#page();
+      if (this.#totalLines > this.#nextLine) {
+        this.#nextLine = Math.max(this.#nextLine, this.#totalLines - PAGE_LINES);
+        await this.#readPage();
       }
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
@@ -165,31 +168,32 @@ class LogReader {
     return [];
   }
 
-  async #page(): Promise<number> {
-    const page = await this.#lines(this.#next, pageLines);
-    this.#next += page.length;
+  async #readPage(): Promise<number> {
+    const page = await this.#fetchLines(this.#nextLine, PAGE_LINES);
+    this.#nextLine += page.length;
     const lines = page.filter((line) => !line.startsWith(AFTER_EVERY_ERROR));
-    this.#tail = [...this.#tail, ...lines].slice(-tailLines);
+    this.#tail = [...this.#tail, ...lines].slice(-TAIL_LINES);
     for (const line of lines) {
       this.#onLog?.(line);
-      this.#moving?.hear(line);
+      this.#migration?.hear(line);
       this.#findings.hear(line);
     }
     return page.length;
   }
 
-  async #lines(start: number, limit: number): Promise<string[]> {
+  async #fetchLines(start: number, limit: number): Promise<string[]> {
     const read = reads.taskLog(this.#node, this.#upid, start, limit);
     const { data, total } = await this.#client.get(read);
     const rows = readAs(TaskLog, data, this.#client.attempt(read));
-    // Nothing logged is one line `no content`.
-    this.#total = num.safeParse(total).data ?? 0;
-    const empty = rows.length === 1 && rows[0]?.t === 'no content' && this.#total <= 1;
-    return empty ? [] : rows.map((row) => withoutRawSecret(row.t ?? '').slice(0, 1_000));
+    this.#totalLines = num.safeParse(total).data ?? 0;
+    // An empty log has one line, `no content`.
+    const isEmpty = rows.length === 1 && rows[0]?.t === 'no content' && this.#totalLines <= 1;
+    if (isEmpty) return [];
+    return rows.map((row) => withoutRawSecret(row.t ?? '').slice(0, 1_000));
   }
 }
 
-/** A task of ours: same token, right guest, begun no earlier than `sinceMs` (our clock, skew already taken off). */
+/** A task is ours when it has our token and the right guest, and began no earlier than `sinceMs` by its node's clock. */
 export const ourTasks = (
   client: Asker,
   node: string,
@@ -198,7 +202,7 @@ export const ourTasks = (
   sinceMs: number,
 ): Promise<readonly string[]> => tasksOf(client, node, vmid, types, sinceMs, client.tokenId);
 
-/** The newest first, of anybody whose tasks we may see, or of `who` alone. */
+/** This lists UPIDs, the newest first, of anybody whose tasks we may see, or of `who` alone. */
 export async function tasksOf(
   client: Asker,
   node: string,
@@ -207,13 +211,16 @@ export async function tasksOf(
   sinceMs: number,
   who?: string,
 ): Promise<readonly string[]> {
-  const since = Math.max(0, Math.floor(sinceMs / 1_000));
+  const since = Math.max(0, Math.floor(toSeconds(sinceMs)));
   const read = reads.tasks(node, vmid, since);
-  const rows = readAs(Tasks, (await client.get(read)).data, client.attempt(read));
-  return rows
-    .map((row) => ({ text: row.upid ?? '', upid: readUpid(row.upid) }))
-    .filter(({ upid }) => upid && (who === undefined || upid.who === who) && upid.id === String(vmid))
-    .filter(({ upid }) => types.includes(upid!.type) && upid!.start >= since)
-    .sort((a, b) => b.upid!.start - a.upid!.start)
-    .map(({ text }) => text);
+  const rows = await fetchAnswer(client, read, Tasks);
+  const tasks: { upid: string; start: number }[] = [];
+  for (const { upid } of rows) {
+    const task = readUpid(upid);
+    if (upid === undefined || !task) continue;
+    if (who !== undefined && task.who !== who) continue;
+    if (task.id === String(vmid) && types.includes(task.type) && task.start >= since)
+      tasks.push({ upid, start: task.start });
+  }
+  return tasks.sort((a, b) => b.start - a.start).map(({ upid }) => upid);
 }

@@ -1,12 +1,16 @@
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { buildConnector } from 'undici';
 import { fail } from '../../src/core/failure.ts';
+import { MINUTE, toMs } from '../../src/core/time-units.ts';
 
-/** How we know that we talk to the right server. Neither field: the system's certificate authorities. */
+/** This says how the right server is recognised. With neither field, the system's certificate authorities decide. */
 export interface Trust {
-  /** SHA-256 of the server's certificate, `AA:BB…` or plain hex; one of them must match. */
+  /** Each is a SHA-256 of the server's certificate, as `AA:BB…` or plain hex. One of them must match. */
   readonly fingerprints?: readonly string[];
-  /** PEM. With fingerprints as well, both must hold. Outlives the leaf certificate, which Proxmox renews two weeks before its end. */
+  /**
+   * The authority is given as PEM. With fingerprints as well, both must hold. It outlives the leaf certificate, which
+   * Proxmox renews two weeks before its end.
+   */
   readonly ca?: string;
 }
 
@@ -32,7 +36,7 @@ export class PinMismatch extends NotConnected {
   }
 }
 
-/** `aa:bb…`, `SHA256:aabb…` or hex → `AA:BB:…`; throws Failed bad-input for anything else. */
+/** This turns `aa:bb…`, `SHA256:aabb…` or hex into `AA:BB:…`, and throws Failed (bad-input) for anything else. */
 function readFingerprint(text: string): string {
   const hex = text
     .trim()
@@ -48,51 +52,51 @@ function readFingerprint(text: string): string {
   return hex.match(/../g)?.join(':') ?? hex;
 }
 
-/** Milliseconds after which a server has to show its certificate again. */
-const RESUMED_FOR = 600_000;
+/** After this time a server has to show its certificate again. */
+const SESSION_LIFETIME_MS = toMs(10 * MINUTE);
 
 /**
- * Opens verified TLS connections. undici hands a request to the socket only after the callback, so a certificate
- * that does not match is refused before the token can be sent. A resumed handshake shows no certificate: only sessions
- * of a connection that was verified are offered, to the same address. Every error is a {@link NotConnected}.
+ * The connector opens verified TLS connections. undici hands a request to the socket only after the callback, so a
+ * certificate that does not match is refused before the token can be sent. A resumed handshake shows no certificate:
+ * only sessions of a connection that was verified are offered, to the same address. Every error is a {@link
+ * NotConnected}.
  */
 export function connectorFor(trust: Trust, timeoutMs: number): buildConnector.connector {
   const pins = (trust.fingerprints ?? []).map(readFingerprint);
   const pinned = pins.length > 0;
-  const common = {
-    allowH2: false,
-    timeout: timeoutMs,
-    maxCachedSessions: 0,
+  const common = { allowH2: false, timeout: timeoutMs, maxCachedSessions: 0 };
+  if (pinned) {
     // With a pin alone the chain and the name prove nothing more: the certificate itself is what we know.
-    ...(pinned ? { rejectUnauthorized: trust.ca !== undefined, checkServerIdentity: () => undefined } : {}),
-  };
+    Object.assign(common, { rejectUnauthorized: trust.ca !== undefined, checkServerIdentity: () => undefined });
+  }
   let secureContext: SecureContext | undefined;
   const sessions = new Map<string, { readonly session: Buffer; readonly until: number }>();
   return (options, callback) => {
     secureContext ??= createSecureContext({ ca: trust.ca ?? (pinned ? [] : undefined) });
     const address = `${options.hostname}:${options.port}`;
     if ((sessions.get(address)?.until ?? 0) < performance.now()) sessions.delete(address);
-    const kept = sessions.get(address);
-    buildConnector({ ...common, secureContext, session: kept?.session })(options, (error, opened) => {
+    const cached = sessions.get(address);
+    buildConnector({ ...common, secureContext, session: cached?.session })(options, (error, opened) => {
       if (error) {
         sessions.delete(address);
         return callback(new NotConnected(error), null);
       }
       const socket = opened as TLSSocket;
-      const resumed = kept && socket.isSessionReused() ? kept : undefined;
-      const wrong = pinned && !resumed ? mismatch(pins, socket) : undefined;
-      if (wrong) {
+      const resumed = cached && socket.isSessionReused() ? cached : undefined;
+      const mismatch = pinned && !resumed ? checkPins(pins, socket) : undefined;
+      if (mismatch) {
         socket.destroy();
-        return callback(wrong, null);
+        return callback(mismatch, null);
       }
-      const until = resumed?.until ?? performance.now() + RESUMED_FOR;
+      const until = resumed?.until ?? performance.now() + SESSION_LIFETIME_MS;
       socket.once('session', (session) => sessions.set(address, { session, until }));
       callback(null, socket);
     });
   };
 }
 
-function mismatch(pins: readonly string[], socket: TLSSocket): PinMismatch | undefined {
+function checkPins(pins: readonly string[], socket: TLSSocket): PinMismatch | undefined {
   const seen = socket.getPeerX509Certificate()?.fingerprint256 ?? 'no certificate';
-  return pins.includes(seen) ? undefined : new PinMismatch(pins, seen);
+  if (pins.includes(seen)) return undefined;
+  return new PinMismatch(pins, seen);
 }

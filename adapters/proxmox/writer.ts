@@ -11,7 +11,7 @@ import { followTask, type Patience } from './tasks.ts';
 
 const WITHOUT_TASK = /\/schedule_now$|^\/nodes\/[^/]+\/status$/;
 
-/** The only thing that changes a cluster. Remembers nothing: what happened is told by answers, tasks and probes. */
+/** Only this class changes a cluster. It remembers nothing: answers, tasks and probes say what happened. */
 export class ClusterWriter implements Cluster {
   readonly name: string;
   readonly #client: Client;
@@ -26,15 +26,16 @@ export class ClusterWriter implements Cluster {
   }
 
   /**
-   * Success without a UPID is normal: most PUT and DELETE answer null. But what we POST or DELETE below
-   * a node is the work of a task, but for `schedule_now` and the power of the node: without its name nobody knows whether it has ended, so the call is in doubt.
+   * Success without a UPID is normal: most PUT and DELETE answer null. But what we POST or DELETE below a node is the
+   * work of a task, except for `schedule_now` and the power of the node. Without its UPID nobody knows whether that task
+   * has ended, so the call is in doubt.
    */
   async send(call: Effect): Promise<Answer> {
-    if (!isApiCall(call)) throw misled(this.name);
+    if (!isApiCall(call)) throw notAnApiCallError(this.name);
     if (call.members) return changeMembers(this.#client, call, call.members);
     const { data } = await this.#client.send(call);
     if (readUpid(data)) return { upid: data as string };
-    if (data === 'OK' && call.path.endsWith('/vzdump')) nothingThere(this.name, call);
+    if (data === 'OK' && call.path.endsWith('/vzdump')) failAsNotBackedUp(this.name, call);
     if (call.method !== 'PUT' && call.path.startsWith('/nodes/') && !WITHOUT_TASK.test(call.path)) {
       fail('in-doubt', {
         what: `${this.name}: ${call.method} ${call.path} was accepted`,
@@ -56,7 +57,7 @@ export class ClusterWriter implements Cluster {
 }
 
 /** vzdump answers `OK` and no task when no guest of the list is on that node; nothing was done. */
-function nothingThere(cluster: string, { path, params }: Call): never {
+function failAsNotBackedUp(cluster: string, { path, params }: Call): never {
   return fail('refused', {
     what: `${cluster}: nothing was backed up`,
     why: `guest ${asText(params['vmid'])} is not on ${path.split('/')[2] ?? 'its node'} any more`,
@@ -65,7 +66,7 @@ function nothingThere(cluster: string, { path, params }: Call): never {
   });
 }
 
-function misled(cluster: string): Failed {
+function notAnApiCallError(cluster: string): Failed {
   return new Failed(
     failure('internal', {
       what: `${cluster}: nothing was sent`,

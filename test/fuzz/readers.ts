@@ -295,7 +295,7 @@ export const readers: Readonly<Record<string, Reader>> = {
     if (states.success) states.data.map(stateFrom);
     const snapshots = proxmox.SnapshotRows.safeParse(data);
     if (snapshots.success) snapshotsFrom(snapshots.data);
-    const config = proxmox.GuestConfig.safeParse(data);
+    const config = proxmox.GuestConfigAnswer.safeParse(data);
     if (config.success) [macOf(config.data), fromConfig(config.data)];
     refused(attempt, { status: 500, reason: JSON.stringify(data) ?? '', body: data });
   }),

@@ -25,20 +25,20 @@ import { rolledBack, snapshotExists, snapshotGone } from './snapshot.ts';
 import { templateThere } from './template.ts';
 
 /**
- * Finds out what became of a call. One look each: right after a lost answer nothing may be visible yet, for any
- * length of time (docs/proxmox-behaviour.md), so `absent` is what was seen and no proof; the caller repeats or gives up.
- * Never throws for what Proxmox or the network does: what cannot be told is `unknown`.
+ * A probe finds out what became of a call, and checks only once. Right after a lost answer nothing may be visible yet,
+ * for any length of time (docs/proxmox-behaviour.md). So `absent` is no proof, and the caller repeats or gives up.
+ * A probe never throws for what Proxmox or the network does: it answers `unknown` then.
  */
 export async function probe(client: Asker, clock: Clock, wanted: Probe, trace: Trace): Promise<ProbeAnswer> {
   try {
-    return await ask(client, clock, wanted, { ...trace, now: clock.now() });
+    return await runProbe(client, clock, wanted, { ...trace, now: clock.now() });
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     return { state: 'unknown', evidence: `${error.failure.what}: ${error.failure.why}`, silent: true };
   }
 }
 
-function ask(client: Asker, clock: Clock, wanted: Probe, trace: Timed): Promise<ProbeAnswer> {
+function runProbe(client: Asker, clock: Clock, wanted: Probe, trace: Timed): Promise<ProbeAnswer> {
   switch (wanted.kind) {
     case 'ct-created':
       return ctCreated(client, wanted, trace);

@@ -1,36 +1,40 @@
 import type { Clock } from '../../../src/core/clock.ts';
 import type { ClusterReader, Guest, HaService, ProbeAnswer } from '../../../src/core/cluster.ts';
 import { haGaveUp, haServiceFor } from '../../../src/core/ha.ts';
-import type { Probe } from '../../../src/core/plan.ts';
 import { needsOf } from '../../../src/core/pve/node-leaves.ts';
 import { isOnItsWay, type StillThere, stillThere, whyStillThere } from '../../../src/core/pve/still-there.ts';
 import type { Asker } from '../client.ts';
 import { View } from '../reader.ts';
-import { answer, sinceOn, type Timed, unlessSilent } from './lookups.ts';
+import type { ProbeOfKind } from './evidence.ts';
+import { answer, guestTaskType, sinceOn, type Timed, unlessSilent } from './lookups.ts';
 import { failedMove } from './migration.ts';
 
-type Asked = Extract<Probe, { readonly kind: 'node-empty' }>;
-
 /** A guest on its way counts on both sides: it has not left before it has arrived. */
-export async function nodeEmpty(client: Asker, clock: Clock, asked: Asked, trace: Timed): Promise<ProbeAnswer> {
-  const { node, spare, arrive = [] } = asked;
+export async function nodeEmpty(
+  client: Asker,
+  clock: Clock,
+  wanted: ProbeOfKind<'node-empty'>,
+  trace: Timed,
+): Promise<ProbeAnswer> {
+  const { node, spare, arrive = [] } = wanted;
   const reader = new View(client, clock, new Map());
-  const [guests, services, own] = await Promise.all([
+  const [guests, services, guestsAsNodeSays] = await Promise.all([
     reader.guests(),
     reader.haServices(),
     unlessSilent(reader.guestsOf(node)),
   ]);
-  const there = stillThere(own ?? guests.filter((guest) => guest.node === node), services);
+  const remaining = stillThere(guestsAsNodeSays ?? guests.filter((guest) => guest.node === node), services);
   // The maintenance moves only HA's guests. Waiting for any other would take hours, so the last check names it.
-  const awaited = spare ? there : there.filter(({ guest }) => haLooksAfter(guest, services));
-  if (awaited.length > 0) return answer('absent', await whyHere(client, node, awaited, trace));
+  const awaited = spare ? remaining : remaining.filter(({ guest }) => isMovedByHa(guest, services));
+  if (awaited.length > 0) return answer('absent', await explainRemaining(client, node, awaited, trace));
   const expected = guests.filter(({ vmid }) => arrive.includes(vmid));
   const missing = await notArrived(expected, services, reader);
   if (missing) return missing;
-  return spare ? mayGoOff(node, reader) : inMaintenance(node, reader);
+  if (spare) return checkMayGoOff(node, reader);
+  return checkMaintenance(node, reader);
 }
 
-function haLooksAfter(guest: Guest, services: readonly HaService[]): boolean {
+function isMovedByHa(guest: Guest, services: readonly HaService[]): boolean {
   const service = haServiceFor(guest, services);
   return service !== undefined && !haGaveUp(service);
 }
@@ -47,27 +51,27 @@ export async function notArrived(
     if (haServiceFor(guest, services)?.requested !== 'started') return false;
     return (await unlessSilent(reader.guestDetail(guest)))?.status !== 'running';
   };
-  const found = await Promise.all(guests.map(isDown));
-  const down = guests.filter((_, at) => found[at]);
+  const downStates = await Promise.all(guests.map(isDown));
+  const down = guests.filter((_, index) => downStates[index]);
   if (down.length === 0) return undefined;
-  const says = down
-    .map(
-      (guest) =>
-        `${list([guest])} ${isOnItsWay(guest, services) ? 'is still being moved' : `does not run on ${guest.node}`}`,
-    )
-    .join('; ');
-  const isLost = down.some((guest) => haGaveUp(haServiceFor(guest, services)));
-  return { ...answer('absent', says), ...(isLost ? { gaveUp: `${says}: HA gave up (state "error")` } : {}) };
+  const describe = (guest: Guest) => {
+    if (isOnItsWay(guest, services)) return `${list([guest])} is still being moved`;
+    return `${list([guest])} does not run on ${guest.node}`;
+  };
+  const evidence = down.map(describe).join('; ');
+  const absent = answer('absent', evidence);
+  if (!down.some((guest) => haGaveUp(haServiceFor(guest, services)))) return absent;
+  return { ...absent, gaveUp: `${evidence}: HA gave up (state "error")` };
 }
 
 /** The order alone proves nothing: a manager that is disarmed ignores it (PVE 9.2). */
-async function inMaintenance(node: string, reader: ClusterReader): Promise<ProbeAnswer> {
+async function checkMaintenance(node: string, reader: ClusterReader): Promise<ProbeAnswer> {
   const { hastate = 'online' } = (await reader.nodes()).find(({ name }) => name === node) ?? {};
   if (hastate === 'maintenance') return answer('done', `HA runs no guest on ${node}`);
   return answer('absent', `HA has not begun the maintenance of ${node} (state "${hastate}")`);
 }
 
-async function mayGoOff(node: string, reader: ClusterReader): Promise<ProbeAnswer> {
+async function checkMayGoOff(node: string, reader: ClusterReader): Promise<ProbeAnswer> {
   const [guests, services, nodes, membership, ceph] = await Promise.all([
     reader.guests(),
     reader.haServices(),
@@ -83,22 +87,28 @@ async function mayGoOff(node: string, reader: ClusterReader): Promise<ProbeAnswe
   return answer('absent', `${node} is empty, but must NOT go off: ${needs.map(({ why }) => why).join('; ')}`);
 }
 
-/** Of so many guests it is said why their move failed. */
-const TOLD = 3;
+/** At most this many guests are named with the reason why their move failed. */
+const MAX_EXPLAINED = 3;
 
 /** HA tries again and again, and only the tasks of its moves tell what keeps a guest (PVE 9.2, source). */
-async function whyHere(client: Asker, node: string, there: readonly StillThere[], trace: Timed): Promise<string> {
-  const guests = there.map(({ guest }) => guest);
-  const since = await sinceOn(client, node, trace);
-  const failures = guests.slice(0, TOLD).map(async (guest) => {
-    const type = guest.type === 'lxc' ? 'vzmigrate' : 'qmigrate';
-    const why = await unlessSilent(failedMove(client, guest, type, since, { orBefore: true }));
-    return why === undefined ? [] : [`${list([guest])} could not be moved: ${why}`];
+async function explainRemaining(
+  client: Asker,
+  node: string,
+  remaining: readonly StillThere[],
+  trace: Timed,
+): Promise<string> {
+  const guests = remaining.map(({ guest }) => guest);
+  const sinceMs = await sinceOn(client, node, trace);
+  const failures = guests.slice(0, MAX_EXPLAINED).map(async (guest) => {
+    const type = guestTaskType(guest.type, 'migrate');
+    const why = await unlessSilent(failedMove(client, guest, type, sinceMs, { orBefore: true }));
+    if (why === undefined) return [];
+    return [`${list([guest])} could not be moved: ${why}`];
   });
-  const inPassing = there.filter(({ because }) => because !== 'runs');
+  const notRunning = remaining.filter(({ because }) => because !== 'runs');
   return [
     `${list(guests)} still on ${node}`,
-    ...whyStillThere(node, inPassing, list),
+    ...whyStillThere(node, notRunning, list),
     ...(await Promise.all(failures)).flat(),
   ].join('\n');
 }

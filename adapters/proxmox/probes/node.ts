@@ -1,57 +1,62 @@
 import type { Clock } from '../../../src/core/clock.ts';
 import type { ClusterReader, Node, ProbeAnswer } from '../../../src/core/cluster.ts';
-import type { Probe } from '../../../src/core/plan.ts';
 import { readUpid } from '../../../src/core/pve/upid.ts';
+import { MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
 import type { Asker } from '../client.ts';
 import { reads } from '../endpoints.ts';
+import { fetchAnswer } from '../fetch-answer.ts';
 import { View } from '../reader.ts';
-import { readAs, Tasks } from '../schema.ts';
+import { Tasks } from '../schema.ts';
+import type { ProbeOfKind } from './evidence.ts';
 import { answer, sinceOn, type Timed, unlessSilent } from './lookups.ts';
 import { list, notArrived } from './node-empty.ts';
 
-/** Seconds after a boot until a guest that was to start by itself is somebody else's work. */
-const STARTING = 180;
+/** This long after a boot, the probe no longer waits for guests that were to start by themselves. */
+const AUTOSTART_WAIT = 3 * MINUTE;
 /** Uptimes are whole seconds, and 1 at least. */
 const ROUNDED_MS = 1000;
 
-const look = (client: Asker, clock: Clock): ClusterReader => new View(client, clock, new Map());
+const freshReader = (client: Asker, clock: Clock): ClusterReader => new View(client, clock, new Map());
 
 export async function nodePower(
   client: Asker,
   clock: Clock,
-  probe: Extract<Probe, { readonly kind: 'node-power' }>,
+  probe: ProbeOfKind<'node-power'>,
   trace: Timed,
 ): Promise<ProbeAnswer> {
   const { goes, node, sole, want } = probe;
-  const nodes = await (want === 'off' && sole ? unlessGone(client, clock) : look(client, clock).nodes());
+  const takesApiAlong = want === 'off' && sole;
+  const nodes = takesApiAlong ? await nodesUnlessGone(client, clock) : await freshReader(client, clock).nodes();
   if (nodes === undefined) return answer('done', `${node} no longer answers`);
-  const found = nodes.find((one) => one.name === node);
+  const found = nodes.find(({ name }) => name === node);
   if (!found?.online) return answer(want === 'off' ? 'done' : 'absent', `${node} is unreachable`);
-  const seen = await powerOf(found, look(client, clock), probe, trace);
-  const also = goes && (await unlessSilent(alsoDown(client, node, goes, trace)));
-  return also ? { ...seen, result: { also } } : seen;
+  const judged = await judgePower(found, freshReader(client, clock), probe, trace);
+  const also = goes && (await unlessSilent(countUnplannedShutdowns(client, node, goes, trace)));
+  if (!also) return judged;
+  return { ...judged, result: { also } };
 }
 
-async function powerOf(
+async function judgePower(
   { hastate = 'online', name, uptime }: Node,
   reader: ClusterReader,
-  { arrive = [], starts, want }: Extract<Probe, { readonly kind: 'node-power' }>,
+  { arrive = [], starts, want }: ProbeOfKind<'node-power'>,
   { intentAt, now }: Timed,
 ): Promise<ProbeAnswer> {
   if (want === 'off') return answer('absent', `${name} is still up`);
   if (want === 'ready' && hastate !== 'online') return answer('absent', `${name}: state of HA "${hastate}"`);
-  if (want === 'ready') return cameHome(name, arrive, now - intentAt, reader);
-  if (uptime === undefined || now - uptime * 1000 < intentAt - ROUNDED_MS)
+  if (want === 'ready') return checkGuestsReturned(name, arrive, now - intentAt, reader);
+  if (uptime === undefined || now - toMs(uptime) < intentAt - ROUNDED_MS)
     return answer('absent', `${name} has not rebooted`);
   const missing = (await reader.guests()).filter(({ vmid, status }) => starts.includes(vmid) && status !== 'running');
-  if (missing.length > 0 && uptime < STARTING) return answer('absent', `${name} is back, and starts ${list(missing)}`);
+  if (missing.length > 0 && uptime < AUTOSTART_WAIT)
+    return answer('absent', `${name} is back, and starts ${list(missing)}`);
   return answer('done', `${name} is back`);
 }
 
 /** HA begins a move within two of its rounds of 10 s. A guest that it has not touched by then stays where it is. */
-const HA_BEGINS_MS = 60_000;
+const HA_BEGINS_MS = toMs(MINUTE);
 
-async function cameHome(
+async function checkGuestsReturned(
   node: string,
   arrive: readonly number[],
   waitedMs: number,
@@ -68,26 +73,30 @@ async function cameHome(
   return { ...ready, result: { stayed: away.map(({ vmid }) => vmid) } };
 }
 
-/** Its API is silent for a moment also when only that restarts; a node that was told to go off stays silent. */
-const SILENCES = 3;
-const SILENCE_MS = 10_000;
+/** A node is unreachable for a moment also when only its API restarts. One that was told to go off stays so. */
+const TRIES_UNTIL_GONE = 3;
+const RETRY_PAUSE_MS = 10_000;
 
-async function unlessGone(client: Asker, clock: Clock): Promise<readonly Node[] | undefined> {
-  for (let silences = 0; ; ) {
-    const nodes = await unlessSilent(look(client, clock).nodes());
-    silences += 1;
-    if (nodes || silences === SILENCES) return nodes;
-    await clock.wait(SILENCE_MS, client.closing);
+async function nodesUnlessGone(client: Asker, clock: Clock): Promise<readonly Node[] | undefined> {
+  for (let tries = 1; ; tries++) {
+    const nodes = await unlessSilent(freshReader(client, clock).nodes());
+    if (nodes || tries === TRIES_UNTIL_GONE) return nodes;
+    await clock.wait(RETRY_PAUSE_MS, client.closing);
   }
 }
 
 /** A node that goes down shuts each guest down with a task, which it still knows when it is back (PVE 9.2, source). */
-async function alsoDown(client: Asker, node: string, goes: readonly number[], trace: Timed): Promise<number> {
-  const since = Math.floor((await sinceOn(client, node, trace)) / 1000);
+async function countUnplannedShutdowns(
+  client: Asker,
+  node: string,
+  goes: readonly number[],
+  trace: Timed,
+): Promise<number> {
+  const since = Math.floor(toSeconds(await sinceOn(client, node, trace)));
   const vmids = new Set<string>();
   for (const type of ['vzshutdown', 'qmshutdown'] as const) {
     const read = reads.shutdowns(node, since, type);
-    for (const { upid } of readAs(Tasks, (await client.get(read)).data, client.attempt(read))) {
+    for (const { upid } of await fetchAnswer(client, read, Tasks)) {
       const task = readUpid(upid);
       if (task?.type === type && !goes.includes(Number(task.id))) vmids.add(task.id);
     }

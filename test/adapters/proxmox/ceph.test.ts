@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { cephFrom } from '../../../adapters/proxmox/ceph.ts';
-import { CephPools, CephStatus } from '../../../adapters/proxmox/schema.ts';
+import { CephPools, CephStatusAnswer } from '../../../adapters/proxmox/schema.ts';
 import { cephWithout } from '../../../src/core/pve/node-leaves.ts';
 
 /** As `crushtool -d` writes it. */
@@ -37,7 +37,7 @@ rule anywhere {
 `;
 
 const status = (agreeing: readonly string[]) =>
-  CephStatus.parse({
+  CephStatusAnswer.parse({
     quorum_names: agreeing,
     monmap: { num_mons: 3 },
     pgmap: { num_pgs: 33, pgs_by_state: [{ state_name: 'active+clean', count: 33 }] },

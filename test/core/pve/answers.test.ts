@@ -93,7 +93,7 @@ test('unreadable placement groups never make Ceph look healthy', () => {
     osdmap: { num_osds: 3, num_up_osds: 3, num_in_osds: 3 },
     pgmap: { num_pgs: 33, pgs_by_state },
   });
-  expect(cephFrom(schema.CephStatus.parse(status('odd')), [], '').whole).toBe(false);
+  expect(cephFrom(schema.CephStatusAnswer.parse(status('odd')), [], '').whole).toBe(false);
   expect(readStatus(status('odd'))).toBeUndefined();
   expect(readStatus(status(undefined))?.groups).toEqual([]);
 });

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { cephFrom } from '../../../adapters/proxmox/ceph.ts';
-import { CephStatus } from '../../../adapters/proxmox/schema.ts';
+import { CephStatusAnswer } from '../../../adapters/proxmox/schema.ts';
 import { systemReports } from '../../../src/monitoring/detectors/systems/index.ts';
 import { Living } from '../../monitoring/living.ts';
 import { CephDaemons, hasCeph } from './ceph-daemons.ts';
@@ -28,7 +28,7 @@ test.skipIf(!hasCeph)(
           at += 60;
           watch.sees(STATUS, status, at);
           for (const part of parts) expect(JSON.stringify(report())).toContain(part);
-          return cephFrom(CephStatus.parse(status), [], '');
+          return cephFrom(CephStatusAnswer.parse(status), [], '');
         },
         { timeout: 90_000, interval: 500 },
       );
