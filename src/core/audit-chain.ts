@@ -2,34 +2,35 @@ import { createHash, createHmac } from 'node:crypto';
 import { canonical } from './plan.ts';
 import type { AuditEntry } from './request.ts';
 
-/** What makes the audit hold: the hash of a record, its seal, and what it is found by. */
+/** The audit is a chain of records. This file says how a record is hashed, sealed and indexed. */
 
-/** sha256 over every field but the hash and the seal, with sorted keys. */
+/** The SHA-256 of every field of a record except its hash and its seal, with sorted keys. */
 export function linkHash(entry: Omit<AuditEntry, 'hash' | 'seal'>): string {
   const { seq, at, id, kind, who, body, previous } = entry;
   return createHash('sha256').update(canonical({ seq, at, id, kind, who, body, previous })).digest('hex');
 }
 
-/** What is sealed: the hash of a record covers all before it, that of the head also says that nothing follows. */
+/** The text that the seal of a record signs. Its hash covers all earlier records too. */
 export const sealedRecord = ({ hash }: Pick<AuditEntry, 'hash'>): string => `record ${hash}`;
+/** The text that the seal of the head signs. Unlike the seal of a record, it also proves that nothing follows. */
 export const sealedHead = ({ seq, hash }: Head): string => `head ${seq} ${hash}`;
 
-/** Kind of the record that a bot writes before it goes on behind an end its key has not sealed. */
+/** The kind of the record that a bot writes before it continues a chain whose end its own key has not sealed. */
 export const UNPROVEN = 'unproven';
 
-/** Where the chain ends. */
+/** The number and hash of the last record of the chain. */
 export interface Head {
   readonly seq: number;
   readonly hash: string;
 }
 
-/** Seals with a key that the store does not hold, so that whoever can write the store cannot write the audit. */
+/** Seals with a key that is not in the store, so that write access to the store is not enough to forge the audit. */
 export interface Sealer {
-  /** Made just now: nothing can be sealed with it yet. */
+  /** The key was made just now, so no existing record can carry its seal. */
   readonly fresh?: boolean;
-  /** Names the key, and tells nothing of it. */
+  /** It identifies the key without revealing anything about it. */
   readonly id: string;
-  /** `<id>:<hmac>` */
+  /** Returns `<id>:<hmac>`. */
   seal(text: string): string;
 }
 
@@ -38,39 +39,43 @@ export function sealer(key: Buffer): Sealer {
   return { id, seal: (text) => `${id}:${createHmac('sha256', key).update(text).digest('hex')}` };
 }
 
-/** What a record is found by, beside who, when and its request: kept in columns of their own, and checked with the rest. */
+/**
+ * The action and the guest by which a record can be searched, besides its person, time and request. They are stored in
+ * columns of their own, and `audit verify` checks them against the record.
+ */
 export function filedUnder({ body }: Pick<AuditEntry, 'body'>): { action: string | null; guest: string | null } {
   const { command, vmid, options } = body as { command?: unknown; vmid?: unknown; options?: { vmid?: unknown } };
   const guest = vmid ?? options?.vmid;
+  const namesGuest = typeof guest === 'string' || typeof guest === 'number';
   return {
     action: typeof command === 'string' ? filed(command.replaceAll(' ', '.')) : null,
-    guest: typeof guest === 'string' || typeof guest === 'number' ? filed(String(guest)) : null,
+    guest: namesGuest ? filed(String(guest)) : null,
   };
 }
 
-/** PostgreSQL indexes no long texts. */
+/** Normalises a value for those columns. It is cut because PostgreSQL cannot index long texts. */
 export const filed = (text: string): string => text.trim().toLowerCase().slice(0, 100);
 
-/** What to look for; newest first. */
+/** A search in the audit. Results come newest first. */
 export interface AuditFilter {
-  /** Person id. */
+  /** The id of a person. */
   readonly who?: string;
-  /** Numbers, or names as they were typed. */
+  /** Each is a vmid, or a name as it was typed. */
   readonly guests?: readonly string[];
-  /** `ct.destroy` */
+  /** An action such as `ct.destroy`. */
   readonly action?: string;
-  /** Epoch milliseconds; `until` itself is left out. */
+  /** Both are epoch milliseconds. A record written exactly at `until` is left out. */
   readonly since?: number;
   readonly until?: number;
-  /** Only the newest that fits of all records joined by one id. */
+  /** Of all matching records that share one id, only the newest is returned. */
   readonly onePerId?: boolean;
   readonly limit: number;
   readonly skip?: number;
 }
 
-/** Reads the chain and nothing else; the bot may run beside it. */
+/** Reads only the audit chain. It is safe to use while the bot runs. */
 export interface AuditReader {
-  /** In order of seq; `filed`: the record is found under what it says. */
+  /** Returns records in order of `seq`. `filed` is true when the index columns of a record match its content. */
   page(after: number, limit?: number): Promise<readonly { readonly entry: AuditEntry; readonly filed: boolean }[]>;
   head(): Promise<Head & { readonly seal: string }>;
   close(): Promise<void>;

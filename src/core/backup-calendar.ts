@@ -3,85 +3,114 @@ import { type BackupNights, KEPT } from './backup-nights.ts';
 import type { BackupCalendar, Nights } from './picture.ts';
 import { count } from './text/format.ts';
 
-/** The last nights of backups as people see them: as a picture, and in words. */
+/** Shows the recent nights of backups to people, as a picture and in words. */
 
-const SHOWN = KEPT - 1;
+const NIGHTS_SHOWN = KEPT - 1;
 
 export interface GuestNights {
   readonly vmid: number;
-  /** `103 nutrition` */
+  /** The vmid with the guest's name: `103 nutrition`. */
   readonly name: string;
   readonly nights: Nights;
 }
 
-/** The last 30 nights of these guests, those that went worst first; of late counts more. */
+/** The last 30 nights of these guests. The guest whose backups went worst comes first, and recent nights weigh more. */
 export function lastNights(
-  { last, guests: known }: BackupNights,
+  { last, guests: nightsByVmid }: BackupNights,
   guests: readonly { readonly vmid: number; readonly name?: string }[],
 ): { readonly last: string; readonly guests: readonly GuestNights[] } {
-  const all = guests.map(({ vmid, name }) => ({
+  const rows = guests.map(({ vmid, name }) => ({
     vmid,
     name: name ? `${vmid} ${name}` : `${vmid}`,
-    nights: (known[vmid] ?? '').padStart(KEPT),
+    nights: (nightsByVmid[vmid] ?? '').padStart(KEPT),
   }));
-  const hasBegun = all.some(({ nights }) => !nights.endsWith(' '));
-  const shown = all.map((one) => ({ ...one, nights: hasBegun ? one.nights.slice(1) : one.nights.slice(0, SHOWN) }));
+
+  const newestNightHasResults = rows.some(({ nights }) => !nights.endsWith(' '));
+  if (newestNightHasResults) {
+    return { last, guests: worstFirst(rows.map((row) => ({ ...row, nights: row.nights.slice(1) }))) };
+  }
   return {
-    last: hasBegun ? last : dayBefore(last, 1).toISODate()!,
-    guests: shown.sort((a, b) => badness(b.nights) - badness(a.nights) || a.vmid - b.vmid),
+    // `last` is always an ISO date, so the day before it is valid.
+    last: daysBefore(last, 1).toISODate()!,
+    guests: worstFirst(rows.map((row) => ({ ...row, nights: row.nights.slice(0, NIGHTS_SHOWN) }))),
   };
 }
 
-const WEIGHT: Readonly<Record<string, number>> = { x: 3, '-': 2, w: 0.5 };
-const badness = (nights: Nights): number =>
-  [...nights].reduce((sum, night, n) => sum + (WEIGHT[night] ?? 0) * (n + 1), 0);
+function worstFirst(guests: readonly GuestNights[]): readonly GuestNights[] {
+  return guests.toSorted((a, b) => badness(b.nights) - badness(a.nights) || a.vmid - b.vmid);
+}
 
-/** Guests that a picture shows before it says how many are left out. */
-const ROWS = 20;
+const WEIGHT_BY_CODE: Readonly<Record<string, number>> = { x: 3, '-': 2, w: 0.5 };
+
+function badness(nights: Nights): number {
+  return [...nights].reduce((sum, code, index) => sum + (WEIGHT_BY_CODE[code] ?? 0) * (index + 1), 0);
+}
+
+/** A picture shows this many guests, and says how many more there are. */
+const MAX_ROWS = 20;
 
 export const calendarPicture = ({ last, guests }: ReturnType<typeof lastNights>): BackupCalendar => ({
   kind: 'backup-calendar',
-  alt: inWords(guests, last),
+  alt: describeCalendar(guests, last),
   last,
-  rows: guests.slice(0, ROWS).map(({ name, nights }) => ({ name, nights })),
-  left: Math.max(0, guests.length - ROWS),
+  rows: guests.slice(0, MAX_ROWS).map(({ name, nights }) => ({ name, nights })),
+  left: Math.max(0, guests.length - MAX_ROWS),
 });
 
-/** Guests that the words name: Discord takes about a thousand characters. */
-const NAMED = 8;
+/** The description names no more guests than this, because Discord takes only about a thousand characters. */
+const MAX_NAMED_GUESTS = 8;
 
-function inWords(guests: readonly GuestNights[], last: string): string {
+function describeCalendar(guests: readonly GuestNights[], last: string): string {
   const isFine = ({ nights }: GuestNights) => /^ *f+ *$/.test(nights);
-  const unknown = guests.filter(({ nights }) => nights.trim() === '').length;
-  const fine = guests.filter(isFine).length;
-  const others = guests.filter((guest) => guest.nights.trim() !== '' && !isFine(guest));
-  return [
-    `Backups of ${count(guests.length, 'guest')}, ${dayText(last, SHOWN - 1)} to ${dayText(last, 0)}.`,
-    ...others.slice(0, NAMED).map(({ name, nights }) => `${name}: ${nightsInWords(nights, last)}.`),
-    ...(others.length > NAMED ? [`${count(others.length - NAMED, 'more guest')} not fine every night.`] : []),
-    ...(fine > 0 ? [`Fine as far as known: ${count(fine, 'guest')}.`] : []),
-    ...(unknown > 0 ? [`Not known: ${count(unknown, 'guest')}.`] : []),
-  ].join(' ');
+  const isUnknown = ({ nights }: GuestNights) => nights.trim() === '';
+  const fineCount = guests.filter(isFine).length;
+  const unknownCount = guests.filter(isUnknown).length;
+  const troubled = guests.filter((guest) => !isUnknown(guest) && !isFine(guest));
+  const unnamedCount = troubled.length - MAX_NAMED_GUESTS;
+
+  const sentences = [
+    `Backups of ${count(guests.length, 'guest')}, ${formatDay(last, NIGHTS_SHOWN - 1)} to ${formatDay(last, 0)}.`,
+  ];
+  for (const { name, nights } of troubled.slice(0, MAX_NAMED_GUESTS)) {
+    sentences.push(`${name}: ${describeBadNights(nights, last)}.`);
+  }
+  if (unnamedCount > 0) sentences.push(`${count(unnamedCount, 'more guest')} not fine every night.`);
+  if (fineCount > 0) sentences.push(`Fine as far as known: ${count(fineCount, 'guest')}.`);
+  if (unknownCount > 0) sentences.push(`Not known: ${count(unknownCount, 'guest')}.`);
+  return sentences.join(' ');
 }
 
-const MEANING = [
+const BAD_NIGHT_LABELS = [
   ['x', 'FAILED'],
   ['-', 'no backup'],
   ['w', 'warnings'],
 ] as const;
-const RUNS = 3;
+const MAX_NAMED_STREAKS = 3;
 
-/** `FAILED 21 Dec to 23 Dec; warnings 2 Dec`. */
-function nightsInWords(nights: Nights, last: string): string {
-  return MEANING.flatMap(([night, says]) => {
-    const runs = [...nights.matchAll(new RegExp(`${night}+`, 'g'))].map(({ index, 0: run }) => {
-      const ago = nights.length - 1 - index;
-      return run.length === 1 ? dayText(last, ago) : `${dayText(last, ago)} to ${dayText(last, ago - run.length + 1)}`;
-    });
-    const before = runs.length > RUNS ? `, ${runs.length - RUNS} times before` : '';
-    return runs.length === 0 ? [] : [`${says} ${runs.slice(-RUNS).join(', ')}${before}`];
-  }).join('; ');
+/** Gives a text such as `FAILED 21 Dec to 23 Dec; warnings 2 Dec`. */
+function describeBadNights(nights: Nights, last: string): string {
+  const parts: string[] = [];
+  for (const [code, label] of BAD_NIGHT_LABELS) {
+    const streaks = describeStreaks(nights, code, last);
+    if (streaks.length === 0) continue;
+    let part = `${label} ${streaks.slice(-MAX_NAMED_STREAKS).join(', ')}`;
+    if (streaks.length > MAX_NAMED_STREAKS) part += `, ${streaks.length - MAX_NAMED_STREAKS} times before`;
+    parts.push(part);
+  }
+  return parts.join('; ');
 }
 
-const dayBefore = (day: string, days: number): DateTime => DateTime.fromISO(day, { zone: 'utc' }).minus({ days });
-const dayText = (last: string, ago: number): string => dayBefore(last, ago).toFormat('d LLL', { locale: 'en-US' });
+/** The dates of each unbroken series of nights that have this code, oldest first. */
+function describeStreaks(nights: Nights, code: string, last: string): readonly string[] {
+  return [...nights.matchAll(new RegExp(`${code}+`, 'g'))].map(({ index, 0: streak }) => {
+    const daysAgo = nights.length - 1 - index;
+    const firstDay = formatDay(last, daysAgo);
+    if (streak.length === 1) return firstDay;
+    return `${firstDay} to ${formatDay(last, daysAgo - streak.length + 1)}`;
+  });
+}
+
+const daysBefore = (day: string, days: number): DateTime => DateTime.fromISO(day, { zone: 'utc' }).minus({ days });
+
+const formatDay = (last: string, daysAgo: number): string =>
+  daysBefore(last, daysAgo).toFormat('d LLL', { locale: 'en-US' });

@@ -1,56 +1,64 @@
 import { DateTime } from 'luxon';
 import type { Nights } from './picture.ts';
+import { DAY, toMs } from './time-units.ts';
 
-/** How the backups of each guest went, night by night. A night is called after its morning, and lasts from noon to noon. */
+/**
+ * How the backups of each guest went, night by night. A night lasts from noon to noon, and has the date of its morning.
+ */
 
-/** One more than the calendar shows: in the afternoon the next night has begun, and nothing is known of it. */
+/**
+ * This is one more than the calendar shows, because in the afternoon the next night has begun and has no results yet.
+ */
 export const KEPT = 31;
-const DAY = 86_400_000;
 
 export interface BackupNights {
-  /** The newest night: `2026-12-23`. */
+  /** The date of the newest night: `2026-12-23`. */
   readonly last: string;
-  /** By vmid: 31 of them, the newest last. */
+  /** The last 31 nights of each guest, by vmid. The newest comes last. */
   readonly guests: Readonly<Record<number, Nights>>;
 }
 
-/** What came of one night, as in {@link Nights}. */
+/** The result of one guest in one night. {@link NightCodes} explains the letters. */
 export interface NightResult {
   readonly vmid: number;
   readonly night: string;
   readonly result: 'f' | 'w' | 'x' | '-';
 }
 
-/** Of a time in epoch milliseconds. */
+/** The date of the night to which a time in epoch milliseconds belongs. */
 export const nightOf = (at: number, zone: string): string =>
   DateTime.fromMillis(at, { zone }).plus({ hours: 12 }).toISODate() ?? '';
 
-const daysFrom = (from: string, to: string): number => Math.round((Date.parse(to) - Date.parse(from)) / DAY);
+const daysBetween = (from: string, to: string): number => Math.round((Date.parse(to) - Date.parse(from)) / toMs(DAY));
 
-/** The same nights, seen from a later one. */
+/** Shifts the nights so that `night` is the newest. A guest with no known night left is dropped. */
 export function movedTo({ last, guests }: BackupNights, night: string): BackupNights {
-  const days = last === '' ? 0 : daysFrom(last, night);
-  if (days <= 0) return { last: last || night, guests };
+  if (last === '') return { last: night, guests };
+  const days = daysBetween(last, night);
+  if (days <= 0) return { last, guests };
+  const newNights = ' '.repeat(Math.min(days, KEPT));
   const moved = Object.entries(guests)
-    .map(([vmid, nights]) => [vmid, `${nights}${' '.repeat(Math.min(days, KEPT))}`.slice(-KEPT)] as const)
+    .map(([vmid, nights]) => [vmid, `${nights}${newNights}`.slice(-KEPT)] as const)
     .filter(([, nights]) => nights.trim() !== '');
   return { last: night, guests: Object.fromEntries(moved) };
 }
 
-/** Results of nights that are too long ago are left out, as are those of nights to come. */
+/** Adds results. Those of nights that are too long ago, or still to come, are left out. */
 export function withResults({ last, guests }: BackupNights, results: readonly NightResult[]): BackupNights {
   const changed: Record<number, Nights> = { ...guests };
   for (const { vmid, night, result } of results) {
-    const at = KEPT - 1 - daysFrom(night, last);
-    if (at < 0 || at >= KEPT) continue;
+    const index = KEPT - 1 - daysBetween(night, last);
+    if (index < 0 || index >= KEPT) continue;
     const nights = (changed[vmid] ?? '').padStart(KEPT);
-    changed[vmid] = `${nights.slice(0, at)}${joined(nights[at]!, result)}${nights.slice(at + 1)}`;
+    const code = combineResults(nights.charAt(index), result);
+    changed[vmid] = `${nights.slice(0, index)}${code}${nights.slice(index + 1)}`;
   }
   return { last, guests: changed };
 }
 
-/** A backup that failed and was made again, or failed on one of two storages, is there, but not without a warning. */
-function joined(before: string, now: string): string {
-  if (before === ' ' || before === '-' || before === now) return now;
-  return now === '-' ? before : 'w';
+/** A backup that failed and was repeated, or failed on only one of two storages, counts as made with a warning. */
+function combineResults(earlier: string, later: string): string {
+  if (earlier === ' ' || earlier === '-' || earlier === later) return later;
+  if (later === '-') return earlier;
+  return 'w';
 }

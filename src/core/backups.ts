@@ -4,120 +4,125 @@ import type { Keep } from './pve/retention.ts';
 export interface Backup {
   readonly volid: string;
   readonly storage: string;
-  /** Epoch seconds. */
+  /** The time of the backup, in epoch seconds. */
   readonly at: number;
   readonly size: number;
   readonly vmid: number;
-  /** No retention deletes it. */
+  /** No retention rule deletes a protected backup. */
   readonly protected: boolean;
-  /** What the last verify on PBS said; undefined: none, or no PBS. */
+  /** The result of the last verification on PBS. It is undefined if there was none, or the storage is not PBS. */
   readonly verified?: 'ok' | 'failed';
-  /** Mostly the name of the guest, as its job writes it. */
+  /** Backup jobs usually write the name of the guest here. */
   readonly notes?: string;
 }
 
-/** A storage for backups, as it is configured: how to find it again without this cluster. */
+/** The configuration of a backup storage, which is enough to find it again without this cluster. */
 export interface BackupPlace {
   readonly id: string;
-  /** `dir`, `nfs`, `cifs`, `pbs` … */
+  /** The storage type of Proxmox: `dir`, `nfs`, `cifs`, `pbs` … */
   readonly type: string;
-  /** By the names that `pvesm add` takes: `server`, `export`, `datastore` … No secret is among them. */
+  /** The keys are those that `pvesm add` takes: `server`, `export`, `datastore` … No secret is among them. */
   readonly settings: Readonly<Record<string, string>>;
-  /** All nodes see the same there. */
+  /** All nodes see the same content. */
   readonly shared: boolean;
-  /** Backups on PBS that nobody can read without the key of this storage. */
+  /** The backups on this PBS cannot be read without the key of the storage. */
   readonly encrypted: boolean;
 }
 
 export interface BackupJob {
   readonly id: string;
   readonly enabled: boolean;
-  /** Calendar event, in the time of the node. */
+  /** A calendar event of Proxmox, in the time zone of the node. */
   readonly schedule: string;
   readonly storage?: string;
   readonly compress?: string;
-  /** Which guests: all (but `exclude`), those of a pool, or these. */
+  /** The job takes all guests except `exclude`, or the guests of `pool`, or those in `vmids`. */
   readonly all: boolean;
   readonly pool?: string;
   readonly vmids: readonly number[];
   readonly exclude: readonly number[];
-  /** Only guests that are on this node when it runs. */
+  /** The job takes only guests that are on this node when it runs. */
   readonly node?: string;
   readonly comment?: string;
-  /** What it keeps of each guest; undefined: as its storage says. */
+  /** The retention for each guest. If it is undefined, that of the storage applies. */
   readonly keep?: Keep;
-  /** It has `remove: 0`, and then deletes nothing, whatever its rule says. */
+  /** The job has `remove: 0`, so it deletes nothing, whatever its retention says. */
   readonly neverPrunes?: true;
-  /** Epoch seconds, as Proxmox reckons it. */
+  /** When Proxmox expects the next run, in epoch seconds. */
   readonly nextRun?: number;
 }
 
 export interface RunningBackup {
   readonly upid: string;
-  /** Undefined: of several guests. */
+  /** It is undefined when the task backs up several guests. */
   readonly vmid?: number;
   readonly ours: boolean;
 }
 
+/** What reading through the archive of a file or folder from a backup has shown. */
 export interface BackupWeight {
   readonly bytes: number;
   readonly sha256: string;
   readonly entries: number;
-  /** Files without content. */
+  /** The number of files without content. */
   readonly empty: number;
-  /** The names below a folder. They are missing where they are too many. */
+  /** The names inside a folder. They are left out when there are too many. */
   readonly below?: readonly string[];
-  /** Of the file or folder itself. */
+  /** The owner and mode of the file or folder itself. */
   readonly owner: { readonly uid: number; readonly gid: number; readonly mode: number };
-  /** It ends as archives do: Proxmox breaks off without a word. */
+  /** The archive has a proper end. Proxmox may break off a download without any error. */
   readonly whole: boolean;
 }
 
 /** A guest as it was when it was backed up. */
 export interface ArchivedGuest {
   readonly name?: string;
-  /** Of net0. */
+  /** The MAC address of net0. */
   readonly mac?: string;
   readonly tags?: readonly string[];
   readonly setup: GuestSetup;
-  /** The `args` of a VM give QEMU a file, device, port or network of the node. They may hold secrets, so only this is kept. */
+  /**
+   * The `args` of a VM give QEMU a file, device, port or network of the node. They may hold secrets, so only this flag
+   * is kept.
+   */
   readonly argsUseNode?: true;
-  /** A VM draws random numbers from the hardware of its node. */
+  /** The VM draws random numbers from the hardware of its node. */
   readonly hardwareRandom?: true;
-  /** Its network cards and disks once more, as a restore has to send them. */
+  /** These repeat the network cards and disks of `setup`, in the form in which a restore has to send them. */
   readonly cards: readonly ArchivedCard[];
   readonly disks: readonly ArchivedDisk[];
 }
 
 export interface ArchivedCard {
-  /** `net0` */
+  /** The key in the configuration, such as `net0`. */
   readonly key: string;
-  /** CIDR, `dhcp` or `manual`; VMs have none here. */
+  /** A CIDR, `dhcp` or `manual`. A VM has none here. */
   readonly ip?: string;
   readonly gateway?: string;
-  /** All the rest, as Proxmox takes it: `name=eth0,bridge=vmbr0`. Neither addresses nor MAC are in it. */
+  /** All other settings, as Proxmox takes them: `name=eth0,bridge=vmbr0`. Addresses and the MAC are not among them. */
   readonly rest: string;
 }
 
 export interface ArchivedDisk {
-  /** `rootfs`, `mp0`, `scsi0` … */
+  /** The key in the configuration: `rootfs`, `mp0`, `scsi0` … */
   readonly key: string;
-  /** Undefined: a folder or device of the node. */
+  /** It is undefined for a folder or device of the node. */
   readonly storage?: string;
   readonly mountpoint?: string;
-  /** Bytes; 0 where it has no limit or none is said, which is also how a restore asks for no limit. */
+  /** The size in bytes. It is 0 if there is no limit or none is written, and a restore asks for no limit with 0 too. */
   readonly size: number;
-  /** The backup holds its data. */
+  /** The backup contains the data of this disk. */
   readonly held: boolean;
-  /** All but volume and size, as Proxmox takes it: `mp=/srv,backup=1`. */
+  /** All settings except volume and size, as Proxmox takes them: `mp=/srv,backup=1`. */
   readonly rest: string;
 }
 
+/** An entry of a folder inside a backup. */
 export interface BackupFile {
   readonly name: string;
   /** `file`, `directory`, `symlink` … */
   readonly type: string;
-  /** Bytes; only of files. */
+  /** The size in bytes. Only files have one. */
   readonly size?: number;
   /** Epoch seconds. */
   readonly mtime?: number;

@@ -1,35 +1,40 @@
 import type { Picture } from './picture.ts';
 
 /**
- * What people see, as plain data. Every string is untrusted plain text: never markup. Renderers escape it,
- * make control and bidi characters visible and cut it to their platform's limits. The order people read: the title says
- * what happened, to what, with its result (it is the push notification); then what it means, one next step, buttons, details.
+ * A message for people, as plain data. Every string is untrusted plain text and never markup: renderers escape it, make
+ * control and bidi characters visible, and cut it to their platform's limits.
+ *
+ * The title says what happened, to what and with what result, and is also the push notification. Then come what it
+ * means, one next step, the buttons and the details.
  */
 export interface Card {
   readonly title: string;
   readonly tone: Tone;
-  /** Short lines, most important first. */
+  /** These are short, and the most important comes first. */
   readonly lines?: readonly Text[];
   readonly facts?: readonly ShownFact[];
   readonly table?: Table;
-  /** Commands or logs to copy, one block each, shown verbatim in a fixed-width face. */
+  /** Commands or logs to copy. Each is one block, shown verbatim in a fixed-width font. */
   readonly code?: readonly string[];
   readonly progress?: Progress;
-  /** Below the text. Where it cannot be shown, its words are. */
+  /** It stands below the text. Where it cannot be shown, its `alt` text is shown instead. */
   readonly picture?: Picture;
   readonly actions?: readonly Action[];
-  /** What only an expert checks (ids, who asked, step times, hashes): folded or small, after everything else. */
+  /** What only an expert checks (ids, who asked, step times, hashes). It comes last, folded or in small print. */
   readonly details?: readonly Text[];
   readonly footer?: string;
-  /** Who is called when it is first posted, by ids of its platform: Slack `U…`, `S…`, `here`; Discord an id, `role:` and an id. */
+  /**
+   * Who is notified when the card is first posted. On Slack these are `U…`, `S…` or `here`. On Discord they are a user
+   * id, or `role:` and a role id.
+   */
   readonly mentions?: readonly string[];
-  /** To keep, attached to the message; an empty list takes away those that it had. Never with `private`. */
+  /** Attachments of the message. An empty list removes those that it had. A private card never has any. */
   readonly files?: readonly CardFile[];
-  /** Only the person who asked may see it (addresses, keys, refusals). */
+  /** Only the person who asked may see it, because it holds addresses, keys or a refusal. */
   readonly private?: boolean;
 }
 
-/** Words, with times and links between them; `said` of text/said.ts writes one. */
+/** Plain words, or words with times and links between them. The template tag in core/text builds one. */
 export type Text = string | readonly Part[];
 export type Part = string | Moment | Link;
 
@@ -37,36 +42,42 @@ export type Part = string | Moment | Link;
 export interface Moment {
   /** Epoch milliseconds. */
   readonly at: number;
-  /** For where it cannot: notifications, tables, small print. With its zone: `Tue 21:02 CET`. */
+  /**
+   * The time with its zone, `Tue 21:02 CET`, for notifications, tables and small print, where no platform converts it.
+   */
   readonly text: string;
-  /** How long until then, at most: `less than 30 min left`. It stays true while the message stands. */
+  /** An upper bound of the time left, `less than 30 min left`, which stays true for as long as the message stands. */
   readonly left?: string;
 }
 
-/** Words that lead to the message about a request or an alert. Where the reader has none they are only words. */
+/**
+ * Words that link to the message of a request or an alert. Where the reader has no such message, they are plain words.
+ */
 export interface Link {
   readonly says: string;
   readonly to: { readonly request: string } | { readonly alert: string };
-  /** Put in where the card leaves the bot; never from a text. */
+  /** It is filled in when the card leaves the bot, and is never taken from a text. */
   readonly url?: string;
 }
 
 export interface CardFile {
-  /** `recovery-plan-home.html` */
+  /** A file name such as `recovery-plan-home.html`. */
   readonly name: string;
-  /** `text/html` */
+  /** A media type such as `text/html`. */
   readonly type: string;
   readonly text: string;
 }
 
-/** busy: work goes on and the card will be edited. */
+/** `busy` means that work goes on and the card will be edited. */
 export type Tone = 'plain' | 'good' | 'warning' | 'bad' | 'busy';
 
+/** A labelled value in plain words. */
 export interface Fact {
   readonly label: string;
   readonly value: string;
 }
 
+/** A labelled value on a card, which may hold times and links. */
 export interface ShownFact {
   readonly label: string;
   readonly value: Text;
@@ -95,35 +106,36 @@ export interface Offer {
   readonly label: string;
   readonly style?: 'primary' | 'danger';
   readonly command: string;
-  /** An empty value is asked for in a form before the press counts. */
+  /** If a value is empty, a form asks for it before the click counts. */
   readonly options: Readonly<Record<string, string>>;
 }
 
-/** What a button asks for before its click counts; what was typed arrives as {@link Click.answers}. */
+/** The form that a button opens before its click counts. What was typed arrives as `answers` of the click. */
 export interface Prompt {
-  /** Title of the form, at most 24 characters. */
+  /** It has at most 24 characters. */
   readonly title: string;
-  /** One to five: Discord takes no more. */
+  /** There are one to five, because Discord takes no more. */
   readonly fields: readonly PromptField[];
 }
 
 export interface PromptField {
-  /** Key of its answer: letters, digits and dashes. */
+  /** The key of its answer, made of letters, digits and dashes. */
   readonly name: string;
-  /** At most 45 characters. */
+  /** It has at most 45 characters. */
   readonly label: string;
-  /** At most 100 characters. */
+  /** It has at most 100 characters. */
   readonly hint?: string;
   readonly optional?: boolean;
-  /** Room for several lines. */
+  /** The field has room for several lines. */
   readonly long?: boolean;
-  /** Characters it takes; by default the platform's own limit. */
+  /** The most characters that it takes. The default is the platform's own limit. */
   readonly most?: number;
-  /** What stands there already. */
+  /** The text with which the field is prefilled. */
   readonly value?: string;
 }
 
-/** The same card where no picture can be shown: its words stand among the details. */
+/** Replaces the picture with its `alt` text among the details, for places where no picture can be shown. */
 export function inWords({ picture, ...card }: Card): Card {
-  return picture ? { ...card, details: [...(card.details ?? []), picture.alt] } : card;
+  if (!picture) return card;
+  return { ...card, details: [...(card.details ?? []), picture.alt] };
 }

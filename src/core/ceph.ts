@@ -1,27 +1,33 @@
-/** Seconds that one `ceph noout` may last. */
-export const LONGEST_NOOUT = 86_400;
+import { DAY } from './time-units.ts';
 
-/** What Ceph says of itself, as far as it matters when a node goes off. */
+/** The longest time for which one `ceph noout` may be set. */
+export const LONGEST_NOOUT = DAY;
+
+/** The status of Ceph, as far as it matters when a node is switched off. */
 export interface Ceph {
-  /** All copies of all data are there. */
+  /** All copies of all data exist. */
   readonly whole: boolean;
-  /** Monitors that agree now, by the names of their nodes, and how many there are. */
+  /** The nodes whose monitors are in the quorum now. */
   readonly agreeing: readonly string[];
+  /** The number of all monitors. */
   readonly monitors: number;
-  /** Nodes with disks of Ceph. */
+  /** The nodes that have OSDs. */
   readonly disksOn: readonly string[];
   readonly pools: readonly CephPool[];
   readonly noout?: boolean;
-  /** Down and still in: their data are copied elsewhere unless noout is set. Undefined: Ceph did not say. */
+  /**
+   * The number of OSDs that are down and still in. Their data is copied elsewhere unless noout is set. It is undefined
+   * if Ceph did not say.
+   */
   readonly disksDown?: number;
 }
 
 export interface CephPool {
   readonly name: string;
-  /** Copies, or parts of an erasure code. */
+  /** The number of copies, or of the parts of an erasure code. */
   readonly size: number;
-  /** With fewer it stops, and the guests on it with it. */
+  /** With fewer copies than this the pool stops, and so do the guests on it. */
   readonly needed: number;
-  /** At most one copy on each node. */
+  /** No node has more than one copy. */
   readonly spread: boolean;
 }

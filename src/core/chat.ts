@@ -1,41 +1,44 @@
 import type { Card, Prompt } from './card.ts';
 import type { Failure } from './failure.ts';
 import type { Platform } from './platforms.ts';
+import { toMs, WEEK } from './time-units.ts';
+
+/** The contract between the bot and its chat adapters. */
 
 export type { Platform };
 
-/** Who did something, by the platform's stable id. `name` is for display only and decides nothing. */
+/** The account that did something, by the platform's stable id. `name` is only shown, and decides nothing. */
 export interface Actor {
-  /** `bot`: one of our schedules, by its name. No chat ever says so. */
+  /** `bot` stands for one of the bot's schedules, whose name is then the id. No chat adapter ever reports it. */
   readonly platform: Platform | 'bot';
   readonly id: string;
   readonly name: string;
 }
 
-/** Where something was said. `channel` and `thread` are the platform's ids. */
+/** A channel or thread of a chat, by the platform's ids. */
 export interface Place {
   readonly platform: Platform;
   readonly channel: string;
   readonly thread?: string;
 }
 
-/** A message that exists, so that it can be edited after a restart. Plain JSON: it lives in the store. */
+/** A message that was posted. It is stored as JSON, so that the message can be edited after a restart. */
 export interface Posted {
   readonly platform: Platform;
   readonly channel: string;
   readonly message: string;
   readonly thread?: string;
-  /** What the platform did not take of it, for people: `@here is missing: …`. */
+  /** It tells people which part of the card the platform did not accept: `@here is missing: …`. */
   readonly note?: string;
 }
 
-/** A person asks for a command. Answer through `reply`; the adapter has already acknowledged the platform. */
+/** A command that a person has sent. The adapter has already acknowledged it to the platform; `reply` answers it. */
 export interface Ask {
-  /** The platform's id of this delivery; the same delivery arriving twice is handled once. */
+  /** The platform's id of this delivery. A delivery that arrives twice is handled once. */
   readonly delivery: string;
   readonly actor: Actor;
   readonly place: Place;
-  /** Text as typed after the root command, or a command with options already taken apart (Discord, forms). */
+  /** The text typed after the root command, or a command whose options are already split (from Discord or a form). */
   readonly input:
     | { readonly text: string }
     | { readonly command: string; readonly options: Readonly<Record<string, string>> };
@@ -43,9 +46,9 @@ export interface Ask {
 }
 
 /**
- * Answers where the person asked. A card with `private` is seen only by the asker and yields nothing to edit
- * later; any other card becomes a message of the channel. `key` names the message for ever: it is never posted
- * twice under one key (see {@link Chat.post}).
+ * Answers in the place where the person asked. Only that person sees a `private` card, and it cannot be edited later.
+ * Any other card becomes a message of the channel. A message is never posted twice under one `key` (see
+ * {@link Chat.post}).
  */
 export type Reply = (card: Card, key?: string) => Promise<Posted | undefined>;
 
@@ -55,79 +58,91 @@ export interface Click {
   readonly actor: Actor;
   readonly place: Place;
   readonly ref: string;
-  /** What was typed into the button's {@link Prompt}, by field, if it has one. Fields left empty may be missing. */
+  /** What was typed into the button's form, by field, if it has one. Fields that were left empty may be missing. */
   readonly answers?: Readonly<Record<string, string>>;
-  /** Answers only the person who clicked. */
+  /** Only the person who clicked sees the answer. */
   readonly reply: Reply;
 }
 
-/** A button was pressed, and nothing was typed yet. */
+/** A click on a button before its form was filled. */
 export type Press = Pick<Click, 'actor' | 'place' | 'ref'>;
 
 /**
- * Over a weekend without a question somebody must still be able to pull a brake. Who left a group meanwhile could stop
- * something for that long, but only while the platform does not answer.
+ * How long a person's groups are remembered. Even after a weekend without any lookup, people must be able to stop
+ * something. Somebody who has left a group can do so for that long too, but only while the platform does not answer.
  */
-export const REMEMBERED_MS = 7 * 86_400_000;
+export const REMEMBERED_MS = toMs(WEEK);
 
-/** One way people talk to us. Slack, Discord and the web page look alike from here. */
+/** A chat platform. Slack, Discord and the demo's web page all have this shape. */
 export interface Chat {
   readonly platform: Platform;
-  start(desk: Receiver): Promise<void>;
+  start(receiver: Receiver): Promise<void>;
   /**
-   * Posts a message once per `key`. With `perhaps`, an earlier try may have reached the platform: look the key
-   * up there (Slack message metadata, Discord nonce) before sending.
-   * Throws Failed: `sent: 'no' | 'refused'` when it is certain that nothing was posted, `'unknown'` otherwise.
+   * Posts a message once for each `key`. With `mayBePosted`, an earlier attempt may have reached the platform, so the
+   * adapter looks the key up there before it sends (in Slack's message metadata, or as Discord's nonce).
+   *
+   * It throws Failed. `sent` is `no` or `refused` when it is certain that nothing was posted, and `unknown` otherwise.
    */
-  post(place: Place, card: Card, key: string, perhaps: boolean): Promise<Posted>;
+  post(place: Place, card: Card, key: string, mayBePosted: boolean): Promise<Posted>;
   /** Replaces the content of a message in place. Later content wins over earlier. */
   update(posted: Posted, card: Card): Promise<void>;
-  /** An address that opens a message there; undefined where there is none. */
+  /** The URL that opens a message, if the platform has one. */
   linkTo?(posted: Posted): string | undefined;
   /**
-   * Which of `groups` (Slack user group ids, Discord role ids) the person is in now; throws Failed when it cannot be
-   * known. At most 10 s old, but up to a minute where a platform's limits leave no more looks at so many groups.
+   * Which of `groups` (Slack user group ids, Discord role ids) the person is in now. It throws Failed when that cannot
+   * be known. The answer is at most 10 s old, or up to a minute where rate limits allow no more lookups of so many
+   * groups.
    */
   groupsOf(userId: string, groups: readonly string[]): Promise<readonly string[]>;
-  /** The same as the platform last reported it, at most `REMEMBERED_MS` ago: enough to stop something, and for nothing else. */
+  /**
+   * The groups as the platform last reported them, at most {@link GROUP_MEMORY_MS} ago. That is good enough to stop
+   * something, and for nothing else.
+   */
   lastGroupsOf(userId: string, groups: readonly string[]): readonly string[];
-  /** Why no command or click arrives. Undefined while they do, and for the first {@link RECONNECT_MS} of a cut connection. */
+  /**
+   * Says why no commands or clicks arrive. It returns undefined while they do, and during the first
+   * {@link RECONNECT_GRACE_MS} after the connection was cut.
+   */
   ended?(): Failure | undefined;
   stop(): Promise<void>;
 }
 
-/** What the core offers to the chat adapters. None of these throw: failures come back as cards. */
+/** What the bot offers to the chat adapters. None of these methods throws: failures come back as cards. */
 export interface Receiver {
-  /** The commands, for registration, forms and completion. */
+  /** Adapters use the list of commands for registration, forms and completion. */
   readonly menu: readonly MenuEntry[];
   command(ask: Ask): Promise<void>;
   click(click: Click): Promise<void>;
-  /** The form a button opens for whoever pressed it, before their click counts. */
+  /** The form that this button opens for this person before their click counts, if it has one. */
   prompt(press: Press): Promise<Prompt | undefined>;
   /**
-   * Fields still to be filled before `text` can run, or undefined when it can be sent to `command` as it is. What is known
-   * of whoever asks there is filled in.
+   * The fields that must still be filled before `text` can run, prefilled with what is known about the person. It
+   * returns undefined when the text can go to `command` as it is.
    */
-  form(text: string, who: Pick<Ask, 'actor' | 'place'>): Promise<Form | undefined>;
+  form(text: string, asker: Pick<Ask, 'actor' | 'place'>): Promise<Form | undefined>;
   /**
-   * What is wrong with a filled form, by field, before it is sent to `command` or `click`: empty when it can be. Looks
-   * only, and may take seconds; a platform that cannot wait sends it, and the answer says what was wrong.
+   * Finds what is wrong with a filled form before it goes to `command` or `click`; the result is empty if nothing is.
+   * It changes nothing, but may take seconds. A platform that cannot wait sends the form anyway, and the answer then
+   * says what was wrong.
    */
   check(filled: Filled): Promise<FieldErrors>;
-  /** Values for one option of a command, only what this person may see, best first, at most `limit`. */
+  /** Suggests at most `limit` values for one option, the best first, and only those that this person may see. */
   complete(query: CompletionQuery): Promise<readonly Choice[]>;
-  /** What I may do and what waits for me. */
+  /** The cards of a person's home tab: what they may do, and what waits for them. */
   home(actor: Actor): Promise<readonly Card[]>;
 }
 
 export interface MenuEntry {
-  /** `ct create`; a noun alone (`quorum`) is a command without a verb. */
+  /** It is `ct create`, or a noun alone (`quorum`) for a command without a verb. */
   readonly name: string;
-  /** Goes on working, and is not shown. */
+  /** A second name that still works, but is not shown. */
   readonly otherName?: string;
   readonly summary: string;
   readonly examples: readonly string[];
-  /** The answer may hold addresses or keys: only the asker sees it. Decided before the command runs (Discord must defer so). */
+  /**
+   * Only the asker sees the answer, since it may hold addresses or keys. Discord must know that when it defers its
+   * reply, so it is decided before the command runs.
+   */
   readonly private: boolean;
   readonly risk: string;
   readonly options: readonly MenuOption[];
@@ -137,27 +152,27 @@ export interface MenuOption {
   readonly name: string;
   readonly summary: string;
   readonly required: boolean;
-  /** A closed list, if it has one. */
+  /** If the list is there, no other values are allowed. */
   readonly choices?: readonly string[];
-  /** True when {@link Desk.complete} has values for it. */
+  /** {@link ChatListener.complete} has values for this option. */
   readonly completes: boolean;
 }
 
 export interface Form {
   readonly command: string;
   readonly title: string;
-  /** All options of the command, required ones first; `value` is what was already typed. */
+  /** All options of the command, with the required ones first. `value` is what was already typed. */
   readonly fields: readonly (MenuOption & { readonly value?: string })[];
 }
 
-/** A command's form, or that of a button. */
+/** The filled form of a command or of a button. */
 export type Filled = Pick<Ask, 'actor' | 'place'> &
   (
     | { readonly command: string; readonly options: Readonly<Record<string, string>> }
     | { readonly ref: string; readonly answers: Readonly<Record<string, string>> }
   );
 
-/** By name of the field: what is wrong, and how it is right. */
+/** For each field that is wrong, a text that says why and what would be right. */
 export type FieldErrors = Readonly<Record<string, string>>;
 
 export interface CompletionQuery {
@@ -166,7 +181,7 @@ export interface CompletionQuery {
   readonly command: string;
   readonly option: string;
   readonly typed: string;
-  /** Other options filled so far. */
+  /** The other options that are filled so far. */
   readonly options: Readonly<Record<string, string>>;
   readonly limit: number;
 }
@@ -176,7 +191,7 @@ export interface Choice {
   readonly value: string;
 }
 
-/** Switches beside the demo's chat: for example one plug per simulated node. */
+/** The switches beside the demo's chat, such as a power plug for each simulated node. */
 export interface Panel {
   readonly title: string;
   switches(): Promise<readonly PanelSwitch[]>;
@@ -187,11 +202,11 @@ export interface PanelSwitch {
   readonly id: string;
   readonly label: string;
   readonly on: boolean;
-  /** What a click does. */
+  /** It says what a click does. */
   readonly hint: string;
-  /** Switches of one group follow each other, under its name. */
+  /** Switches of one group are shown together, under this name. */
   readonly group?: string;
 }
 
-/** Platforms cut connections as a routine. One that is back within this time was not lost. */
-export const RECONNECT_MS = 30_000;
+/** Platforms routinely cut connections. One that is back within this time does not count as lost. */
+export const RECONNECT_MS = toMs(30);

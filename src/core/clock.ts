@@ -1,18 +1,23 @@
-/** The only source of time in the core, so that tests turn it by hand. */
+import { MINUTE, toMs } from './time-units.ts';
+
+/** The bot takes all time from here, so that tests can move it by hand. */
 export interface Clock {
   /** Milliseconds since the epoch. */
   now(): number;
-  /** Resolves after `ms`, or at once (without throwing) when `signal` aborts. */
+  /** Resolves after `ms`, or as soon as `signal` aborts. It never rejects. */
   wait(ms: number, signal?: AbortSignal): Promise<void>;
 }
 
-/** True at most once in `ms`: for lines of the log that anybody outside could write by the thousand. */
-export function seldom(now: () => number, ms = 60_000): () => boolean {
-  let last = Number.NEGATIVE_INFINITY;
+/**
+ * Makes a function that returns true at most once in `intervalMs`. It guards log lines that an outsider could cause by
+ * the thousand.
+ */
+export function seldom(now: () => number, intervalMs = toMs(MINUTE)): () => boolean {
+  let lastAt = Number.NEGATIVE_INFINITY;
   return () => {
-    // A clock that was put back must not silence it.
-    if (Math.abs(now() - last) < ms) return false;
-    last = now();
+    // The distance counts in both directions, so that a clock that was put back does not silence the log.
+    if (Math.abs(now() - lastAt) < intervalMs) return false;
+    lastAt = now();
     return true;
   };
 }

@@ -39,212 +39,240 @@ export type { Member, Membership, Node, NodeDetail } from './membership.ts';
 export type { ProbeAnswer, Trace } from './probe.ts';
 
 /**
- * Looking at a cluster. Nothing here changes anything. A view lives for one request and remembers what it was
- * told, so that one answer is drawn from one look. All methods throw Failed; names are matched without regard
- * to case and come back as Proxmox spells them.
+ * Reads a cluster, and never changes it. A reader lives for one request and caches its answers, so that a card shows
+ * one consistent state. All methods throw Failed. Names match in any case, and come back as Proxmox spells them.
  */
 export interface ClusterReader {
-  /** Our name of the cluster, as in the config. */
+  /** The name of the cluster in the config. */
   readonly name: string;
-  /** The token that it reads with, without its secret: `bascule@pve!operate`. */
+  /** The id of the API token, without its secret: `bascule@pve!operate`. */
   readonly tokenId?: string | undefined;
-  /** Begins the questions about the whole cluster that most plans and checks come to ask, so that they take one round trip. */
+  /** Starts the cluster-wide reads that most plans and checks will need, so that together they take one round trip. */
   readAhead?(): void;
   version(): Promise<PveVersion>;
-  /** Votes and members as a node with quorum reports them; when none has it, as the node that answered does. */
+  /**
+   * Votes and members as a node with quorum reports them. If no node has quorum, they come from the one that answered.
+   */
   membership(): Promise<Membership>;
   nodes(): Promise<readonly Node[]>;
-  /** Whether that node answers at any address of its API, whatever the others say of it: one that is cut off does. */
+  /** Whether the node's own API answers at any address, whatever the other nodes say. A node that is cut off does. */
   stillAnswers(node: string): Promise<boolean>;
   node(name: string): Promise<NodeDetail>;
-  /** What Proxmox has recorded of its load, oldest first. It may reach further back than the period. */
+  /** The load that Proxmox has recorded, oldest first. It may reach further back than the period. */
   nodeHistory(name: string, period: Period): Promise<readonly Sample[]>;
   guestHistory(guest: Pick<Guest, 'vmid' | 'node' | 'type'>, period: Period): Promise<readonly Sample[]>;
-  /** Guests without templates, sorted by vmid. */
+  /** All guests except templates, sorted by vmid. */
   guests(): Promise<readonly Guest[]>;
-  /** Guests that were made into templates: no list has them, but backup jobs take them too. */
+  /** The guests that were turned into templates. No list shows them, but backup jobs take them too. */
   guestTemplates(): Promise<readonly Guest[]>;
-  /** Those of one node as it reports them itself: the list of the cluster shows a guest that has just moved as stopped. */
+  /** The guests as their node reports them. The cluster-wide list shows a guest that has just moved as stopped. */
   guestsOf(node: string): Promise<readonly Guest[]>;
-  /** Numbers of the guests that have a network card there, so run there, wherever their configuration is. */
+  /** The vmids that have a network interface on the node. They run there, wherever their configuration is. */
   cardsOn(node: string): Promise<readonly number[]>;
   guestDetail(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<GuestDetail>;
   /**
-   * The same with one question, for looks at all guests: state and load are those of the list, seconds old, and what is
-   * pending (`next`) is not read.
+   * Like `guestDetail` with a single call, for reading all guests. State and load come from the cluster's list and are
+   * seconds old, and pending changes (`next`) are not read.
    */
   guestConfigured(guest: Guest): Promise<GuestDetail>;
-  /** What is set, and what waits for the next start of a running guest. */
+  /** The current settings, and those that wait for the next start of a running guest. */
   settings(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<Settings>;
-  /** Whether a running VM can take the connections that the firewall of that node knows with it; not with 8. */
+  /**
+   * Whether a running VM can take along the connections that the node's firewall tracks. Proxmox VE 8 cannot do that.
+   */
   movesConnections(node: string): Promise<boolean>;
-  /** How many guests Proxmox itself works on at once: a setting of the datacenter. */
+  /** How many guests Proxmox itself works on at once, which is a setting of the datacenter. */
   workers(): Promise<number>;
-  /** Every storage of one node, with what it holds and how much is free there. */
+  /** Every storage of one node, with its content types and its free space there. */
   storages(node: string): Promise<readonly Storage[]>;
-  /** All that our token may see on a storage, as that node sees it. */
+  /** Every volume on a storage that the bot's token may see, as that node sees it. */
   contents(node: string, storage: string): Promise<readonly StoredVolume[]>;
-  /** CT templates on that node's storages, newest name first. */
+  /** The CT templates on the node's storages, with the newest name first. */
   templates(node: string): Promise<readonly Template[]>;
-  /** CT templates that the node can download: plain distributions first, of these the newest. */
+  /** The CT templates that the node can download. Plain distributions come first, and among them the newest. */
   offeredTemplates(node: string): Promise<readonly OfferedTemplate[]>;
-  /** Its bridges and vnets of SDN. Proxmox leaves out those on which our token has no right. */
+  /** The node's bridges and SDN vnets. Proxmox leaves out those on which the bot's token has no privilege. */
   bridges(node: string): Promise<readonly string[]>;
-  /** The zone of each vnet of SDN that our token may audit, by the name of the vnet. */
+  /** The zone of each SDN vnet that the bot's token may audit, by the name of the vnet. */
   vnetZones(): Promise<ReadonlyMap<string, string>>;
-  /** What Proxmox itself has against moving this guest. It throws where the guest is locked. */
+  /** What Proxmox itself has against migrating this guest. It throws if the guest is locked. */
   moveObjections(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<MoveObjections>;
-  /** The IPv4 and IPv6 addresses of all its interfaces, as they are written. */
+  /** The IPv4 and IPv6 addresses of all the node's interfaces, as they are written. */
   nodeAddresses(node: string): Promise<readonly string[]>;
-  /** Smallest free vmid outside `skip`, within `range` if given; asks Proxmox, since guests may be hidden from our token. */
+  /**
+   * The smallest free vmid that is not in `skip`, within `range` if one is given. It asks Proxmox, since guests may be
+   * hidden from the bot's token.
+   */
   nextVmid(skip: ReadonlySet<number>, range?: readonly [number, number]): Promise<number>;
   vmidFree(vmid: number): Promise<boolean>;
   replicationJobs(): Promise<readonly ReplicationJob[]>;
-  /** State of the jobs of guests that are on that node now; epoch seconds, 0 = never. */
+  /** The state of the jobs whose guests are on that node now. */
   replicationState(node: string): Promise<readonly ReplicationState[]>;
   haServices(): Promise<readonly HaService[]>;
-  /** One for each guest that is under HA. */
+  /** There is one entry for each guest that HA manages. */
   haHomes(): Promise<readonly HaHome[]>;
-  /** Rules and groups with all who are in them. */
+  /** The rules or groups of HA, with their guests. */
   haSetup(): Promise<HaSetup>;
   haManager(): Promise<HaManager>;
-  /** By `ct:103`: the node whose maintenance made HA move the guest, and to which HA wants to bring it back. */
+  /**
+   * By service id (`ct:103`), the node that a guest left because of its maintenance, and to which HA wants to return
+   * it.
+   */
   haTakenFrom(): Promise<ReadonlyMap<string, string>>;
-  /** Undefined where there is no Ceph. */
+  /** It returns undefined if the cluster has no Ceph. */
   ceph(): Promise<Ceph | undefined>;
-  /** Finished backups of a guest over the storages we may read; empty may also mean: no right to see them. */
+  /**
+   * The finished backups of a guest on all readable storages. An empty list may also mean that the token may not see
+   * them.
+   */
   backups(guest: Pick<Guest, 'vmid' | 'node'>): Promise<readonly Backup[]>;
-  /** Finished backups of all guests on one storage, as that node sees it; none of guests whose backups we may not read. */
+  /** The finished backups on one storage, as that node sees it, of all guests whose backups the token may read. */
   storedBackups(node: string, storage: string): Promise<readonly Backup[]>;
-  /** Storages for backups that our token may see. */
+  /** The backup storages that the bot's token may see. */
   backupPlaces(): Promise<readonly BackupPlace[]>;
-  /** By each ZFS storage that our token may see, the data set that holds its volumes: `rpool/data`. */
+  /** For each ZFS storage that the bot's token may see, the data set that holds its volumes: `rpool/data`. */
   zfsPools(): Promise<ReadonlyMap<string, string>>;
-  /** Backup jobs as they are configured; throws no-privilege without Sys.Audit. */
+  /** The configured backup jobs. Without Sys.Audit it throws `no-privilege`. */
   backupJobs(): Promise<readonly BackupJob[]>;
-  /** Backups that run on that node now, our own and, with Sys.Audit, those of others. */
+  /** The backups that run on the node now: the bot's own and, with Sys.Audit, those of others. */
   runningBackups(node: string): Promise<readonly RunningBackup[]>;
-  /** When it was created or restored on the node that it is on, if that was after `since`. Both are epoch seconds. */
+  /** When the guest was created or restored on its current node, if that was after `since`. Both are epoch seconds. */
   madeAt(guest: Pick<Guest, 'vmid' | 'node'>, since: number): Promise<number | undefined>;
-  /** What that storage keeps of each guest where a backup job has no rule of its own. */
+  /** The retention of a storage, which applies where a backup job has none of its own. */
   backupRule(node: string, storage: string): Promise<Keep>;
-  /** How many unprotected backups of one guest that storage takes from that node; undefined: any number. */
+  /**
+   * How many unprotected backups of one guest the storage takes from that node. Undefined means that there is no limit.
+   */
   backupLimit(node: string, storage: string): Promise<number | undefined>;
-  /** Snapshots that Proxmox knows; replication's own and those made with zfs or rbd on the node are not among them. */
+  /**
+   * The snapshots that Proxmox knows. Those of replication, and those made with zfs or rbd on the node, are not among
+   * them.
+   */
   snapshots(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<Snapshots>;
-  /** Whether every volume of the guest can be snapshotted; one that cannot spoils it for the whole guest. */
+  /**
+   * Whether every volume of the guest supports snapshots. A single one that does not rules them out for the whole
+   * guest.
+   */
   canSnapshot(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<boolean>;
   /** The settings that a rollback to this snapshot brings back. */
   snapshotSetup(guest: Pick<Guest, 'vmid' | 'node' | 'type'>, snapshot: string): Promise<GuestSetup>;
-  /** Disks and mounts as its snapshots have them; the key says of which: `mp0 in snapshot v1`. */
+  /** The disks and mounts in the guest's snapshots. Each key names its snapshot: `mp0 in snapshot v1`. */
   snapshotVolumes(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<readonly Volume[]>;
   /**
-   * Volume ids of every disk on that node that has the number of this guest, whether its configuration names it or not.
-   * Empty also where our token may not see disks.
+   * The volume ids of all disks on the node that carry this guest's vmid, whether its configuration names them or not.
+   * The list is also empty where the token may not see disks.
    */
   disksOf(guest: Pick<Guest, 'vmid' | 'node'> & { readonly type?: GuestType }): Promise<readonly string[]>;
-  /** Milliseconds that a node's clock is ahead of ours; our token needs Sys.Audit there. */
+  /** By how many milliseconds a node's clock is ahead of the bot's. The token needs Sys.Audit there. */
   clockAhead(node: string): Promise<number>;
   /**
-   * What a folder of a container's backup on PBS holds; throws not-found when there is no such folder. `path` is as
-   * inside the container, `volid` of {@link backups}.
+   * Lists a folder of a container's backup on PBS, and throws `not-found` if there is no such folder. `path` is the
+   * path inside the container, and `volid` comes from {@link backups}.
    */
   backupFiles(node: string, storage: string, volid: string, path: string): Promise<readonly BackupFile[]>;
-  /** Whose backup it is: its number may have been another container's then. */
+  /** Identifies the guest in a backup, because its vmid may have belonged to another container at that time. */
   backupOwner(node: string, volid: string): Promise<{ readonly name?: string; readonly mac?: string }>;
-  /** The guest in a backup, of any kind; throws where that node cannot read it. */
+  /** Reads the guest's configuration from a backup of any kind. It throws if that node cannot read the backup. */
   backupGuest(node: string, volid: string): Promise<ArchivedGuest>;
-  /** A file out of a backup on PBS, at most `limit` bytes of it. */
+  /** Reads at most `limit` bytes of a file from a backup on PBS. */
   backupFile(node: string, storage: string, volid: string, path: string, limit: number): Promise<Uint8Array>;
   /**
-   * A file or folder out of a backup on PBS as a tar archive: of the same source always the same bytes. Throws Failed,
-   * also half way.
+   * Streams a file or folder from a backup on PBS as a tar archive. The same source always gives the same bytes. It may
+   * throw Failed halfway through.
    */
   backupArchive(source: BackupSource): AsyncIterable<Uint8Array>;
-  /** What that archive is, read through once, or until it is longer than may travel. */
+  /**
+   * Reads that archive through once to describe it. It stops when the archive is too long to travel through the bot.
+   */
   weighBackup(source: BackupSource): Promise<BackupWeight>;
-  /** Our token's own privileges: path → privilege names. */
+  /** The privileges of the bot's own token, by path. */
   permissions(): Promise<ReadonlyMap<string, ReadonlySet<string>>>;
 }
 
-/** What one person may see of a cluster; what is hidden looks as if it did not exist. */
+/** The part of a cluster that one person may see. What is hidden looks as if it did not exist. */
 export interface VisibleCluster extends ClusterReader {
-  /** By vmid or name; throws not-found with near names, conflict when a name is not unique. */
+  /**
+   * Finds a guest by vmid or name. It throws `not-found` with similar names, or `conflict` if the name is not unique.
+   */
   findGuest(wanted: string, type?: GuestType): Promise<Guest>;
   /**
-   * A guest that was destroyed and has backups that `node`, or any, can read: only for who may restore it wherever it
-   * was. From then on this view shows its backups.
+   * Finds a destroyed guest that has backups which `node`, or any node, can read. The person must be allowed to restore
+   * it wherever it was. From then on this reader shows its backups.
    */
   findGone(wanted: string, type?: GuestType, node?: string): Promise<Guest | undefined>;
-  /** Reads the configuration of every guest that could use a volume there, also of those that this view hides. */
+  /** Reads the configuration of every guest that could use a volume there, including the hidden guests. */
   storageUse(node: string, storage: Storage): Promise<StorageUse>;
 }
 
-/** One configured cluster: a fresh reader per request, and the writer that only a run may have. */
+/** One configured cluster. It gives a fresh reader for each request, and has the writer that only a run may use. */
 export interface ClusterConnection {
   readonly name: string;
   reader(): ClusterReader;
   /**
-   * One GET as it is answered, of the first node that answers: for the watch. `endpoint` with its query:
-   * `/nodes/ovh1/tasks?limit=50`. `not`: nodes that are not to be asked; the one that answers then is asked first from
-   * now on. Never throws.
+   * Makes one GET for monitoring, and returns the raw answer of the first node that gives one. It never throws.
+   * `endpoint` includes its query: `/nodes/ovh1/tasks?limit=50`. The nodes in `not` are skipped, and the one that
+   * answers instead is asked first from then on.
    */
   look(endpoint: string, options?: { readonly not?: readonly string[] }): Promise<Observation>;
-  /** The same of every address there is, all at once: what each node says of itself. Nobody is preferred afterwards. */
+  /**
+   * Makes the same GET at every known address at once, to hear what each node says itself. It does not change which
+   * node is asked first.
+   */
   lookEverywhere(endpoint: string): Promise<readonly Observation[]>;
   readonly writer: Cluster;
   readonly lookout: GuestLookout;
   close(): Promise<void>;
 }
 
-/** Changing a cluster. Only running steps hold one, and it refuses any call outside their approved plan. */
+/** Changes a cluster. Only running steps hold a writer, and it refuses any call that is not in their approved plan. */
 export interface Cluster {
   readonly name: string;
   /**
-   * Makes the call, its holes filled. Failed.failure.sent says whether it may have been executed. `onLog` hears how a
-   * long one gets on.
+   * Makes a call whose placeholders are filled. If it throws Failed, `sent` says whether the call may have been
+   * executed. `onLog` gets the progress of a long call.
    */
   send(call: Effect, onLog?: (line: string) => void): Promise<Answer>;
-  /** Follows a task to its end, tolerating unreachable nodes for two minutes; throws Failed sent unknown after that. */
+  /** Follows a task to its end. If nodes stay unreachable for two minutes, it throws Failed with `sent: 'unknown'`. */
   followTask(upid: string, onLog?: (line: string) => void): Promise<TaskEnd>;
   probe(probe: Probe, trace: Trace): Promise<ProbeAnswer>;
 }
 
-/** What a call answered: the UPID of the task it started, or nothing. */
+/** What a call that changes something has answered. */
 export interface Answer {
+  /** The id of the task that the call started, if it started one. */
   readonly upid?: string;
-  /** What it did, in one line for people. */
+  /** One line that tells people what the call did. */
   readonly says?: string;
-  /** Lines for the thread, such as a script's output. */
+  /** Lines to post in the thread, such as the output of a script. */
   readonly log?: readonly string[];
-  /** Small facts for the result card, such as the name a file got; kept with the step. */
+  /** Small facts for the result card, such as the name that a file got. They are stored with the step. */
   readonly result?: Json;
-  /** It was so already: nothing was changed, so there is nothing to take back. */
+  /** The wanted state existed already. Nothing was changed, so there is nothing to undo. */
   readonly already?: boolean;
 }
 
 export interface TaskEnd {
-  /** `OK` and `WARNINGS: n` are success; everything else is not. */
+  /** Only the exit statuses `OK` and `WARNINGS: n` count as success. */
   readonly ok: boolean;
   readonly warnings: number;
   /** The exit status in Proxmox's words. */
   readonly exit: string;
-  /** `unexpected status`: the task was killed hard and its effects are unknown. */
+  /** The exit status was `unexpected status`: the task was killed, and its effects are unknown. */
   readonly killed: boolean;
   /** The last lines of the log. */
   readonly log: readonly string[];
-  /** The words of its warnings, line by line. */
+  /** The text of its warnings, line by line. */
   readonly warned?: readonly string[];
-  /** Of a task that failed: the lines of its log that say why. */
+  /** If the task failed, the lines of its log that say why. */
   readonly cause?: readonly string[];
-  /** As of {@link Answer}. */
+  /** See {@link CallResult.result}. */
   readonly result?: Json;
 }
 
 export interface PveVersion {
   readonly major: number;
   readonly minor: number;
-  /** As printed by the node, for example `9.2.11`. */
+  /** The version as the node prints it, such as `9.2.11`. */
   readonly text: string;
 }
 
@@ -255,18 +283,18 @@ export interface Storage {
   readonly content: readonly string[];
   readonly shared: boolean;
   readonly active: boolean;
-  /** Bytes. */
+  /** Both are in bytes. */
   readonly free?: number;
   readonly total?: number;
 }
 
-/** Devices are named by their keys: `hostpci0`. */
+/** What stands in the way of migrating a guest. Devices are named by their keys, such as `hostpci0`. */
 export interface MoveObjections {
-  /** What a running VM cannot take along: devices, and such settings as `clipboard=vnc`. */
+  /** What a running VM cannot take along: devices, and settings such as `clipboard=vnc`. */
   readonly notAlive: readonly string[];
-  /** Mapped devices that it can take along while it runs. */
+  /** The mapped devices that it can take along while it runs. */
   readonly alive: readonly string[];
-  /** By node, what that lacks; `ha`: a rule of HA keeps the guest from there. */
+  /** The storages and devices that each node lacks. `ha` is true if a rule of HA keeps the guest off that node. */
   readonly nodes: ReadonlyMap<
     string,
     { readonly storages: readonly string[]; readonly devices: readonly string[]; readonly ha: boolean }
@@ -274,24 +302,24 @@ export interface MoveObjections {
 }
 
 export interface Template {
-  /** For ostemplate: `local:vztmpl/debian-13-standard_13.1-2_amd64.tar.zst`. */
+  /** The value for `ostemplate`: `local:vztmpl/debian-13-standard_13.1-2_amd64.tar.zst`. */
   readonly volid: string;
-  /** `debian-13-standard_13.1-2_amd64`. */
+  /** The file name without its ending: `debian-13-standard_13.1-2_amd64`. */
   readonly name: string;
   readonly storage: string;
 }
 
-/** A template that Proxmox would download. */
+/** A template that Proxmox can download. */
 export interface OfferedTemplate {
-  /** As Proxmox calls it: `debian-13-standard_13.1-2_amd64.tar.zst`. */
+  /** Its name in Proxmox's list: `debian-13-standard_13.1-2_amd64.tar.zst`. */
   readonly file: string;
   readonly name: string;
-  /** `download.proxmox.com` */
+  /** The host that it comes from: `download.proxmox.com`. */
   readonly from: string;
 }
 
 export interface ReplicationJob {
-  /** `103-0`. */
+  /** The vmid and a number: `103-0`. */
   readonly id: string;
   readonly guest: number;
   readonly source?: string;
@@ -299,9 +327,9 @@ export interface ReplicationJob {
   readonly schedule: string;
   readonly disabled: boolean;
   readonly comment: string;
-  /** Megabytes a second; undefined: no limit. */
+  /** The limit in megabytes a second, if there is one. */
   readonly rate?: number;
-  /** Marked for removal; the id stays taken until the next scheduler round. */
+  /** The job is marked for removal. Its id stays taken until the next round of Proxmox's scheduler. */
   readonly removing: boolean;
 }
 
@@ -310,6 +338,7 @@ export interface ReplicationState {
   readonly guest: number;
   readonly source?: string;
   readonly target: string;
+  /** These three are epoch seconds, and 0 means never. */
   readonly lastSync: number;
   readonly lastTry: number;
   readonly nextSync: number;

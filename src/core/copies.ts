@@ -1,109 +1,129 @@
 import { span } from './text/format.ts';
 
-/** Copies of guests that Proxmox does not make (syncoid, zrepl, zfs send), as monitoring last saw them. Times: epoch seconds. */
+/**
+ * Copies of guests that Proxmox does not make (syncoid, zrepl, zfs send), as monitoring last saw them. Times are epoch
+ * seconds.
+ */
 
 export interface DiskCopy {
-  /** Another node, or a machine outside the cluster. */
+  /** The copy is on another node, or on a machine outside the cluster. */
   readonly host: string;
   readonly dataset: string;
-  /** It holds the data of this moment. */
+  /** The copy holds the data of this moment. */
   readonly at: number;
-  /** By its own rhythm it counts as current until then. */
+  /** Judging by how often it is renewed, the copy counts as current until then. */
   readonly until: number;
-  /** Why it cannot be seen now. */
+  /** If the copy cannot be seen now, this says why. */
   readonly unknown?: string;
 }
 
 /** A disk or bind mount that only the guest's own node has. */
 export interface CopiedDisk {
   readonly key: string;
-  /** A volume id, or a path of the node. */
+  /** A volume id, or a path on the node. */
   readonly source: string;
-  /** It has none where it is not on ZFS. */
+  /** It is missing if the disk is not on ZFS. */
   readonly dataset?: string;
   /** Where the data set of a bind mount is mounted on the node. */
   readonly mountpoint?: string;
   /** The replication of Proxmox leaves it out. */
   readonly excluded?: boolean;
-  /** Its own node has a copy, which is lost with that node. */
+  /** There is a copy on the guest's own node, which would be lost with that node. */
   readonly isCopiedBeside?: boolean;
-  /** Why its snapshots cannot be seen now. */
+  /** If its snapshots cannot be seen now, this says why. */
   readonly unknown?: string;
   /** The newest comes first. */
   readonly copies: readonly DiskCopy[];
 }
 
 export interface SeenCopies {
-  /** By vmid. A guest is left out if it has no snapshots, and nothing that Proxmox's replication would leave out. */
+  /**
+   * The key is the vmid. A guest is left out if it has no snapshots and no disk that Proxmox's replication would skip.
+   */
   readonly guests: Readonly<Record<number, { readonly node: string; readonly disks: readonly CopiedDisk[] }>>;
-  /** By node, the first and last numbers of the guests that it tells of, where those are not all. */
+  /** For each node that does not report all guests, the ranges of vmids that it does report. */
   readonly only: Readonly<Record<string, readonly (readonly [number, number])[]>>;
-  /** Machines that may hold copies which were never seen. */
+  /** These machines could not be read, and may hold copies that were never seen. */
   readonly unread: readonly string[];
-  /** By name, the address of each machine outside the cluster. */
+  /** The address of each machine outside the cluster, by its name. */
   readonly outside: Readonly<Record<string, string>>;
 }
 
-/** It is undefined where monitoring has not looked for them. */
+/** It returns undefined if monitoring has not searched for copies. */
 export const seenCopies = (reports: readonly { readonly copies?: SeenCopies }[] = []): SeenCopies | undefined =>
   reports.find(({ copies }) => copies)?.copies;
 
-/** So the lines of a lost node begin that tell of them. The card of a failover takes them over. */
+/** In the news of a lost node, the lines about such copies begin with this. The card of a failover takes them over. */
 export const SENT_COPY = 'Copied by zfs send: ';
 
-interface Placed {
+interface GuestOnNode {
   readonly vmid: number;
   readonly node: string;
 }
 
-/** What was seen while the guest was on another node does not count: its copy may be on this one. */
-export function copiedDisks({ vmid, node }: Placed, seen: SeenCopies | undefined): readonly CopiedDisk[] {
+/** What was seen while the guest was on another node does not count, because its copy may be on its current node. */
+export function copiedDisks({ vmid, node }: GuestOnNode, seen: SeenCopies | undefined): readonly CopiedDisk[] {
   const guest = seen?.guests[vmid];
-  return guest?.node === node ? guest.disks : [];
+  if (guest?.node !== node) return [];
+  return guest.disks;
 }
 
 /** Whether a copy of this guest would have been found on every machine that the bot knows. */
-export function isSearched({ vmid, node }: Placed, seen: SeenCopies | undefined): boolean {
-  if (!seen || seen.unread.length > 0 || (seen.guests[vmid]?.node ?? node) !== node) return false;
-  return seen.only[node]?.some(([first, last]) => vmid >= first && vmid <= last) ?? true;
+export function isSearched({ vmid, node }: GuestOnNode, seen: SeenCopies | undefined): boolean {
+  if (!seen || seen.unread.length > 0) return false;
+  const guest = seen.guests[vmid];
+  if (guest && guest.node !== node) return false;
+  const reportedRanges = seen.only[node];
+  if (!reportedRanges) return true;
+  return reportedRanges.some(([first, last]) => vmid >= first && vmid <= last);
 }
 
 export interface CopyStanding {
-  /** partly: some of these disks have a copy, and others none. */
+  /** `partly` means that some of the disks have a copy and others have none. */
   readonly state: 'current' | 'old' | 'unknown' | 'partly';
-  /** `copy on ovh3 is 40 min old` */
+  /** The same in words: `copy on ovh3 is 40 min old`. */
   readonly says: string;
 }
 
-/** How well these disks are copied together: as the worst of them. It is undefined where none has a copy. */
+/** Judges the copies of several disks together, by the worst of them. It returns undefined if no disk has a copy. */
 export function standingOf(disks: readonly CopiedDisk[], now: number, searched = true): CopyStanding | undefined {
   const isCurrent = ({ until, unknown }: DiskCopy) => unknown === undefined && now <= until;
-  const best = disks.flatMap(({ copies }) => copies.find(isCurrent) ?? copies.slice(0, 1));
-  const bare = disks.filter(({ copies }) => copies.length === 0);
-  const lacking = bare.filter(({ unknown }) => unknown === undefined);
-  if (lacking.length === disks.length) return undefined;
-  if (best.length > 0 && lacking.length > 0)
-    return { state: 'partly', says: `${noCopyOf(lacking, searched)}; the rest: ${ageOf(best, now)}` };
-  const hidden = bare.find(({ unknown }) => unknown)?.unknown;
-  if (hidden !== undefined) return { state: 'unknown', says: `unknown: ${hidden}` };
-  const unknown = best.find((copy) => copy.unknown)?.unknown;
-  if (unknown !== undefined) return { state: 'unknown', says: `${ageOf(best, now)} if it is still there: ${unknown}` };
-  return { state: best.every(isCurrent) ? 'current' : 'old', says: ageOf(best, now) };
+  const bestCopies = disks.flatMap(({ copies }) => copies.find(isCurrent) ?? copies.slice(0, 1));
+  const withoutKnownCopy = disks.filter(({ copies }) => copies.length === 0);
+  const withoutCopy = withoutKnownCopy.filter(({ unknown }) => unknown === undefined);
+  if (withoutCopy.length === disks.length) return undefined;
+  if (bestCopies.length > 0 && withoutCopy.length > 0)
+    return { state: 'partly', says: `${noCopyOf(withoutCopy, searched)}; the rest: ${describeAge(bestCopies, now)}` };
+
+  const whyDiskIsUnknown = withoutKnownCopy.find(({ unknown }) => unknown)?.unknown;
+  if (whyDiskIsUnknown !== undefined) return { state: 'unknown', says: `unknown: ${whyDiskIsUnknown}` };
+
+  const age = describeAge(bestCopies, now);
+  const whyCopyIsUnknown = bestCopies.find(({ unknown }) => unknown)?.unknown;
+  if (whyCopyIsUnknown !== undefined)
+    return { state: 'unknown', says: `${age} if it is still there: ${whyCopyIsUnknown}` };
+  return { state: bestCopies.every(isCurrent) ? 'current' : 'old', says: age };
 }
 
-function ageOf(copies: readonly DiskCopy[], now: number): string {
+function describeAge(copies: readonly DiskCopy[], now: number): string {
   const hosts = [...new Set(copies.map(({ host }) => host))].sort();
-  return `copy on ${hosts.join(' and ')} is ${span(now - Math.min(...copies.map(({ at }) => at)))} old`;
+  const oldestAt = Math.min(...copies.map(({ at }) => at));
+  return `copy on ${hosts.join(' and ')} is ${span(now - oldestAt)} old`;
 }
 
-/** Some containers have 16 bind mounts. */
-const NAMED = 3;
+/** The list is cut, because some containers have 16 bind mounts. */
+const MAX_NAMED_DISKS = 3;
 
-/** `NO copy of mp0 (tank/images)` */
+/** Names the disks that lack a copy: `NO copy of mp0 (tank/images)`. */
 export function noCopyOf(disks: readonly CopiedDisk[], searched: boolean): string {
-  const names = disks
-    .slice(0, NAMED)
-    .map(({ key, source, dataset }) => (source.startsWith('/') ? `${key} (${dataset ?? source})` : key));
-  const more = disks.length > NAMED ? ` and ${disks.length - NAMED} more` : '';
-  return `${searched ? 'NO copy' : 'no copy seen'} of ${names.join(', ')}${more}`;
+  let names = disks.slice(0, MAX_NAMED_DISKS).map(describeDisk).join(', ');
+  if (disks.length > MAX_NAMED_DISKS) names += ` and ${disks.length - MAX_NAMED_DISKS} more`;
+  if (searched) return `NO copy of ${names}`;
+  return `no copy seen of ${names}`;
+}
+
+function describeDisk({ key, source, dataset }: CopiedDisk): string {
+  const isBindMount = source.startsWith('/');
+  if (isBindMount) return `${key} (${dataset ?? source})`;
+  return key;
 }

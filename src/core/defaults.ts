@@ -1,72 +1,78 @@
-/** House rules for new containers; every value is from the config, the defaults are in src/config/read.ts. */
+/** The house rules of a cluster. Every value comes from the config, which also has the defaults. */
 export interface Defaults {
   readonly ct: CtRules;
-  /** Which house rules are checked. */
+  /** It says which house rules are checked. */
   readonly rules: Readonly<Record<GuestRule | NodeRule, boolean>>;
   readonly ssh: SshRules;
-  /** Post-install scripts by name. */
+  /** The scripts that may run in a new container, by name. */
   readonly scripts: Readonly<Record<string, { readonly text: string; readonly sha256: string }>>;
   /** Which guests get snapshots on a schedule, and how long those are kept. */
   readonly snapshots: readonly SnapshotRule[];
-  /** Undefined: web sites cannot be published. */
+  /** Without it, web sites cannot be published. */
   readonly proxy?: ProxyRules;
-  /** Name or address of the machine through which the bot itself reaches the nodes over SSH. */
+  /** The name or address of the machine through which the bot itself reaches the nodes over SSH. */
   readonly botJumpHost?: string;
 }
 
-/** The container whose nginx serves the web sites of the others. */
+/** The container whose nginx serves the web sites of the other containers. */
 export interface ProxyRules {
   readonly vmid: number;
-  /** Of each site's file, with `{domain}` and the like in it. `https`: the sites get a certificate. */
+  /** The template of each site's file, with placeholders such as `{domain}`. With `https`, sites get a certificate. */
   readonly template: { readonly text: string; readonly sha256: string; readonly https: boolean };
-  /** Its public ones, to which a domain must lead; empty: not checked. */
+  /** The proxy's public addresses, to which a domain must lead. If the list is empty, that is not checked. */
   readonly addresses: readonly string[];
 }
 
-/** Rules about guests, by the names that people type; what each wants of a guest is in {@link CtRules}. */
+/** The rules about guests, by the names that people type. {@link CtRules} says what each wants of a guest. */
 export const GUEST_RULES = ['onboot', 'protection', 'swap', 'address', 'replication', 'backup'] as const;
 export type GuestRule = (typeof GUEST_RULES)[number];
-/** Rules about logins to the nodes. */
+/** The rules about logins to the nodes. */
 export type NodeRule = 'rootLogin' | 'sudo';
 
-/** People's access to containers. */
+/** The rules for people's SSH access to containers. */
 export interface SshRules {
-  /** Seconds a grant lasts when nobody says, and the most anybody may ask for. */
+  /** The default time limit of a grant, in seconds. */
   readonly lease: number;
+  /** The longest time limit that anybody may ask for, in seconds. */
   readonly longest: number;
-  /** Whether sudo may be asked for at all; policy decides for whom. */
+  /** Whether sudo may be asked for at all. Policies decide who gets it. */
   readonly sudo: boolean;
-  /** The node people jump through; undefined: they find their own way to the container. */
+  /** The node that people use as their jump host. Without one, they find their own way to the container. */
   readonly jump?: {
     readonly node: string;
     readonly account: string;
-    /** How people reach it from outside, for the `ssh -J` line. */
+    /** The name by which people reach it from outside, for the `ssh -J` line. */
     readonly host: string;
     readonly port: number;
   };
-  /** What becomes of a key that its owner took away from GitHub: ask, or end it at once as Automation::key-drift. */
+  /**
+   * What happens to a key that its owner has removed from GitHub: the bot asks first, or revokes it at once as
+   * `Automation::"key-drift"`.
+   */
   readonly removedKeys: 'ask' | 'apply';
 }
 
-/** Classes are kept for so many seconds; a class that is not named is not made. */
+/** Which guests get scheduled snapshots, and for how long these are kept. */
 export interface SnapshotRule {
-  /** Guests by vmid or by tag. */
+  /** Guests are chosen by vmid or by tag. */
   readonly vmids: readonly number[];
   readonly tags: readonly string[];
+  /** How many seconds each class is kept. Snapshots of a class that is missing here are not made. */
   readonly keep: { readonly [C in SnapshotClass]?: number };
 }
 
 export type SnapshotClass = 'hourly' | 'daily' | 'weekly' | 'monthly';
 
-/** The names of scheduled snapshots; people cannot give such names. */
+/** It matches the names of scheduled snapshots. People may not give a snapshot such a name. */
 export const SCHEDULED = /^bascule-(hourly|daily|weekly|monthly)-(\d{8}T\d{4})$/;
 
+/** The defaults for new containers. */
 export interface CtRules {
-  /** First and last CTID that may be given out; undefined: the next free one of the cluster. */
+  /** The first and last vmid that may be given out. Without a range, the cluster's next free one is taken. */
   readonly range?: readonly [number, number];
-  /** Template name or its beginning; the newest match on the node's storages is taken. */
+  /** The name of a template, or its beginning. The newest match on the node's storages is taken. */
   readonly template: string;
-  /** Storage id of the root disk. */
+  /** The storage of the root disk. */
   readonly storage: string;
   /** GiB. */
   readonly disk: number;
@@ -76,10 +82,10 @@ export interface CtRules {
   /** MiB. */
   readonly swap: number;
   readonly bridge: string;
-  /** IPv4 with prefix length; `{vmid}` is replaced by the CTID, for example `10.1.0.{vmid}/24`. */
+  /** An IPv4 address with its prefix length, in which `{vmid}` is replaced: `10.1.0.{vmid}/24`. */
   readonly address: string;
   readonly gateway: string;
-  /** Blank-separated; undefined: the node's own. */
+  /** Several are separated by blanks. By default the container uses those of its node. */
   readonly nameserver?: string;
   readonly searchdomain?: string;
   readonly unprivileged: boolean;
@@ -87,8 +93,8 @@ export interface CtRules {
   readonly protection: boolean;
   readonly tags: readonly string[];
   readonly pool?: string;
-  /** Nodes to replicate to, first that is not the guest's own; empty: no replication. */
+  /** A guest is replicated to the first of these nodes that is not its own. An empty list means no replication. */
   readonly replicateTo: readonly string[];
-  /** Calendar event of the replication job, for example an asterisk, a slash and 5. */
+  /** The schedule of the replication job, as a calendar event of Proxmox. */
   readonly replicateSchedule: string;
 }

@@ -1,14 +1,17 @@
 import { asText, type Json } from './json.ts';
 
-/** What the steps of a plan may do: each kind of call, as plain JSON. */
+/** The kinds of call that a step of a plan may make. All are plain JSON, and are stored with the plan. */
 
-/** One call to the Proxmox API. Texts may hold holes (holes.ts). */
+/** One call to the Proxmox API. Its texts may hold placeholders (placeholders.ts). */
 export interface Call {
   readonly method: 'POST' | 'PUT' | 'DELETE';
-  /** Below /api2/json, each segment already encoded, for example `/nodes/ovh1/lxc`. */
+  /** The path below /api2/json, with each segment already encoded: `/nodes/ovh1/lxc`. */
   readonly path: string;
   readonly params: { readonly [name: string]: string | number | boolean };
-  /** Of a backup job: who joins or leaves it. Proxmox takes whole lists only, so the writer reads the list again right before. */
+  /**
+   * The guests that join or leave a backup job. Proxmox takes only whole lists, so the writer reads the list again
+   * right before the call.
+   */
   readonly members?: JobMembers;
 }
 
@@ -17,40 +20,47 @@ export interface JobMembers {
   readonly vmids: readonly number[];
 }
 
-/** One request to the program on a node (adapters/ssh/agent/README.md). Texts in `args` may hold holes, at any depth. */
+/**
+ * One request to the node program (adapters/ssh/agent/README.md). Texts in `args` may hold placeholders, at any depth.
+ */
 export interface NodeCall {
-  /** Our name of the cluster; a plan may touch several (`person remove`). */
+  /** The name of the cluster in the config. A plan such as `person remove` may touch several. */
   readonly cluster: string;
   readonly node: string;
   readonly verb: string;
   readonly args: { readonly [name: string]: Json };
-  /** How long it may take; 60 by default. */
+  /** How long the call may take. The default is 60. */
   readonly seconds?: number;
-  /** Names of args that hold no holes, whatever they look like: a script's `${run}` is its own. */
+  /** The names of the `args` in which no placeholders are filled. A `${run}` in a script belongs to the script. */
   readonly asIs?: readonly string[];
-  /** An archive that follows the request; `args` hold its length and SHA-256, so that it is the approved one or none. */
+  /**
+   * An archive that is sent after the request. `args` hold its length and SHA-256, so only the approved one is
+   * accepted.
+   */
   readonly archive?: ArchiveSource;
 }
 
-/** A path inside a container: as text, or as base64 of its bytes when they are not UTF-8. */
+/** A path inside a container. It is text, or the base64 of its bytes if they are not UTF-8. */
 export type FilePath = { readonly path: string } | { readonly pathBase64: string };
 
 /** The path among the arguments of a verb. */
-export const pathIn = ({ path, pathBase64 }: NodeCall['args']): FilePath =>
-  typeof path === 'string' ? { path } : { pathBase64: asText(pathBase64) };
+export function pathIn({ path, pathBase64 }: NodeCall['args']): FilePath {
+  if (typeof path === 'string') return { path };
+  return { pathBase64: asText(pathBase64) };
+}
 
-/** Where a file or folder is read as an archive (tar), once more when the step runs. */
+/** Where a file or folder is read as a tar archive. It is read once more when the step runs. */
 export type ArchiveSource = BackupSource | NodeSource;
 
-/** A backup on PBS, through the API. */
+/** A backup on PBS, which is read through the API. */
 export interface BackupSource {
   readonly kind: 'backup';
   readonly node: string;
   readonly storage: string;
   readonly volid: string;
-  /** Base64 of the path inside the container. */
+  /** The path inside the container. */
   readonly pathBase64: string;
-  /** Of a single file the API gives nothing but the bytes: the archive says this of it. */
+  /** For a single file the API gives only the bytes, so the archive gets its metadata from here. */
   readonly file?: {
     readonly size: number;
     readonly mode: number;
@@ -61,7 +71,7 @@ export interface BackupSource {
   };
 }
 
-/** A snapshot on another node, through its helper (verb `file.pack`). */
+/** A snapshot on another node, which is read with the verb `file.pack` of the node program. */
 export interface NodeSource {
   readonly kind: 'node';
   readonly node: string;
@@ -69,10 +79,11 @@ export interface NodeSource {
 }
 
 /**
- * One entry of the records the bot keeps (records-kept.ts): replaced as a whole, or removed with null. That too is a step of a plan, so
- * that nobody is linked and nothing is granted but through approval, journal and audit.
+ * Replaces one of the records that the bot keeps (kept-records.ts), or removes it if `value` is null. This is a step of
+ * a plan too, so that nobody is linked and nothing is granted without approval, journal and audit.
  */
 export interface KeepRecord {
+  /** The collection that the record belongs to, such as `grants`. */
   readonly shelf: string;
   readonly key: string;
   readonly value: Json;

@@ -1,24 +1,26 @@
 /**
- * Expected failures are values: what failed, why, and what to try next.
- * `kind` is what code branches on; nobody ever recognises a failure by its text.
+ * An expected failure is a value that says what failed, why, and what to try next. Code branches on its kind, and never
+ * on its text.
  */
 export type FailureKind =
   | 'bad-input' // the person asked for something that cannot be right
   | 'not-found'
-  | 'forbidden' // our policy says no
-  | 'conflict' // taken, locked, already so, protected
+  | 'forbidden' // a policy says no
+  | 'conflict' // it is taken, locked, protected or already so
   | 'unavailable' // a node, the API or a platform cannot be reached
   | 'no-quorum'
-  | 'no-privilege' // Proxmox says our token may not
-  | 'refused' // Proxmox looked at the call and said no
-  | 'changed' // the world moved since the plan was made
-  | 'in-doubt' // a call was sent and nobody knows what became of it
+  | 'no-privilege' // Proxmox says that the bot's token may not
+  | 'refused' // Proxmox checked the call and said no
+  | 'changed' // the cluster has changed since the plan was made
+  | 'in-doubt' // a call was sent and its result is unknown
   | 'internal';
 
 /**
  * How far a call to the outside got before it failed.
- * `no`: it never left. `refused`: the other side answered no. `unknown`: it may have been executed,
- * now or much later: Proxmox carried out a create whose caller had given up long before (measured on 8.4).
+ * - `no`: it never left the bot.
+ * - `refused`: the other side answered no.
+ * - `unknown`: it may have been executed, now or much later. Proxmox VE 8.4 was seen to create a guest long after the
+ *   caller had given up.
  */
 export type Sent = 'no' | 'refused' | 'unknown';
 
@@ -26,17 +28,17 @@ export interface Failure {
   readonly kind: FailureKind;
   /** What did not happen, for example `robotoff was not created`. */
   readonly what: string;
-  /** Why, for example `ovh2 is offline`. */
+  /** The reason, for example `ovh2 is offline`. */
   readonly why: string;
   /** What to try, for example `choose another node: node:ovh1`. */
   readonly next: string;
-  /** Only for failures of a call to the outside. */
+  /** Only the failure of a call to the outside has it. */
   readonly sent?: Sent;
-  /** HTTP-like status of the other side, for the log and for tests. */
+  /** The HTTP-like status that the other side gave, for the log and for tests. */
   readonly status?: number;
-  /** Proxmox refused since there is nothing to do: it runs already, or what is to be removed is not there. */
+  /** Proxmox refused because there is nothing to do: the guest runs already, or what is to be removed is not there. */
   readonly needless?: true;
-  /** Per-parameter messages of Proxmox. */
+  /** What Proxmox said about each parameter that it refused. */
   readonly parameters?: Readonly<Record<string, string>>;
 }
 
@@ -47,7 +49,7 @@ export function failure(kind: FailureKind, text: FailureText): Failure {
   return { kind, ...text };
 }
 
-/** Carries a {@link Failure} through code that cannot return one; caught once, at the edge of the pipeline. */
+/** Carries a {@link Failure} through code that cannot return one. It is caught once, where the answer is made. */
 export class Failed extends Error {
   readonly failure: Failure;
   constructor(value: Failure, options?: { cause?: unknown }) {
@@ -59,5 +61,6 @@ export class Failed extends Error {
 
 /** Throws a {@link Failed}. */
 export function fail(kind: FailureKind, text: FailureText, cause?: unknown): never {
-  throw new Failed(failure(kind, text), cause === undefined ? undefined : { cause });
+  if (cause === undefined) throw new Failed(failure(kind, text));
+  throw new Failed(failure(kind, text), { cause });
 }

@@ -1,10 +1,10 @@
 /** One line of `bascule doctor`. */
 export interface Finding {
-  /** `node ovh1: helper`, as short as can be. */
+  /** What was checked, as briefly as possible: `node ovh1: helper`. */
   readonly about: string;
-  /** warning: works, but not as it should. unknown: could not be looked at. */
+  /** `warning` means that it works, but not as it should. `unknown` means that it could not be checked. */
   readonly state: 'ok' | 'warning' | 'wrong' | 'unknown';
   readonly says: string;
-  /** What to do; only where something is not ok. */
+  /** It says what to do if the state is not `ok`. */
   readonly remedy?: string;
 }

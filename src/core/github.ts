@@ -3,32 +3,36 @@ export interface GithubKey {
   readonly type: string;
   readonly fingerprint: string;
   readonly bits?: number;
-  /** `type base64`: one line of printable ASCII without options, comment or line end. */
+  /** The key as `type base64`: one line of printable ASCII without options, comment or line end. */
   readonly line: string;
 }
 
-/** The public SSH keys of a GitHub login, and how sure that is. */
+/** The public SSH keys of a GitHub login, and how recent this knowledge is. */
 export interface KeysSeen {
-  /** As GitHub spells it. */
+  /** It is spelled as on GitHub. */
   readonly login: string;
-  /** The account behind the login; stays when it is renamed. */
+  /** The id of the account, which stays the same when the login is renamed. */
   readonly id: number;
   readonly keys: readonly GithubKey[];
-  /** Keys that are not good enough to let anybody in. */
+  /** The keys that are not good enough to give anybody access. */
   readonly refused: readonly { readonly why: string; readonly type: string; readonly fingerprint?: string }[];
-  /** When GitHub last confirmed it, epoch ms. */
+  /** When GitHub last confirmed the keys, in epoch milliseconds. */
   readonly at: number;
   readonly fresh: boolean;
-  /** Why these are old and how old, when they are not fresh. */
+  /** If the keys are not fresh, this says why and how old they are. */
   readonly stale?: string;
 }
 
 export interface Github {
-  /** Throws Failed: not-found, conflict (the login is somebody else's by now), unavailable (out of reach, nothing stored). */
+  /**
+   * It throws Failed: `not-found`, `conflict` if the login now belongs to somebody else, or `unavailable` if GitHub is
+   * unreachable and nothing is cached.
+   */
   keys(login: string, options?: { readonly mayBeEmpty?: boolean }): Promise<KeysSeen>;
   /**
-   * The key that signed `message` (`ssh-keygen -Y sign -n bascule`, armoured; line ends may have become blanks), by
-   * fingerprint; undefined when it is no sound signature of that message. Never throws.
+   * The fingerprint of the key that signed `message`, or undefined if the signature is not valid for it. It never
+   * throws. The signature is the armoured output of `ssh-keygen -Y sign -n bascule`, whose line ends may have become
+   * blanks.
    */
   signer(message: string, signature: string): string | undefined;
   close(): Promise<void>;

@@ -1,26 +1,37 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
-/** Milliseconds of work before people's commands get their turn. */
-const AT_A_TIME = 1;
+/** Long work pauses now and then, so that people's commands are answered in between. */
 
-/** Lets commands of people overtake. Awaiting the store or a known answer does not: they come within the same turn. */
+/** Work may go on for this long before people's commands get their turn. */
+const WORK_SLICE_MS = 1;
+
+/**
+ * Lets people's commands overtake. Awaiting the store or a cached answer does not, since those resolve within the same
+ * turn of the event loop.
+ */
 export async function giveWay(): Promise<void> {
-  // After an answer from the network the first comes before sockets are read again.
+  // One turn is not enough: after an answer from the network, it comes before the sockets are read again.
   await nextTurn();
   await nextTurn();
 }
 
-/** For one long piece of work to call between its steps: gives way once it has had its time, else returns undefined. */
+/**
+ * Makes a function that a long piece of work calls between its steps. It gives way once the work has used up its time,
+ * and otherwise returns undefined.
+ */
 export function pacer(): () => Promise<void> | undefined {
-  let begun = performance.now();
+  let resumedAt = performance.now();
   const pause = async () => {
     await giveWay();
-    begun = performance.now();
+    resumedAt = performance.now();
   };
-  return () => (performance.now() - begun < AT_A_TIME ? undefined : pause());
+  return () => {
+    if (performance.now() - resumedAt < WORK_SLICE_MS) return undefined;
+    return pause();
+  };
 }
 
-/** Work that says by `yield` where it may be interrupted. */
+/** Work that marks with `yield` where it may be interrupted. */
 export type Stepwise<T> = Generator<void, T>;
 
 export function inOneGo<T>(work: Stepwise<T>): T {

@@ -1,38 +1,39 @@
 /**
- * One line of a guest's configuration. Where `next` is there, it waits for the next start of the guest, and until then
- * `now` holds; null: it then goes back to the default.
+ * One line of a guest's configuration. If `next` is there, that value waits for the next start of the guest, and `now`
+ * applies until then. A `next` of null goes back to the default.
  */
 export interface Setting {
   readonly now?: string;
   readonly next?: string | null;
 }
 
-/** By key, as Proxmox names them: `memory`, `scsi0`. What has never been set is not there. */
+/** The keys are those of Proxmox: `memory`, `scsi0`. A key that has never been set is missing. */
 export type Settings = ReadonlyMap<string, Setting>;
 
-/** What it will be once everything has taken effect. */
-export const settingOf = (settings: Settings, key: string): string | undefined => {
+/** The value that a setting will have once all pending changes have taken effect. */
+export function settingOf(settings: Settings, key: string): string | undefined {
   const { now, next } = settings.get(key) ?? {};
-  return next === undefined ? now : (next ?? undefined);
-};
+  if (next === null) return undefined;
+  return next ?? now;
+}
 
-/** Something on a storage: a disk, a backup, a template. */
+/** A disk, backup, template or other item on a storage. */
 export interface StoredVolume {
   readonly volid: string;
-  /** `rootdir`, `images`, `backup`, `vztmpl`, `iso` … */
+  /** The content type of Proxmox: `rootdir`, `images`, `backup`, `vztmpl`, `iso` … */
   readonly content: string;
   readonly vmid?: number;
-  /** Bytes that it may take, or of a file takes. */
+  /** The bytes that a disk may take, or that a file does take. */
   readonly size: number;
-  /** Epoch seconds; 0: not known. */
+  /** Epoch seconds, or 0 if the time is unknown. */
   readonly at: number;
   readonly protected: boolean;
 }
 
-/** Who uses the volumes of a storage, by the configurations of all guests, hidden ones included. */
+/** Which guests use the volumes of a storage, according to the configurations of all guests, including hidden ones. */
 export interface StorageUse {
-  /** By the name of a volume. A guest that the asker may not see has no number here. */
+  /** The key is the name of a volume. A guest that the asker may not see has no vmid here. */
   readonly users: ReadonlyMap<string, readonly { readonly vmid?: number; readonly label: string }[]>;
-  /** Why a guest may use a volume without being listed for it. */
+  /** If a guest might use a volume without being listed here, this says why. */
   readonly unknown?: string;
 }

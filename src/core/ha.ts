@@ -2,49 +2,53 @@ import type { Guest } from './guests.ts';
 import { perObject } from './per-object.ts';
 import { naturalOrder } from './text/order.ts';
 
-/** Where HA lets one guest run, and beside whom: its node rule (Proxmox VE 9) or its group (8). */
+/**
+ * Where HA lets one guest run, and next to which others. It comes from a node rule in Proxmox VE 9, or a group in 8.
+ */
 export interface HaHome {
-  /** `ct:103`, `vm:200`. */
+  /** The service id: `ct:103`, `vm:200`. */
   readonly sid: string;
-  /** Name of that rule or group; undefined: HA takes any node. */
+  /** The name of that rule or group. Without one, HA takes any node. */
   readonly rule?: string;
-  /** The higher the priority, the better. */
+  /** HA prefers the nodes with the higher priority. */
   readonly nodes: readonly { readonly name: string; readonly priority: number }[];
-  /** On no other node, even when all of these are down. */
+  /** The guest runs on no other node, even when all of these are down. */
   readonly strict: boolean;
-  /** HA takes it back to the best node that is there. */
+  /** HA moves the guest back to the best node that is online. */
   readonly failback: boolean;
-  /** Other guests that HA keeps on the same node, and that it keeps away from it (9 only). */
+  /** The guests that HA keeps on the same node as this one, and those that it keeps away (only in Proxmox VE 9). */
   readonly together: readonly string[];
   readonly apart: readonly string[];
 }
 
-/** Everything by which HA is told where guests may run. */
+/** All the configuration that tells HA where guests may run. */
 export interface HaSetup {
-  /** `migrating`: a cluster on the way from 8 to 9, which takes neither new rules nor new groups. */
+  /**
+   * `migrating` is a cluster in the middle of its upgrade from 8 to 9, which accepts neither new rules nor new groups.
+   */
   readonly kind: 'rules' | 'groups' | 'migrating';
   readonly rules: readonly HaRule[];
 }
 
-/** A node rule (Proxmox VE 9) or a group (8) as it is configured, with all who are in it. */
+/** A node rule (Proxmox VE 9) or a group (8) as it is configured, with all its guests. */
 export interface HaRule {
   readonly name: string;
   readonly nodes: HaHome['nodes'];
   readonly strict: boolean;
-  /** Of a group; with rules every guest has its own. */
+  /** It applies to a group. With rules, every guest has its own setting. */
   readonly failback: boolean;
-  /** `ct:103`, `vm:200`. */
+  /** These are service ids: `ct:103`, `vm:200`. */
   readonly guests: readonly string[];
   readonly disabled: boolean;
 }
 
-/** HA itself, as its parts report. A part that is silent for 30 s has the state `old timestamp - dead?`. */
+/** The state of HA's daemons. One that has not reported for 30 s has the state `old timestamp - dead?`. */
 export interface HaManager {
-  /** Decides for all nodes; undefined: HA has never been used. */
+  /** The daemon that decides for all nodes. It is undefined if HA has never been used. */
   readonly master?: HaPart;
   /** What HA does on each node: `active`, `idle`, `maintenance mode` … */
   readonly nodes: readonly HaPart[];
-  /** Switched off for the whole cluster (from 9.2 on): no node is fenced and nothing is restarted. */
+  /** HA is switched off for the whole cluster (possible from 9.2 on), so no node is fenced and nothing is restarted. */
   readonly disarmed: boolean;
 }
 
@@ -54,50 +58,50 @@ export interface HaPart {
 }
 
 export interface HaService {
-  /** `ct:103`, `vm:200`. */
+  /** The service id: `ct:103`, `vm:200`. */
   readonly sid: string;
   readonly node: string;
-  /** Raw CRM state, display state and requested state. */
+  /** These are the raw CRM state, the state that Proxmox displays, and the requested state. */
   readonly crmState?: string;
   readonly state?: string;
   readonly requested?: string;
 }
 
-/** What HA is told to ignore behaves as if HA did not manage it (pve-ha-manager 5.2, source). */
+/** A guest that HA is told to ignore behaves as if HA did not manage it (seen in the source of pve-ha-manager 5.2). */
 export function haServiceFor(
   guest: Pick<Guest, 'type' | 'vmid'>,
   services: readonly HaService[],
 ): HaService | undefined {
-  return bySid(services)
-    .get(`${guest.type === 'lxc' ? 'ct' : 'vm'}:${guest.vmid}`)
-    ?.find(({ requested }) => requested !== 'ignored');
+  const prefix = guest.type === 'lxc' ? 'ct' : 'vm';
+  const candidates = bySid(services).get(`${prefix}:${guest.vmid}`);
+  return candidates?.find(({ requested }) => requested !== 'ignored');
 }
 
 const bySid = perObject((services: readonly HaService[]) => Map.groupBy(services, ({ sid }) => sid));
 
-const isIn = (service: HaService | undefined, states: readonly string[]): boolean =>
+const hasState = (service: HaService | undefined, states: readonly string[]): boolean =>
   states.some((state) => service?.crmState === state || service?.state === state);
 
-export const haGaveUp = (service: HaService | undefined): boolean => isIn(service, ['error']);
+export const haGaveUp = (service: HaService | undefined): boolean => hasState(service, ['error']);
 
-/** From before a container is shut down for it until its configuration is on the target. */
+/** This is true from before a container is shut down for the move until its configuration is on the target. */
 export const haIsMoving = (service: HaService | undefined): boolean =>
-  isIn(service, ['migrate', 'relocate', 'request_start_balance']);
+  hasState(service, ['migrate', 'relocate', 'request_start_balance']);
 
-/** Of a guest that is stopped: it will not stay so. */
+/** For a guest that is stopped, this says that HA is going to start it. */
 export const haIsStarting = (service: HaService | undefined): boolean =>
   service?.requested === 'started' && !haGaveUp(service);
 
 /**
- * `ovh1:2,ovh2`: without a number it is 0. Proxmox VE 8.4 tells them in another order each time, and a plan that differs
- * each time could never be carried out.
+ * Reads a list such as `ovh1:2,ovh2`, where a missing priority is 0. It sorts the nodes, because Proxmox VE 8.4 lists
+ * them in another order each time, and a plan that differs each time could never run.
  */
 export const rankedNodes = (text = ''): HaHome['nodes'] =>
   text
     .split(/[,;\s]+/)
     .filter(Boolean)
-    .map((each) => {
-      const [name = '', priority] = each.split(':');
+    .map((entry) => {
+      const [name = '', priority] = entry.split(':');
       return { name, priority: Number(priority ?? 0) || 0 };
     })
     .sort((a, b) => b.priority - a.priority || naturalOrder(a.name, b.name));

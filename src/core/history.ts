@@ -1,4 +1,4 @@
-/** What Proxmox remembers of the load of a guest or node. */
+/** The load of a guest or node over time, as Proxmox records it. */
 
 export const PERIODS = ['day', 'week', 'month'] as const;
 export type Period = (typeof PERIODS)[number];

@@ -8,83 +8,89 @@ import type { KeptRecords } from './records-kept.ts';
 import { endStamp, readRecords } from './records-kept.ts';
 import type { SystemReport } from './systems.ts';
 
-/** The button that says that somebody takes care of an alert; Slack also offers it on the message. */
+/** The label of the button with which somebody takes on an alert. Slack also offers it on the message. */
 export const ACKNOWLEDGE = 'Acknowledge';
 
-/** One thread: opened, edited in place, resolved. Plain JSON in the store. Times: epoch milliseconds. */
+/**
+ * What people see as one alert: a thread that is opened, edited in place and resolved. It is stored as JSON. Times are
+ * epoch milliseconds.
+ */
 export interface Incident {
-  /** Short, as people type it: `alert show id:k3f9`. */
+  /** It is short, because people type it: `alert show id:k3f9`. */
   readonly id: string;
   readonly cluster: string;
-  /** {@link News.incident}; at most one open incident of a cluster has it. */
+  /** The {@link News.incident} of its news. At most one open incident of a cluster has it. */
   readonly key: string;
-  /** Of the gravest news so far. */
+  /** Kind and severity are those of the most severe news so far. */
   readonly kind: NewsKind;
   readonly severity: Severity;
   readonly state: 'open' | 'resolved';
   readonly openedAt: number;
   readonly changedAt: number;
   readonly resolvedAt?: number;
-  /** Its news, oldest first; bounded, the middle left out. */
+  /** The oldest comes first. When the list gets too long, its middle is dropped. */
   readonly news: readonly News[];
   readonly acknowledged?: { readonly by: string; readonly at: number };
   readonly snoozed?: { readonly by: string; readonly at: number; readonly until: number; readonly reason: string };
-  /** Held back by a silence, quiet hours or flapping: it is listed, and not posted yet. */
+  /**
+   * It is there while a silence, quiet hours or flapping hold the incident back. It is then listed, but not posted yet.
+   */
   readonly held?: string;
   readonly reminders: number;
   readonly remindedAt?: number;
   /** How often it was resolved and opened again within the flapping time. */
   readonly flaps: number;
-  /** The latest times that it notified again, oldest first. */
+  /** The most recent times that it notified again, oldest first. */
   readonly escalations?: readonly Escalation[];
-  /** The lines of its thread that ask for something. They are corrected when that is no longer right. */
+  /** The lines of its thread that ask people to do something. They are corrected when that is no longer right. */
   readonly advising?: readonly AdvisingLine[];
 }
 
 export interface AdvisingLine extends Pick<News, 'text' | 'severity' | 'phase' | 'unseen' | 'node' | 'nodes'> {
-  /** Its message is known by this. */
+  /** A short hash of the news, which identifies the line's message. */
   readonly print: string;
 }
 
-/** A change of an open incident that is a message of its own, since nobody hears an edit. */
+/** A change of an open incident that gets a message of its own, because an edit notifies nobody. */
 export interface Escalation {
   /** It counts from 1 in each incident. */
   readonly number: number;
-  /** When it is told. That lies ahead while it waits for the pause after the one before. */
+  /** When it is posted. That lies in the future while it waits for the pause after the previous one. */
   readonly at: number;
+  /** Something is new, has got worse, or asks people for another step. */
   readonly why: 'new' | 'worse' | 'asks';
   readonly severity: Severity;
-  /** The first line of the news that brought it. */
+  /** The first line of the news that caused it. */
   readonly title: string;
   /** The {@link News.incident} of what has changed. */
   readonly members: readonly string[];
-  /** What it tells, in names that stay the same. */
+  /** What it reports, by names that do not change. */
   readonly points: readonly string[];
-  /** The keys of the places where the card stood already. Elsewhere the card itself notifies. */
+  /** The keys of the places where the card was already posted. Elsewhere the card itself notifies. */
   readonly places: readonly string[];
-  /** How many reminders there had been. They begin anew after a critical escalation. */
+  /** How many reminders there had been by then. They start over after a critical escalation. */
   readonly reminders: number;
 }
 
-/** Nothing is posted of what it covers. Key among the silences the bot keeps: its id. */
+/** The alerts that a silence covers are not posted. */
 export interface Silence {
   readonly id: string;
   readonly cluster: string;
   readonly node?: string;
   readonly vmid?: number;
-  /** That it is full or away; not the backups that fail for it. */
+  /** It covers the storage being full or offline, but not the backups that fail because of that. */
   readonly storage?: string;
   readonly kind?: NewsKind;
-  /** Epoch ms; without an end it needs a reason and stays in every digest. */
+  /** The end, in epoch milliseconds. A silence without an end needs a reason, and is listed in every daily report. */
   readonly until?: number;
   readonly reason: string;
   readonly by: string;
 }
 
-/** Shelf of silences. Key: its id. Written by `alert silence` and `alert unsilence` alone. */
+/** The collection of silences, by id. Only `alert silence` and `alert unsilence` write it. */
 export const SILENCES = 'silences';
 
-/** As it stands on the shelf: `until` is a stamp, filled when it was approved. */
+/** A silence as it is stored. `until` is a stamp, which was filled in at the approval. */
 const silenceSchema = z.strictObject({
   id: z.string(),
   cluster: z.string(),
@@ -97,93 +103,100 @@ const silenceSchema = z.strictObject({
   by: z.string(),
 });
 
-/** Those of a cluster that hold at `now`, epoch ms. */
+/** The silences of a cluster that are in force at `now`, which is in epoch milliseconds. */
 export async function silencesOf(
   kept: Pick<KeptRecords, 'entries'>,
   cluster: string,
   now: number,
 ): Promise<readonly Silence[]> {
-  const all = await readRecords(kept, SILENCES, silenceSchema);
-  return all
-    .filter((one) => one.cluster === cluster)
-    .map(({ until, node, vmid, storage, kind, ...rest }) => ({
-      ...rest,
-      ...(node === undefined ? {} : { node }),
-      ...(vmid === undefined ? {} : { vmid }),
-      ...(storage === undefined ? {} : { storage }),
-      ...(kind === undefined ? {} : { kind: kind as NewsKind }),
-      ...(until === undefined ? {} : { until: stampTime(until) }),
-    }))
+  const stored = await readRecords(kept, SILENCES, silenceSchema);
+  return stored
+    .filter((silence) => silence.cluster === cluster)
+    .map(toSilence)
     .filter(({ until }) => until === undefined || until > now);
 }
 
-/** `node ovh2`, `guest 103`, `storage nas`, `backup-failed`, or two of them. */
+function toSilence({ until, node, vmid, storage, kind, ...required }: z.output<typeof silenceSchema>): Silence {
+  const silence: { -readonly [Key in keyof Silence]: Silence[Key] } = required;
+  if (node !== undefined) silence.node = node;
+  if (vmid !== undefined) silence.vmid = vmid;
+  if (storage !== undefined) silence.storage = storage;
+  if (kind !== undefined) silence.kind = kind as NewsKind;
+  if (until !== undefined) silence.until = stampTime(until);
+  return silence;
+}
+
+/** Says what a silence covers: `node ovh2`, `guest 103`, `storage nas`, `backup-failed`, or two of them. */
 export function silenceText({
   node,
   vmid,
   storage,
   kind,
 }: Pick<Silence, 'node' | 'vmid' | 'storage' | 'kind'>): string {
-  const parts = [
-    ...(node === undefined ? [] : [`node ${node}`]),
-    ...(vmid === undefined ? [] : [`guest ${vmid}`]),
-    ...(storage === undefined ? [] : [`storage ${storage}`]),
-    ...(kind === undefined ? [] : [kind]),
-  ];
+  const parts: string[] = [];
+  if (node !== undefined) parts.push(`node ${node}`);
+  if (vmid !== undefined) parts.push(`guest ${vmid}`);
+  if (storage !== undefined) parts.push(`storage ${storage}`);
+  if (kind !== undefined) parts.push(kind);
   return parts.join(', ');
 }
 
 export interface IncidentFilter {
   readonly cluster?: string;
   readonly states?: readonly Incident['state'][];
-  /** Changed then or later, epoch ms. */
+  /** Only incidents that changed at this time or later match. It is in epoch milliseconds. */
   readonly since?: number;
-  /** 500 by default. */
+  /** The default is 500. */
   readonly limit?: number;
 }
 
-/** Incidents as somebody may see them, and what they look like. */
+/** Reads the incidents that one person may see. */
 export interface Alerts {
-  /** Newest first. */
+  /** The newest comes first. */
   list(filter: IncidentFilter): Promise<readonly Incident[]>;
-  /** Throws not-found with a hint. */
+  /** It throws `not-found` with a hint. */
   get(id: string): Promise<Incident>;
-  /** Its card, without buttons. */
+  /** The card of an incident, without its buttons. */
   card(incident: Incident): Promise<Card>;
   /** The nodes that must stay off now. */
   orders(cluster: string): Promise<NodeOrders>;
-  /** Those that hold now. */
+  /** The silences that are in force now. */
   silences(cluster: string): Promise<readonly Silence[]>;
   /** How the backups of each guest went, as far as monitoring saw it. */
   backupNights(cluster: string): Promise<BackupNights>;
-  /** Those that monitoring has found, without what they say of hidden guests; undefined: it has not looked. */
+  /**
+   * The systems that monitoring has found, without anything about hidden guests. It is undefined before monitoring has
+   * checked.
+   */
   systems(cluster: string): Promise<readonly SystemReport[] | undefined>;
 }
 
-/** Acting on the one incident a command was judged for. */
+/** Changes the one incident for which a command was allowed. */
 export interface AlertWriter {
-  /** Nobody is reminded of it any more. */
+  /** Stops the reminders. */
   acknowledge(): Promise<Incident>;
-  /** Nothing new is posted of it until then, epoch ms. */
+  /** Nothing new is posted about the incident before `until`, which is in epoch milliseconds. */
   snooze(until: number, reason: string): Promise<Incident>;
 }
 
-/** Where a test alert went, or until when (epoch ms) that place is quiet, or why it was not posted. */
+/** What became of a test alert in one place. */
 export interface TestSent {
   readonly place: string;
+  /** If the place has quiet hours now, this is their end in epoch milliseconds. */
   readonly quietUntil?: number;
+  /** If it was not posted, this says why. */
   readonly failed?: string | undefined;
-  /** What the platform did not take of it. */
+  /** It says which part of the card the platform did not accept. */
   readonly note?: string | undefined;
 }
 
-/** What the store does for incidents: each verb is one transaction. */
+/** The part of the store that holds incidents. Each method is one transaction. */
 export interface IncidentRows {
-  /** Newest first. */
+  /** The newest comes first. */
   incidents(filter: IncidentFilter): Promise<readonly Incident[]>;
   incident(id: string): Promise<Incident | undefined>;
-  /** (leader) Writes the row whole. */
+  /** (leader) Replaces the whole row. */
   saveIncident(incident: Incident): Promise<void>;
-  /** (leader) Forgets those that were resolved and have not changed since `before`, epoch ms. */
+  /** (leader) Deletes resolved incidents that have not changed since `before`, which is in epoch milliseconds. */
   forgetIncidents(before: number): Promise<void>;
 }

@@ -6,197 +6,251 @@ import { sentence } from './text/format.ts';
 import { said, wordsOf } from './text/said.ts';
 
 /**
- * One node, one order. While an alert says that a node must stay off, every other next step that leads to that node
- * gives way to the order. Nobody who writes a step has to know of this: it is enough to name the node.
+ * While an alert says that a node must stay off, no other card may advise people to start it. This file replaces such
+ * next steps with the order to keep the node off. The author of a step need not know of this: naming the node is enough.
  */
 
+/** An alert's order to keep a node off. */
 export interface KeepOff {
   readonly node: string;
   /** The id of the alert that says so. */
   readonly alert: string;
-  /** HA has not taken its guests yet. It will have before the node could be up. */
+  /** HA has not taken over the node's guests yet, but will have done so before the node could be up. */
   readonly isSoon: boolean;
 }
 
+/** Which nodes of a cluster must stay off, and which may be started. */
 export interface NodeOrders {
   readonly keepOff: readonly KeepOff[];
-  /** Other nodes that are away, and may be started. */
+  /** The other unreachable nodes, which may be started. */
   readonly away: readonly string[];
-  /** Without quorum nobody knows which nodes are away. */
+  /** Without quorum it is unknown which nodes are unreachable. */
   readonly hasNoQuorum: boolean;
 }
 
 export const NO_ORDERS: NodeOrders = { keepOff: [], away: [], hasNoQuorum: false };
 
-/** It stands first in a line, or after a sentence. */
-const STEP = /(?<=^|\. )(?:Next|Then|To fix): /;
+/** The label of a next step stands at the start of a line, or after a sentence. */
+const STEP_LABEL = /(?<=^|\. )(?:Next|Then|To fix): /;
 
-export const hasStep = (line: string): boolean => STEP.test(line);
+export const hasStep = (line: string): boolean => STEP_LABEL.test(line);
 
-/** The news with the order in place of its own step. It is the same object where nothing changes. */
+/** Replaces the next steps that contradict an order. If nothing changes, it returns the same object. */
 export function heededNews<N extends Pick<News, 'text' | 'node' | 'nodes'>>(news: N, orders: NodeOrders): N {
   if (orders.keepOff.length === 0) return news;
-  const concerns = [...(news.node ? [news.node] : []), ...(news.nodes ?? [])];
-  const lines = news.text.split('\n').map((line) => heededLine(line, orders, concerns));
+  const affectedNodes = [...(news.nodes ?? [])];
+  if (news.node) affectedNodes.unshift(news.node);
+  const lines = news.text.split('\n').map((line) => rewriteLine(line, orders, affectedNodes));
   const text = lines.join('\n');
-  return text === news.text ? news : { ...news, text };
+  if (text === news.text) return news;
+  return { ...news, text };
 }
 
+/** A trouble whose next step is replaced also loses the commands that name a node which must stay off. */
 export function heededReport(report: SystemReport, orders: NodeOrders): SystemReport {
   if (orders.keepOff.length === 0) return report;
   const troubles = report.troubles.map((trouble) => {
-    const next = heededStep(trouble.next, orders, trouble.nodes ?? []);
+    const next = rewriteStep(trouble.next, orders, trouble.nodes ?? []);
     if (next === trouble.next) return trouble;
-    return { ...trouble, next, commands: trouble.commands?.filter((line) => namedIn(line, orders).length === 0) };
+    const commands = trouble.commands?.filter((line) => ordersNamedIn(line, orders).length === 0);
+    return { ...trouble, next, commands };
   });
   return { ...report, troubles };
 }
 
-/** A refusal whose reason is that node says the order too. It is the same object where nothing changes. */
+/** A refusal whose reason is such a node states the order too. If nothing changes, it returns the same object. */
 export function heededFailure(failure: Failure, orders: NodeOrders): Failure {
-  const named = namedIn(`${failure.what}\n${failure.why}`, orders);
-  const next = failure.next && heededStep(failure.next, orders, []);
+  const next = failure.next && rewriteStep(failure.next, orders, []);
   if (next !== failure.next) return { ...failure, next };
-  return named.length > 0 ? { ...failure, why: [failure.why, ...named.map(orderLine)].join('\n') } : failure;
+  const named = ordersNamedIn(`${failure.what}\n${failure.why}`, orders);
+  if (named.length === 0) return failure;
+  return { ...failure, why: [failure.why, ...named.map(orderLine)].join('\n') };
 }
 
-/** Starting a node is the obvious way to regain quorum, whether the card names it or not. */
-const NO_QUORUM = /\b(NO quorum|Quorum LOST)\b/;
-
-/** Its steps give way, and a card of trouble that only names the node says the order too. Each leads to its alert. */
+/**
+ * Replaces the card's next steps that contradict an order. A card about a problem that merely names the node states
+ * the order too. Each order links to its alert.
+ */
 export function heededCard<C extends Card>(card: C, orders: NodeOrders): C {
   if (orders.keepOff.length === 0) return card;
-  const heeded = (text: Text): Text => {
-    const words = heededLine(wordsOf(text), orders, []);
-    return words === wordsOf(text) ? text : words;
-  };
-  const lines = (card.lines ?? []).map(heeded);
-  const details = card.details?.map(heeded);
-  const isSaid = (order: KeepOff) => lines.some((line) => wordsOf(line).includes(pointerTo(order)));
-  const isTrouble = card.tone === 'bad' || card.tone === 'warning';
-  const concerned = NO_QUORUM.test(card.title) ? orders.keepOff : namedIn(wordsOn(card), orders);
-  const unsaid = isTrouble ? concerned.filter((order) => !isSaid(order)) : [];
-  const step = lines.findIndex((line) => hasStep(wordsOf(line)));
-  const all = lines.toSpliced(step < 0 ? lines.length : step, 0, ...unsaid.map(orderLine));
-  return {
-    ...card,
-    ...(all.length > 0 ? { lines: all.map((line) => linked(line, orders)) } : {}),
-    ...(details ? { details: details.map((line) => linked(line, orders)) } : {}),
-  };
-}
+  const lines = (card.lines ?? []).map((line) => rewriteText(line, orders));
 
-/** The order as a line of its own. */
-export const orderLine = (order: KeepOff): string => sentence(orderStep(order));
+  const isStated = (order: KeepOff) => lines.some((line) => wordsOf(line).includes(alertReference(order)));
+  const missingOrders = ordersToState(card, orders).filter((order) => !isStated(order));
+  const firstStep = lines.findIndex((line) => hasStep(wordsOf(line)));
+  const insertAt = firstStep < 0 ? lines.length : firstStep;
+  lines.splice(insertAt, 0, ...missingOrders.map(orderLine));
 
-function orderStep(order: KeepOff): string {
-  const { node, isSoon } = order;
-  return isSoon
-    ? `do not start ${node} yet. HA is about to take its guests, and then it must stay OFF ${pointerTo(order)}.`
-    : `keep ${node} OFF. When it starts, the lost changes that only it has are deleted ${pointerTo(order)}.`;
-}
-
-const pointerTo = ({ alert }: KeepOff): string => `(alert ${alert})`;
-
-function linked(text: Text, { keepOff }: NodeOrders): Text {
-  if (typeof text !== 'string') return text;
-  const order = keepOff.find((one) => text.includes(pointerTo(one)));
-  if (!order) return text;
-  const [before = '', ...after] = text.split(pointerTo(order));
-  return said`${before}(${{ says: `alert ${order.alert}`, to: { alert: order.alert } }})${after.join(pointerTo(order))}`;
-}
-
-const wordsOn = ({ title, lines = [], facts = [], table }: Card): string =>
-  [
-    title,
-    ...[...lines, ...facts.flatMap(({ label, value }) => [label, value])].map(wordsOf),
-    ...(table?.rows.flat() ?? []),
-  ].join('\n');
-
-function heededLine(line: string, orders: NodeOrders, concerns: readonly string[]): string {
-  const found = STEP.exec(line);
-  if (!found) return line;
-  const start = found.index + found[0].length;
-  return line.slice(0, start) + heededStep(line.slice(start), orders, concerns);
-}
-
-/** `concerns` are the nodes that the trouble is about, where that is known. */
-function heededStep(step: string, orders: NodeOrders, concerns: readonly string[]): string {
-  if (orders.keepOff.some((order) => step.includes(pointerTo(order)))) return step;
-  const overruling = new Set<KeepOff>();
-  const kept: string[] = [];
-  for (const clause of step.split(/(?<=\.) (?=\S)|; /)) {
-    // What goes on from a step that was taken out makes no sense without it.
-    if (overruling.size > 0 && GOES_ON.test(clause)) continue;
-    const against = ordersAgainst(clause, orders, concerns, overruling.size > 0);
-    for (const order of against) overruling.add(order);
-    kept.push(...(against.length === 0 ? [clause] : restOf(clause, against, orders, concerns)));
+  let result = { ...card };
+  if (lines.length > 0) result = { ...result, lines: lines.map((line) => linkToAlert(line, orders)) };
+  if (card.details) {
+    result = { ...result, details: card.details.map((line) => linkToAlert(rewriteText(line, orders), orders)) };
   }
-  if (overruling.size === 0) return step;
-  const rest = kept.map((clause) => (/\.$|\{root\}/.test(clause) ? clause : `${clause}.`));
-  return [...[...overruling].map(orderStep), ...rest.map(asSentence)].join(' ');
+  return result;
 }
 
-/** A name keeps its small letter. */
-const asSentence = (clause: string): string => (/^[a-z]+ /.test(clause) ? sentence(clause) : clause);
+const NO_QUORUM_TITLE = /\b(NO quorum|Quorum LOST)\b/;
 
-const GOES_ON = /^(if|then|after|afterwards|otherwise|unless)\b/i;
-/** What forbids, waits, or wants to see the node off agrees with the order. */
-const AGREES = /^(do not|never|wait|(stop|delete) no(thing)?)\b|\b(is|stays|keep \S+) off\b/i;
-/** These words matter only where a step does not say which node it means, and before the order is final. */
-const STARTS = /\b(bring\b.*\bback|power|(switch|turn)\b.*\bon|(re)?boot|(re)?start|wake)\b/i;
-/** The disks of Ceph come back with their node. */
-const ANY_NODE = /\b(nodes?|disks|every disk)\b/i;
+function ordersToState(card: Card, orders: NodeOrders): readonly KeepOff[] {
+  if (card.tone !== 'bad' && card.tone !== 'warning') return [];
+  // Starting a node is the obvious way to regain quorum, whether the card names it or not.
+  if (NO_QUORUM_TITLE.test(card.title)) return orders.keepOff;
+  return ordersNamedIn(plainTextOfCard(card), orders);
+}
 
+/** Words the order as a line of its own. */
+export const orderLine = (order: KeepOff): string => sentence(orderAsStep(order));
+
+function orderAsStep(order: KeepOff): string {
+  const { node, isSoon } = order;
+  const reference = alertReference(order);
+  if (isSoon)
+    return `do not start ${node} yet. HA is about to take its guests, and then it must stay OFF ${reference}.`;
+  return `keep ${node} OFF. When it starts, the lost changes that only it has are deleted ${reference}.`;
+}
+
+const alertReference = ({ alert }: KeepOff): string => `(alert ${alert})`;
+
+function linkToAlert(text: Text, { keepOff }: NodeOrders): Text {
+  if (typeof text !== 'string') return text;
+  const order = keepOff.find((candidate) => text.includes(alertReference(candidate)));
+  if (!order) return text;
+  const reference = alertReference(order);
+  const [before = '', ...after] = text.split(reference);
+  const link = { says: `alert ${order.alert}`, to: { alert: order.alert } };
+  return said`${before}(${link})${after.join(reference)}`;
+}
+
+function plainTextOfCard({ title, lines = [], facts = [], table }: Card): string {
+  const texts = [...lines, ...facts.flatMap(({ label, value }) => [label, value])];
+  const cells = table?.rows.flat() ?? [];
+  return [title, ...texts.map(wordsOf), ...cells].join('\n');
+}
+
+/** A text that needs no change keeps its times and links. */
+function rewriteText(text: Text, orders: NodeOrders): Text {
+  const original = wordsOf(text);
+  const rewritten = rewriteLine(original, orders, []);
+  return rewritten === original ? text : rewritten;
+}
+
+function rewriteLine(line: string, orders: NodeOrders, affectedNodes: readonly string[]): string {
+  const label = STEP_LABEL.exec(line);
+  if (!label) return line;
+  const stepStart = label.index + label[0].length;
+  return line.slice(0, stepStart) + rewriteStep(line.slice(stepStart), orders, affectedNodes);
+}
+
+/** `affectedNodes` are the nodes that the trouble is about. The list is empty if that is unknown. */
+function rewriteStep(step: string, orders: NodeOrders, affectedNodes: readonly string[]): string {
+  if (orders.keepOff.some((order) => step.includes(alertReference(order)))) return step;
+  const contradicted = new Set<KeepOff>();
+  const keptClauses: string[] = [];
+  for (const clause of step.split(/(?<=\.) (?=\S)|; /)) {
+    const followsRemovedClause = contradicted.size > 0;
+    // A clause that continues a removed one makes no sense without it.
+    if (followsRemovedClause && CONTINUES_STEP.test(clause)) continue;
+    const against = ordersAgainst(clause, orders, affectedNodes, followsRemovedClause);
+    if (against.length === 0) {
+      keptClauses.push(clause);
+      continue;
+    }
+    for (const order of against) contradicted.add(order);
+    const remainder = remainderOfClause(clause, against, orders, affectedNodes);
+    if (remainder !== undefined) keptClauses.push(remainder);
+  }
+  if (contradicted.size === 0) return step;
+  return [...[...contradicted].map(orderAsStep), ...keptClauses.map(asSentence)].join(' ');
+}
+
+/** A clause with a command gets no full stop, and one that begins with a name such as `ovh2` gets no capital. */
+function asSentence(clause: string): string {
+  let text = clause;
+  if (!/\.$|\{root\}/.test(text)) text += '.';
+  if (/^[a-z]+ /.test(text)) text = sentence(text);
+  return text;
+}
+
+const CONTINUES_STEP = /^(if|then|after|afterwards|otherwise|unless)\b/i;
+/** A clause that forbids something, waits, or wants to see the node off agrees with the order. */
+const AGREES_WITH_ORDER = /^(do not|never|wait|(stop|delete) no(thing)?)\b|\b(is|stays|keep \S+) off\b/i;
+/** These words matter only if a step does not say which node it means, or if the order is not final yet. */
+const STARTS_SOMETHING = /\b(bring\b.*\bback|power|(switch|turn)\b.*\bon|(re)?boot|(re)?start|wake)\b/i;
+/** Disks count as nodes here, because those of Ceph come back with their node. */
+const MEANS_ANY_NODE = /\b(nodes?|disks|every disk)\b/i;
+
+/** The orders that somebody would break by following this clause. */
 function ordersAgainst(
   clause: string,
   orders: NodeOrders,
-  concerns: readonly string[],
-  isAfterOverruled: boolean,
+  affectedNodes: readonly string[],
+  followsRemovedClause: boolean,
 ): readonly KeepOff[] {
-  if (AGREES.test(clause)) return [];
-  const starts = STARTS.test(clause);
-  // Until its guests are taken, a node that is only cut off is best given its network back.
-  const apply = (some: readonly KeepOff[]) => some.filter(({ isSoon }) => starts || !isSoon);
-  const named = namedIn(clause, orders);
-  if (named.length > 0) return apply(named);
+  if (AGREES_WITH_ORDER.test(clause)) return [];
+  const startsSomething = STARTS_SOMETHING.test(clause);
+  // Until HA has taken its guests, the best thing for a node that is only cut off is to get its network back.
+  const isBroken = ({ isSoon }: KeepOff) => startsSomething || !isSoon;
+
+  const named = ordersNamedIn(clause, orders);
+  if (named.length > 0) return named.filter(isBroken);
+
   // No command of the bot switches a node on.
-  if (clause.includes('{root}') || othersOf(orders, concerns).some((node) => names(clause, node))) return [];
-  const concerned = orders.keepOff.filter(({ node }) => concerns.includes(node));
-  if (concerns.length > 0) return starts || concerned.length === new Set(concerns).size ? apply(concerned) : [];
-  return starts && (isAfterOverruled || ANY_NODE.test(clause)) ? orders.keepOff : [];
-}
+  if (clause.includes('{root}')) return [];
+  if (startableNodes(orders, affectedNodes).some((node) => namesNode(clause, node))) return [];
 
-/** What is still right of a clause that is overruled: the same for other nodes, or the other way that it offers. */
-function restOf(clause: string, against: readonly KeepOff[], orders: NodeOrders, concerns: readonly string[]) {
-  const others = othersOf(orders, concerns);
-  if (namedIn(clause, orders).length > 0) {
-    const struck = against.reduce((text, { node }) => withoutInList(text, node, others), clause);
-    if (namedIn(struck, orders).length === 0) return [struck];
-  } else if (orders.hasNoQuorum || orders.away.length > 0) {
-    const isOnlyOfThese = concerns.length > 0 && concerns.every((node) => !others.includes(node));
-    if (!isOnlyOfThese) return [`for other nodes only: ${clause}`];
+  if (affectedNodes.length > 0) {
+    const affected = orders.keepOff.filter(({ node }) => affectedNodes.includes(node));
+    const allMustStayOff = affected.length === new Set(affectedNodes).size;
+    if (startsSomething || allMustStayOff) return affected.filter(isBroken);
+    return [];
   }
-  const [, otherWay] = clause.split(', or ');
-  return otherWay && !STARTS.test(otherWay) && namedIn(otherWay, orders).length === 0 ? [`you can ${otherWay}`] : [];
+  if (startsSomething && (followsRemovedClause || MEANS_ANY_NODE.test(clause))) return orders.keepOff;
+  return [];
 }
 
-/** `bring back ovh2, ovh4, which are unreachable` still holds for ovh4. */
-function withoutInList(clause: string, node: string, others: readonly string[]): string {
-  if (others.length === 0) return clause;
-  const [own, other] = [patternOf(node), `(?:${others.map(patternOf).join('|')})`];
+/** What is still right in a clause that contradicts an order: the same advice for other nodes, or its alternative. */
+function remainderOfClause(
+  clause: string,
+  against: readonly KeepOff[],
+  orders: NodeOrders,
+  affectedNodes: readonly string[],
+): string | undefined {
+  const startable = startableNodes(orders, affectedNodes);
+  if (ordersNamedIn(clause, orders).length > 0) {
+    const shortened = against.reduce((text, { node }) => removeFromList(text, node, startable), clause);
+    if (ordersNamedIn(shortened, orders).length === 0) return shortened;
+  } else if (orders.hasNoQuorum || orders.away.length > 0) {
+    const allMustStayOff = affectedNodes.length > 0 && affectedNodes.every((node) => !startable.includes(node));
+    if (!allMustStayOff) return `for other nodes only: ${clause}`;
+  }
+
+  const [, alternative] = clause.split(', or ');
+  if (!alternative || STARTS_SOMETHING.test(alternative)) return undefined;
+  if (ordersNamedIn(alternative, orders).length > 0) return undefined;
+  return `you can ${alternative}`;
+}
+
+/** Takes a node out of a list of nodes: `bring back ovh2, ovh4, which are unreachable` still holds for ovh4. */
+function removeFromList(clause: string, node: string, otherNodes: readonly string[]): string {
+  if (otherNodes.length === 0) return clause;
+  const removed = nodePattern(node);
+  const other = `(?:${otherNodes.map(nodePattern).join('|')})`;
   return clause
-    .replace(new RegExp(`${own}(?:, | and )(?=${other})`, 'i'), '')
-    .replace(new RegExp(`(?<=${other})(?:, | and )${own}`, 'i'), '')
+    .replace(new RegExp(`${removed}(?:, | and )(?=${other})`, 'i'), '')
+    .replace(new RegExp(`(?<=${other})(?:, | and )${removed}`, 'i'), '')
     .replace(new RegExp(`(?<!${other}, )(${other}, which) are\\b`, 'i'), '$1 is');
 }
 
-const othersOf = ({ keepOff, away }: NodeOrders, concerns: readonly string[]): readonly string[] =>
-  [...new Set([...away, ...concerns])].filter((name) => keepOff.every(({ node }) => node !== name));
+/** The unreachable or affected nodes that no order keeps off. */
+function startableNodes({ keepOff, away }: NodeOrders, affectedNodes: readonly string[]): readonly string[] {
+  const candidates = [...new Set([...away, ...affectedNodes])];
+  return candidates.filter((name) => keepOff.every(({ node }) => node !== name));
+}
 
-const namedIn = (text: string, { keepOff }: NodeOrders): readonly KeepOff[] =>
-  keepOff.filter(({ node }) => names(text, node));
+const ordersNamedIn = (text: string, { keepOff }: NodeOrders): readonly KeepOff[] =>
+  keepOff.filter(({ node }) => namesNode(text, node));
 
-const names = (text: string, node: string): boolean => new RegExp(patternOf(node), 'i').test(text);
+const namesNode = (text: string, node: string): boolean => new RegExp(nodePattern(node), 'i').test(text);
 
-/** The name as a whole word: pve is not in pve-2, nor in /etc/pve. */
-const patternOf = (node: string): string => `(?<![\\w/.-])${node.replace(/\W/g, '\\$&')}(?![\\w-])`;
+/** It matches the name only as a whole word: `pve` is found neither in `pve-2` nor in `/etc/pve`. */
+const nodePattern = (node: string): string => `(?<![\\w/.-])${node.replace(/\W/g, '\\$&')}(?![\\w-])`;

@@ -1,22 +1,22 @@
-/** Does the work of one key one after the other, and that of different keys side by side. */
+/** Runs the work for one key in sequence, and the work for different keys in parallel. */
 export class KeyedQueue {
-  readonly #last = new Map<string, Promise<unknown>>();
+  readonly #lastByKey = new Map<string, Promise<unknown>>();
 
-  /** Begins once all earlier work of this key has ended, well or badly; resolves or rejects as this work does. */
+  /** Starts `work` once all earlier work for this key has succeeded or failed, and returns its result. */
   async run<T>(key: string, work: () => Promise<T>): Promise<T> {
-    const before = this.#last.get(key) ?? Promise.resolve();
-    const mine = before.then(work, work);
-    this.#last.set(key, mine);
+    const previous = this.#lastByKey.get(key) ?? Promise.resolve();
+    const current = previous.then(work, work);
+    this.#lastByKey.set(key, current);
     try {
-      return await mine;
+      return await current;
     } finally {
-      // Whoever came later cleans up after themselves.
-      if (this.#last.get(key) === mine) this.#last.delete(key);
+      // If more work was queued in the meantime, that removes the entry when it ends.
+      if (this.#lastByKey.get(key) === current) this.#lastByKey.delete(key);
     }
   }
 
-  /** Resolves when nothing is under way any more, also of what came in meanwhile. */
+  /** Resolves when all work has ended, including what was added in the meantime. */
   async settled(): Promise<void> {
-    while (this.#last.size > 0) await Promise.allSettled(this.#last.values());
+    while (this.#lastByKey.size > 0) await Promise.allSettled(this.#lastByKey.values());
   }
 }

@@ -1,28 +1,31 @@
 import { z } from 'zod';
 import type { Observation } from './news.ts';
 
-/** All that leaves the adapter of a Kubernetes cluster: pods carry passwords in their settings. Times: epoch seconds. */
+/**
+ * These facts are all that leaves the Kubernetes adapter, because the settings of pods hold passwords. Times are epoch
+ * seconds.
+ */
 
 const node = z.object({
   name: z.string(),
-  /** Unknown: its kubelet is silent. */
+  /** `Unknown` means that the node's kubelet does not report. */
   ready: z.enum(['True', 'False', 'Unknown']),
   since: z.number().optional(),
   why: z.string().optional(),
   cordoned: z.boolean(),
-  /** Its other conditions that hold, such as `DiskPressure`: it may be ready all the same. */
+  /** Its other conditions that are true, such as `DiskPressure`. The node may still be ready. */
   pressures: z.array(z.string()).optional(),
 });
 
 const pod = z.object({
-  /** With its namespace, as `workload` and `claims` are: `shop/web-0`. */
+  /** It includes the namespace, as `workload` and `claims` do: `shop/web-0`. */
   name: z.string(),
-  /** Its Deployment or the like, else itself. */
+  /** The Deployment or the like that the pod belongs to, or else the pod itself. */
   workload: z.string(),
   node: z.string().optional(),
   created: z.number().optional(),
   isLeaving: z.boolean(),
-  /** Why it does not run: `ImagePullBackOff`, `Unschedulable`. */
+  /** The reason why it does not run: `ImagePullBackOff`, `Unschedulable`. */
   waits: z.string().optional(),
   why: z.string().optional(),
   /** It runs, and is meant to serve, but gets no traffic. */
@@ -35,18 +38,18 @@ export const kubernetesFacts = {
   health: z.object({ failing: z.array(z.string()), certificateEnds: z.number().optional() }),
   nodes: z.array(node),
   pods: z.object({
-    /** None: all. */
+    /** If the list is missing, all namespaces were read. */
     namespaces: z.array(z.string()).optional(),
     total: z.number(),
     perNode: z.array(z.tuple([z.string(), z.number()])),
-    /** Those that wait, are not ready, leave, or have ever restarted. */
+    /** The pods that wait, are not ready, are being deleted, or have ever restarted. */
     notable: z.array(pod),
-    /** Workloads with a pod that is well. Earlier versions did not keep them. */
+    /** The workloads that have a healthy pod. Earlier versions did not store them. */
     serving: z.array(z.string()).optional(),
   }),
-  /** Attached ones that only one node can have. */
+  /** The attached volumes that only one node at a time can have. */
   volumes: z.array(z.object({ claim: z.string(), node: z.string() })),
-  /** Of etcd. No `by`: nothing was found that takes any. */
+  /** The snapshots of etcd. `by` is missing if nothing was found that takes any. */
   snapshots: z.object({ by: z.string().optional(), newest: z.number().optional() }),
 };
 
@@ -55,7 +58,7 @@ export type KubernetesFacts = { [T in KubernetesTopic]: z.output<(typeof kuberne
 export type KubernetesNode = z.output<typeof node>;
 export type KubernetesPod = z.output<typeof pod>;
 
-/** As far as one look shows: a pod in a crash loop runs between its crashes. */
+/** One reading can be misleading, because a pod in a crash loop runs between its crashes. */
 export const isServing = ({ waits, isUnready, isLeaving }: KubernetesPod): boolean =>
   !waits && !isUnready && !isLeaving;
 
@@ -66,9 +69,9 @@ export const kubernetesEndpoint = (topic: KubernetesTopic): string => `kubernete
 export const kubernetesTopic = (endpoint: string): KubernetesTopic | undefined =>
   KUBERNETES_TOPICS.find((topic) => endpoint === kubernetesEndpoint(topic));
 
-/** One Kubernetes cluster, to be looked at only. */
+/** Read-only access to one Kubernetes cluster. */
 export interface KubernetesConnection {
-  /** All of it or an error, never a part. */
+  /** Returns the whole topic or an error, and never only a part. */
   read(topic: KubernetesTopic): Promise<Pick<Observation, 'status' | 'data' | 'error'>>;
   close(): Promise<void>;
 }

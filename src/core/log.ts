@@ -2,7 +2,7 @@ import pino from 'pino';
 
 export type Log = Pick<pino.Logger, 'trace' | 'debug' | 'info' | 'warn' | 'error'> & { child(bindings: object): Log };
 
-/** One JSON line per event. Fields that could hold a secret are cut out, whoever logs them. */
+/** Makes a log that writes one line of JSON for each event. Fields that could hold a secret are always redacted. */
 export function makeLog(level: string, destination?: pino.DestinationStream): Log {
   const secretKeys = ['token', 'botToken', 'appToken', 'signingSecret', 'password', 'authorization', 'secret'];
   return pino(

@@ -1,11 +1,11 @@
 /** The nodes of a cluster and their votes. */
 
 export interface Membership {
-  /** Proxmox's own name of the cluster; undefined for a stand-alone host. */
+  /** Proxmox's own name of the cluster. A stand-alone host has none. */
   readonly clusterName?: string;
   /** The node that gave this answer. */
   readonly asked: string;
-  /** When, epoch milliseconds. */
+  /** When it answered, in epoch milliseconds. */
   readonly at: number;
   readonly quorate: boolean;
   readonly members: readonly Member[];
@@ -13,20 +13,20 @@ export interface Membership {
     readonly state: string;
     readonly votes: number;
     readonly connected: boolean;
-    /** The node that was asked, where its own service for the QDevice does not run: the others told of it. */
+    /** The node that was asked, if its own QDevice service does not run. The state then comes from the other nodes. */
     readonly stoppedOn?: string;
   };
-  /** Whether there is one could not be read. */
+  /** It could not be read whether there is a QDevice. */
   readonly qdeviceUnknown?: true;
-  /** The node that was asked knows of none, and no other one could be asked. */
+  /** The node that was asked knows of no QDevice, and no other node could be asked. */
   readonly qdeviceUnconfirmed?: true;
-  /** Votes that exist, that are present, and floor(expected / 2) + 1. */
+  /** These are the votes that exist, those that are present, and those that quorum needs: floor(expected / 2) + 1. */
   readonly expected: number;
   readonly present: number;
   readonly needed: number;
-  /** False when votes had to be assumed as one each (the vote list could not be read). */
+  /** It is false if the list of votes could not be read, so that one vote for each node was assumed. */
   readonly votesKnown: boolean;
-  /** Nodes that answered but without quorum while another node has it. */
+  /** The nodes that answered without quorum while another node has it. */
   readonly cutOff: readonly string[];
 }
 
@@ -40,15 +40,15 @@ export interface Member {
 export interface Node {
   readonly name: string;
   readonly online: boolean;
-  /** Fraction 0..1. */
+  /** The load, as a fraction from 0 to 1. */
   readonly cpu?: number;
   readonly cores?: number;
-  /** Bytes. */
+  /** Both are in bytes. */
   readonly memoryUsed?: number;
   readonly memoryTotal?: number;
   /** Seconds. */
   readonly uptime?: number;
-  /** What HA says of it, where there is HA: `online`, `maintenance`, `unknown`, `fence`, `gone`. */
+  /** The node's state in HA, if the cluster has HA: `online`, `maintenance`, `unknown`, `fence`, `gone`. */
   readonly hastate?: string;
 }
 
@@ -57,7 +57,7 @@ export interface NodeDetail extends Node {
   readonly pveVersion?: string;
   readonly kernel?: string;
   readonly load?: readonly number[];
-  /** Root file system, bytes. */
+  /** Both are bytes of the root file system. */
   readonly rootUsed?: number;
   readonly rootTotal?: number;
 }

@@ -1,141 +1,36 @@
 import type { Offer } from './card.ts';
+import type { NewsKind } from './news-kinds.ts';
 import type { Curves } from './picture.ts';
 import type { Json } from './plan.ts';
 import type { Severity } from './severity.ts';
 import type { SystemReport, SystemSettings } from './systems.ts';
 import type { Site } from './where.ts';
 
+export { NEWS_KINDS, type NewsKind } from './news-kinds.ts';
+export type { Severity };
+
+/** Monitoring turns observations of a cluster into news, from which incidents are made. */
+
 /**
- * What was seen from outside, when, and through whom: one answer (or none) of one call. The same shape as a recorded
- * timeline, so that replaying one runs the very code that watches.
+ * The answer to one call that monitoring made, or the lack of one. Recorded timelines have the same shape, so a replay
+ * runs the very code that monitors.
  */
 export interface Observation {
   readonly cluster: string;
   /** Epoch seconds by the bot's clock. */
   readonly at: number;
-  /** The node that was asked; `pbs:<name>` for a PBS. */
+  /** The node that was asked, or `pbs:<name>` for a PBS. */
   readonly via: string;
-  /** With its query: `/nodes/ovh1/tasks?typefilter=vzdump`. */
+  /** It includes the query: `/nodes/ovh1/tasks?typefilter=vzdump`. */
   readonly endpoint: string;
-  /** 0: no TCP connection. 595 to 599: the asked node could not reach the other one. */
+  /** It is 0 without a TCP connection, and 595 to 599 if the node that was asked could not reach another one. */
   readonly status: number;
-  /** The answer's `data`, foreign and unchecked; undefined when there was no JSON. */
+  /** The `data` of the answer, which is untrusted and unchecked. It is undefined if the answer was not JSON. */
   readonly data?: unknown;
   readonly error?: string;
-  /** IANA name of the zone that mails write their times in, where that is known. */
+  /** The IANA time zone in which mails write their times, if that is known. */
   readonly zone?: string;
 }
-
-export type { Severity };
-
-/** Released names: people have them in `alerts:` and in silences. */
-export const NEWS_KINDS = [
-  'ha-failover',
-  'ha-failover-failed',
-  'ha-failback',
-  'failover-cleanup',
-  'planned-migration',
-  'service-relocated-after-start-failure',
-  'service-error',
-  'ha-move-failing',
-  'recovery-stalled',
-  'fencing-stalled',
-  'node-lost',
-  'node-back',
-  'node-unreachable-brief',
-  'node-reboot',
-  'node-shutdown',
-  'node-maintenance',
-  'node-back-from-maintenance',
-  'node-fencing-started',
-  'node-fenced',
-  'ha-disarmed',
-  'ha-armed',
-  'ha-master-changed',
-  'quorum-lost',
-  'quorum-restored',
-  'qdevice-lost',
-  'qdevice-back',
-  'votes-unexpected',
-  'votes-expected',
-  'link-down',
-  'link-up',
-  'backup-succeeded',
-  'backup-succeeded-with-warnings',
-  'backup-partial',
-  'backup-failed',
-  'backup-aborted',
-  'backup-node-died',
-  'backup-not-covered',
-  'backup-covered',
-  'backup-too-old',
-  'backup-recent',
-  'backup-hangs',
-  'backup-verify-failed',
-  'backup-verify-finished',
-  'backup-sync-failed',
-  'backup-sync-finished',
-  'datastore-gc-finished',
-  'datastore-gc-failed',
-  'datastore-prune-finished',
-  'datastore-prune-failed',
-  'replication-failed',
-  'replication-recovered',
-  'replication-overdue',
-  'replication-never-run',
-  'replication-followup-of-failover',
-  'replication-job-created',
-  'replication-job-removed',
-  'replication-direction-switched',
-  'storage-full',
-  'storage-offline',
-  'storage-ok',
-  'disk-full',
-  'disk-ok',
-  'drive-trouble',
-  'drive-ok',
-  'zfs-degraded',
-  'zfs-ok',
-  'ceph-health',
-  'ceph-ok',
-  'san-trouble',
-  'san-ok',
-  'network-trouble',
-  'network-ok',
-  'vpn-trouble',
-  'vpn-ok',
-  'share-trouble',
-  'share-ok',
-  'kubernetes-trouble',
-  'kubernetes-ok',
-  'host-trouble',
-  'host-ok',
-  'host-back',
-  'system-backup-missing',
-  'system-backup-ok',
-  'site-down',
-  'site-ok',
-  'copy-stale',
-  'copy-ok',
-  'certificate-expiring',
-  'certificate-ok',
-  'updates-available',
-  'system-mail',
-  'test',
-  'ct-created',
-  'guest-down',
-  'guest-up',
-  'guest-restarted',
-  'guest-locked',
-  'guest-runs-twice',
-  'guest-service-failed',
-  'guest-service-ok',
-  'guest-out-of-memory',
-  'cluster-blind',
-  'cluster-seen',
-  'unparseable-notification',
-] as const;
-export type NewsKind = (typeof NEWS_KINDS)[number];
 
 export interface GuestName {
   readonly vmid: number;
@@ -144,15 +39,17 @@ export interface GuestName {
   readonly sid?: string;
 }
 
-/** Seconds of data that a guest lost: between a and b; null: unknown; [0, 0]: none. */
+/** How much of a guest's latest data was lost. */
 export interface DataLoss {
+  /** It says in words what the guest was started from, such as `shared storage ceph`. */
   readonly basis: string;
   readonly lastSync?: number;
-  /** Another sync was due before the guest died, and nobody saw whether it was done. */
+  /** Another sync was due before the guest went down, and it is unknown whether that one finished. */
   readonly orNewer?: boolean;
   readonly lastAlive?: number;
+  /** The least and the most seconds that were lost. `[0, 0]` means none, and null means unknown. */
   readonly seconds: readonly [number, number] | null;
-  /** When not all of its disks fared alike: each with its own. */
+  /** The loss of each disk, if they differ. */
   readonly disks?: readonly {
     readonly disk: string;
     readonly basis: string;
@@ -160,35 +57,40 @@ export interface DataLoss {
   }[];
 }
 
+/** What a failed backup is to be blamed on. */
 export type Culprit = 'script' | 'node' | 'guest' | 'storage';
 
-/** One thing that happened, or changed its state. Pure data; also one line of `bascule replay --json`. */
+/** One thing that happened or changed its state. It is also one line of `bascule replay --json`. */
 export interface News {
   readonly kind: NewsKind;
   readonly severity: Severity;
   readonly cluster: string;
-  /** What it is about; news of one `incident` become one thread: `node/ovh2`, `replication/103-0`, `backup/<job>`. */
+  /**
+   * The key of what it is about: `node/ovh2`, `replication/103-0`, `backup/<job>`. News with one key become one thread.
+   */
   readonly incident: string;
   /**
-   * opens or goes on: the incident is open. ends: it is over. note: worth a line (in the digest), never an incident
-   * of its own.
+   * With `opens` and `goes-on` the incident is open, and `ends` resolves it. A `note` is worth a line in the daily
+   * report, but never an incident of its own.
    */
   readonly phase: 'opens' | 'goes-on' | 'ends' | 'note';
-  /** It ends without proof that the thing is well: that was removed, switched off or went out of sight. */
+  /**
+   * The incident ends without proof that the thing is OK again: it was removed, switched off or can no longer be seen.
+   */
   readonly unseen?: true;
-  /** The things that are wrong, by names that do not change: `osd.3`. People are notified of one that is new. */
+  /** The things that are wrong, by names that do not change: `osd.3`. People are notified when a new one appears. */
   readonly parts?: readonly string[];
-  /** What has the same cause shares a card and notifies once: `pool/ovh1/rpool`. */
+  /** News with the same cause share a card and notify once: `pool/ovh1/rpool`. */
   readonly cause?: string;
   /** The keys of the alerts that would explain it, if one is open: `guest/104` for a site of that guest. */
   readonly explainedBy?: readonly string[];
-  /** Of a failed backup: whose fault its errors are, as far as they say it. */
+  /** For a failed backup, what is at fault as far as its errors say. */
   readonly blames?: readonly Culprit[];
   readonly guest?: GuestName;
   readonly guests?: readonly (GuestName & {
     readonly result?: string;
     readonly error?: string;
-    /** Its backup is there, but was not made without a warning. */
+    /** The guest's backup was made, but with a warning. */
     readonly warned?: true;
     readonly seconds?: number;
     readonly bytes?: number | null;
@@ -197,9 +99,9 @@ export interface News {
   readonly from?: string;
   readonly to?: string;
   readonly node?: string;
-  /** Every node that it concerns, where those are more than `node`. */
+  /** All nodes that it concerns, if there are more than `node`. */
   readonly nodes?: readonly string[];
-  /** Epoch seconds, as true as can be known. */
+  /** These three are epoch seconds, as exact as they can be known. */
   readonly at?: number;
   readonly startedAt?: number;
   readonly endedAt?: number;
@@ -207,28 +109,31 @@ export interface News {
   readonly jobId?: string | null;
   /** One or a few short lines for people, the decisive fact first. */
   readonly text: string;
-  /** Buttons that help. */
+  /** The buttons that help with it. */
   readonly offers?: readonly Offer[];
   readonly picture?: Curves;
-  /** Whatever else is known: `cause`, `failCount`, `fencedAt`, `reason`, `percent` …; top level in `replay --json`. */
+  /**
+   * Whatever else is known: `cause`, `failCount`, `fencedAt`, `reason`, `percent` … `replay --json` prints these at the
+   * top level.
+   */
   readonly facts?: { readonly [name: string]: Json };
 }
 
 /**
- * One part of the watch: a step from what it remembers and an observation to what it remembers now and what is new, with
- * no clock and no wire. `memory` is its own to change: plain JSON that lives in the store, so that a restart neither
- * repeats nor loses news.
+ * One part of monitoring. From its memory and an observation it makes its next memory and the news, without any clock
+ * or network. It may change `memory` in place. That is stored as JSON, so that a restart neither repeats nor loses
+ * news.
  */
 export interface Detector<M extends object = object> {
   readonly name: string;
-  /** What it remembers before it has seen anything. */
+  /** Its memory before it has seen anything. */
   readonly blank: M;
-  /** Whether that endpoint is for it. */
+  /** Whether it reads the answers of that endpoint. */
   wants(endpoint: string): boolean;
-  /** Sees also the answers of a node without quorum, which report a frozen past. */
+  /** It also gets the answers of a node without quorum, which report an outdated state. */
   readonly frozen?: boolean;
   see(memory: M, observation: Observation, world: Readonly<DetectorWorld>): Step<M>;
-  /** Time passes without an answer: silence, deadlines. Called at least every 10 s. */
+  /** Lets time pass without an answer, for timeouts and deadlines. It is called at least every 10 s. */
   pass?(memory: M, at: number, world: Readonly<DetectorWorld>): Step<M>;
 }
 
@@ -237,13 +142,13 @@ export interface Step<M> {
   readonly news: readonly News[];
 }
 
-/** What watchers may know of each other; filled by those that own it, in their order. */
+/** What the detectors share. Each part is filled by the detector that owns it, in the order in which they run. */
 export interface DetectorWorld {
   readonly cluster: string;
   readonly limits: MonitoringLimits;
   /**
-   * By node: online as a node with quorum reports it, the last sign of life (epoch seconds), and how many seconds its clock is
-   * behind ours, when it is wrong.
+   * The key is the name. `online` is as a node with quorum reports it, and `lastAlive` is the last sign of life in
+   * epoch seconds. If the node's clock is wrong, `skew` is how many seconds it is behind the bot's.
    */
   readonly nodes: Readonly<
     Record<
@@ -251,7 +156,7 @@ export interface DetectorWorld {
       { readonly online: boolean; readonly lastAlive?: number; readonly skew?: number; readonly state?: string }
     >
   >;
-  /** By vmid, from /cluster/resources; names are kept when the node that reported them is gone. */
+  /** The guests in /cluster/resources, by vmid. Their names are kept when the node that reported them is gone. */
   readonly guests: Readonly<
     Record<
       number,
@@ -265,11 +170,11 @@ export interface DetectorWorld {
       }
     >
   >;
-  /** By node, bytes of its memory as last reported. */
+  /** The bytes of memory that each node last reported. */
   readonly memory: Readonly<Record<string, { readonly used: number; readonly total: number }>>;
-  /** By id, from /cluster/resources. */
+  /** The storages in /cluster/resources, by id. */
   readonly storages: Readonly<Record<string, { readonly shared: boolean }>>;
-  /** By job: the last `last_sync` seen while all was well. */
+  /** For each replication job, the last `last_sync` that was seen while all was OK. */
   readonly syncs: Readonly<
     Record<
       string,
@@ -282,78 +187,87 @@ export interface DetectorWorld {
       }
     >
   >;
-  /** Nodes with an open node incident, and since when: others fold their follow-ups into it. */
+  /**
+   * The nodes with an open node incident, and since when. Other detectors add their follow-up news to that incident.
+   */
   readonly trouble: Readonly<Record<string, number>>;
   /**
-   * By vmid, in epoch seconds. `ran`: when it was last seen running, unless somebody has stopped it since. `stops`: when a
-   * task last began to stop, reboot, move or restore it.
+   * The keys are vmids, and the values epoch seconds. `ran` is when a guest was last seen running, unless somebody has
+   * stopped it since. `stops` is when a task last began to stop, reboot, move or restore it.
    */
   readonly power: Readonly<Record<'ran' | 'stops', Readonly<Record<number, number>>>>;
-  /** Each as it was last judged. */
+  /** The latest report of each system. */
   readonly systems: readonly SystemReport[];
-  /** A storage has one alert for being full and for being away, which ends only when it is neither. */
+  /** A storage has one alert for being full and for being offline, which ends only when it is neither. */
   storageAlert(id: string): { readonly isFull: boolean; readonly isOffline: boolean };
 }
 
 export interface MonitoringLimits {
-  /** Fractions; news at `storageFull`, over only below `storageFull - hysteresis`. */
+  /** A fraction. The alert opens at this level, and is resolved only below `storageFull - hysteresis`. */
   readonly storageFull: number;
-  /** As `storageFull`, for the disks of guests and the root disks of nodes. */
+  /** The same for the disks of guests and the root disks of nodes. */
   readonly diskFull: number;
   readonly hysteresis: number;
-  /** Percent: the life that a worn SSD has left, and the time that a stalled node waits for its disks. */
+  /** The percentage of its life that an SSD has left when it counts as worn. */
   readonly driveWorn: number;
+  /** The percentage of time that a node waits for its disks when it counts as stalled. */
   readonly ioStall: number;
-  /** Seconds. */
+  /** The age in seconds at which a backup is too old. */
   readonly backupTooOld: number;
+  /** How many seconds before its end a certificate is reported. */
   readonly certificate: number;
+  /** After how many seconds without an answer the cluster is reported as unreachable. */
   readonly blind: number;
-  /** Misses or seconds before a failing replication is an incident. */
+  /** A failing replication becomes an incident after this many failures, or after this many seconds. */
   readonly replicationMisses: number;
   readonly replicationSeconds: number;
-  /** Seconds between two questions: about what can break any minute, what changes slowly, and what hardly ever does. */
+  /**
+   * The seconds between two checks of what can break any minute, of what changes slowly, and of what hardly ever does.
+   */
   readonly pace: { readonly systems: number; readonly health: number; readonly slow: number };
   readonly systems: SystemSettings;
-  /** Shortens the minutes for which a system’s trouble may pass by itself. */
+  /** It shortens the minutes for which a system's trouble is given the chance to go away by itself. */
   readonly systemSeconds?: number;
   readonly sites: readonly Site[];
-  /** Nodes that can be asked over SSH. */
+  /** The nodes that can be asked over SSH. */
   readonly withAgent: readonly string[];
-  /** By name, the addresses of machines outside the cluster that hold copies. It is undefined where there is no config. */
+  /** The addresses of the machines outside the cluster that hold copies, by name. It is undefined without a config. */
   readonly copyHosts?: Readonly<Record<string, string>>;
 }
 
-/** What is remembered of a cluster, and the news that came of it and that nobody has taken yet. */
+/** What monitoring remembers of a cluster. */
 export interface StoredMonitoring {
   /** Epoch milliseconds. */
   readonly at: number;
-  /** Plain JSON. */
+  /** The memory of the detectors, as plain JSON. */
   readonly memory: object;
+  /** The news that came of this memory and have not been turned into incidents yet. */
   readonly untaken: readonly News[];
 }
 
-/** What a webhook said to a process that does not lead, for the one that does. */
+/** A webhook that reached a bot which does not lead. It waits in the store for the leader. */
 export interface Hint {
-  /** The same for the same thing said again. */
+  /** It is the same when the same thing is reported again. */
   readonly key: string;
   readonly observation: Observation;
 }
 
 /**
- * What the store does for the watch: each verb is one transaction. News are stored together with the memory they came
- * of, so that a killed process neither loses them nor finds them anew; whoever takes them must bear the same ones twice.
+ * The part of the store that serves monitoring. Each method is one transaction. News are stored together with the
+ * memory that they came of, so that a killed process neither loses them nor finds them again. Their reader must cope
+ * with getting the same news twice.
  */
 export interface MonitoringRows {
   watchMemory(cluster: string): Promise<StoredMonitoring | undefined>;
-  /** (leader) Writes the row whole. */
+  /** (leader) Replaces the whole row. */
   saveWatch(cluster: string, stored: StoredMonitoring): Promise<void>;
-  /** (leader) Everything untaken was taken. */
+  /** (leader) Empties the list `untaken`. */
   newsTaken(cluster: string): Promise<void>;
 
-  /** known: it waits already. full: `most` do. */
-  keepHint(hint: Hint, most: number): Promise<'kept' | 'known' | 'full'>;
-  /** The first that came. */
+  /** It returns `known` if this webhook waits already, and `full` if `limit` webhooks do. */
+  keepHint(webhook: Hint, limit: number): Promise<'kept' | 'known' | 'full'>;
+  /** The webhook that has waited longest. */
   nextHint(): Promise<Hint | undefined>;
-  /** (leader) It was posted. */
+  /** (leader) Deletes a webhook once it was posted. */
   forgetHint(key: string): Promise<void>;
 }

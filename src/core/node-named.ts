@@ -3,6 +3,6 @@ import { perObject } from './per-object.ts';
 
 const byName = perObject((nodes: readonly Node[]) => Map.groupBy(nodes, ({ name }) => name.toLowerCase()));
 
-/** In upper or lower case. */
+/** The name may be in upper or lower case. */
 export const nodeNamed = (nodes: readonly Node[], name: string): Node | undefined =>
   byName(nodes).get(name.trim().toLowerCase())?.[0];

@@ -1,89 +1,103 @@
 import type { Answer, ProbeAnswer } from './cluster.ts';
 import type { FilePath } from './effects.ts';
+import type { FileFacts, FileShown, FileVersions, FolderContents, PackArgs, Packed } from './node-files.ts';
 import type { GuestType, Json, NodeCall } from './plan.ts';
 import type { NodeAnswer, NodeQuestions } from './systems.ts';
 
+/** The contract for reaching the node program over SSH, and the answers that it gives. */
+
+export * from './node-files.ts';
 export type { FilePath };
 
-/** dry-run looks and answers what it would do; probe says what became of a change (adapters/ssh/agent/README.md). */
+/** `dry-run` answers what a verb would do, and `probe` says what became of a change (adapters/ssh/agent/README.md). */
 export type Mode = 'run' | 'probe' | 'dry-run';
 
-/** One request to the helper on a node, as it travels: one JSON object on its standard input, with `v: 1`. */
+/** One request to the node program. It travels as one JSON object on standard input, with `v: 1` added. */
 export interface NodeRequest {
-  /** A verb of the helper, such as `hello`. */
+  /** A verb of the node program, such as `hello`. */
   readonly verb: string;
   readonly mode: Mode;
-  /** The run's id, or one made up for looking; the node writes it into its log and its answer. */
+  /** The id of the run, or a made-up one for reading. The node writes it into its log and its answer. */
   readonly id: string;
   readonly args: Json;
 }
 
 export interface RequestLimits {
-  /** From the moment the request is sent; 60 by default, at most an hour. */
+  /** It counts from when the request is sent. The default is 60, and the maximum is an hour. */
   readonly seconds?: number;
-  /** Of the answer; 1 MiB by default, at most 16 MiB. */
+  /** The size limit of the answer. The default is 1 MiB, and the maximum is 16 MiB. */
   readonly bytes?: number;
-  /** The verb changes nothing even when it is run: a lost answer is then no doubt. */
+  /** The verb changes nothing even when it is run, so a lost answer leaves no unknown result. */
   readonly looks?: boolean;
 }
 
-/** What a helper says about itself. */
+/** What the node program says about itself. */
 export interface Hello {
   readonly version: string;
-  /** Of its own file, hex. It finds a helper of another version; against root on that node nothing of ours helps. */
+  /** The hash of its own file, in hex. It detects another version, but cannot protect against root on that node. */
   readonly sha256: string;
-  /** Verbs it knows, and those and the vmids (`100`, `200-299`) that the node's own config allows. */
+  /** The verbs that the program knows. */
   readonly known: readonly string[];
+  /** The verbs that the node's own config allows. */
   readonly verbs: readonly string[];
+  /** The vmids that the node's own config allows: `100`, `200-299`. */
   readonly vmids: readonly string[];
   readonly sudo: boolean;
+  /** The jump accounts that it allows. */
   readonly jump: readonly string[];
-  /** Data sets whose bind mounts it may work in. A program from before 1.5.0 knows none. */
+  /** The data sets in whose bind mounts it may work. A program from before 1.5.0 knows none. */
   readonly binds?: readonly string[] | undefined;
 }
 
-/** A machine is not the one it was, or somebody stands in between. Nothing was sent to it. */
+/**
+ * A machine showed another host key: it was replaced, or somebody intercepts the connection. Nothing was sent to it.
+ */
 export interface ChangedKey {
-  /** The node, or `the jump host`. */
+  /** The name of the node, or `the jump host`. */
   readonly node: string;
   readonly expected: readonly string[];
   readonly seen: string;
 }
 
-/** Work on the nodes that the Proxmox API cannot do. Everything throws Failed, whose `sent` says how far it got. */
+/**
+ * Does the work on nodes that the Proxmox API cannot do. All methods throw Failed, whose `sent` says how far they got.
+ */
 export interface Ssh {
   /** Whether this node can be asked at all. */
   has(node: string): boolean;
-  /** Asks the helper on a node and returns its answer, which is foreign data: parse it. */
+  /** Sends a request to the node program. The answer is untrusted, so the caller must parse it. */
   ask(node: string, request: NodeRequest, limits?: RequestLimits, archive?: AsyncIterable<Uint8Array>): Promise<Json>;
   /**
-   * Asks for what follows the answer of a verb that sends an archive. Throws Failed, also half way; whoever reads it
-   * holds it against its length and SHA-256.
+   * Streams the archive that follows the answer of a verb. It may throw Failed halfway through. The caller must check
+   * the archive against its length and SHA-256.
    */
   pull(node: string, request: NodeRequest, seconds: number): AsyncIterable<Uint8Array>;
-  /** Which program is there. Not held against the expected SHA-256, so that a doctor can tell. */
+  /**
+   * Says which program is installed. It does not insist on the expected SHA-256, so that `doctor` can report a wrong
+   * one.
+   */
   hello(node: string): Promise<Hello>;
-  /** Hears of every login that was given up because a machine shows another host key than the pinned one. */
-  onChangedKey?(tell: (changed: ChangedKey) => void): void;
+  /** The listener is called for every login that was given up because the host key differs from the pinned one. */
+  onChangedKey?(listener: (changed: ChangedKey) => void): void;
   close(): Promise<void>;
 }
 
-/** SSH access to the nodes of one cluster: a reader, and the writer that only a run may have. */
+/** SSH access to the nodes of one cluster. It has a reader, and the writer that only a run may use. */
 export interface SshConnection {
-  /** Our name of the cluster. */
+  /** The name of the cluster in the config. */
   readonly cluster: string;
   readonly reader: NodeReader;
   readonly writer: NodeWriter;
   close(): Promise<void>;
-  /** As of {@link Shell}. */
-  onChangedKey?(tell: (changed: ChangedKey) => void): void;
+  /** The listener is called for every login that was given up because the host key differs from the pinned one. */
+  onChangedKey?(listener: (changed: ChangedKey) => void): void;
 }
 
-/** Doing what a plan asks of the nodes of one cluster. Holes of the calls are filled. */
+/** Makes the calls of a plan on the nodes of one cluster. Their placeholders are already filled. */
 export interface NodeWriter {
   /**
-   * Failed.failure.sent says whether it may have been done. `onLog` hears how a long one gets on. `archive`: the bytes
-   * of `call.archive`.
+   * If it throws Failed, `sent` says whether the call may have been executed. `onLog` gets the progress of a long call,
+   * and `archive` has the bytes of `call.archive`.
    */
   send(
     call: NodeCall,
@@ -91,100 +105,87 @@ export interface NodeWriter {
     onLog?: (line: string) => void,
     archive?: AsyncIterable<Uint8Array>,
   ): Promise<Answer>;
-  /** What became of that very call. Throws Failed when the node cannot tell now. */
+  /** Finds out what became of exactly that call. It throws Failed if the node cannot say now. */
   probe(call: NodeCall, run: string): Promise<ProbeAnswer>;
 }
 
 /**
- * Looking at nodes over SSH. Nothing here changes anything. All methods throw Failed: `unavailable` with what node
- * access would give, and how to set it up, where a node has none. Text is a container's own and hostile.
+ * Reads nodes over SSH, and never changes them. All methods throw Failed. For a node without SSH access the kind is
+ * `unavailable`, and the text says what access would give and how to set it up. Texts come from inside containers, so
+ * treat them as hostile.
  */
 export interface NodeReader {
   /** Whether this node can be asked at all. */
   has(node: string): boolean;
-  /** Which program is there, and what root allows it. */
+  /** Says which program is installed, and what root allows it to do. */
   hello(node: string): Promise<Hello>;
   zfsSnapshots(node: string, vmid: number): Promise<ZfsSnapshots>;
   users(node: string, vmid: number): Promise<readonly CtUser[]>;
-  /** Every line of a jump account of this node. */
+  /** Every line in the authorized keys of a jump account on this node. */
   jumpKeys(node: string, account: string): Promise<readonly JumpKey[]>;
   quorumFacts(node: string): Promise<QuorumFacts>;
   /** The TCP ports on which a running container of that node listens, without those that change at each start. */
   ports(node: string, vmid: number): Promise<readonly number[]>;
-  /** Who can log in to that node as root, or with a password and use sudo. */
+  /** Who can log in to that node as root, or can log in with a password and use sudo. */
   logins(node: string): Promise<NodeLogins>;
-  /** By question. */
-  systemFacts(node: string, ask: NodeQuestions): Promise<Readonly<Record<string, NodeAnswer>>>;
-  /** A guest of the node `from` that is off, as `node` has its settings: the API tells them only through `from`. */
+  /** Returns the answer to each question under its name. */
+  systemFacts(node: string, questions: NodeQuestions): Promise<Readonly<Record<string, NodeAnswer>>>;
+  /**
+   * Reads on `node` the settings of a guest whose own node is off. The API gives them only through the guest's own
+   * node.
+   */
   lostGuest(node: string, guest: LostGuestArgs): Promise<LostGuest>;
   /** What the nginx of a container serves. */
   webSites(node: string, vmid: number): Promise<WebSites>;
-  /** Where a domain leads and whether a port is open, as container `vmid` sees it. */
-  reached(node: string, asked: ReachArgs): Promise<Reached>;
-  /** `volume`, as `storage:name`: count the path from that volume's root, which is how replicas on other nodes are read. */
+  /** Where a domain leads and whether a port is open, as seen from inside container `vmid`. */
+  reached(node: string, args: ReachArgs): Promise<Reached>;
+  /**
+   * With `volume` (`storage:name`), the path starts at that volume's root. That is how replicas on other nodes are
+   * read.
+   */
   versions(node: string, vmid: number, path: FilePath, volume?: string): Promise<FileVersions>;
   stat(node: string, vmid: number, path: FilePath, from: string, volume?: string): Promise<FileFacts>;
   show(node: string, vmid: number, path: FilePath, from: string, volume?: string): Promise<FileShown>;
-  /** Every name below a folder. It is undefined where they are too many; a program from before 1.3.0 refuses. */
+  /** Every name inside a folder, or undefined if there are too many. A program from before 1.3.0 refuses. */
   below(node: string, vmid: number, path: FilePath, from: string, volume?: string): Promise<FolderContents | undefined>;
-  /** Whether its program leaves a copy beside a file to root alone, as it does since 1.3.0. */
+  /** Whether the node's program lets only root access a copy that it puts beside a file, as it does since 1.3.0. */
   closesCopies(node: string): Promise<boolean>;
-  /** Whether an undo there notices changes anywhere inside a restored folder, as it does since 1.5.0. */
+  /** Whether an undo on this node notices changes anywhere inside a restored folder, as it does since 1.5.0. */
   checksFolders(node: string): Promise<boolean>;
-  /** Whether `lostGuest` there tells of raw mounts, cloud-init snippets and shared folders. Earlier programs do not. */
+  /**
+   * Whether `lostGuest` on this node reports raw mounts, cloud-init snippets and shared folders. Earlier programs do
+   * not.
+   */
   tellsTies(node: string): Promise<boolean>;
-  /** Whether its program knows a volume by its storage, as it does since 1.5.0, and not by its last name alone. */
+  /** Whether the node's program tells volumes apart by their storage, as it does since 1.5.0, and not by name alone. */
   knowsStorages(node: string): Promise<boolean>;
-  /** Whether its program looks into bind mounts, as it does since 1.5.0. */
+  /** Whether the node's program reads inside bind mounts, as it does since 1.5.0. */
   opensBindMounts(node: string): Promise<boolean>;
-  /** How long a file or folder of a snapshot is as an archive, and its SHA-256. */
-  packed(node: string, of: PackArgs): Promise<Packed>;
-  /** That archive. `args`: of verb `file.pack`, with `bytes`. */
+  /** The length and SHA-256 that a file or folder of a snapshot has as an archive. */
+  packed(node: string, args: PackArgs): Promise<Packed>;
+  /** Streams that archive. `args` are those of the verb `file.pack`, including `bytes`. */
   pack(node: string, args: NodeCall['args']): AsyncIterable<Uint8Array>;
-  /** What a change would do, as the program on the node reports it without doing it: throws what the change would throw. */
+  /** Asks the node program what a change would do, without doing it. It throws whatever the change would throw. */
   dryRun(call: Pick<NodeCall, 'node' | 'verb' | 'args' | 'asIs'>): Promise<Json>;
 }
 
-/** Paths count from the folder. `target` is where a link leads, as it is written. */
-export type FolderContents = readonly { readonly path: string; readonly target?: string }[];
-
-/** So many names of a folder are listed; the helper has the same limit. */
-export const MOST_LISTED = 20_000;
-
-/** Which file or folder of which snapshot, or `live` of a replica; the path counts from the volume's root. */
-export type PackArgs = FilePath & {
-  readonly vmid: number;
-  readonly volume: string;
-  readonly from: string;
-  /** Of the snapshot. */
-  readonly guid?: string;
-};
-
-/** Bytes of an archive that travels through the bot; the helper has the same limit. */
-export const ARCHIVE_LIMIT = 1024 ** 3;
-
-export interface Packed {
-  readonly bytes: number;
-  readonly sha256: string;
-  /** Left out: no archive can hold them. */
-  readonly sockets: number;
-}
-
 export interface WebSites {
-  /** Those that Bascule published. */
+  /** The sites that Bascule published. */
   readonly sites: readonly WebSite[];
-  /** Names of all others, in lower case, wildcards too, and the file that has each. */
+  /** The server names of all other sites, in lower case and including wildcards, each with its file. */
   readonly names: readonly { readonly name: string; readonly file: string }[];
 }
 
 export interface WebSite {
   readonly domain: string;
-  /** Whose site it is, with its MAC address, and where that was when it was published. */
+  /** The vmid of the guest that serves the site. */
   readonly guest: number;
+  /** The MAC address of that guest. */
   readonly owner: string;
+  /** The guest's address when the site was published. */
   readonly address: string;
   readonly port: number;
-  /** Of the run that published it. */
+  /** The marker of the run that published it. */
   readonly marker: string;
   readonly https: boolean;
   /** Somebody has changed its file by hand since. */
@@ -199,7 +200,7 @@ export interface ReachArgs {
 }
 
 export interface Reached {
-  /** Of the domain; none: DNS does not know it. */
+  /** The addresses of the domain. The list is empty if DNS does not know it. */
   readonly addresses: readonly string[];
   readonly open: boolean;
 }
@@ -207,23 +208,24 @@ export interface Reached {
 export interface LostGuestArgs {
   readonly vmid: number;
   readonly type: GuestType;
+  /** The guest's own node, which is off. */
   readonly from: string;
 }
 
 export interface LostGuest {
   readonly quorate: boolean;
-  /** `from` is in the cluster now. */
+  /** The guest's own node is a member of the cluster now. */
   readonly member: boolean;
-  /** Disks, network, devices, sizes, lock and names, as they are written. Older programs tell fewer. */
+  /** Its disks, network, devices, sizes, lock and names, as they are written. Older programs report fewer keys. */
   readonly config: Readonly<Record<string, string>>;
 }
 
 export interface ZfsSnapshots {
   readonly vmid: number;
-  /** False: only replicas of a guest of another node are here. */
+  /** It is false if the guest belongs to another node, and only its replicas are here. */
   readonly here: boolean;
   readonly volumes: readonly ZfsVolume[];
-  /** Oldest first. */
+  /** The oldest comes first. */
   readonly snapshots: readonly ZfsSnapshot[];
   /** The program is older than 1.5.0, and leaves out snapshots with a blank in their names. */
   readonly omitsBlanks?: true;
@@ -231,14 +233,14 @@ export interface ZfsSnapshots {
 
 export interface ZfsVolume {
   readonly dataset: string;
-  /** A program from before 1.5.0 does not tell it. */
+  /** A program from before 1.5.0 does not report it. */
   readonly storage?: string | undefined;
-  /** The last name of the data set, which a volume on another storage may have too. */
+  /** The last part of the data set's name. A volume on another storage may have the same. */
   readonly volume: string;
   readonly role: string;
-  /** Bytes, its snapshots included. */
+  /** The bytes that it uses, including its snapshots. */
   readonly used: number;
-  /** Bytes that deleting all its snapshots would free. A program from before 1.5.0 does not tell it. */
+  /** The bytes that deleting all its snapshots would free. A program from before 1.5.0 does not report it. */
   readonly usedBySnapshots?: number | undefined;
 }
 
@@ -246,15 +248,17 @@ export interface ZfsSnapshot {
   readonly dataset: string;
   readonly storage?: string | undefined;
   readonly volume: string;
-  /** `rootfs`, `mp0` … */
+  /** The volume's key in the configuration: `rootfs`, `mp0` … */
   readonly role: string;
   readonly name: string;
   readonly class: 'autosnap' | 'replication' | 'vzdump' | 'base' | 'manual';
-  /** Proxmox does not know of it. */
+  /** Proxmox does not know of this snapshot. */
   readonly hidden: boolean;
   /** Epoch seconds. */
   readonly taken: number;
-  /** Bytes only it holds. What several snapshots share counts for none of them, so a sum of these is too low. */
+  /**
+   * The bytes that only this snapshot holds. What several share counts for none of them, so a sum of these is too low.
+   */
   readonly used: number;
   readonly guid: string;
   readonly holds: number;
@@ -265,15 +269,15 @@ export interface CtUser {
   readonly uid: number;
   readonly shell: string;
   readonly home: string;
-  /** No password lets anybody in. */
+  /** Nobody can log in with a password. */
   readonly locked: boolean;
   readonly expired: boolean;
   readonly sudo: boolean;
   readonly groups: readonly string[];
-  /** We made the account. */
+  /** Bascule made the account. */
   readonly ours: boolean;
   readonly note: string;
-  /** Why its keys may not work or could not be read. */
+  /** The reasons why its keys may not work or could not be read. */
   readonly troubles: readonly string[];
   readonly keys: readonly CtKey[];
 }
@@ -288,21 +292,21 @@ export interface CtKey {
   readonly comment?: string;
   readonly marker?: string;
   readonly ours: boolean;
-  /** Why the line is no key. */
+  /** If the line is not a key, this says why. */
   readonly unreadable?: string;
 }
 
 export type JumpKey = Omit<CtKey, 'file'>;
 
-/** Nothing, only commands that a key names, with a key, or with a password. */
+/** How root can log in: not at all, only for the commands that a key names, with a key, or with a password. */
 export type RootLogin = 'no' | 'command' | 'key' | 'password';
 
 export interface NodeLogins {
-  /** As root from anywhere but the cluster. */
+  /** How root can log in from outside the cluster. */
   readonly outside: RootLogin;
-  /** As root from each other node: Proxmox moves and replicates guests that way. */
+  /** How root can log in from each other node. Proxmox migrates and replicates guests that way. */
   readonly nodes: readonly { readonly node: string; readonly address: string; readonly login: RootLogin }[];
-  /** People who may use sudo, and can log in with a password. */
+  /** The people who may use sudo and can log in with a password. */
   readonly sudo: readonly string[];
 }
 
@@ -311,7 +315,7 @@ export interface QuorumFacts {
   readonly expected: number;
   readonly total: number;
   readonly needed: number;
-  /** "Activity blocked": nothing that needs quorum is done here. */
+  /** Corosync says "Activity blocked", so this node does nothing that needs quorum. */
   readonly blocked: boolean;
   readonly flags: readonly string[];
   /** The QDevice has the node id 0. */
@@ -320,81 +324,15 @@ export interface QuorumFacts {
     readonly name: string;
     readonly votes: number;
     readonly local: boolean;
-    /** How a node stands with the QDevice: `A,V,NMW` (alive, voting, no master wins); N before a letter: not. */
+    /** The node's QDevice flags, such as `A,V,NMW`: alive, voting, no master wins. An N before a flag negates it. */
     readonly qdevice?: string;
   }[];
-  /** Whom it reaches over each corosync link; an unreachable node is disconnected on all. Undefined: it does not know. */
+  /**
+   * The peers that the node reaches over each corosync link, if it knows. An unreachable node is disconnected on all
+   * links.
+   */
   readonly links?: readonly {
     readonly link: number;
     readonly peers: readonly { readonly nodeid: number; readonly connected: boolean }[];
   }[];
-}
-
-/** Who else has the same data. A program from before 1.5.0 does not say. */
-export interface Sharing {
-  /** It is there where the path lies in a bind mount. `path` is the one that the node has for it. */
-  readonly bind?: { readonly key: string; readonly dataset: string; readonly path: string } | undefined;
-  /**
-   * Other mounts of containers on that node, its own too, that hold the path or lie in it, and where each has that.
-   * `vmid` is missing for a container that the node does not allow, or that has only its replica there.
-   */
-  readonly sharers?: readonly { readonly vmid?: number | undefined; readonly path: string }[] | undefined;
-}
-
-export interface FileVersions extends Sharing {
-  readonly path: string;
-  readonly dataset: string;
-  readonly volume: string;
-  /** Snapshots without the file. */
-  readonly absent: number;
-  readonly troubles: readonly { readonly from: string; readonly why: string; readonly real?: string }[];
-  /** `live` first, then newest first. */
-  readonly versions: readonly FileVersion[];
-}
-
-export interface FileVersion {
-  /** `live`, or a snapshot's name. */
-  readonly from: string;
-  readonly class: string;
-  readonly guid: string;
-  /** Epoch seconds of the snapshot. */
-  readonly taken: number;
-  readonly hidden: boolean;
-  readonly type: string;
-  readonly size: number;
-  readonly mode: string;
-  readonly uid: number;
-  readonly gid: number;
-  /** Epoch seconds. */
-  readonly mtime: number;
-  /** How many names it has. */
-  readonly links?: number;
-  readonly sha256?: string;
-  /** The same text: untouched in between. */
-  readonly identity: string;
-}
-
-export interface FileFacts extends Sharing {
-  readonly path: string;
-  readonly from: string;
-  readonly type: string;
-  readonly size: number;
-  readonly mode: string;
-  readonly uid: number;
-  readonly gid: number;
-  readonly mtime: number;
-  readonly links: number;
-  /** Of a folder: everything below it; `complete` false when it was too much to count. */
-  readonly entries?: number;
-  readonly bytes?: number;
-  readonly complete?: boolean;
-}
-
-export interface FileShown extends FileFacts {
-  readonly text?: string;
-  readonly binary?: boolean;
-  readonly target?: string;
-  readonly names?: readonly { readonly name: string; readonly type: string; readonly size: number }[];
-  /** False: there is more than what is shown. */
-  readonly whole?: boolean;
 }

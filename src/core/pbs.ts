@@ -1,11 +1,13 @@
 import type { Observation } from './news.ts';
 
-/** One Proxmox Backup Server, to be looked at only. */
+/** Read-only access to one Proxmox Backup Server. */
 export interface PbsConnection {
   readonly name: string;
-  /** Its newest tasks and how full its datastores are, as answered; `via` is `pbs:<name>`. Never throws. */
+  /**
+   * The raw answers about its newest tasks and how full its datastores are, with `via: 'pbs:<name>'`. It never throws.
+   */
   look(): Promise<readonly Omit<Observation, 'cluster'>[]>;
-  /** One more answer, of `/nodes/localhost/tasks/UPID/log?limit=500` and the like. Never throws. */
+  /** The raw answer of one more endpoint, such as `/nodes/localhost/tasks/UPID/log?limit=500`. It never throws. */
   read(endpoint: string): Promise<Omit<Observation, 'cluster'>>;
   close(): Promise<void>;
 }

@@ -1,8 +1,11 @@
-/** Makes something once for each object, and keeps it as long as that lives. A later change of the object is not seen. */
-export function perObject<K extends object, V>(make: (of: K) => V): (of: K) => V {
-  const made = new WeakMap<K, V>();
-  return (of) => {
-    if (!made.has(of)) made.set(of, make(of));
-    return made.get(of) as V;
+/**
+ * Caches what `compute` returns for each object, for as long as that object lives. A later change of the object goes
+ * unnoticed.
+ */
+export function perObject<K extends object, V>(compute: (object: K) => V): (object: K) => V {
+  const cache = new WeakMap<K, V>();
+  return (object) => {
+    if (!cache.has(object)) cache.set(object, compute(object));
+    return cache.get(object) as V;
   };
 }

@@ -1,21 +1,24 @@
 import type { ChatService } from './platforms.ts';
 
-/** What gives somebody roles. */
+/** One source of a person's roles. */
 export interface RoleSource {
   readonly from: 'config' | ChatService;
   readonly roles: readonly string[];
-  /** Why nobody knows them now. */
+  /** If the roles cannot be known now, this says why. */
   readonly doubt?: string;
 }
 
-/** Somebody we know, with every role they hold now (inherited ones included). */
+/** A person with every role that they hold now, including inherited ones. */
 export interface Person {
   /** The key under `people:` in the config, or `<platform>:<id>` for somebody not listed there. */
   readonly id: string;
   readonly name: string;
   readonly roles: readonly string[];
-  /** Stable ids of linked accounts, for example { slack: 'U1', discord: '123', github: 'alice' }. */
+  /** The stable ids of their linked accounts, such as `{ slack: 'U1', discord: '123', github: 'alice' }`. */
   readonly accounts: Readonly<Record<string, string>>;
-  /** Not a person but a schedule of ours (`key-drift`); then id is `automation:key-drift` and policy sees `Automation::"key-drift"`. */
+  /**
+   * The name of a schedule (`key-drift`), if that asks instead of a person. The id is then `automation:key-drift`, and
+   * policies see `Automation::"key-drift"`.
+   */
   readonly automation?: string;
 }

@@ -1,52 +1,52 @@
 /**
- * Pictures on cards, as plain data: an adapter draws them, and the platforms show them as images. `alt` tells the same in
- * words. All texts are untrusted and plain, as on the card.
+ * A picture on a card, as plain data. An adapter draws it, and the platforms show it as an image. `alt` says the same
+ * in words. All texts are untrusted and plain, as on the card.
  */
 export type Picture = BackupCalendar | FailoverTimeline | Curves;
 
-/** As PNG; fails where it cannot be drawn, and the card then shows the words. */
+/** Draws a picture as PNG. If that fails, the card shows the `alt` text instead. */
 export type Draw = (picture: Picture) => Promise<Uint8Array>;
 
 /**
- * One night of a guest, one character each: `f` fine, `w` with warnings, `x` failed, `-` no backup, and a blank where
- * nobody knows.
+ * The backups of a guest, with one character for each night: `f` fine, `w` with warnings, `x` failed, `-` no backup,
+ * and a blank if it is unknown.
  */
 export type Nights = string;
 
 export interface BackupCalendar {
   readonly kind: 'backup-calendar';
   readonly alt: string;
-  /** The morning after the last night: `2026-12-23`. */
+  /** The date of the morning after the last night: `2026-12-23`. */
   readonly last: string;
-  /** The worst first; all have the same number of nights, the newest last. */
+  /** The worst guest comes first. All rows have the same number of nights, with the newest last. */
   readonly rows: readonly { readonly name: string; readonly nights: Nights }[];
-  /** Guests that are not among them. */
+  /** The number of guests that are left out. */
   readonly left: number;
 }
 
-/** Times in epoch seconds. */
+/** Times are epoch seconds. */
 export interface FailoverTimeline {
   readonly kind: 'failover-timeline';
   readonly alt: string;
   readonly zone: string;
   readonly node: string;
-  /** Of the node. */
+  /** The node's last sign of life. */
   readonly aliveAt: number;
   readonly fencedAt?: number;
   readonly rows: readonly FailoverRow[];
-  /** Guests that are not among them. */
+  /** The number of guests that are left out. */
   readonly left: number;
 }
 
 export interface FailoverRow {
   readonly name: string;
-  /** `lost up to 3 min 46 s of changes`. */
+  /** For example `lost up to 3 min 46 s of changes`. */
   readonly says: string;
-  /** What it was started from. */
+  /** The time of the copy from which the guest was started. */
   readonly copiedAt?: number;
-  /** Its last sign of life. */
+  /** The guest's last sign of life. */
   readonly aliveAt: number;
-  /** Runs again; absent while it does not. */
+  /** When it ran again. It is missing while the guest is down. */
   readonly upAt?: number;
 }
 
@@ -62,24 +62,23 @@ export interface Curves {
 }
 
 export interface Chart {
-  /** `Memory`. */
+  /** For example `Memory`. */
   readonly title: string;
   /** A fraction of 1 is 100 %. */
   readonly unit: 'fraction' | 'bytes' | 'bytes/s';
   /** The most there can be, which is the top of the chart. Without it, the top follows the values. */
   readonly limit?: number;
-  /** One or two. */
+  /** A chart has one or two. */
   readonly curves: readonly Curve[];
 }
 
 export interface Curve {
-  /** It is needed where a chart has two: `in`, `out`. */
+  /** It is needed if a chart has two curves: `in`, `out`. */
   readonly name?: string;
   /** The oldest comes first. Where a value is null it is unknown, and the line has a gap. */
   readonly points: readonly (readonly [at: number, value: number | null])[];
-  /** It is what is expected and not what was measured, so its line is dashed. */
+  /** The values are expected and not measured, so the line is dashed. */
   readonly isForecast?: true;
 }
 
-/** The name of its file. */
 export const pictureName = ({ kind }: Picture): string => `${kind}.png`;

@@ -24,45 +24,63 @@ export { canonical, type Json } from './json.ts';
 export type { Probe } from './probe.ts';
 
 /**
- * Exactly what will happen, as plain JSON: people approve it, its fingerprint binds their votes to it, and a
- * step can make no call that is not in it.
+ * Exactly what will happen, as plain JSON. People approve it, its fingerprint binds their votes to it, and a step can
+ * make no call that is not in it.
  */
 export interface Plan<I extends Intent = AnyIntent> {
-  /** Name and version of the command that made it. */
+  /** The name and version of the command that made it. */
   readonly command: string;
   readonly version: number;
-  /** Our name of the cluster, as in the config. */
+  /** The name of the cluster in the config. */
   readonly cluster: string;
-  /** What it acts on. Hashed. */
+  /** What the plan acts on. It is part of the fingerprint. */
   readonly target: Target;
-  /** A short phrase, verb first: `Create CT 112 robotoff on ovh1`. Cards put state and result in front. */
+  /**
+   * A short phrase that begins with its verb: `Create CT 112 robotoff on ovh1`. Cards put the state or result before
+   * it.
+   */
   readonly title: string;
   /**
-   * The values that its command chose and people rely on (node, storage, address, limits …), in a type of that command.
-   * Only the command's own cards read them; checks and policies go by the changes of the steps. Hashed.
+   * The values that the command chose and people rely on (node, storage, address, limits …), in a type of that command.
+   * Only the command's own cards read them; checks and policies go by what the steps change. It is part of the
+   * fingerprint.
    */
   readonly intent: I;
-  /** Conditions that held when planned and must hold again before the first step. Their codes are hashed. */
+  /**
+   * Conditions that held at planning, and must hold again before the first step. Their codes are part of the
+   * fingerprint.
+   */
   readonly guards: readonly Guard[];
-  /** What was seen, for people to judge (ages, free space, uptime). Not hashed. */
+  /** Facts that help people judge, such as ages, free space and uptime. They are not part of the fingerprint. */
   readonly observations: readonly Fact[];
-  /** Dangers found. Codes are hashed; a vanished risk does not need a new card, a new one does. */
+  /**
+   * The dangers that were found. Their codes are part of the fingerprint: a new one needs a new approval, but one that
+   * has gone does not.
+   */
   readonly risks: readonly Risk[];
-  /** What checks want said before and after the run, and is no danger. Not hashed. */
+  /** What checks want to say before and after the run that is not a danger. It is not part of the fingerprint. */
   readonly notes?: readonly string[];
   readonly steps: readonly PlannedStep[];
-  /** Names nobody else may plan with until this request ends: `vmid/<cluster>/<vmid>`, `address/<cluster>/<ip>`, `hostname/<cluster>/<name>`. */
+  /**
+   * Names that no other plan may use until this request ends: `vmid/<cluster>/<vmid>`, `address/<cluster>/<ip>`,
+   * `hostname/<cluster>/<name>`.
+   */
   readonly reserves: readonly string[];
-  /** One run at a time holds each of these: `guest/<cluster>/<vmid>`. */
+  /** Only one run at a time holds each of these: `guest/<cluster>/<vmid>`. */
   readonly locks: readonly string[];
   /**
-   * What it does besides its command: policies are asked about that too, as if it had been asked for by itself. Its steps
-   * are part of the plan.
+   * What the plan's steps do besides its own command. Policies are asked about each as if it had been requested alone.
    */
   readonly also?: readonly OtherAction[];
-  /** The command that does the same for only some of its guests, up to their numbers. Not hashed. */
+  /**
+   * The beginning of a command that does the same for only some of the guests; their vmids are appended to it. It is
+   * not part of the fingerprint.
+   */
   readonly forSome?: string;
-  /** Every guest that it changes. Hashed. Plans that an earlier version has stored have no such list. */
+  /**
+   * Every guest that the plan changes. It is part of the fingerprint. Plans stored by an earlier version have no such
+   * list.
+   */
   readonly guests?: readonly ChangedGuest[];
 }
 
@@ -72,16 +90,17 @@ export type Intent = { readonly [key: string]: Json | undefined };
 /** The intent of some command. It has no keys, so code that does not know the command cannot decide by it. */
 export type AnyIntent = Record<never, never>;
 
-/** `person` is whom it is about. */
+/** An action that a plan takes besides that of its command. */
 export interface OtherAction {
   readonly action: string;
   readonly risk: 'routine' | 'disruptive' | 'destructive';
+  /** The person whom the action is about. */
   readonly person: string;
 }
 
-/** A plan as its command writes it: which command that is, and for which cluster, the pipeline knows itself. */
+/** A plan as its command writes it. The bot adds the command, the cluster and the changed guests. */
 export type PlanBody<I extends Intent = AnyIntent> = Omit<Plan<I>, 'command' | 'version' | 'cluster' | 'guests'> & {
-  /** How the refusal of a check begins: `CT 103 robotoff was not started`. Without it, the title is used. */
+  /** How a check's refusal begins: `CT 103 robotoff was not started`. By default the title is used. */
   readonly refusal?: string;
 };
 
@@ -91,32 +110,34 @@ export const wholePlan = (
   draft: PlanBody,
 ): Plan => ({ command: name, version, cluster, ...draft });
 
-/** `identity` is what makes it this very thing and not a namesake: MAC of net0, snapshot GUID, replication id. */
 export interface Target {
   readonly kind: 'guest' | 'node' | 'replication' | 'cluster' | 'person';
   readonly id: string;
   readonly name: string;
   readonly node?: string;
+  /** It tells this thing from another with the same name: the MAC of net0, a snapshot's GUID or a replication id. */
   readonly identity?: string;
-  /** For policies about guests. */
+  /** These four are for policies about guests. */
   readonly vmid?: number;
   readonly tags?: readonly string[];
   readonly pool?: string;
   readonly protected?: boolean;
 }
 
+/** A condition that must hold for a plan to run. */
 export interface Guard {
-  /** Stable and parametrised, for example `quorate`, `node-online:ovh1`, `free:ovh1/local-zfs>=8GiB`. */
+  /** A stable name with its parameters: `quorate`, `node-online:ovh1`, `free:ovh1/local-zfs>=8GiB`. */
   readonly code: string;
   readonly says: string;
 }
 
+/** A danger of a plan, which people read before they approve it. */
 export interface Risk {
-  /** Stable: `ha-managed`, `running`, `no-recent-backup`, `last-replica`, `prod-tag`, `quorum-margin-0` … */
+  /** A stable name: `ha-managed`, `running`, `no-recent-backup`, `last-replica`, `prod-tag`, `quorum-margin-0` … */
   readonly code: string;
-  /** The consequence, spelled out. */
+  /** It spells out the consequence. */
   readonly says: string;
-  /** The same for this guest alone and without lists, where a refusal tells it. Not hashed. */
+  /** The same for this guest alone and without lists, for use in a refusal. It is not part of the fingerprint. */
   readonly brief?: string;
   /** The guest that it is a danger for. Without one it is a danger of the whole plan. */
   readonly vmid?: number;
@@ -125,72 +146,99 @@ export interface Risk {
 }
 
 /** The same danger for another guest is another danger. */
-export const riskKey = ({ code, vmid }: Risk): string => (vmid === undefined ? code : `${vmid}:${code}`);
+export function riskKey({ code, vmid }: Risk): string {
+  if (vmid === undefined) return code;
+  return `${vmid}:${code}`;
+}
 
-/** All that an approval of this danger covers. */
+/** Everything that an approval of this danger covers. */
 export const riskKeys = (risk: Risk): readonly string[] => [
   riskKey(risk),
   ...(risk.items ?? []).map((item) => `${riskKey(risk)}:${item}`),
 ];
 
-/** Whether anything of it can be taken back once it is done. */
+/** Whether any step of the plan can be undone. */
 export const wayBack = ({ steps }: Pick<Plan, 'steps'>): boolean => steps.some(({ undo = [] }) => undo.length > 0);
 
-/** Whether it may still be undone after its last step. Not once a guest is destroyed: what was done before was only for it. */
+/**
+ * Whether the plan may still be undone after its last step. That is not so once it has destroyed a guest, because the
+ * earlier steps only prepared for that.
+ */
 export const canTurnBack = (plan: Pick<Plan, 'steps'>): boolean =>
   wayBack(plan) && plan.steps.at(-1)?.probe.kind !== 'guest-gone';
 
 export interface PlannedStep<E extends Effect = Effect> {
-  /** Short and unique within the plan: `create`, `start`, `replicate`. */
+  /** It is short, and unique within the plan: `create`, `start`, `replicate`. */
   readonly name: string;
-  /** What people read while it runs: `Creating CT 112`. Not hashed. */
+  /** What people read while the step runs: `Creating CT 112`. It is not part of the fingerprint. */
   readonly says: string;
   readonly call: E;
   readonly probe: Probe;
   /**
-   * `refused`: Proxmox itself refuses a second identical call (measured on 8.4 and 9.2), so repeating after
-   * "absent" is safe. `never`: a repeat could do the work twice; when in doubt, stop and say so.
+   * Whether the call may be sent again after its answer was lost.
+   * - `refused`: Proxmox itself refuses a second identical call (measured on 8.4 and 9.2), so it is safe to repeat it
+   *   when the probe says `absent`.
+   * - `never`: a repeat could do the work twice, so the run stops and says that the result is unknown.
    */
   readonly repeat: 'refused' | 'never';
-  /** Must become true after the call (and its task) before the step counts as done. */
+  /** This probe must come true after the call and its task, before the step counts as done. */
   readonly settle?: { readonly probe: Probe; readonly seconds: number };
-  /** What to do when it did not become true in time; may name a command as `{root}ct list`. Not hashed. */
+  /**
+   * What people should do if it did not come true in time. It may name a command as `{root}ct list`, and is not part of
+   * the fingerprint.
+   */
   readonly otherwise?: string;
-  /** Takes this step back; only run when the step is known to be our doing. In order. */
+  /** These calls undo the step, in this order. They run only if this run is known to have caused the step's effect. */
   readonly undo?: readonly UndoCall[];
-  /** It has no undo on purpose: what people read when the rest is undone. `{made}`: what its probe says it made. Not hashed. */
+  /**
+   * The step has no undo on purpose, and people read this when the rest is undone. `{made}` stands for what its probe
+   * says it made. It is not part of the fingerprint.
+   */
   readonly stays?: string;
-  /** What to type on a node when neither we nor the API can clean up, for example `pct unlock 112`. */
+  /** What to type on a node when neither the bot nor the API can clean up, for example `pct unlock 112`. */
   readonly byHand?: readonly string[];
   /**
-   * It stands for itself: when it fails the others go on, and when another fails it stays. The run then ends as failed
-   * and names what did not work.
+   * The step is independent: if it fails the others go on, and if another fails it is not undone. The run then ends as
+   * failed, and names what did not work.
    */
   readonly alone?: true;
-  /** Name of an earlier step whose undo takes this one along: what is inside a container goes with the container. */
+  /**
+   * The name of an earlier step whose undo also undoes this one, as what is inside a container goes with the container.
+   */
   readonly goesWith?: string;
-  /** Names of earlier steps that must have worked; otherwise it is not tried: nothing is noted that did not happen. */
+  /**
+   * The names of earlier steps that must have succeeded. Otherwise this step is skipped, so that the bot records
+   * nothing that did not happen.
+   */
   readonly needs?: readonly string[];
-  /** It may run beside its neighbours that have this too. Not hashed: it says how fast, not what. */
+  /**
+   * The step may run in parallel with neighbours that have this too. It only affects speed, so it is not part of the
+   * fingerprint.
+   */
   readonly beside?: Beside;
-  /** It is for a guest that this run has made: not begun once the number is somebody else’s. Not hashed. */
+  /**
+   * The step is for a guest that this run has made, and does not begin once the vmid belongs to another guest. It is
+   * not part of the fingerprint.
+   */
   readonly own?: true;
-  /** Not begun, or sent again, by a bot that was restarted meanwhile, once this node may run again. */
+  /**
+   * Once this node may be running again, a bot that was restarted in the meantime neither begins nor repeats the step.
+   */
   readonly whileOff?: OffNode;
   /** What Proxmox does by itself because of this call, such as the moves of HA when a maintenance begins. */
   readonly causes?: readonly Change[];
 }
 
-/** A node that somebody saw to be off, or that HA fenced, at that time; epoch seconds. */
+/** A node that somebody saw to be off, or that HA fenced, at the time `since` in epoch seconds. */
 export interface OffNode {
   readonly node: string;
   readonly since: number;
 }
 
 export interface Beside {
-  /** So many at once. */
+  /** At most this many steps run at once. */
   readonly most: number;
-  /** It fills the network: only one of these at a time. */
+  /** The step fills the network, so only one such step runs at a time. */
   readonly heavy: boolean;
 }
 
@@ -198,15 +246,16 @@ export interface UndoCall {
   readonly says: string;
   readonly call: Effect;
   readonly probe: Probe;
-  /** Never run unless the guest carries this run's marker. */
+  /** The call is made only if the guest carries this run's marker. */
   readonly needsMarker: boolean;
-  /** As of a step: what must become true before the next one is undone. */
+  /** This probe must come true before the next undo call is made. */
   readonly settle?: PlannedStep['settle'];
 }
 
 /**
- * sha256 over what people approve: command and version, cluster, target, intent, changed guests, guard codes, risk codes, and
- * every call with its probe and undo. Not over: observations, sayings, ages, run id (still a hole here).
+ * The SHA-256 of what people approve: command and version, cluster, target, intent, changed guests, the codes of guards
+ * and risks, locks, and every call with its probe and undo. It does not cover observations, texts for people, ages, or
+ * the id of the run, which is still a placeholder here.
  */
 export function fingerprint(plan: Plan, risks: readonly string[] = plan.risks.flatMap(riskKeys)): string {
   const hashed = {

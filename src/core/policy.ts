@@ -1,10 +1,11 @@
 import type { Sizes } from './changes/change.ts';
 import type { Guest } from './guests.ts';
+import { count } from './text/format.ts';
 
-/** The question policy answers. Pure data: who, what, about which thing, under which circumstances. */
+/** What policies are asked: may this person take this action on this resource, in these circumstances? */
 export interface Question {
   readonly person: { readonly id: string; readonly roles: readonly string[]; readonly automation?: string };
-  /** `ct.create`, `guest.see`, `approve`, `deny`, `withdraw` … Every command's action, and these built-in ones. */
+  /** The action of a command, such as `ct.create`, or a built-in one: `guest.see`, `approve`, `deny`, `withdraw` … */
   readonly action: string;
   readonly resource: Resource;
   readonly context: Circumstances;
@@ -21,51 +22,57 @@ export type Resource =
       readonly node: string;
       readonly tags: readonly string[];
       readonly pool?: string;
-      /** Where it is `unknown`, the stricter of both answers counts. */
+      /** If it is `unknown`, policies are asked both ways and the stricter answer counts. */
       readonly protected: boolean | 'unknown';
     }
   | {
       readonly type: 'Request';
       readonly cluster: string;
       readonly id: string;
-      /** Person id of the requester. */
+      /** The id of the person who made the request. */
       readonly requester: string;
       readonly command: string;
       readonly action: string;
       readonly risk: string;
-      /** Id of the person it is about; empty for everything else. */
+      /** The id of the person whom the request is about. It is empty if the request is not about a person. */
       readonly person: string;
-      /** Those that it changes. */
+      /** The guests that the request changes. */
       readonly guests?: readonly { readonly vmid: number; readonly pool?: string; readonly tags: readonly string[] }[];
     }
-  /** For commands that need no cluster: the bot itself. */
+  /** The bot itself is the resource of commands that need no cluster. */
   | { readonly type: 'Bot' };
 
+/** What policies read as `context`. */
 export interface Circumstances {
   readonly platform: string;
   readonly channel: string;
   readonly risk: string;
   readonly riskCodes: readonly string[];
-  /** What the guest is to get. */
+  /** The sizes that the guest is to get. */
   readonly sizes?: Sizes;
-  /** 1 (Monday) to 7, and minutes since midnight, in the cluster's zone. */
+  /** The day from 1 (Monday) to 7, and the minutes since midnight, in the cluster's time zone. */
   readonly weekday: number;
   readonly minuteOfDay: number;
-  /** Votes per role; a person's vote counts once for each role they hold, never for the requester. */
+  /** The approvals by role. A person's vote counts once for each role that they hold. The requester's never counts. */
   readonly approvals: Readonly<Record<string, number>>;
-  /** All votes by distinct people other than the requester. */
+  /** The number of distinct people who approved, without the requester. */
   readonly approvers: number;
-  /** The requester said yes to this very plan; `typed`: by typing the target's name or number. */
+  /** The requester has confirmed exactly this plan. */
   readonly confirmed: boolean;
+  /** They did so by typing the target's name or number. */
   readonly typed: boolean;
-  /** Every yes that counts was given with one: each approver's, or, where nobody else approved, the requester's confirmation. */
+  /**
+   * Every approval that counts was given with a second factor. If nobody else approved, this is about the requester's
+   * confirmation.
+   */
   readonly secondFactor: boolean;
-  /** The requester has proved, by a signature, that a key of the account to be linked is theirs. */
+  /** The requester has proved with a signature that a key of the account to be linked is theirs. */
   readonly proven: boolean;
-  /** Empty string when none was given. */
+  /** It is empty if none was given. */
   readonly reason: string;
+  /** Read-only mode is on. */
   readonly readonly: boolean;
-  /** True for the first question, before there is a plan: only refusals that no approval can lift count. */
+  /** It is true for the first question, before there is a plan. Only refusals that no approval can lift count then. */
   readonly early: boolean;
 }
 
@@ -73,13 +80,16 @@ export interface Circumstances {
 export interface Aspect {
   readonly action: string;
   readonly resource: Resource;
-  /** What differs from the circumstances that all share. At a `risk` above its own, the action is in that group. */
+  /**
+   * What differs from the circumstances that all aspects share. If `risk` is above the action's own, the action counts
+   * as one of that risk's group.
+   */
   readonly context: Pick<Circumstances, 'risk'> & Partial<Pick<Circumstances, 'riskCodes' | 'sizes' | 'confirmed'>>;
   /** The permit of another aspect covers it, so only forbids count. */
   readonly permitted?: boolean;
 }
 
-/** What would turn a no into a yes, exactly as it goes on the card. */
+/** Something that is still missing before policies allow a request. Cards show exactly these. */
 export type Need =
   | {
       readonly kind: 'approvals';
@@ -92,37 +102,44 @@ export type Need =
   | { readonly kind: 'proof' }
   | { readonly kind: 'confirmation' }
   | { readonly kind: 'typed-confirmation' }
-  /** Whose yes takes one: each approver's, or the requester's own confirmation. */
+  /** `of` says who must use it: each approver, or the requester when they confirm. */
   | { readonly kind: 'second-factor'; readonly of: 'approvers' | 'requester' }
   | { readonly kind: 'reason' };
 
-/** One need in words, as it goes on the card: `1 of 2 approvals from sre`; `word` is what has to be typed. */
+/** Describes a need as cards show it: `1 of 2 approvals from sre`. `word` is what has to be typed to confirm. */
 export function needLine(need: Need, requester = 'the requester', word = "the target's name or number"): string {
+  const proof = `the proof of ${requester}, by a signature, that the account is theirs`;
   switch (need.kind) {
-    case 'approvals':
-      return `${need.have} of ${need.need} ${need.need === 1 ? 'approval' : 'approvals'} from ${need.role}${need.orProof ? `, or the proof of ${requester}, by a signature, that the account is theirs` : ''}`;
+    case 'approvals': {
+      const approvals = `${need.have} of ${count(need.need, 'approval')} from ${need.role}`;
+      if (need.orProof) return `${approvals}, or ${proof}`;
+      return approvals;
+    }
     case 'proof':
-      return `the proof of ${requester}, by a signature, that the account is theirs`;
+      return proof;
     case 'confirmation':
       return `confirmation by ${requester}`;
     case 'typed-confirmation':
       return `confirmation by ${requester}, typing ${word}`;
     case 'second-factor':
-      return need.of === 'approvers' ? 'each with a second factor' : `a second factor from ${requester}`;
+      if (need.of === 'approvers') return 'each with a second factor';
+      return `a second factor from ${requester}`;
     case 'reason':
       return 'a reason';
   }
 }
 
 export interface Verdict {
-  /** allowed: go. needs: allowed once `needs` is met. denied: nothing on a card can change it. */
+  /**
+   * `needs` means that it is allowed once all `needs` are met. With `denied`, nothing on a card can change the answer.
+   */
   readonly answer: 'allowed' | 'needs' | 'denied';
   readonly needs: readonly Need[];
-  /** @id of the policies that decided. */
+  /** The `@id` of each policy that decided. */
   readonly policies: readonly string[];
-  /** One line for people, for denied. */
+  /** For a denial, one line that tells people the reason. */
   readonly why: string;
-  /** Which part of a plan was refused. `why` then begins with these lines. */
+  /** The part of a plan that was refused. `why` then begins with its lines. */
   readonly part?: RefusedPart;
   /** Nothing forbids it, but no policy permits it for the roles of this person. */
   readonly unpermitted?: true;
@@ -132,30 +149,33 @@ export interface RefusedPart {
   readonly lines: readonly string[];
   /** What the policy itself said. */
   readonly why: string;
-  /** The command for the guests that this is not about. */
+  /** The command that does the same for only the guests that were not refused. */
   readonly instead?: string;
 }
 
-/** Why a rule about this very guest keeps a schedule from doing that to it by itself, if one does. */
+/** If a policy about this particular guest forbids a schedule to take the action by itself, it returns the reason. */
 export type HeldBack = (action: string, guest: Guest) => string | undefined;
 
+/** Answers questions by the policies. */
 export interface Judge {
-  /** Pools that a policy names. */
+  /** The pools that any policy names. */
   readonly pools: readonly string[];
-  /** Never throws for a well-formed question; any evaluation error is a denial that names it. */
+  /** It never throws for a well-formed question. An error in the evaluation becomes a denial that names it. */
   decide(question: Question): Verdict;
-  /** The strictest answer, with the least that satisfies all. A denial comes with the first aspect that was refused. */
+  /**
+   * Gives the strictest answer, with the fewest needs that satisfy all aspects. A denial names the first one refused.
+   */
   decideAll<A extends Aspect>(
     asked: Pick<Question, 'person' | 'context'>,
     aspects: readonly [A, ...A[]],
   ): { readonly verdict: Verdict; readonly refused?: A };
-  /** The risk that an action has by itself. */
+  /** The risk level that an action has by itself. */
   riskOf(action: string): string | undefined;
-  /** Cheap yes or no, for filtering lists. */
+  /** A cheap yes or no, for filtering lists. */
   allows(question: Question): boolean;
-  /** No policy for this action looks at the resource: one answer holds for a whole list. */
+  /** Whether no policy for this action reads the resource, so that one answer holds for a whole list. */
   isBlind(action: string): boolean;
-  /** Some policy for this action asks whether a guest is protected, which a list does not tell. */
+  /** Whether a policy for this action asks if a guest is protected, which the list of guests does not say. */
   asksProtection(action: string): boolean;
 }
 

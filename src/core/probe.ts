@@ -4,13 +4,14 @@ import type { Filling } from './holes.ts';
 import type { Json } from './json.ts';
 
 /**
- * How to find out, after a lost answer or a crash, what became of a call: one kind per operation.
+ * The state that a call brings about. After a lost answer or a crash, the bot checks it to find out what became of the
+ * call. There is one kind for each operation.
  */
 export type Probe =
   | { readonly kind: 'ct-created'; readonly node: string; readonly vmid: number }
-  /** A new guest out of a backup. */
+  /** A new guest was restored from a backup. */
   | { readonly kind: 'guest-restored'; readonly node: string; readonly type: GuestType; readonly vmid: number }
-  /** A guest was restored over itself. `identity`: as of `guest-gone`. */
+  /** A guest was restored over itself. `identity` means the same as in `guest-gone`. */
   | {
       readonly kind: 'guest-replaced';
       readonly node: string;
@@ -18,7 +19,7 @@ export type Probe =
       readonly vmid: number;
       readonly identity: string;
     }
-  /** It has not been started since the step in question: a backup of then holds all that it has. */
+  /** The guest has not been started since the step in question, so a backup from then holds all its data. */
   | { readonly kind: 'guest-unused'; readonly node: string; readonly type: GuestType; readonly vmid: number }
   | {
       readonly kind: 'guest-running';
@@ -27,7 +28,7 @@ export type Probe =
       readonly vmid: number;
       readonly want: boolean;
     }
-  /** A reboot has no state of its own: only the task with our token, started after the intent, tells. */
+  /** A reboot leaves no state to check. The only proof is a task of the bot's token that started after the step did. */
   | {
       readonly kind: 'guest-task';
       readonly node: string;
@@ -50,7 +51,7 @@ export type Probe =
       readonly key: string;
       readonly value: string;
     }
-  /** On the target, and running there if it ran; `node` is the source. */
+  /** The guest is on `target`, and runs there if it ran before. `node` is the source. */
   | {
       readonly kind: 'guest-moved';
       readonly node: string;
@@ -59,7 +60,7 @@ export type Probe =
       readonly target: string;
       readonly running: boolean;
     }
-  /** By key, set now or from the next start on; an empty text is the default. */
+  /** Each key has its value, now or from the next start on. An empty text stands for the default. */
   | {
       readonly kind: 'guest-settings';
       readonly node: string;
@@ -67,7 +68,7 @@ export type Probe =
       readonly vmid: number;
       readonly values: { readonly [key: string]: string };
     }
-  /** At least as large as that. */
+  /** The disk has at least this size. */
   | {
       readonly kind: 'disk-size';
       readonly node: string;
@@ -77,36 +78,46 @@ export type Probe =
       readonly bytes: number;
     }
   /**
-   * Off; booted since the intent, and then also until the guests that it starts by itself run or have had three minutes;
-   * or not in maintenance.
+   * The node is in the state `want`.
+   * - `off`: it is switched off.
+   * - `rebooted`: it has booted since the step began, and the guests in `starts`, which it starts by itself, run or
+   *   have had three minutes.
+   * - `ready`: it is not in maintenance.
    */
   | {
       readonly kind: 'node-power';
       readonly node: string;
       readonly want: 'off' | 'rebooted' | 'ready';
       readonly starts: readonly number[];
-      /** Guests that are known to go down with it; others that do are counted in the result. */
+      /** The guests that are known to go down with the node. Any others that do are counted in the result. */
       readonly goes?: readonly number[];
-      /** Of `ready`: guests that HA brings home. Those that it leaves where they are come as `stayed` in the result. */
+      /**
+       * For `ready`, the guests that HA moves back. Those that it leaves where they are appear as `stayed` in the
+       * result.
+       */
       readonly arrive?: readonly number[];
-      /** The cluster has no other node, so that nobody can be asked once it is off. */
+      /** The cluster has no other node, so nobody can be asked once this one is off. */
       readonly sole?: true;
     }
   /**
-   * `spare`: no guest runs or is worked on there, and quorum and Ceph hold without it. Else: HA keeps it in maintenance,
-   * and has taken its own guests away. `arrive`: guests that HA moves, and that must run again elsewhere.
+   * With `spare`, no guest runs or is worked on there, and quorum and Ceph hold without the node. Without it, HA has
+   * the node in maintenance and has moved its own guests away. `arrive` lists the guests that HA moves, which must run
+   * again elsewhere.
    */
   | { readonly kind: 'node-empty'; readonly node: string; readonly spare: boolean; readonly arrive?: readonly number[] }
-  /** A whole file: one that is still being downloaded has another name. */
+  /** The complete file exists. One that is still being downloaded has another name. */
   | { readonly kind: 'template-there'; readonly node: string; readonly volid: string }
   | { readonly kind: 'replication-exists'; readonly id: string; readonly target: string }
   | { readonly kind: 'replication-gone'; readonly id: string }
-  /** Unlike `replication-gone`, a job that is only marked for removal still counts: its copy is gone when it is. */
+  /**
+   * Unlike with `replication-gone`, a job that is only marked for removal still counts: its copy goes only when the job
+   * does.
+   */
   | { readonly kind: 'replication-removed'; readonly id: string }
-  /** Not marked for removal; with `target`: and there, copying to that node. */
+  /** The job is not marked for removal. With `target`, it must also exist and copy to that node. */
   | { readonly kind: 'replication-stays'; readonly id: string; readonly target?: string }
   | { readonly kind: 'replication-disabled'; readonly id: string; readonly want: boolean }
-  /** There, finished, and with this run's marker in its description. */
+  /** The snapshot is finished, and has this run's marker in its description. */
   | {
       readonly kind: 'snapshot-exists';
       readonly node: string;
@@ -114,7 +125,10 @@ export type Probe =
       readonly vmid: number;
       readonly snapshot: string;
     }
-  /** `identity`: the marker for an undo, else `at <epoch seconds>`; a namesake made since is somebody else's. */
+  /**
+   * `identity` is the marker in an undo, and otherwise `at <epoch seconds>`. A later snapshot with the same name is
+   * somebody else's.
+   */
   | {
       readonly kind: 'snapshot-gone';
       readonly node: string;
@@ -123,7 +137,7 @@ export type Probe =
       readonly snapshot: string;
       readonly identity: string;
     }
-  /** Only the task tells that it was done; a lock tells that it stopped half way. */
+  /** Only the task proves that the rollback was done. A lock shows that it stopped halfway. */
   | {
       readonly kind: 'snapshot-rolled-back';
       readonly node: string;
@@ -131,7 +145,10 @@ export type Probe =
       readonly vmid: number;
       readonly snapshot: string;
     }
-  /** The task tells, or a finished backup with this run's marker in its notes. With `holds`: one with all these disks. */
+  /**
+   * The proof is the task, or a finished backup with this run's marker in its notes. It must contain all disks in
+   * `holds`.
+   */
   | {
       readonly kind: 'backup-made';
       readonly node: string;
@@ -147,18 +164,18 @@ export type Probe =
       readonly storage: string;
       readonly volid: string;
     }
-  /** Whether a backup job takes all of these guests, or none of them. */
+  /** The backup job takes all of these guests if `want` is true, and otherwise none of them. */
   | {
       readonly kind: 'backup-job-takes';
       readonly job: string;
       readonly vmids: readonly number[];
       readonly want: boolean;
     }
-  /** `keep`: as Proxmox writes it, `keep-daily=7`; empty: as its storage says. */
+  /** `keep` is the retention as Proxmox writes it: `keep-daily=7`. If it is empty, that of the storage applies. */
   | { readonly kind: 'backup-job-keeps'; readonly job: string; readonly keep: string }
-  /** Only a copy that began after the intent counts; `node` is the source. */
+  /** Only a sync that began after the step did counts. `node` is the source. */
   | { readonly kind: 'replication-ran'; readonly node: string; readonly id: string }
-  /** An entry of HA's configuration, with at least these settings; null: gone. */
+  /** An entry of HA's configuration has at least the settings in `want`, or is gone if that is null. */
   | {
       readonly kind: 'ha-entry';
       readonly of: 'resources' | 'rules' | 'groups';
@@ -167,39 +184,44 @@ export type Probe =
       readonly want: { readonly [setting: string]: string } | null;
     }
   | { readonly kind: 'ceph-noout'; readonly want: boolean }
-  /** The helper's own probe of that very call. */
+  /** The node program probes exactly that call itself. */
   | { readonly kind: 'node-verb'; readonly call: NodeCall }
-  /** The entry is there, as this run wrote it; removed entries are gone. */
+  /** The kept record is as this run wrote it, or is gone if the run removed it. */
   | { readonly kind: 'book'; readonly call: KeepRecord };
 
-/** What a probe needs to know about the step it asks for. */
+/** What a probe needs to know about its step. */
 export interface Trace extends Filling {
-  /** When the intent was committed, epoch milliseconds. */
+  /** When the journal recorded that the step was about to make its call, in epoch milliseconds. */
   readonly intentAt: number;
   readonly upid?: string;
 }
 
 export interface ProbeAnswer {
   /**
-   * done: so, and by this run. already: so, but not by us or not provably. absent: not so.
-   * running: a task of ours is still at it (`upid`). partial: ours, half made. unknown: nobody can say now.
+   * What the probe found.
+   * - `done`: the state is reached, and this run did it.
+   * - `already`: the state is reached, but not by this run, or not provably.
+   * - `absent`: the state is not reached.
+   * - `running`: the bot's task (`upid`) still works on it.
+   * - `partial`: this run has done half of it.
+   * - `unknown`: it cannot be known now.
    */
   readonly state: 'done' | 'already' | 'absent' | 'running' | 'partial' | 'unknown';
-  /** What was looked at and seen, one short line for people. */
+  /** One short line that tells people what was checked and seen. */
   readonly evidence: string;
-  /** What a person does about what is left half done. It may name a command as `{root}ct list`. */
+  /** What a person should do about what is left half done. It may name a command as `{root}ct list`. */
   readonly next?: string;
   readonly upid?: string;
-  /** Of a call that changes nothing when it is repeated: asking again makes sure, or brings it to its end. */
+  /** The call changes nothing when it is repeated, so sending it again confirms or completes it. */
   readonly again?: boolean;
-  /** Small facts for the result card, kept with the step. */
+  /** Small facts for the result card. They are stored with the step. */
   readonly result?: Json;
-  /** Unknown since nobody answered, not since what was seen is unclear. */
+  /** The state is unknown because nothing answered, and not because the answer was unclear. */
   readonly silent?: boolean;
-  /** Not so yet, but Proxmox is still at it: HA has the order, or the copy runs. */
+  /** The state is not reached yet, but Proxmox still works on it: HA has the order, or the sync runs. */
   readonly underWay?: boolean;
-  /** It is so, but not quite as people expect: this goes on the result card. */
+  /** The state is reached, but not quite as people expect. This text goes on the result card. */
   readonly warning?: string;
-  /** Proxmox took the order and has given up; this is what its own attempt ended with. */
+  /** Proxmox accepted the order and has given up. This is how its own attempt ended. */
   readonly gaveUp?: string;
 }

@@ -2,20 +2,23 @@ import { z } from 'zod';
 import { fail } from './failure.ts';
 import { type Json, stampTime } from './plan.ts';
 
-/** An end that is no time would never come: access would stay open, and silence last for ever. */
+/** An end that is not a valid time would never come: access would stay open, and a silence would last for ever. */
 export const endStamp = z.string().refine((text) => !Number.isNaN(stampTime(text)), 'is not a time');
 
 /**
- * What the bot itself must know for as long as it holds, apart from requests. Written only by steps of plans, and by `readonly`. People in it
- * are called as they are now: who was let in as `slack:U1` and is listed in the config since has the id of the config.
- * Keys stay as they were written.
+ * Reads the records that the bot keeps besides its requests, such as grants and silences, each kind in a collection of
+ * its own. Only the steps of plans and `readonly` write them.
+ *
+ * People in the values have their current ids: somebody who got access as `slack:U1` and was listed in the config later
+ * has the id from the config. Keys stay as they were written.
  */
 export interface KeptRecords {
-  entries(shelf: string): Promise<readonly KeptRecord[]>;
-  entry(shelf: string, key: string): Promise<KeptRecord | undefined>;
+  entries(collection: string): Promise<readonly KeptRecord[]>;
+  entry(collection: string, key: string): Promise<KeptRecord | undefined>;
 }
 
 export interface KeptRecord {
+  /** The collection that the record belongs to, such as `grants`. */
   readonly shelf: string;
   readonly key: string;
   readonly value: Json;
@@ -24,55 +27,55 @@ export interface KeptRecord {
   readonly at: number;
 }
 
-/** A person's GitHub login, when it is not in the config. Key: the person's id when it was written. */
+/** The GitHub logins of people whose login is not in the config. The key is the person's id when it was written. */
 export const LINKS = 'links';
-/** Who may log in where. Key: `<cluster>/<vmid>/<user>`. */
+/** Who may log in to which container. The key is `<cluster>/<vmid>/<user>`. */
 export const GRANTS = 'grants';
-/** Approved grants of containers that do not run yet. Key as of grants. */
+/** Approved grants for containers that do not run yet. The key is that of the grant. */
 export const QUEUE = 'queue';
-/** Key changes somebody has looked at and decided to leave alone. Key: the person's id. */
+/** Changes of GitHub keys that somebody has reviewed and decided to leave alone. The key is the person's id. */
 export const KEPT = 'kept';
-/** Second factors that count no more, each by its id. Key: the person's id. */
+/** The ids of second factors that no longer count. The key is the person's id. */
 export const FACTOR_RESETS = 'factor-resets';
 
-/** Nodes that were emptied and have not returned. Key: `<cluster>/<node>`. */
+/** The nodes that were drained and have not returned. The key is `<cluster>/<node>`. */
 export const DRAINS = 'drains';
 
 const fingerprints = z.array(z.string()).readonly();
 
-/** As mkuser and mkuseralias had it. */
+/** It links a person to a GitHub login, as the scripts mkuser and mkuseralias did. */
 export const linkSchema = z.strictObject({
   person: z.string(),
   login: z.string(),
   githubId: z.number(),
-  /** Linux name where it is not the login in lower case. */
+  /** The Linux user name, if it is not the login in lower case. */
   name: z.string().optional(),
 });
 export type Link = z.infer<typeof linkSchema>;
 
 export const grantSchema = z.strictObject({
-  /** Run that first granted it; the marker of its lines is `bascule:<id>`. */
+  /** The run that first granted it. Its lines in authorized_keys have the marker `bascule:<id>`. */
   id: z.string(),
   cluster: z.string(),
   vmid: z.number(),
-  /** MAC of the guest's net0: another guest of that number later is not meant. */
+  /** The MAC of the guest's net0, so that the grant does not pass to a later guest with the same vmid. */
   identity: z.string(),
   guest: z.string(),
   person: z.string(),
   login: z.string(),
   githubId: z.number(),
-  /** Linux account inside the container. */
+  /** The Linux account inside the container. */
   user: z.string(),
   sudo: z.boolean(),
-  /** Lines as `type base64`, and their fingerprints, in the same order. */
+  /** The keys as `type base64`, and their fingerprints in the same order. */
   lines: z.array(z.string()).readonly(),
   fingerprints,
-  /** The way in; without one people find their own. */
+  /** The jump host. Without one, people find their own way to the container. */
   jump: z.strictObject({ node: z.string(), account: z.string(), address: z.string() }).optional(),
-  /** Stamps (`20261121T003152Z`); without `until` it holds until somebody revokes it (adopted ones). */
+  /** Both are stamps (`20261121T003152Z`). An imported grant has no `until`, and lasts until somebody revokes it. */
   from: z.string(),
   until: endStamp.optional(),
-  /** Made by hand before, and taken over. */
+  /** The access was set up by hand, and then imported. */
   adopted: z.boolean().optional(),
 });
 export type Grant = z.infer<typeof grantSchema>;
@@ -81,17 +84,18 @@ export const drainSchema = z.strictObject({ cluster: z.string(), node: z.string(
 
 export const grantKey = (cluster: string, vmid: number, user: string): string => `${cluster}/${vmid}/${user}`;
 
-/** Reads every entry of a shelf. Throws internal when one is not what this Bascule writes. */
+/** Reads every record of a collection. It throws `internal` if one is not as this version of Bascule writes it. */
 export async function readRecords<T>(
   kept: Pick<KeptRecords, 'entries'>,
-  shelf: string,
+  collection: string,
   schema: z.ZodType<T>,
 ): Promise<readonly T[]> {
-  return (await kept.entries(shelf)).map(({ key, value }) => {
-    const read = schema.safeParse(value);
-    if (read.success) return read.data;
+  const records = await kept.entries(collection);
+  return records.map(({ key, value }) => {
+    const parsed = schema.safeParse(value);
+    if (parsed.success) return parsed.data;
     return fail('internal', {
-      what: `The records of ${shelf} cannot be read`,
+      what: `The records of ${collection} cannot be read`,
       why: `This version of Bascule does not understand the entry ${key}`,
       next: 'ask an admin: if a newer version wrote it, start that version again',
     });

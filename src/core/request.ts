@@ -2,9 +2,12 @@ import type { Actor, Place, Posted } from './chat.ts';
 import type { Json, Plan } from './plan.ts';
 
 /**
- * waiting: plan shown, something is missing. approved: nothing is missing, a run will start within five minutes.
- * in-doubt: a step's effect is unknown and a person must look. failed: a step failed, finished steps were undone
- * (or named as left). superseded: the world changed, a new card was made.
+ * The states that need explaining are these.
+ * - `waiting`: the plan is shown, and an approval or something else is missing.
+ * - `approved`: nothing is missing, and a run will start within five minutes.
+ * - `in-doubt`: the effect of a step is unknown, and a person must check.
+ * - `failed`: a step failed, and the finished steps were undone or are named as still there.
+ * - `superseded`: the cluster has changed, and a new card was made.
  */
 export type RequestState =
   | 'waiting'
@@ -19,7 +22,7 @@ export type RequestState =
   | 'expired'
   | 'superseded';
 
-const STATES: Readonly<Record<RequestState, string>> = {
+const STATE_LABELS: Readonly<Record<RequestState, string>> = {
   waiting: 'waiting for approval',
   approved: 'approved, about to run',
   running: 'running',
@@ -33,13 +36,13 @@ const STATES: Readonly<Record<RequestState, string>> = {
   superseded: 'outdated, a newer plan replaces it',
 };
 
-/** How the note of a run begins that somebody has stopped. It is stored, and its card goes by it. */
+/** The note of a run that somebody has stopped begins with this. It is stored, and the run's card depends on it. */
 export const STOPPED_ON_REQUEST = 'stopped on request';
 
-/** As it goes behind "the request is". */
-export const stateInWords = (state: RequestState): string => STATES[state];
+/** Describes a state in words that can follow "the request is". */
+export const stateInWords = (state: RequestState): string => STATE_LABELS[state];
 
-/** A request to change a cluster. Its id is also the run's id and joins all of its audit. Times: epoch ms. */
+/** A request to change a cluster. Its run and all its audit records have the same id. Times are epoch milliseconds. */
 export interface RequestRecord {
   readonly id: string;
   readonly state: RequestState;
@@ -47,9 +50,9 @@ export interface RequestRecord {
   readonly command: string;
   readonly action: string;
   readonly risk: string;
-  /** Options as text, as they can be typed again. */
+  /** The options as text, so that they can be typed again. */
   readonly options: Readonly<Record<string, string>>;
-  /** Person id of the requester, and the account used. */
+  /** The id of the person who asked. `actor` is the account that they used. */
   readonly requester: string;
   readonly actor: Actor;
   readonly place: Place;
@@ -62,57 +65,69 @@ export interface RequestRecord {
   readonly approvedAt?: number;
   readonly startedAt?: number;
   readonly endedAt?: number;
-  /** What is still there after a failure, in words, and how to clear it. */
+  /** It says in words what is still there after a failure, and how to remove it. */
   readonly left: readonly string[];
-  /** Why it ended, or what it waits for, in one line. */
+  /** One line that says why it ended, or what it waits for. */
   readonly note: string;
 }
 
-/** confirm: the requester's own go-ahead. proof: they have shown that a key of the account they link is theirs. break-glass: in an emergency, instead of the approvals that are missing. Votes count per person and only for their fingerprint. */
+/** A person's vote on a request. Votes count once for each person, and only for their fingerprint. */
 export interface Vote {
   readonly person: string;
+  /**
+   * Besides approvals and denials there are these.
+   * - `confirm`: the requester's own go-ahead.
+   * - `proof`: the requester has shown that a key of the account that they link is theirs.
+   * - `break-glass`: an emergency override, which replaces the missing approvals.
+   */
   readonly kind: 'approve' | 'deny' | 'confirm' | 'proof' | 'break-glass';
   readonly actor: Actor;
-  /** Where they said it, which policy may ask about again before the run. */
+  /** Where the vote was cast. Policies may be asked about that again before the run. */
   readonly place: Place;
-  /** Roles held when the vote was cast; looked up again before the run. */
+  /** The roles that the person held when they voted. They are looked up again before the run. */
   readonly roles: readonly string[];
   readonly fingerprint: string;
   /** The requester typed the guest's name or vmid. */
   readonly typed: boolean;
-  /** Given with a second factor. */
+  /** The vote was given with a second factor. */
   readonly factor: boolean;
   readonly reason?: string;
   readonly at: number;
 }
 
-/** Why the requester wants it, in their own words: as they confirmed it, or with the command. Empty when they did not say. */
+/** The reason that the requester gave when they confirmed, or else with the command. It is empty if they gave none. */
 export function reasonOf({
   options,
   requester,
   votes,
 }: Pick<RequestRecord, 'options' | 'requester' | 'votes'>): string {
-  const said = votes.findLast((vote) => vote.person === requester && vote.kind !== 'deny' && vote.reason)?.reason;
-  return said ?? options['reason'] ?? '';
+  const ownVote = votes.findLast((vote) => vote.person === requester && vote.kind !== 'deny' && vote.reason);
+  return ownVote?.reason ?? options['reason'] ?? '';
 }
 
 export interface RunRecord {
   readonly id: string;
   readonly state: RequestState;
   readonly steps: readonly StepRecord[];
-  /** What is still there after a failure, in words, and how to clear it. */
+  /** It says in words what is still there after a failure, and how to remove it. */
   readonly left: readonly string[];
-  /** When the last needed vote came: leases begin then. */
+  /** When the last needed vote came. Time limits begin then. */
   readonly approvedAt?: number;
   readonly startedAt?: number;
   readonly endedAt?: number;
-  /** The command that a result stands `until` has run since. */
+  /** The command that ends this run's result has run since. */
   readonly over?: true;
 }
 
 /**
- * pending: not begun. intent: about to call or calling. done: effect known and ours. failed: no effect, or undone
- * by Proxmox. in-doubt: nobody knows. undone: taken back. undo-failed: still there.
+ * How far a step has got.
+ * - `pending`: it has not begun.
+ * - `intent`: its call is about to be made, or is being made.
+ * - `done`: its effect is known, and is this run's doing.
+ * - `failed`: it had no effect, or Proxmox has undone it.
+ * - `in-doubt`: its result is unknown.
+ * - `undone`: its effect was undone.
+ * - `undo-failed`: its effect is still there.
  */
 export type StepState = 'pending' | 'intent' | 'done' | 'failed' | 'in-doubt' | 'undone' | 'undo-failed';
 
@@ -125,34 +140,46 @@ export interface StepRecord {
   readonly endedAt?: number;
   /** What Proxmox, a node or a probe said. */
   readonly note: string;
-  /** Small facts the call answered ({@link Answer.result}). */
+  /** The small facts that the call returned for the result card. */
   readonly result?: Json;
   /** How many times the call was sent. */
   readonly sent: number;
 }
 
-/** The note of a step ends with its warnings, one in a line and marked as in the logs of Proxmox. */
-const WARNING = 'WARN: ';
+/** The note of a step ends with its warnings. Each line of them begins with this, as in the logs of Proxmox. */
+const WARNING_PREFIX = 'WARN: ';
 
-export const withWarnings = (note: string, warnings: readonly string[]): string =>
-  [note, ...warnings.flatMap((warning) => warning.split('\n')).map((line) => `${WARNING}${line}`)].join('\n');
+export function withWarnings(note: string, warnings: readonly string[]): string {
+  const lines = warnings.flatMap((warning) => warning.split('\n'));
+  return [note, ...lines.map((line) => `${WARNING_PREFIX}${line}`)].join('\n');
+}
 
-export const warningsOf = ({ note }: Pick<StepRecord, 'note'>): readonly string[] =>
-  note.split('\n').flatMap((line) => (line.startsWith(WARNING) ? [line.slice(WARNING.length)] : []));
+export function warningsOf({ note }: Pick<StepRecord, 'note'>): readonly string[] {
+  return note
+    .split('\n')
+    .filter((line) => line.startsWith(WARNING_PREFIX))
+    .map((line) => line.slice(WARNING_PREFIX.length));
+}
 
-/** One link of the audit chain. `hash` covers every other field but the seal, and the hash before it. */
+/** One record of the audit chain. `hash` covers every field except the seal, and so covers the previous record too. */
 export interface AuditEntry {
   readonly seq: number;
   readonly at: number;
-  /** Request id, or the delivery's own id for what never became a request. */
+  /** The id of the request, or of the delivery if that never became a request. */
   readonly id: string;
-  /** `request`, `refused`, `plan`, `verdict`, `vote`, `approved`, `replan`, `run`, `intent`, `result`, `undo`, `outcome`, `read` … */
+  /**
+   * What happened: `request`, `refused`, `plan`, `verdict`, `vote`, `approved`, `replan`, `run`, `intent`, `result`,
+   * `undo`, `outcome`, `read` …
+   */
   readonly kind: string;
-  /** Person id, `bot`, or `<platform>:<id>`. */
+  /** The id of a person, `bot`, or `<platform>:<id>`. */
   readonly who: string;
   readonly body: { readonly [key: string]: unknown };
   readonly previous: string;
   readonly hash: string;
-  /** Made with a key that is not in the store (audit.ts); empty in records from before there was one. */
+  /**
+   * It is made with a key that is not in the store (audit-chain.ts). Records from before there was a key have an empty
+   * one.
+   */
   readonly seal: string;
 }

@@ -12,22 +12,25 @@ import type { SystemReport } from './systems.ts';
 import type { BotHome, Site } from './where.ts';
 
 /**
- * Work on a schedule. It reads, posts notices, and asks for commands as `Automation::<name>`, whose requests pass policy,
- * plan, budget, journal and audit like anyone's. It has no writer.
+ * Work that runs on a schedule. It reads, posts notices and requests commands as `Automation::<name>`. It has no
+ * writer: its requests go through policies, plan, budget, journal and audit like anyone's.
  */
 export interface Schedule {
-  /** `key-drift`; its settings stand under `automations:` in the config by this name. */
+  /** A name such as `key-drift`, under which its settings stand in `automations:` of the config. */
   readonly name: string;
   readonly summary: string;
-  /** Cron pattern of five fields, in the cluster's zone, unless the config says another. */
+  /** A cron pattern of five fields, in the cluster's time zone. The config can override it. */
   readonly schedule: string;
-  /** Requests it may make a day and cluster, unless the config says another. */
+  /** How many requests it may make each day in each cluster. The config can override it. */
   readonly budget: number;
-  /** Runs only where the config names it under `automations:`. */
+  /** It runs only if the config names it under `automations:`. */
   readonly optIn?: true;
-  /** Commands that may settle what it posted: once one was done it checks again at once, so that no card is out of date. */
+  /**
+   * The commands that may resolve what it has posted. After one of them it runs again at once, so that no card is
+   * outdated.
+   */
   readonly after?: readonly string[];
-  /** Runs once per cluster. Throws Failed when it could not check; that is posted once, until it works again. */
+  /** Runs once for each cluster. It throws Failed if it could not check; that is posted once, until it works again. */
   run(context: ScheduleContext): Promise<void>;
 }
 
@@ -35,7 +38,7 @@ export interface ScheduleContext {
   readonly cluster: string;
   readonly clock: Clock;
   readonly zone: string;
-  /** `/pve ` or `/` for texts. */
+  /** What people type before a command: `/pve ` or `/`. */
   readonly root: string;
   readonly reader: VisibleCluster;
   readonly nodes: NodeReader;
@@ -44,34 +47,45 @@ export interface ScheduleContext {
   readonly defaults: Defaults;
   readonly sites: readonly Site[];
   readonly bot: BotHome;
-  /** As monitoring last saw them; undefined: it has not looked. */
+  /** The systems as monitoring last saw them. It is undefined before monitoring has checked. */
   readonly systems?: readonly SystemReport[];
-  /** Of this cluster, still open or ended a short while ago. */
+  /** The requests of this cluster that are still open, or ended a short while ago. */
   requests(states: readonly RequestRecord['state'][]): Promise<readonly RequestRecord[]>;
-  /** Everybody listed or linked. */
+  /** Everybody who is listed in the config or linked to a GitHub login. */
   people(): Promise<readonly { readonly id: string; readonly name: string; readonly github?: string }[]>;
-  /** Asks for a command, as this schedule. Resolves what became of asking: a request, or why not (budget used up, policy, nothing to do). */
+  /**
+   * Requests a command in the schedule's name. It returns the request, or the reason why there is none: the budget is
+   * used up, a policy refused, or there is nothing to do.
+   */
   ask(
     command: string,
     options: Readonly<Record<string, string>>,
   ): Promise<{ readonly request?: RequestRecord; readonly refused?: string }>;
   readonly heldBack?: HeldBack;
-  /** What it kept with {@link remember}, this schedule on this cluster; undefined at first. An older Bascule may have written it: parse it. */
+  /**
+   * What this schedule last stored for this cluster with {@link remember}, if anything. An older version may have
+   * written it, so parse it.
+   */
   recall(): Promise<Json | undefined>;
-  /** What it has seen and posted, so that it posts only news. Never what grants anything: that is in the records. */
+  /**
+   * Stores what the schedule has seen and posted, so that it posts only news. Anything that grants access belongs in
+   * the kept records instead.
+   */
   remember(value: Json): Promise<void>;
-  /** Posts a notice where the cluster's alerts go, or edits the one of this key. */
+  /** Posts a notice where the cluster's alerts go, or edits the one that has the same key. */
   tell(notice: Notice): Promise<void>;
 }
 
-/** A message of the bot's own accord, with commands that help as buttons. Edited in place under its key. */
+/** A message that the bot posts of its own accord. A later notice with the same key edits it in place. */
 export interface Notice {
-  /** Names it for ever: `key-drift/alice/<hash>`. */
+  /** It identifies the message for ever: `key-drift/alice/<hash>`. */
   readonly key: string;
   readonly card: Omit<Card, 'actions'>;
-  /** A press is as if the person who pressed had typed the command: it is judged for them and planned for them. */
+  /** Commands that help, as buttons. A click is judged and planned as if that person had typed the command. */
   readonly offers?: readonly Offer[];
-  /** Names guests of every pool and tag: nothing for channels that are told of some only. */
+  /**
+   * The notice names guests of any pool and tag, so it is not posted in channels that get alerts of only some guests.
+   */
   readonly whole?: true;
 }
 

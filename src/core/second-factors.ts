@@ -1,52 +1,58 @@
 /**
- * Second factors: a code of six digits that changes every 30 seconds (TOTP, RFC 6238). They are enrolled at a terminal
- * on the bot's machine only, and rest apart from the store, since one process alone may have that open.
+ * A person's second factor: a code of six digits that changes every 30 seconds (TOTP, RFC 6238). People enrol only at a
+ * terminal on the bot's machine. Enrolments are not in the store, because only one process may have that open.
  */
 export interface Enrolment {
-  /** Person id. */
+  /** The id of the person. */
   readonly person: string;
-  /** Another one each time, so that a reset means this one and none that comes after it. */
+  /** Each enrolment gets a new one, so that a reset does not affect a later enrolment. */
   readonly id: string;
   readonly at: number;
-  /** The account of the machine that did it. */
+  /** The account on the bot's machine that made the enrolment. */
   readonly by: string;
 }
 
-/** An enrolment as it rests. Nobody can read `sealed` without the key, which is elsewhere. */
+/** An enrolment as it is stored. */
 export interface StoredEnrolment extends Enrolment {
-  /** Undefined once it was removed: what is left tells the bot so. */
+  /**
+   * The secret, encrypted with a key that is kept elsewhere. It is undefined once the enrolment was removed; the
+   * remaining row lets the bot know of that.
+   */
   readonly sealed?: string;
-  /** The step of time whose code was typed at the terminal; that one and older ones count nowhere else. */
+  /**
+   * The TOTP time step whose code was typed at the terminal. Codes of that step and older ones are accepted nowhere
+   * else.
+   */
   readonly step: number;
-  /** The bot has written it into its audit. */
+  /** The bot has written the enrolment into its audit. */
   readonly told: boolean;
 }
 
-/** Where enrolments rest. The bot and a terminal use it at the same time. */
+/** The storage of enrolments. The bot and a terminal use it at the same time. */
 export interface Enrolments {
   all(): Promise<readonly StoredEnrolment[]>;
-  /** One per person: a new one replaces the old. */
+  /** Each person has one enrolment, so a new one replaces the old. */
   write(enrolment: StoredEnrolment): Promise<void>;
-  /** That very one only; a newer one of the same person stays as it is. */
+  /** It marks exactly this enrolment. A newer one of the same person stays as it is. */
   told(enrolment: Enrolment): Promise<void>;
   forget(enrolment: Enrolment): Promise<void>;
   close(): Promise<void>;
 }
 
-/** What the bot does with them. */
+/** What the running bot does with second factors. */
 export interface Factors {
-  /** Throws Failed when somebody is enrolled and the key is missing or open to others. */
+  /** It throws Failed if somebody is enrolled and the key is missing or readable by others. */
   ready(): Promise<void>;
   enrolled(person: string): Promise<Enrolment | undefined>;
   /**
-   * The step of time this code is right for, at most one away from `at`. Undefined: it is wrong, or was typed at the
-   * terminal. Throws Failed when the key is missing or open to others.
+   * Returns the time step for which this code is right, which is at most one step away from `at`. It returns undefined
+   * if the code is wrong, or was typed at the terminal. It throws Failed if the key is missing or readable by others.
    */
   check(person: string, code: string, at: number): Promise<number | undefined>;
-  /** What was done at the terminal and is not in the audit yet. */
+  /** The enrolments and removals that were made at the terminal and are not in the audit yet. */
   news(): Promise<readonly (Enrolment & { readonly removed: boolean })[]>;
   told(enrolment: Enrolment): Promise<void>;
-  /** For good: nothing of the secret stays. */
+  /** Deletes the enrolment, so that nothing of its secret remains. */
   forget(enrolment: Enrolment): Promise<void>;
   close(): Promise<void>;
 }

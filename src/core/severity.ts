@@ -1,4 +1,4 @@
-/** By rising gravity. */
+/** They are in rising order. */
 export const SEVERITIES = ['info', 'notice', 'warning', 'error', 'critical'] as const;
 export type Severity = (typeof SEVERITIES)[number];
 

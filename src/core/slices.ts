@@ -1,65 +1,74 @@
 import { giveWay, pacer } from './give-way.ts';
 
-/** Loops over long lists that give way. A short list is done in one go. */
+/**
+ * Loops over long lists that pause now and then, so that people's commands are answered. A short list needs no pause.
+ */
 
-/** For work of up to 0.2 ms each, such as asking policies or sending a call. */
-const SLICE = 100;
+/** This size suits work of up to 0.2 ms for each item, such as asking policies or sending a call. */
+const SLICE_SIZE = 100;
 
-/** `work` gets a slice at a time; its results are joined. */
+/** Calls `work` with one slice at a time, and joins its results. */
 export async function inSlices<T, R>(
-  all: readonly T[],
-  work: (some: readonly T[]) => readonly R[],
-  size = SLICE,
+  items: readonly T[],
+  work: (slice: readonly T[]) => readonly R[],
+  size = SLICE_SIZE,
 ): Promise<R[]> {
-  // Making a long list has used up this turn.
-  if (all.length > size) await giveWay();
+  // Building a long list has already used up this turn of the event loop.
+  if (items.length > size) await giveWay();
   const pace = pacer();
-  const done: R[] = [];
-  for (let from = 0; from < all.length; from += size) {
-    if (from > 0) await pace();
-    done.push(...work(all.slice(from, from + size)));
+  const results: R[] = [];
+  for (let start = 0; start < items.length; start += size) {
+    if (start > 0) await pace();
+    results.push(...work(items.slice(start, start + size)));
   }
-  return done;
+  return results;
 }
 
-/** As `Promise.all(all.map(work))`: none waits for the answer of another. */
-export async function allInSlices<T, R>(all: readonly T[], work: (one: T) => Promise<R>): Promise<R[]> {
+/** Works like `Promise.all(items.map(work))`: no item waits for the result of another. */
+export async function allInSlices<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
   const slices: Promise<R[]>[] = [];
-  for (let from = 0; from < all.length; from += SLICE) {
-    // Always: most of the work comes after its first `await`, where no pacer sees it.
-    if (from > 0) await giveWay();
-    slices.push(begun(Promise.all(all.slice(from, from + SLICE).map((one) => work(one)))));
+  for (let start = 0; start < items.length; start += SLICE_SIZE) {
+    // It always pauses, because most of the work comes after its first `await`, where no pacer can measure it.
+    if (start > 0) await giveWay();
+    slices.push(begun(Promise.all(items.slice(start, start + SLICE_SIZE).map((item) => work(item)))));
   }
   return (await Promise.all(slices)).flat();
 }
 
-/** Thousands of questions at once would leave no room for anybody else's. */
-const AT_ONCE = 50;
+/** Thousands of calls at once would leave no room for anybody else's. */
+const DEFAULT_LIMIT = 50;
 
-/** As `allInSlices`, with only so many under way. After a failure no more are begun. */
-export async function fewAtOnce<T, R>(all: readonly T[], work: (one: T) => Promise<R>, most = AT_ONCE): Promise<R[]> {
-  const done = new Array<R>(all.length);
-  // One for all lanes: a lane that throws ends it.
-  const waiting = eachInSlices([...all.keys()]);
-  const lane = async () => {
-    for await (const n of waiting) done[n] = await work(all[n]!);
+/** Works like `allInSlices`, with at most `limit` items under way. After a failure no more are begun. */
+export async function fewAtOnce<T, R>(
+  items: readonly T[],
+  work: (item: T) => Promise<R>,
+  limit = DEFAULT_LIMIT,
+): Promise<R[]> {
+  const results = new Array<R>(items.length);
+  // All workers share one generator, so a worker that throws ends it for the others too.
+  const waiting = eachInSlices([...items.entries()]);
+  const runWorker = async () => {
+    for await (const [index, item] of waiting) results[index] = await work(item);
   };
-  await Promise.all(Array.from({ length: Math.min(most, all.length) }, lane));
-  return done;
+  await Promise.all(Array.from({ length: Math.min(limit, items.length) }, runWorker));
+  return results;
 }
 
-/** For work of a few milliseconds each. */
-const SHORT_SLICE = 5;
+/** This size suits work of a few milliseconds for each item. */
+const SHORT_SLICE_SIZE = 5;
 
-export async function* eachInSlices<T>(all: readonly T[]): AsyncGenerator<T> {
+export async function* eachInSlices<T>(items: readonly T[]): AsyncGenerator<T> {
   const pace = pacer();
-  for (const [n, one] of all.entries()) {
-    if (n >= SHORT_SLICE) await (n === SHORT_SLICE ? giveWay() : pace());
-    yield one;
+  for (const [index, item] of items.entries()) {
+    if (index === SHORT_SLICE_SIZE) await giveWay();
+    else if (index > SHORT_SLICE_SIZE) await pace();
+    yield item;
   }
 }
 
-/** Work that is begun now and awaited later, or never. Until then Node would take its failure for unhandled. */
+/**
+ * Marks a promise that is awaited later, or never. Otherwise Node would treat its failure as unhandled in the meantime.
+ */
 export function begun<T>(work: Promise<T>): Promise<T> {
   work.catch(() => undefined);
   return work;

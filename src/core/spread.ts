@@ -1,73 +1,83 @@
 /** What the store does for bots that share the clusters among them (`spread: true`). */
 
-/** A bot that lives, and the clusters in its config. A process has its id for life, and the next one another. */
+/** A running bot, and the clusters in its config. Each process gets a new id, and keeps it for life. */
 export interface Member {
   readonly id: number;
   readonly clusters: readonly string[];
-  /** Milliseconds since its last sign of life, by the store's clock. Undefined: the store does not show that. */
+  /**
+   * The milliseconds since its last sign of life, by the store's clock. It is undefined if the store does not show
+   * that.
+   */
   readonly silentFor?: number | undefined;
 }
 
 export interface Roster {
-  /** In order of their ids. */
+  /** They are sorted by id. */
   readonly members: readonly Member[];
-  /** By cluster, the id of the bot that took it last and did not give it back. It may be dead. */
+  /** For each cluster, the id of the bot that last took it and has not released it. That bot may be dead. */
   readonly owners: ReadonlyMap<string, number>;
 }
 
-/** Letters go to whoever leads, or owns the cluster, when they are read. Those of one address keep their order. */
+/**
+ * Bots talk to each other by letters, which are rows in the store. A letter goes to the bot that leads, or owns the
+ * cluster, at the time when it is read. Letters to one address keep their order.
+ */
 export interface Address {
   readonly reader: 'leader' | 'owner';
   readonly cluster: string;
   readonly topic: string;
 }
 
-/** A letter stays until it was dealt with, so its reader must bear it twice. */
+/** A letter stays until it was dealt with, so its reader must cope with getting it twice. */
 export interface LetterRows {
-  /** Where letters wait. */
+  /** The addresses at which letters wait. */
   addresses(): Promise<readonly Address[]>;
-  /** The oldest. */
+  /** The oldest letter to this address. */
   next(address: Address): Promise<{ readonly id: string; readonly body: unknown } | undefined>;
   forget(id: string): Promise<void>;
 }
 
-/** Wakes all bots before their next look. One that is not heard only costs time. */
+/** A signal that wakes all bots before their next poll. If it gets lost, that only costs time. */
 export type Bell = 'letters' | 'work';
 
 export interface Joining {
-  /** Of the store. */
+  /** The URL of the store. */
   readonly url: string;
   readonly clusters: readonly string[];
-  /** Called once when the session has ended: the others take its clusters. */
+  /** It is called once when the database session has ended. The other bots then take this one's clusters. */
   readonly lost: (why: string) => void;
   readonly rung: (bell: Bell) => void;
 }
 
-/** One bot's place among the others, until its store is closed. `S`: the store. */
+/** One bot's membership among the bots that share clusters. It lasts until its store, of type `S`, is closed. */
 export interface Membership<S> {
   readonly id: number;
   roster(): Promise<Roster>;
   /**
-   * Undefined while a bot that lives has it. From the bot `hung` it is taken all the same, unless that one has written
-   * down a call and not its answer: it might send it when it wakes.
+   * Takes a cluster, or returns undefined while a running bot has it. From the bot with the id `hung` it is taken
+   * anyway, unless that bot has journalled a call without its answer: it might send the call when it wakes.
    */
   claim(cluster: string, hung?: number): Promise<Ownership<S> | undefined>;
-  /** Clusters with a request that is approved or under way. */
+  /** The clusters that have an approved or running request. */
   withRuns(): Promise<readonly string[]>;
   send(address: Address, body: object): Promise<void>;
   ring(bell: Bell): Promise<void>;
-  /** What owners published, as JSON. `edition` grows whenever the guests change. */
+  /**
+   * What the owners have published, as JSON. A pulse is the small part of a cluster's summary that changes all the
+   * time. `edition` grows whenever the guests change.
+   */
   pulses(cluster?: string): Promise<readonly { cluster: string; pulse: string; edition: number }[]>;
+  /** The summary of a cluster's guests that its owner has published, as JSON. */
   guests(cluster: string): Promise<string>;
 }
 
-/** Every write throws LostLead once the cluster is another bot's. */
+/** A bot's hold on one cluster. Every write throws LostLead once the cluster belongs to another bot. */
 export interface Ownership<S> {
-  /** Its verbs marked (leader) are the owner's. */
+  /** In this store, the methods marked (leader) are allowed to the owner. */
   readonly store: S;
   readonly letters: LetterRows;
   send(address: Address, body: object): Promise<void>;
-  /** JSON; without `guests` they stay as they are. */
+  /** Both are JSON. Without `guests`, the published guests stay as they are. */
   publish(pulse: string, guests?: string): Promise<void>;
   release(): Promise<void>;
 }

@@ -8,64 +8,71 @@ import type { AuditEntry, RequestRecord, RequestState, StepRecord, Vote } from '
 import type { Joining, LetterRows, Membership } from './spread.ts';
 
 /**
- * What the bot remembers. Every verb is one transaction, and audit entries go into the same transaction as the
- * change they are about. Verbs marked (leader) throw {@link LostLead} when another process leads by now.
+ * The bot's database. Every method is one transaction, and audit entries go into the same transaction as the change
+ * that they describe. Methods marked (leader) throw {@link LostLead} if another process has taken the lead.
  */
 export interface Store extends IncidentRows, MonitoringRows {
   readonly kind: 'sqlite' | 'postgres';
   /**
-   * Becomes the one process that runs things, or resolves undefined when another one is. `lost` is called once
-   * when the proof of life is gone (PostgreSQL session ended). SQLite: a second process on the same file is
-   * refused for as long as the first lives.
+   * Makes this process the one that runs things, or returns false if another one is. `onLost` is called once if its
+   * PostgreSQL session, which is its proof of life, ends. With SQLite, a second process on the same file is refused for
+   * as long as the first lives.
    */
-  lead(lost: (why: string) => void): Promise<boolean>;
+  lead(onLost: (why: string) => void): Promise<boolean>;
   /**
-   * PostgreSQL only: becomes one of the bots that share the clusters, and `lead` then chooses among those. Undefined
-   * while a process leads that has not joined; no such process gets the lead while one that has joined lives.
+   * Joins the bots that share the clusters, after which `lead` chooses among those. It needs PostgreSQL. It returns
+   * undefined while a process leads that has not joined, and no such process gets the lead while one that has joined
+   * lives.
    */
-  join(joining: Joining): Promise<Membership<Store> | undefined>;
+  join(options: Joining): Promise<Membership<Store> | undefined>;
   readonly letters: LetterRows;
 
-  /** True the first time a delivery id is seen, false for every repeat. */
+  /** Returns true the first time that a delivery id is seen, and false for every repeat. */
   firstSeen(delivery: string, at: number): Promise<boolean>;
   /** Forgets deliveries seen before `at`. */
   forgetDeliveries(at: number): Promise<void>;
 
   audit(entries: readonly NewAudit[]): Promise<void>;
   auditOf(id: string): Promise<readonly AuditEntry[]>;
-  /** In order of seq, starting after `after`. */
+  /** Returns the records that follow number `after`, in order. */
   auditFrom(after: number, limit: number): Promise<readonly AuditEntry[]>;
-  /** Newest first. */
+  /** The newest record comes first. */
   searchAudit(filter: AuditFilter): Promise<readonly AuditEntry[]>;
   auditHead(): Promise<Head>;
-  /** Writes down which key seals the audit from here on, when it is another than before. */
+  /** Records which key seals the audit from now on, if the key has changed. */
   beginSealing(at: number): Promise<void>;
 
-  /** Stores a request with its reservations and buttons; `taken` when somebody else holds one of them. `replaces` ends another request (superseded) in the same transaction. */
+  /**
+   * Stores a request with its reservations and buttons. It returns `taken` if another request holds one of the
+   * reservations. The request named in `replaces` becomes superseded in the same transaction.
+   */
   createRequest(request: NewRequest): Promise<{ readonly taken?: { readonly slot: string; readonly by: string } }>;
   request(id: string): Promise<RequestRecord | undefined>;
-  /** Newest first. */
+  /** The newest request comes first. */
   requests(filter: RequestFilter): Promise<readonly RequestRecord[]>;
-  /** Forgets requests that were over before `at`, with their steps, votes, buttons and messages; the audit stays. */
+  /** Deletes the requests that ended before `at`, with their steps, votes, buttons and messages. The audit stays. */
   forgetRequests(at: number): Promise<void>;
   button(ref: string): Promise<Button | undefined>;
   reserved(cluster: string, except?: string): Promise<ReadonlySet<string>>;
 
   /**
-   * Keeps one vote per person, kind and fingerprint; false when it was there already or the request is over. With
-   * `denied` the vote ends the request in the same transaction, so that no approval can come in between. A vote with a
-   * second factor takes the place of one without; `code` is used up in the same transaction, and a code that was used
-   * before, or is older than one that was, throws Failed.
+   * Stores one vote for each person, kind and fingerprint. It returns false if the vote was there already or the
+   * request has ended. A vote with a second factor replaces one without.
    */
-  vote(request: string, vote: Vote, audit: readonly NewAudit[], more?: VoteMore): Promise<boolean>;
+  vote(request: string, vote: Vote, audit: readonly NewAudit[], extras?: VoteMore): Promise<boolean>;
   /**
-   * Counts a try at a second factor before it is looked at, so that guesses sent all at once count as well. `locked`: not
-   * to be looked at before then. `last`: if this one is wrong too, the account is locked until then. A right code forgets all.
+   * Counts an attempt at a second factor before the code is checked, so that guesses sent all at once count too. A
+   * right code resets the count.
+   * - `locked`: the code must not be checked before this time.
+   * - `last`: if this code is wrong too, the account is locked until this time.
    */
   tryCode(by: CodeBy, at: number): Promise<{ readonly locked: number } | { readonly last?: number }>;
-  /** After a new enrolment. */
+  /** Resets the count after a new enrolment. */
   forgetTries(person: string): Promise<void>;
-  /** Compare-and-set on the state; ending states release reservations and locks. False when the state was another. */
+  /**
+   * Changes the state if it is one of `from`, and otherwise returns false. A final state releases reservations and
+   * locks.
+   */
   move(
     request: string,
     from: readonly RequestState[],
@@ -75,60 +82,61 @@ export interface Store extends IncidentRows, MonitoringRows {
   ): Promise<boolean>;
 
   /**
-   * (leader) Takes the plan's locks for a request that is approved or under way, and nothing for any other; names
-   * the request that holds one of them otherwise. The requests in `from` lose theirs to it, and never get them back.
+   * (leader) Takes the plan's locks for a request that is approved or under way, and none for any other. If another
+   * request holds one of them, it returns that request's id. The requests in `from` lose their locks to this one, and
+   * never get them back.
    */
   lock(request: string, locks: readonly string[], from?: readonly string[]): Promise<string | undefined>;
   lostLocks(request: string): Promise<readonly string[]>;
   steps(request: string): Promise<readonly StoredStep[]>;
-  /** Whether that is the task of a step of any run. */
+  /** Whether a step of any run has started that task. */
   hasTask(upid: string): Promise<boolean>;
-  /** (leader) Writes a step row whole. */
+  /** (leader) Replaces the whole row of a step. */
   writeStep(step: StoredStep, audit: readonly NewAudit[]): Promise<void>;
-  /** False when the request is not running (any more): nothing is asked then. */
+  /** If the request is not running, it does nothing and returns false. */
   askToStop(request: string, audit: readonly NewAudit[]): Promise<boolean>;
   stopAsked(request: string): Promise<boolean>;
 
-  /** Wants a message to show `card`; a newer wish replaces an older one. */
+  /** Queues `card` as the content of a message. A newer card replaces an older one. */
   wish(message: {
     readonly key: string;
     readonly place: Place;
     readonly card: Card;
     readonly at: number;
   }): Promise<void>;
-  /** Messages whose last delivered card is not the wished one. */
+  /** The messages whose latest card has not been delivered. */
   undelivered(): Promise<readonly Message[]>;
   message(key: string): Promise<Message | undefined>;
-  /** Dead letters: wished for before `before` and never posted since, oldest first. They are still tried. */
+  /** The messages that were queued before `before` and have never been posted, oldest first. They are still retried. */
   deadLetters(before: number, limit: number): Promise<readonly Message[]>;
-  /** About to send for the first time: from now on a post may exist. */
+  /** It is called before the first attempt to post. From then on the message may exist on the platform. */
   sending(key: string): Promise<void>;
-  /** `version` as read before sending, so that a newer wish stays undelivered. */
+  /** `version` is the one that was read before sending, so that a newer card stays undelivered. */
   delivered(key: string, posted: Posted, version: number): Promise<void>;
 
-  keptRecords(shelf: string): Promise<readonly KeptRecord[]>;
-  keptRecord(shelf: string, key: string): Promise<KeptRecord | undefined>;
-  /** (leader) Replaces an entry, or removes it when its value is null; with the audit in the same transaction. */
+  keptRecords(collection: string): Promise<readonly KeptRecord[]>;
+  keptRecord(collection: string, key: string): Promise<KeptRecord | undefined>;
+  /** (leader) Replaces a record, or removes it if its value is null. */
   keepRecord(entry: KeptRecord, audit: readonly NewAudit[]): Promise<void>;
 
-  /** Keeps the commands behind buttons of notices; the same ref again changes nothing. */
+  /** Stores the commands behind the buttons of notices. Saving the same ref again changes nothing. */
   saveOffers(offers: readonly StoredOffer[]): Promise<void>;
   offer(ref: string): Promise<StoredOffer | undefined>;
 
   /**
-   * Compare-and-set of a schedule's next time: true when it was `due` and is `next` now. A schedule never seen is stored
-   * with `next` and answers false.
+   * Moves a schedule's next time from `due` to `next`, and returns whether it was still `due`. For a schedule that was
+   * never seen, it stores `next` and returns false.
    */
   advance(schedule: string, due: number, next: number): Promise<boolean>;
-  /** When that schedule is due; undefined when it was never seen. */
+  /** It returns undefined for a schedule that was never seen. */
   due(schedule: string): Promise<number | undefined>;
 
-  /** What a monitor wants to know, counted. */
+  /** The counts that the bot publishes as metrics. */
   figures(): Promise<Figures>;
 
   setting(name: string): Promise<string | undefined>;
   saveSetting(name: string, value: string): Promise<void>;
-  /** A round trip to the database; false or a throw when it does not work. */
+  /** Makes a round trip to the database. If that does not work, it returns false or throws. */
   answers(): Promise<boolean>;
   close(): Promise<void>;
 }
@@ -141,19 +149,20 @@ export interface Figures {
     readonly count: number;
   }[];
   readonly votes: readonly { readonly kind: string; readonly count: number }[];
-  /** Messages whose last delivered card is not the wished one, and since when the oldest was never posted, epoch ms. */
+  /** The number of messages whose latest card has not been delivered. */
   readonly backlog: number;
+  /** Since when the oldest message that was never posted has waited, in epoch milliseconds. */
   readonly waitingSince?: number;
 }
 
 export interface RequestFilter {
   readonly states?: readonly RequestState[];
   readonly cluster?: string;
-  /** Person id. */
+  /** The id of a person. */
   readonly requester?: string;
-  /** Created then or later, epoch milliseconds. */
+  /** Only requests created at this time or later match. It is in epoch milliseconds. */
   readonly since?: number;
-  /** 100 by default. */
+  /** The default is 100. */
   readonly limit?: number;
 }
 
@@ -176,53 +185,64 @@ export interface Button {
   readonly ref: string;
   readonly request: string;
   readonly verb: ButtonVerb;
-  /** The plan the button was shown under; a click on an older one does nothing. */
+  /** The plan under which the button was shown. A click on the button of an older plan does nothing. */
   readonly fingerprint: string;
 }
 
 export interface VoteMore {
+  /** The vote ends the request in the same transaction, so that no approval can come in between. */
   readonly denied?: MovePatch;
+  /**
+   * The code of a second factor, which is used up in the same transaction. The vote throws Failed if the code was used
+   * before, or is older than one that was.
+   */
   readonly code?: CodeBy & { readonly step: number };
 }
 
-/** Tries count by account (`slack:U0123456789`): nobody can lock out somebody else, or them from their other accounts. */
+/**
+ * Who typed a code. Attempts are counted for each account (`slack:U0123456789`), so that nobody can lock out another
+ * person, or lock a person out of their other accounts.
+ */
 export interface CodeBy {
   readonly person: string;
   readonly account: string;
 }
 
+/** What changes in a request together with its state. */
 export interface MovePatch {
   readonly note?: string;
   readonly approvedAt?: number;
   readonly startedAt?: number;
   readonly endedAt?: number;
   readonly left?: readonly string[];
-  /** Every vote of these people is forgotten in the same transaction. */
+  /** All votes of these people are deleted in the same transaction. */
   readonly dropVotes?: readonly string[];
 }
 
-/** A step of a run, or one undo call (`undo:<step>:<n>`). `ours`: its effect is known to be this run's doing. */
+/** A step of a run, or one undo call, which is named `undo:<step>:<n>`. */
 export interface StoredStep extends StepRecord {
   readonly request: string;
   readonly n: number;
+  /** Its effect is known to be this run's doing. */
   readonly ours: boolean;
 }
 
+/** A message in the outbox, with the card that it is meant to show. */
 export interface Message {
   readonly key: string;
   readonly place: Place;
   readonly card: Card;
   readonly version: number;
   readonly posted?: Posted;
-  /** A first send was begun and its answer never seen. */
+  /** An attempt to post it was begun, and its answer was never seen. */
   readonly perhaps: boolean;
-  /** The version that was delivered last; 0 before the first. */
+  /** The version that was delivered last, or 0 before the first. */
   readonly shows: number;
-  /** First wished for, epoch ms. */
+  /** When it was first queued, in epoch milliseconds. */
   readonly at: number;
 }
 
-/** A command behind a button of a notice. */
+/** The command behind a button of a notice. */
 export interface StoredOffer {
   readonly ref: string;
   readonly notice: string;

@@ -1,20 +1,24 @@
 import type { SystemName } from './systems.ts';
+import { HOUR, MINUTE } from './time-units.ts';
 
-/** How often the systems are asked, in seconds: for monitoring, and for commands that tell when a report is old. */
+/**
+ * The seconds between two checks of each system. Monitoring goes by them, and commands use them to say when a report is
+ * old.
+ */
 
-/** Of `watch` in the config. */
+/** These come from `watch` in the config. */
 interface Pace {
   readonly systems: number;
   readonly health: number;
 }
 
-/** For what costs a node more, or changes slowly. */
+/** The pace for what costs a node more, or changes slowly. */
 export const unhurried = ({ systems }: Pace): number => 5 * systems;
 
-/** Listing a datastore reads a folder for each group. */
-export const BACKUPS_PACE = 6 * 3600;
+/** Backups are listed seldom, because listing a datastore reads a folder for each group. */
+export const BACKUPS_PACE = 6 * HOUR;
 
-/** The slowest of the questions that say how each is now. */
+/** For each system, the pace of the slowest question that reports its current state. */
 export function slowestPaces(pace: Pace): Record<SystemName, number> {
   const slow = Math.max(unhurried(pace), pace.health);
   return {
@@ -27,7 +31,7 @@ export function slowestPaces(pace: Pace): Record<SystemName, number> {
     nodes: slow,
     backups: Math.max(slow, BACKUPS_PACE),
     // Its report is as old as the list of guests and storages, which is read at least every ten minutes.
-    space: 600,
+    space: 10 * MINUTE,
     web: pace.systems,
     services: pace.systems,
     copies: Math.max(pace.systems, pace.health),

@@ -4,9 +4,12 @@ import type { Json } from './json.ts';
 import type { ServiceRule } from './services.ts';
 import type { Severity } from './severity.ts';
 
-/** What the guests stand on, besides Proxmox: how it is, as monitoring last saw it. Times: epoch seconds. */
+/**
+ * The systems that guests depend on besides Proxmox, and their state as monitoring last saw it. Times are epoch
+ * seconds.
+ */
 
-/** As people type them after `system show`, in the order of `system list`. */
+/** People type these after `system show`. The order is that of `system list`. */
 export const SYSTEM_NAMES = [
   'ceph',
   'san',
@@ -23,23 +26,26 @@ export const SYSTEM_NAMES = [
 ] as const;
 export type SystemName = (typeof SYSTEM_NAMES)[number];
 
-/** One thing that is wrong. Its texts name no guest but `guest`: who may see which is decided where it is shown. */
+/**
+ * One thing that is wrong. Its texts name no guest except `guest`, because who may see which guest is decided only
+ * where it is shown.
+ */
 export interface SystemTrouble {
-  /** Of its incident, the same for as long as it is the same matter: `network/ovh1/bond0`. */
+  /** The key of its incident, which stays the same for as long as it is the same problem: `network/ovh1/bond0`. */
   readonly key: string;
   readonly severity: Severity;
-  /** What happened, to what. */
+  /** It says what happened, and to what. */
   readonly title: string;
   /** What that means for guests and data now. */
   readonly means: readonly string[];
-  /** Without `Next:`, with its full stop. */
+  /** The next step, without `Next:` and with its full stop. */
   readonly next: string;
   /** Lines to type on a node. */
   readonly commands?: readonly string[];
   readonly nodes?: readonly string[];
-  /** The one guest that it is about. Only those who may see that guest hear of it. */
+  /** The one guest that it is about. Only people who may see that guest learn of the trouble. */
   readonly guest?: { readonly vmid: number; readonly name?: string; readonly type?: 'lxc' | 'qemu' };
-  /** Those that suffer, and the words before their names: `Disks on it`. */
+  /** The guests that are affected. `says` stands before their names: `Disks on it`. */
   readonly guests?: {
     readonly says: string;
     readonly all: readonly { readonly vmid: number; readonly name?: string }[];
@@ -47,11 +53,11 @@ export interface SystemTrouble {
   readonly since: number;
 }
 
-/** Keys of troubles that explain those of other systems. */
+/** These are the keys of troubles that explain the troubles of other systems. */
 export const SITE_LINK_CUT = 'network/sites';
 export const NODES_UNREACHABLE = 'nodes/unreachable';
 
-/** Something that works today and will be regretted: no alert, but a line in `rules check`. */
+/** Something that works today but will cause trouble. It raises no alert, and is a line in `rules check`. */
 export interface SystemAdvice {
   readonly key: string;
   readonly says: string;
@@ -60,41 +66,46 @@ export interface SystemAdvice {
   readonly vmid?: number;
 }
 
-/** For each entry of a list, the guest that it is about. It is null where the entry is everybody's. */
+/** For each entry of a list, the vmid of the guest that it is about, or null if everybody may see it. */
 export type GuestMarks = readonly (number | null)[];
 
 export interface SystemReport {
   readonly system: SystemName;
-  /** `Ceph`; `Shares` and `ZFS` are two reports of `storage`. */
+  /** A title such as `Ceph`. One system may have several reports: `storage` has `Shares` and `ZFS`. */
   readonly title: string;
-  /** In at most 30 characters, for a phone: `1 of 6 disks DOWN`. */
+  /** It has at most 30 characters, to fit a phone: `1 of 6 disks DOWN`. */
   readonly state: string;
-  /** The oldest of the answers that say how it is now. */
+  /** The time of the oldest answer on which the current state rests. */
   readonly seenAt: number;
-  /** The gravest first. */
+  /** The most severe comes first. */
   readonly troubles: readonly SystemTrouble[];
-  /** What could not be read, and why: neither well nor broken. */
+  /** What could not be read, and why. It counts as neither OK nor broken. */
   readonly unknown?: readonly string[];
   /** What a person would look for first. */
   readonly lines?: readonly string[];
-  /** Rows that are not well come first: a long one is cut. */
+  /** Rows with a problem come first, because a long table is cut. */
   readonly table?: Table;
-  /** Lines that only a person runs. */
+  /** Commands for a person to run. The bot never runs them. */
   readonly commands?: readonly string[];
   readonly advice?: readonly SystemAdvice[];
-  /** For `recovery plan`: how it is built, what it bears, what comes first after an outage. Nothing that changes by itself. */
+  /**
+   * The lines for `recovery plan`: how the system is built, which failures it survives, and what comes first after an
+   * outage. They hold nothing that changes by itself.
+   */
   readonly recovery?: readonly string[];
-  /** For the commands that say whether a guest has a copy. */
+  /** It serves the commands that say whether a guest has a copy. */
   readonly copies?: SeenCopies;
-  /** Only who may see a guest gets the entries that are marked as its own. */
+  /** An entry that is marked with a guest is shown only to people who may see that guest. */
   readonly marks?: { readonly [list in 'lines' | 'unknown' | 'recovery' | 'rows']?: GuestMarks };
 }
 
-/** What a tag can switch off for one guest. `memory` is about processes that were killed for lack of it. */
+/**
+ * The checks that a tag can switch off for a guest. `memory` is about processes that were killed for lack of memory.
+ */
 export const GUEST_CHECKS = ['space', 'web', 'services', 'memory', 'copies'] as const;
 export type GuestCheck = (typeof GUEST_CHECKS)[number];
 
-/** What holds for the guests with one tag. */
+/** The settings for all guests that have one tag. */
 export interface TagSettings {
   readonly ignore?: readonly GuestCheck[];
   /** Percent. */
@@ -103,37 +114,46 @@ export interface TagSettings {
   readonly copyTooOld?: number;
 }
 
-/** What the config says of them, without secrets. */
+/** What the config says about the systems, without secrets. */
 export interface SystemSettings {
-  /** Systems, or keys of troubles and advice or their first parts, that are gone or wanted so. */
+  /**
+   * What is not reported, because it is gone or is meant to be so. Each entry is a system, or the key of a trouble or
+   * advice, or the first parts of such a key.
+   */
   readonly ignore: readonly string[];
-  /** By tag, in lower case. */
+  /** The key is a tag in lower case. */
   readonly byTag?: Readonly<Record<string, TagSettings>>;
-  /** By WireGuard's public key or OpenVPN's common name: what people call that peer. */
+  /** What people call each VPN peer, by its WireGuard public key or OpenVPN common name. */
   readonly peers: Readonly<Record<string, string>>;
-  /** By name: an IP address that every node must reach. */
+  /** The IP addresses that every node must reach, by name. */
   readonly mustAnswer: Readonly<Record<string, string>>;
   /** It is undefined without a config. */
   readonly services?: readonly ServiceRule[];
+  /**
+   * `elsewhere` describes backups that the bot cannot see, and `storeGuest` is the guest that holds the bot's store.
+   */
   readonly backups?: { readonly elsewhere: Readonly<Record<string, string>>; readonly storeGuest?: number };
-  /** The number of the reverse proxy, and the names in `systems.web`. A recording, which has no config, has neither. */
+  /** The vmid of the reverse proxy, and the names in `systems.web`. A recording has no config, and so has neither. */
   readonly web?: { readonly proxy: number | undefined; readonly addresses: readonly string[] };
-  /** Undefined, as the next two: there is no config, and a recording holds what there was. */
+  /** This and the next two are undefined without a config. A recording then shows by its content what there was. */
   readonly hasKubernetes?: boolean;
   readonly hasPbs?: boolean;
   /** The names of the backup servers of this cluster. */
   readonly pbsServers?: readonly string[];
-  /** The backup of the bot's store is the matter of this cluster, and of no other. */
+  /** This cluster, and no other, reports on the backup of the bot's store. */
   readonly hasStore?: boolean;
 }
 
-/** A setting of the store: when `bascule backup` last saved it, epoch milliseconds. */
+/** The setting in the store that holds when `bascule backup` last saved it, in epoch milliseconds. */
 export const STORE_BACKED_UP = 'backed-up';
 
-/** Of one question to a node. absent: it has no such program or device. refused: its program is too old for the question. */
+/**
+ * A node's answer to one question. `absent` means that it has no such program or device, and `refused` that its node
+ * program is too old for the question.
+ */
 export type NodeAnswer =
   | { readonly state: 'ok'; readonly facts: unknown }
   | { readonly state: 'absent' | 'hangs' | 'failed' | 'refused'; readonly why: string };
 
-/** By question, its fields. */
+/** The fields of each question, by its name. */
 export type NodeQuestions = Readonly<Record<string, { readonly [field: string]: Json }>>;

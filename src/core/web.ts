@@ -1,8 +1,9 @@
 import { z } from 'zod';
+import { toSeconds } from './time-units.ts';
 
-/** What is learnt by asking a site or a port once: by the node program inside the proxy, or by the bot itself. */
+/** The results of probing a site or a port once, either by the node program inside the proxy or by the bot itself. */
 
-/** An entry of `systems.web`, taken apart. */
+/** A parsed entry of `systems.web`. */
 export interface Address {
   readonly protocol: 'https' | 'http' | 'tcp';
   /** An IPv6 address has no brackets. */
@@ -10,38 +11,45 @@ export interface Address {
   readonly port: number;
   /** It may hold a secret, and is never shown. */
   readonly path: string;
-  /** `https://shop.example.org` or `10.1.0.104:5432`. */
+  /** The address for cards: `https://shop.example.org` or `10.1.0.104:5432`. */
   readonly shown: string;
 }
 
-const PORTS = { https: 443, http: 80 } as const;
+const DEFAULT_PORTS = { https: 443, http: 80 } as const;
+/** It matches a name, an IPv4 address, or an IPv6 address in brackets. */
+const HOST = /^([\w.-]+|\[[\da-f:]+\])$/i;
 
-/** It is undefined for anything but `https://…`, `http://…` and `host:port`. */
+/** It returns undefined for anything but `https://…`, `http://…` and `host:port`. */
 export function readAddress(text: string): Address | undefined {
-  const isPort = /^[^/]+:\d+$/.test(text);
-  const url = URL.parse(isPort ? `tcp://${text}` : text);
-  if (!url || /\s/.test(text) || !/^([\w.-]+|\[[\da-f:]+\])$/i.test(url.hostname) || url.port === '0') return undefined;
-  const common = { host: url.hostname.replace(/^\[|\]$/g, ''), path: url.pathname };
-  if (isPort) return { ...common, protocol: 'tcp', port: Number(url.port), shown: url.host };
+  if (/\s/.test(text)) return undefined;
+  const isHostAndPort = /^[^/]+:\d+$/.test(text);
+  const url = URL.parse(isHostAndPort ? `tcp://${text}` : text);
+  if (!url || !HOST.test(url.hostname) || url.port === '0') return undefined;
+
+  const host = url.hostname.replace(/^\[|\]$/g, '');
+  const path = url.pathname;
+  if (isHostAndPort) return { host, path, protocol: 'tcp', port: Number(url.port), shown: url.host };
   const protocol = url.protocol.slice(0, -1);
   if (protocol !== 'https' && protocol !== 'http') return undefined;
-  return { ...common, protocol, port: Number(url.port || PORTS[protocol]), shown: url.origin };
+  return { host, path, protocol, port: Number(url.port || DEFAULT_PORTS[protocol]), shown: url.origin };
 }
 
 export const addressEndpoint = (name: string): string => `web:${name}`;
 export const addressName = (endpoint: string): string | undefined => /^web:([\w.-]+)$/.exec(endpoint)?.[1];
 
-/** The question to the node of the proxy. */
+/** The name of the question that the proxy's node is asked. */
 export const SITES_QUESTION = 'sites';
 
 /** It is written as 2026-10-20T08:00:00Z, and read as epoch seconds. */
-const time = z.iso.datetime().transform((text) => Math.floor(Date.parse(text) / 1000));
+const time = z.iso.datetime().transform((text) => Math.floor(toSeconds(Date.parse(text))));
 
 const visit = z.object({
   status: z.int().min(100).max(599).optional(),
-  /** closed: the connection ended without a status line. handshake: TLS was not agreed on. */
+  /**
+   * `closed` means that the connection ended without a status line, and `handshake` that TLS could not be agreed on.
+   */
   failure: z.enum(['refused', 'silent', 'closed', 'unreachable', 'unresolved', 'handshake']).optional(),
-  /** The one that was served. */
+  /** The certificate that was served. */
   certificate: z.object({ starts: time, ends: time }).optional().catch(undefined),
 });
 export type Visit = z.output<typeof visit>;
@@ -50,20 +58,20 @@ export type Visit = z.output<typeof visit>;
 export const addressAnswer = visit.extend({
   address: z.string().max(300),
   guest: z.int().optional(),
-  /** Why the bot's machine would not trust the certificate, as the code of OpenSSL. */
+  /** If the bot's machine would not trust the certificate, this is OpenSSL's code for the reason. */
   untrusted: z.string().max(60).optional(),
 });
 
-/** It never throws: that nobody answers is an answer. */
+/** It never throws, because getting no answer is a result too. */
 export type AskAddress = (address: string) => Promise<z.input<typeof addressAnswer>>;
 
 const siteName = z.string().min(1).max(300);
 
-/** One with neither a status nor a failure was not asked this time. */
+/** A site with neither a status nor a failure was not probed this time. */
 const proxySite = visit.extend({
   name: siteName,
   tls: z.boolean(),
-  /** The end of the certificate in the file that nginx would read now. */
+  /** When the certificate ends that is in the file which nginx would read now. */
   fileEnds: time.optional().catch(undefined),
   /** `reach` says how a connection from inside the proxy fared. It is tried only when the site fails. */
   upstream: z
@@ -79,7 +87,7 @@ export const proxyAnswer = z.object({
   runs: z.boolean(),
   sites: z.array(proxySite),
   skipped: z.array(z.object({ name: siteName, why: z.enum(['pattern', 'listen', 'closes']) })).default([]),
-  /** By the address of an upstream, the guests that have it. It is there only when it was asked for. */
+  /** The guests that have the address of each upstream. It is there only when it was asked for. */
   guests: z.record(z.string(), z.array(z.int())).optional(),
 });
 export type ProxyAnswer = z.output<typeof proxyAnswer>;

@@ -1,6 +1,6 @@
-/** Where machines stand, as far as the config says it. */
+/** Where the nodes and the bot are located, as far as the config says. */
 
-/** Nodes that share a place, from the config, to say what happens when the link between sites fails. */
+/** Nodes that share a location. The bot uses it to say what happens when the link between sites fails. */
 export interface Site {
   readonly name: string;
   readonly nodes: readonly string[];
@@ -9,11 +9,11 @@ export interface Site {
 /** Where the bot itself runs, and what it needs to run elsewhere. */
 export interface BotHome {
   readonly host: string;
-  /** Of its network cards, in upper case. */
+  /** The MAC addresses of its network cards, in upper case. */
   readonly macs?: readonly string[];
-  /** Folder of its keys. */
+  /** The folder that holds its keys. */
   readonly keys: string;
-  /** Its store: a file, or a database as `db.example.org/bascule`. */
+  /** Its store is either this file, or a database such as `db.example.org/bascule`. */
   readonly file?: string;
   readonly database?: string;
 }
