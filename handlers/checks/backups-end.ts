@@ -5,27 +5,28 @@ import type { Risk } from '../../src/core/plan.ts';
 import { covers } from '../../src/core/pve/backup-jobs.ts';
 import { endedJobs, type Storages } from '../backup/parts/ended-jobs.ts';
 import { storageOf } from '../backup/parts/stores.ts';
+import { attempt } from '../parts/attempt.ts';
 import { ANYWHERE, type Home } from '../parts/failover.ts';
-import { attempt } from '../parts/guests.ts';
 import { perNode } from '../parts/per-node.ts';
 import { destinations } from './parts/destinations.ts';
 import { type HaChange, homesOf } from './parts/homes.ts';
 
-/** Where a guest goes, or may go when its node fails. */
-interface Way {
+/** A guest with the nodes that it goes to, or may go to when its node fails. */
+interface Relocation {
   readonly guest: Guest;
   readonly nodes: readonly string[];
+  /** Whether it certainly goes there. Otherwise HA decides. */
   readonly isSure: boolean;
 }
 
-/** What a guest lacks on some nodes, and why. */
-interface End {
-  readonly way: Way;
+/** The backups that a guest lacks on some nodes. `text` says which, and why. */
+interface BackupGap {
+  readonly relocation: Relocation;
   readonly nodes: readonly string[];
   readonly text: string;
 }
 
-/** A backup job may be bound to a node, and its storage to some. Elsewhere nothing backs the guest up, and nobody is told. */
+/** A backup job may be bound to a node, and its storage to some. Elsewhere nothing backs the guest up, and nothing warns. */
 export const backupsEnd = defineCheck({
   name: 'backups-end',
   kinds: ['move', 'recover', 'ha', 'ha-rule'],
@@ -33,93 +34,104 @@ export const backupsEnd = defineCheck({
   async look(changes, context) {
     const { everything } = context;
     const moves = changes.filter((change) => change.kind === 'move' || change.kind === 'recover');
-    const ofHa = changes.filter((change) => change.kind === 'ha' || change.kind === 'ha-rule');
-    const [jobs, nodes, moved, ruled] = await Promise.all([
+    const haChanges = changes.filter((change) => change.kind === 'ha' || change.kind === 'ha-rule');
+    const [jobs, nodes, moved, byHa] = await Promise.all([
       attempt(() => everything.backupJobs()),
       everything.nodes(),
-      Promise.all(moves.map((change) => wayOfMove(change, context))),
-      ofHa.length > 0 ? waysOfHa(ofHa, context) : [],
+      Promise.all(moves.map((change) => relocationByMove(change, context))),
+      haChanges.length > 0 ? relocationsByHa(haChanges, context) : [],
     ]);
     if ('failed' in jobs) {
       const says = `What becomes of the backups is unknown: the backup jobs cannot be read (${jobs.failed}).`;
       return { risks: [{ code: 'backup-jobs-unknown', says }] };
     }
     const enabled = jobs.value.filter((job) => job.enabled);
-    const ways = [...moved.flat(), ...ruled].filter(({ guest }) => enabled.some((job) => covers(job, guest)));
-    const touched = new Set(ways.flatMap((way) => [way.guest.node, ...way.nodes]));
-    const up = nodes.filter(({ name, online }) => online && touched.has(name)).map(({ name }) => name);
-    const storages = await perNode(up, (node) => everything.storages(node));
-    return {
-      risks: risksOf(
-        ways.flatMap((way) => endsOf(way, enabled, storages)),
-        context,
-      ),
-    };
+    const relocations = [...moved.flat(), ...byHa].filter(({ guest }) => enabled.some((job) => covers(job, guest)));
+    const touched = new Set(relocations.flatMap((relocation) => [relocation.guest.node, ...relocation.nodes]));
+    const onlineNodes = nodes.filter(({ name, online }) => online && touched.has(name)).map(({ name }) => name);
+    const storages = await perNode(onlineNodes, (node) => everything.storages(node));
+    const gaps = relocations.flatMap((relocation) => backupGaps(relocation, enabled, storages));
+    return { risks: gapRisks(gaps, context) };
   },
 });
 
-async function wayOfMove(change: ChangeOf<'move' | 'recover'>, context: CheckContext): Promise<readonly Way[]> {
+async function relocationByMove(
+  change: ChangeOf<'move' | 'recover'>,
+  context: CheckContext,
+): Promise<readonly Relocation[]> {
   const guest = context.guest(change.vmid);
   if (!guest) return [];
   const nodes = await destinations(guest, change, context);
   return [{ guest, nodes, isSure: nodes.length === 1 }];
 }
 
-/** The nodes that HA prefers for a guest from now on, and did not before. */
-async function waysOfHa(changes: readonly HaChange[], context: CheckContext): Promise<readonly Way[]> {
+/** Finds for each guest the nodes that HA prefers from now on, and did not before. */
+async function relocationsByHa(changes: readonly HaChange[], context: CheckContext): Promise<readonly Relocation[]> {
   const { everything } = context;
   const [setup, guests, nodes] = await Promise.all([everything.haSetup(), everything.guests(), everything.nodes()]);
   const [before, after] = [homesOf(setup, []), homesOf(setup, changes)];
   const namesIn = (home: Home = ANYWHERE) => (home.nodes.length > 0 ? home.nodes : nodes).map(({ name }) => name);
-  const orders = context.changes.filter((change) => change.kind === 'ha');
-  const orderFor = (vmid: number) => orders.find((order) => order.vmid === vmid)?.how;
+  const haChangesOfPlan = context.changes.filter((change) => change.kind === 'ha');
+  const haChangeFor = (vmid: number) => haChangesOfPlan.find((haChange) => haChange.vmid === vmid)?.how;
   return guests
-    .filter(({ vmid }) => before.has(vmid) || after.has(vmid) || orderFor(vmid) === 'add')
-    .filter(({ vmid }) => orderFor(vmid) !== 'remove')
+    .filter(({ vmid }) => before.has(vmid) || after.has(vmid) || haChangeFor(vmid) === 'add')
+    .filter(({ vmid }) => haChangeFor(vmid) !== 'remove')
     .map((guest) => {
-      const old = orderFor(guest.vmid) === 'add' ? [] : namesIn(before.get(guest.vmid));
-      return { guest, nodes: namesIn(after.get(guest.vmid)).filter((name) => !old.includes(name)), isSure: false };
+      const oldNodes = haChangeFor(guest.vmid) === 'add' ? [] : namesIn(before.get(guest.vmid));
+      return { guest, nodes: namesIn(after.get(guest.vmid)).filter((name) => !oldNodes.includes(name)), isSure: false };
     })
-    .filter((way) => way.nodes.length > 0);
+    .filter((relocation) => relocation.nodes.length > 0);
 }
 
-function endsOf(way: Way, jobs: readonly BackupJob[], storages: Storages): readonly End[] {
-  const found = way.nodes.flatMap((node) => {
-    const { ended, working } = endedJobs(way.guest, node, jobs, storages);
+function backupGaps(relocation: Relocation, jobs: readonly BackupJob[], storages: Storages): readonly BackupGap[] {
+  const found = relocation.nodes.flatMap((node) => {
+    const { ended, working } = endedJobs(relocation.guest, node, jobs, storages);
     if (ended.length === 0) return [];
-    const lack = working.length > 0 ? `NO backup to ${ended.map(storageOf).join(' or ')}` : 'NO backup job';
-    return [{ node, text: `${lack}: ${ended.map(reasonOf).join(', and ')}` }];
+    let lack = 'NO backup job';
+    if (working.length > 0) lack = `NO backup to ${ended.map(storageOf).join(' or ')}`;
+    return [{ node, text: `${lack}: ${ended.map(whyJobEnds).join(', and ')}` }];
   });
   return [...Map.groupBy(found, ({ text }) => text)].map(([text, same]) => ({
-    way,
+    relocation,
     text,
     nodes: same.map(({ node }) => node),
   }));
 }
 
 /** Each guest has a risk of its own. Those with the same reasons share its words, which a card shows once. */
-function risksOf(ends: readonly End[], context: CheckContext): readonly Risk[] {
-  const byGuest = [...Map.groupBy(ends, ({ way }) => way.guest.vmid).values()];
-  const kindOf = ({ way, text }: End) => `${way.isSure} ${context.sees(way.guest.vmid)} ${text}`;
-  return [...Map.groupBy(byGuest, (own) => own.map(kindOf).join()).values()].flatMap((alike) => {
-    const says = [...Map.groupBy(alike.flat(), kindOf).values()].map((same) => lineOf(same, context)).join(' ');
-    return alike.map((own) => ({ code: 'backups-end', vmid: own[0]!.way.guest.vmid, says }));
+function gapRisks(gaps: readonly BackupGap[], context: CheckContext): readonly Risk[] {
+  const byGuest = Map.groupBy(gaps, ({ relocation }) => relocation.guest.vmid);
+  const reasonKey = ({ relocation, text }: BackupGap) =>
+    `${relocation.isSure} ${context.sees(relocation.guest.vmid)} ${text}`;
+  const groups = Map.groupBy(byGuest, ([, ofGuest]) => ofGuest.map(reasonKey).join());
+  return [...groups.values()].flatMap((alikeGuests) => {
+    const byReason = Map.groupBy(
+      alikeGuests.flatMap(([, ofGuest]) => ofGuest),
+      reasonKey,
+    );
+    const says = [...byReason.values()].map((group) => describeGaps(group, context)).join(' ');
+    return alikeGuests.map(([vmid]) => ({ code: 'backups-end', vmid, says }));
   });
 }
 
 /** More names than these would push the reason out of the line. */
 const MOST_NAMED = 12;
 
-function lineOf(same: readonly End[], { label }: CheckContext): string {
-  const { way, text } = same[0]!;
-  const where = [...new Set(same.flatMap(({ nodes }) => nodes))].sort().join(' or ');
-  const guests = same.map((end) => end.way.guest).sort((a, b) => a.vmid - b.vmid);
+/** All of `gaps` have the same reason. */
+function describeGaps(gaps: readonly BackupGap[], { label }: CheckContext): string {
+  const [first] = gaps;
+  if (!first) throw new Error('There is no gap in the backups to describe');
+  const where = [...new Set(gaps.flatMap(({ nodes }) => nodes))].sort().join(' or ');
+  const guests = gaps.map(({ relocation }) => relocation.guest).sort((a, b) => a.vmid - b.vmid);
   const names = [...new Set(guests.map(label))];
-  const isOne = names.length === 1;
-  const more = names.length > MOST_NAMED ? ` and ${names.length - MOST_NAMED} more` : '';
-  const when = way.isSure ? `On ${where}` : `If HA takes ${isOne ? 'it' : 'them'} to ${where}`;
-  return `${when}, ${names.slice(0, MOST_NAMED).join(', ')}${more} ${isOne ? 'has' : 'have'} ${text}.`;
+  let who = names.slice(0, MOST_NAMED).join(', ');
+  if (names.length > MOST_NAMED) who += ` and ${names.length - MOST_NAMED} more`;
+  const [them, have] = names.length === 1 ? ['it', 'has'] : ['them', 'have'];
+  const when = first.relocation.isSure ? `On ${where}` : `If HA takes ${them} to ${where}`;
+  return `${when}, ${who} ${have} ${first.text}.`;
 }
 
-const reasonOf = (job: BackupJob): string =>
-  job.node ? `job ${job.id} only takes guests on ${job.node}` : `job ${job.id} cannot use ${storageOf(job)} there`;
+function whyJobEnds(job: BackupJob): string {
+  if (job.node) return `job ${job.id} only takes guests on ${job.node}`;
+  return `job ${job.id} cannot use ${storageOf(job)} there`;
+}

@@ -2,7 +2,7 @@ import { defineCheck } from '../../src/core/changes/check.ts';
 import { outsideOf, outsideOfAll, type Subject } from '../parts/outside.ts';
 import { guestsOf } from './parts/guests.ts';
 
-const SUBJECTS = {
+const TOPIC_BY_KIND = {
   snapshot: 'snapshot',
   rollback: 'rollback',
   'back-up': 'backup',
@@ -17,14 +17,14 @@ const SUBJECTS = {
 /** People take a container for one thing, but Proxmox does nothing to the data in its bind mounts. */
 export const bindMounts = defineCheck({
   name: 'bind-mounts',
-  kinds: Object.keys(SUBJECTS) as (keyof typeof SUBJECTS)[],
+  kinds: Object.keys(TOPIC_BY_KIND) as (keyof typeof TOPIC_BY_KIND)[],
   async look(changes, context) {
-    const notes = [...Map.groupBy(changes, ({ kind }) => SUBJECTS[kind])].flatMap(([subject, same]) => {
-      const visible = guestsOf(same, context).filter(({ vmid }) => context.sees(vmid));
+    const notes = [...Map.groupBy(changes, ({ kind }) => TOPIC_BY_KIND[kind])].flatMap(([topic, group]) => {
+      const visible = guestsOf(group, context).filter(({ vmid }) => context.sees(vmid));
       const details = visible.flatMap(({ vmid }) => context.configured(vmid) ?? []);
-      const [only] = details;
-      const isAboutIt = details.length === 1 && only?.vmid === context.plan.target.vmid;
-      return only && isAboutIt ? outsideOf(only, subject) : outsideOfAll(details, subject);
+      const [first] = details;
+      if (first && details.length === 1 && first.vmid === context.plan.target.vmid) return outsideOf(first, topic);
+      return outsideOfAll(details, topic);
     });
     return { notes };
   },

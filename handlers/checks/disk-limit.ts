@@ -11,14 +11,14 @@ export const diskLimit = defineCheck({
   name: 'disk-limit',
   kinds: ['resize-disk'],
   async look(changes, context) {
-    return { risks: (await Promise.all(changes.map((change) => risksOf(change, context)))).flat() };
+    return { risks: (await Promise.all(changes.map((change) => capRisks(change, context)))).flat() };
   },
 });
 
-/** Elsewhere a disk without a limit is a plain folder, which has no quota (pve-storage 9, source). */
+/** On other storage types a disk without a limit is a plain folder, which has no quota (pve-storage 9, source). */
 const WITH_QUOTA = ['zfspool', 'btrfs'];
 
-async function risksOf(change: ChangeOf<'resize-disk'>, context: CheckContext): Promise<readonly Risk[]> {
+async function capRisks(change: ChangeOf<'resize-disk'>, context: CheckContext): Promise<readonly Risk[]> {
   const { everything } = context;
   const { bytes, vmid } = change;
   const guest = context.guest(vmid);
@@ -27,16 +27,16 @@ async function risksOf(change: ChangeOf<'resize-disk'>, context: CheckContext): 
   const [detail, storages] = await Promise.all([everything.guestDetail(guest), everything.storages(guest.node)]);
   const disk = detail.volumes.find(({ key }) => key === change.disk);
   if (!disk) return [];
-  const now = await sizeOf(guest, disk, everything);
-  if (typeof now === 'number') return [];
+  const currentSize = await sizeOf(guest, disk, everything);
+  if (typeof currentSize === 'number') return [];
   const storage = storages.find(({ id }) => id === disk.storage);
-  if (now === 'unlimited' && storage && !WITH_QUOTA.includes(storage.type))
+  if (currentSize === 'unlimited' && storage && !WITH_QUOTA.includes(storage.type))
     fail('conflict', {
       what,
       why: `Its ${disk.key} is a folder on ${storage.id} without a limit, and Proxmox cannot give it one`,
       next: `nothing to do: it can use all that is free on ${storage.id}`,
     });
-  // Proxmox tells only of the root disk of a running container how much is in it.
+  // Proxmox reports how much is in a disk only for the root disk of a running container.
   const used = disk.key === 'rootfs' && detail.disk ? detail.disk : undefined;
   if (used !== undefined && used >= bytes)
     fail('conflict', {
@@ -44,8 +44,8 @@ async function risksOf(change: ChangeOf<'resize-disk'>, context: CheckContext): 
       why: `Its ${disk.key} holds ${size(used)}, so it cannot be capped at ${size(bytes)}`,
       next: 'choose a larger size, or leave it without a limit',
     });
-  const has = now === 'unlimited' ? 'has NO limit now' : 'may have NO limit now';
-  const holds = used === undefined ? 'How much is in it is not known' : `It holds ${size(used)}`;
-  const says = `Its ${disk.key} ${has}. This caps it at ${size(bytes)}, and writes beyond that fail. ${holds}.`;
+  const limit = currentSize === 'unlimited' ? 'has NO limit now' : 'may have NO limit now';
+  const content = used === undefined ? 'How much is in it is not known' : `It holds ${size(used)}`;
+  const says = `Its ${disk.key} ${limit}. This caps it at ${size(bytes)}, and writes beyond that fail. ${content}.`;
   return [{ code: 'caps-disk', says, vmid }];
 }

@@ -3,40 +3,40 @@ import type { GuestDetail } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Risk } from '../../src/core/plan.ts';
 import { volumeName, volumeUse } from '../../src/core/pve/volume-use.ts';
-import { attempt } from '../parts/guests.ts';
+import { answerOf, attempt } from '../parts/attempt.ts';
 import { deletedWith } from '../parts/own-disks.ts';
 import { guestsOf, refusalFor } from './parts/guests.ts';
 
 /** With more guests than this in reach of a disk, what only their snapshots name is not read. */
 const FEW_GUESTS = 50;
 
-/** Proxmox deletes a disk with the guest whose number it has, and does not look who else uses it (pve-container 6.1, source). */
+/** Proxmox deletes a disk with the guest whose vmid it has, and does not check who else uses it (pve-container 6.1, source). */
 export const disksOfOthers = defineCheck({
   name: 'disks-of-others',
   kinds: ['destroy', 'replace'],
   async look(changes, context) {
     const details = guestsOf(changes, context).flatMap(({ vmid }) => context.configured(vmid) ?? []);
-    const risks = await Promise.all(details.map((guest) => nobodyElseUses(guest, context)));
+    const risks = await Promise.all(details.map((guest) => checkOtherUsers(guest, context)));
     return { risks: risks.flat() };
   },
 });
 
-async function nobodyElseUses(guest: GuestDetail, context: CheckContext): Promise<readonly Risk[]> {
+async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promise<readonly Risk[]> {
   const { everything, label } = context;
   const [guests, templates, storages] = await Promise.all([
     everything.guests(),
     everything.guestTemplates(),
     attempt(() => everything.storages(guest.node)),
   ]);
-  const disks = await disksThatGo(guest, context);
+  const disks = await disksToDelete(guest, context);
   if (disks.length === 0) return [];
-  const local = 'value' in storages ? storages.value.filter(({ shared }) => !shared) : [];
-  const isLocal = disks.every((volid) => local.some(({ id }) => volid.startsWith(`${id}:`)));
+  const localStorages = (answerOf(storages) ?? []).filter(({ shared }) => !shared);
+  const isLocal = disks.every((volid) => localStorages.some(({ id }) => volid.startsWith(`${id}:`)));
   const others = [...guests, ...templates].filter(({ vmid }) => vmid !== guest.vmid);
   // HA moves only the configuration of a guest, which then stands stopped on another node while its disks are here.
   const inReach = others.filter(({ node, status }) => !isLocal || node === guest.node || status === 'stopped');
   const { users, unread } = await volumeUse(inReach, everything, {
-    storages: disks.map((volid) => volid.split(':')[0]!),
+    storages: disks.map((volid) => volid.replace(/:.*/, '')),
     snapshots: inReach.length <= FEW_GUESTS,
   });
   for (const volid of disks) {
@@ -48,14 +48,14 @@ async function nobodyElseUses(guest: GuestDetail, context: CheckContext): Promis
       next: 'in Proxmox, take the disk from that guest, or give it to that guest: Volume Action → Reassign Owner',
     });
   }
-  if (!unread[0]) return [];
-  const says = `Whether another guest uses its disks is unknown: the configuration of ${label(unread[0].guest)} cannot be read.`;
+  const [firstUnread] = unread;
+  if (!firstUnread) return [];
+  const says = `Whether another guest uses its disks is unknown: the configuration of ${label(firstUnread.guest)} cannot be read.`;
   return [{ code: 'disk-users-unknown', vmid: guest.vmid, says }];
 }
 
 /** A create that was cut off leaves a configuration without disks, and then all that has its number goes with it. */
-async function disksThatGo(guest: GuestDetail, { everything }: CheckContext): Promise<readonly string[]> {
+async function disksToDelete(guest: GuestDetail, { everything }: CheckContext): Promise<readonly string[]> {
   if (guest.volumes.length > 0) return deletedWith(guest).map(({ volid }) => volid);
-  const strays = await attempt(() => everything.disksOf(guest));
-  return 'value' in strays ? strays.value : [];
+  return answerOf(await attempt(() => everything.disksOf(guest))) ?? [];
 }

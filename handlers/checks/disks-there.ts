@@ -12,9 +12,8 @@ export const disksThere = defineCheck({
     return change.kind !== 'ha' || change.how === 'add';
   },
   async look(changes, context) {
-    const givenUp = new Set(
-      changes.flatMap(({ kind, vmid }) => (kind === 'destroy' || kind === 'replace' ? [vmid] : [])),
-    );
+    const discarding = changes.filter(({ kind }) => kind === 'destroy' || kind === 'replace');
+    const givenUp = new Set(discarding.map(({ vmid }) => vmid));
     const readable = guestsAtHome(changes, context).filter(({ vmid }) => context.configured(vmid));
     await allInSlices(readable, async (guest) => {
       const detail = await context.everything.guestDetail(guest);

@@ -6,7 +6,7 @@ import { type EmptiedNode, emptiedNodes } from '../parts/emptied-nodes.ts';
 import { haStarts } from './parts/starts.ts';
 
 const KINDS = ['create', 'replace', 'move', 'start', 'recover', 'ha'] as const;
-type Landing = ChangeOf<(typeof KINDS)[number]>;
+type ArrivalChange = ChangeOf<(typeof KINDS)[number]>;
 
 /** People were told that an emptied node may go off, so no guest lands or is started there until it has returned. */
 export const emptiedNode = defineCheck({
@@ -19,38 +19,41 @@ export const emptiedNode = defineCheck({
   },
   async look(changes, context) {
     const emptied = await emptiedNodes(context);
-    const own = new Set(context.changes.flatMap(bringsBack));
+    const broughtBack = new Set(context.changes.flatMap(nodesBroughtBack));
     const recovered = new Set(changes.filter(({ kind }) => kind === 'recover').map(({ vmid }) => vmid));
     const risks = changes.flatMap((change): readonly Risk[] => {
-      const node = nodeOf(change, context);
-      const found = node === undefined || own.has(node) ? undefined : emptied.get(node);
+      const node = arrivalNode(change, context);
+      if (node === undefined || broughtBack.has(node)) return [];
+      const found = emptied.get(node);
       if (!found) return [];
       // The only replica may lie there, and the guest is down until it is recovered.
       if (recovered.has(change.vmid))
         return [{ code: 'emptied-node', says: `${found.why}. Make sure that it stays on.`, vmid: change.vmid }];
-      return fail('conflict', { what: context.what, why: found.why, next: nextFor(change, found) });
+      return fail('conflict', { what: context.what, why: found.why, next: adviceFor(change, found) });
     });
     return { risks };
   },
 });
 
-/** The nodes that this very plan returns or reboots. */
-function bringsBack(change: Change): readonly string[] {
+/** A plan may itself return or reboot a node, and then start guests there. */
+function nodesBroughtBack(change: Change): readonly string[] {
   if (change.kind === 'node-returned') return [change.node];
   if (change.kind === 'maintenance' && !change.enable) return [change.node];
-  return change.kind === 'node-off' && change.reboot ? [change.node] : [];
+  if (change.kind === 'node-off' && change.reboot) return [change.node];
+  return [];
 }
 
-/** There is none where the guest runs there already, and is only started again. */
-function nodeOf(change: Landing, context: CheckContext): string | undefined {
+/** Returns undefined where the guest runs there already, and is only started again. */
+function arrivalNode(change: ArrivalChange, context: CheckContext): string | undefined {
   if (change.kind === 'move' || change.kind === 'recover') return change.target;
   if (change.kind === 'create' || change.kind === 'replace') return change.node;
   const guest = context.guest(change.vmid);
   const node = change.kind === 'start' ? change.node : guest?.node;
-  return guest?.status === 'running' && guest.node === node ? undefined : node;
+  if (guest?.status === 'running' && guest.node === node) return undefined;
+  return node;
 }
 
-function nextFor({ kind }: Landing, { next }: EmptiedNode): string {
+function adviceFor({ kind }: ArrivalChange, { next }: EmptiedNode): string {
   const instead = kind === 'create' || kind === 'move' ? 'choose another node' : 'move it to another node first';
   return `${instead}, or ${next}`;
 }

@@ -11,15 +11,15 @@ export const fileAccess = defineCheck({
   name: 'file-access',
   kinds: ['restore-file', 'undo-file'],
   async look(_changes, context) {
-    const looks = (await fileMoves(context)).map(async (move) => {
-      const why = await whyAccess(move, context.nodes);
+    const pending = (await fileMoves(context)).map(async (move) => {
+      const why = await whyItGivesAccess(move, context.nodes);
       if (why === undefined) return [];
       const { guest } = move;
       if (guest.vmid === context.plan.target.vmid) return [{ guest, why }];
-      const there = `in ${context.label(guest)}, ${context.sees(guest.vmid) ? why : `it ${DECIDES}`}`;
-      return [{ guest, why: there }];
+      const reason = context.sees(guest.vmid) ? why : `it ${DECIDES}`;
+      return [{ guest, why: `in ${context.label(guest)}, ${reason}` }];
     });
-    const found = (await Promise.all(looks)).flat();
+    const found = (await Promise.all(pending)).flat();
     return {
       risks: found.map(({ guest, why }) => ({
         code: 'gives-access',
@@ -34,36 +34,43 @@ export const fileAccess = defineCheck({
 const DECIDES = 'decides who gets in or what runs as root';
 const SETUID_OR_SETGID = 0o6000;
 
-async function whyAccess({ guest, path, arrives, aside }: FileMove, nodes: NodeReader): Promise<string | undefined> {
-  const shown = shownPath(path);
+async function whyItGivesAccess(
+  { guest, path, arrives, aside }: FileMove,
+  nodes: NodeReader,
+): Promise<string | undefined> {
+  const shownName = shownPath(path);
   if (!arrives) {
     // A copy under another name counts only where every name is read.
-    const folder = loadingFolder(shown);
-    return aside && folder !== undefined && isAccessFile(folder) ? `every file in ${folder} ${DECIDES}` : undefined;
+    const folder = loadingFolder(shownName);
+    if (aside && folder !== undefined && isAccessFile(folder)) return `every file in ${folder} ${DECIDES}`;
+    return undefined;
   }
-  if (isAccessFile(shown)) return `${shown} ${DECIDES}`;
-  if (arrives.type === 'symlink' && isAboveAccessFiles(shown)) return `the link ${shown} leads to what ${DECIDES}`;
-  if (runsAsRoot(arrives)) return `${shown} runs with the rights of root (mode ${arrives.mode})`;
+  if (isAccessFile(shownName)) return `${shownName} ${DECIDES}`;
+  if (arrives.type === 'symlink' && isAboveAccessFiles(shownName))
+    return `the link ${shownName} leads to what ${DECIDES}`;
+  if (runsAsRoot(arrives)) return `${shownName} runs with the rights of root (mode ${arrives.mode})`;
   const [elsewhere, below] = await Promise.all([
     accessFilesElsewhere(guest, nodes),
     arrives.type === 'directory' ? arrives.below() : [],
   ]);
   const decides = (file: string) => isAccessFile(file) || elsewhere.some((pattern) => pattern.test(file));
-  if (decides(shown)) return `${shown} is read under another name, and ${DECIDES}`;
-  if (!below) return `the bot cannot list all of ${shown}, so it may hold keys or passwords`;
-  const inside = below.map((name) => `${shown}/${name}`).filter(decides);
-  return inside.length > 0 ? `it holds ${someOf(inside)}` : undefined;
+  if (decides(shownName)) return `${shownName} is read under another name, and ${DECIDES}`;
+  if (!below) return `the bot cannot list all of ${shownName}, so it may hold keys or passwords`;
+  const accessFiles = below.map((name) => `${shownName}/${name}`).filter(decides);
+  if (accessFiles.length === 0) return undefined;
+  return `it holds ${summarizePaths(accessFiles)}`;
 }
 
 const runsAsRoot = ({ type, mode, uid, gid }: Item): boolean =>
   type === 'file' && (Number.parseInt(mode, 8) & SETUID_OR_SETGID) !== 0 && (uid === 0 || gid === 0);
 
-const NAMED = 3;
+const MOST_NAMED = 3;
 
 /** Files say more than the folders that they lie in. */
-function someOf(paths: readonly string[]): string {
+function summarizePaths(paths: readonly string[]): string {
   const folders = new Set(paths.map((path) => path.slice(0, path.lastIndexOf('/'))));
   const files = paths.filter((path) => !folders.has(path));
-  const more = files.length > NAMED ? ` and ${files.length - NAMED} more such files` : '';
-  return `${files.slice(0, NAMED).map(visible).join(', ')}${more}`;
+  const names = files.slice(0, MOST_NAMED).map(visible).join(', ');
+  if (files.length <= MOST_NAMED) return names;
+  return `${names} and ${files.length - MOST_NAMED} more such files`;
 }

@@ -9,17 +9,18 @@ export const fileSharers = defineCheck({
   name: 'file-sharers',
   kinds: ['restore-file', 'undo-file'],
   async look(changes, context) {
-    const own = new Set(changes.map(({ vmid }) => vmid));
-    const moves = (await fileMoves(context)).filter(({ guest }) => !own.has(guest.vmid));
+    const namedVmids = new Set(changes.map(({ vmid }) => vmid));
+    const moves = (await fileMoves(context)).filter(({ guest }) => !namedVmids.has(guest.vmid));
     const risks = moves.flatMap(({ guest, path, arrives, aside }): readonly Risk[] => {
       const { vmid } = guest;
-      const isSeen = context.sees(vmid);
-      const where = isSeen ? `it has the same data as ${shownPath(path)}` : 'it has the same data';
+      const isVisible = context.sees(vmid);
+      const where = isVisible ? `it has the same data as ${shownPath(path)}` : 'it has the same data';
       const shared = { code: 'shared-data', vmid, says: `ALSO CHANGES ${context.label(guest)}: ${where}.` };
-      // Of a hidden guest the danger counts for policies, and the card says no more than before.
-      const tagged = isSeen ? `${context.label(guest)} is tagged as production.` : shared.says;
       const isReplaced = arrives !== undefined && aside !== undefined;
-      return [shared, ...(isReplaced ? prodTag(guest) : []).map(({ code }) => ({ code, vmid, says: tagged }))];
+      if (!isReplaced) return [shared];
+      // The risk of a hidden guest counts for the policies, but repeats the line above, so that the card reveals no more.
+      const says = isVisible ? `${context.label(guest)} is tagged as production.` : shared.says;
+      return [shared, ...prodTag(guest).map(({ code }) => ({ code, vmid, says }))];
     });
     const action = changes.some(({ kind }) => kind === 'restore-file') ? 'file.restore' : 'file.undo';
     return { risks, actions: moves.map(({ guest }) => ({ guest, action, risk: 'routine', needsPermit: true })) };

@@ -8,11 +8,10 @@ import { addressesOn, connected, gatewaysOn, onOneNetwork } from './parts/cards.
 import { INTERRUPTIONS, interruptedBy, mayInterrupt, onlyMoves } from './parts/interrupted.ts';
 import { addressesOfNode, hasAddress, readNeighbours } from './parts/neighbours.ts';
 
-/** So many guests are read at most. A gateway serves many, so a part of a large cluster mostly shows it. */
+/** At most this many guests are read. A gateway serves many, so a part of a large cluster mostly shows it. */
 const MOST_FOR_NODE = 300;
 const MOST_FOR_GUEST = 200;
-/** So many are named. */
-const SHOWN = 8;
+const MOST_NAMED = 8;
 
 /** A node or a guest may be the gateway of other guests, which are cut off while it is away. */
 export const gateway = defineCheck({
@@ -26,50 +25,51 @@ export const gateway = defineCheck({
       .filter((guest) => connected(guest).some((card) => addressesOn(card).length > 0));
     if (routers.length + nodes.length === 0) return {};
     const most = nodes.length > 0 ? MOST_FOR_NODE : MOST_FOR_GUEST;
-    const [{ read, unreadable, skipped }, named, known] = await Promise.all([
-      runningOn(context).then((running) => readNeighbours(running, most, context)),
+    const [{ read, unreadable, skipped }, named, nodeAddresses] = await Promise.all([
+      guestsStillRunning(context).then((running) => readNeighbours(running, most, context)),
       guestNames(context.reader),
       Promise.all(nodes.map((node) => addressesOfNode(node, context))),
     ]);
-    const words = { named, sees: context.sees };
-    const ofNodes = nodes.map(async (node) => riskOf(node, await usersOfNode(node, read, context), false, words));
-    const ofGuests = routers.flatMap((router) =>
-      riskOf(sentence(context.label(router)), usersOfGuest(router, read), onlyMoves(router.vmid, changes), words).map(
-        (risk) => ({
-          ...risk,
-          vmid: router.vmid,
-        }),
-      ),
+    const naming = { named, sees: context.sees };
+    const ofNodes = nodes.map(async (node) =>
+      gatewayRisks(node, await usersOfNode(node, read, context), false, naming),
     );
-    const unread = nodes.filter((_, at) => !known[at]?.whole);
+    const ofGuests = routers.flatMap((router) => {
+      const label = sentence(context.label(router));
+      const risks = gatewayRisks(label, usersOfGuest(router, read), onlyMoves(router.vmid, changes), naming);
+      return risks.map((risk) => ({ ...risk, vmid: router.vmid }));
+    });
+    const unread = nodes.filter((_, index) => !nodeAddresses[index]?.whole);
     return {
       risks: [...(await Promise.all(ofNodes)).flat(), ...ofGuests],
-      observations: await notChecked(unreadable, skipped, unread, context),
+      observations: await notCheckedFacts(unreadable, skipped, unread, context),
     };
   },
 });
 
-/** The guests that run on after this plan. Those on the node that it is about come first. */
-async function runningOn({ changes, everything, plan }: CheckContext): Promise<readonly Guest[]> {
-  const stopped = new Set(changes.flatMap((change) => (change.kind === 'stop' ? [change.vmid] : [])));
+/** Lists the guests that still run after this plan. Those on the node that it is about come first. */
+async function guestsStillRunning({ changes, everything, plan }: CheckContext): Promise<readonly Guest[]> {
+  const stopped = new Set(changes.filter((change) => change.kind === 'stop').map(({ vmid }) => vmid));
   const running = (await everything.guests()).filter(({ status, vmid }) => status !== 'stopped' && !stopped.has(vmid));
-  const isNear = ({ node }: Guest) => node === plan.target.node;
-  return [...running.filter(isNear), ...running.filter((guest) => !isNear(guest))];
+  const isOnTargetNode = ({ node }: Guest) => node === plan.target.node;
+  return [...running.filter(isOnTargetNode), ...running.filter((guest) => !isOnTargetNode(guest))];
 }
 
-interface Use {
+interface GatewayUse {
   readonly guest: Guest;
   readonly address: string;
 }
 
-function usersOfGuest(router: GuestDetail, others: readonly GuestDetail[]): readonly Use[] {
+function usersOfGuest(router: GuestDetail, others: readonly GuestDetail[]): readonly GatewayUse[] {
   const offered = connected(router).flatMap((card) => addressesOn(card).map((address) => ({ card, address })));
   return others
     .filter(({ vmid }) => vmid !== router.vmid)
     .flatMap((guest) =>
       offered
         .filter(({ card, address }) =>
-          connected(guest).some((own) => onOneNetwork(own, card) && gatewaysOn(own).includes(address)),
+          connected(guest).some(
+            (guestCard) => onOneNetwork(guestCard, card) && gatewaysOn(guestCard).includes(address),
+          ),
         )
         .map(({ address }) => ({ guest, address })),
     );
@@ -80,9 +80,10 @@ async function usersOfNode(
   node: string,
   others: readonly GuestDetail[],
   context: CheckContext,
-): Promise<readonly Use[]> {
+): Promise<readonly GatewayUse[]> {
   const { addresses } = await addressesOfNode(node, context);
-  const moves = new Map(context.changes.flatMap((one) => (one.kind === 'move' ? [[one.vmid, one] as const] : [])));
+  const moves = context.changes.filter((change) => change.kind === 'move');
+  const targets = new Map(moves.map(({ vmid, target }) => [vmid, target]));
   const uses = others.flatMap((guest) =>
     connected(guest)
       .flatMap(gatewaysOn)
@@ -91,16 +92,16 @@ async function usersOfNode(
   );
   const hasItsOwn = await Promise.all(
     uses.map(({ guest, address }) => {
-      const on = moves.has(guest.vmid) ? moves.get(guest.vmid)?.target : guest.node;
-      return on !== node && hasAddress(on, address, context);
+      const nodeAfterwards = targets.has(guest.vmid) ? targets.get(guest.vmid) : guest.node;
+      return nodeAfterwards !== node && hasAddress(nodeAfterwards, address, context);
     }),
   );
-  return uses.filter((_, at) => !hasItsOwn[at]);
+  return uses.filter((_, index) => !hasItsOwn[index]);
 }
 
-function riskOf(
+function gatewayRisks(
   label: string,
-  uses: readonly Use[],
+  uses: readonly GatewayUse[],
   moves: boolean,
   { named, sees }: Pick<CheckContext, 'sees'> & { readonly named: Named },
 ): readonly Risk[] {
@@ -108,12 +109,14 @@ function riskOf(
   const guests = [...new Set(uses.map(({ guest }) => guest))].toSorted((a, b) => a.vmid - b.vmid);
   const addresses = [...new Set(uses.map(({ address }) => address))].join(', ');
   // Hidden guests are not counted.
-  const who = guests.length === 1 && sees(guests[0]!.vmid) ? 'that guest reaches' : 'they reach';
-  const says = `${label} is the GATEWAY (${addresses}) of ${named(guests, SHOWN)}. ${moves ? 'While it moves,' : 'Without it'} ${who} no other network.`;
+  const isOneGuest = guests.length === 1 && guests.every(({ vmid }) => sees(vmid));
+  const whoReaches = isOneGuest ? 'that guest reaches' : 'they reach';
+  const when = moves ? 'While it moves,' : 'Without it';
+  const says = `${label} is the GATEWAY (${addresses}) of ${named(guests, MOST_NAMED)}. ${when} ${whoReaches} no other network.`;
   return [{ code: 'gateway', says }];
 }
 
-async function notChecked(
+async function notCheckedFacts(
   unreadable: readonly Guest[],
   skipped: number,
   nodes: readonly string[],
@@ -121,15 +124,14 @@ async function notChecked(
 ): Promise<readonly Fact[]> {
   const down = (await reader.nodes()).filter(({ online }) => !online).map(({ name }) => name);
   const byNode = Map.groupBy(unreadable, ({ node }) => (down.includes(node) ? node : undefined));
-  const unknown = [
-    ...[...byNode].map(([node, { length }]) =>
-      node
-        ? `${count(length, 'guest')} on ${node}, which is unreachable`
-        : `${count(length, 'guest')} that cannot be read`,
-    ),
-    ...(skipped > 0 ? [`${count(skipped, 'guest')} beyond those that were read`] : []),
-    ...nodes.map((node) => `others, since the addresses of ${node} cannot be read`),
-  ];
+  const unknown: string[] = [];
+  for (const [offlineNode, guests] of byNode) {
+    const amount = count(guests.length, 'guest');
+    if (offlineNode) unknown.push(`${amount} on ${offlineNode}, which is unreachable`);
+    else unknown.push(`${amount} that cannot be read`);
+  }
+  if (skipped > 0) unknown.push(`${count(skipped, 'guest')} beyond those that were read`);
+  for (const node of nodes) unknown.push(`others, since the addresses of ${node} cannot be read`);
   if (unknown.length === 0) return [];
   return [{ label: 'Not checked', value: `whether it is the gateway of ${unknown.join(', or of ')}` }];
 }

@@ -17,7 +17,7 @@ import { haSid } from '../parts/risks.ts';
 import { risksOfGuest } from './parts/guests.ts';
 import { homesOf } from './parts/homes.ts';
 
-/** When a node fails, HA takes its guests wherever their rules allow, and does not look whether they can start there. */
+/** When a node fails, HA takes its guests wherever their rules allow, and does not check whether they can start there. */
 export const haCanStart = defineCheck({
   name: 'ha-can-start',
   kinds: ['ha', 'ha-rule'],
@@ -31,54 +31,54 @@ export const haCanStart = defineCheck({
       reader.guests(),
     ]);
     const [before, after] = [homesOf(setup, []), homesOf(setup, changes)];
-    const ordered = context.changes.filter((change) => change.kind === 'ha');
+    const haChanges = context.changes.filter((change) => change.kind === 'ha');
     const ignored = new Set(services.filter(({ requested }) => requested === 'ignored').map(({ sid }) => sid));
     const concerned = guests.filter((guest) => {
-      const order = ordered.findLast(({ vmid }) => vmid === guest.vmid);
-      if (order?.how === 'remove' || order?.state === 'ignored') return false;
-      if (ignored.has(haSid(guest)) && order?.state === undefined) return false;
-      return order !== undefined || !isSameHome(before.get(guest.vmid) ?? ANYWHERE, after.get(guest.vmid) ?? ANYWHERE);
+      const lastChange = haChanges.findLast(({ vmid }) => vmid === guest.vmid);
+      if (lastChange?.how === 'remove' || lastChange?.state === 'ignored') return false;
+      if (ignored.has(haSid(guest)) && lastChange?.state === undefined) return false;
+      return (
+        lastChange !== undefined || !isSameHome(before.get(guest.vmid) ?? ANYWHERE, after.get(guest.vmid) ?? ANYWHERE)
+      );
     });
     const risks = await allInSlices(concerned, async (listed) => {
-      const [guest, holdings] = await readWithHoldings(listed, everything);
-      if (ordered.some(({ vmid, how }) => vmid === guest.vmid && how === 'add'))
-        runsElsewhere(guest, holdings, context);
-      const found = dangersOf(guest, after.get(guest.vmid) ?? ANYWHERE, holdings);
-      return risksOfGuest(
-        guest,
-        found,
-        visible.some(({ vmid }) => vmid === guest.vmid),
-        context,
-      );
+      const [guest, facts] = await readWithHoldings(listed, everything);
+      if (haChanges.some(({ vmid, how }) => vmid === guest.vmid && how === 'add'))
+        assertCanRunElsewhere(guest, facts, context);
+      const ofGuest = failoverRisks(guest, after.get(guest.vmid) ?? ANYWHERE, facts);
+      const isVisible = visible.some(({ vmid }) => vmid === guest.vmid);
+      return risksOfGuest(guest, ofGuest, isVisible, context);
     });
     return { risks: risks.flat() };
   },
 });
 
 /** Under HA a guest that can run on no other node only gains the dangers of fencing. */
-function runsElsewhere(guest: GuestDetail, holdings: Holdings, { root, what }: CheckContext): void {
-  const others = landings(guest, holdings).filter(({ node }) => node !== guest.node);
+function assertCanRunElsewhere(guest: GuestDetail, facts: Holdings, { root, what }: CheckContext): void {
+  const others = landings(guest, facts).filter(({ node }) => node !== guest.node);
   if (others.some(({ lacks }) => !lacks)) return;
-  const isUp = (node: string) => holdings.nodes.some(({ name, online }) => name === node && online);
-  // The node that lacks least tells best what to do.
+  const isUp = (node: string) => facts.nodes.some(({ name, online }) => name === node && online);
+  // The advice is for the node that lacks least.
   const nearest =
     others.find(({ lacks }) => lacks?.paused) ??
-    others.find(({ node }) => holdings.jobs.some((job) => job.guest === guest.vmid && job.target === node)) ??
+    others.find(({ node }) => facts.jobs.some((job) => job.guest === guest.vmid && job.target === node)) ??
     others.find(({ node, lacks }) => lacks?.kind === 'disk' && isUp(node)) ??
     others[0];
   if (!nearest?.lacks) return;
-  const { kind, paused, why, next = 'leave it without HA, or give another node what it lacks' } = nearest.lacks;
-  const copy = paused
-    ? `copy what only ${nearest.node} may still have, then ${root}replication enable job:${paused}`
-    : `replicate it first: ${root}replication add vmid:${guest.vmid} target:${nearest.node}`;
-  fail('conflict', { what, why: `It can run only on ${guest.node}: ${why}`, next: kind === 'disk' ? copy : next });
+  const lack = nearest.lacks;
+  const refuse = (next: string) =>
+    fail('conflict', { what, why: `It can run only on ${guest.node}: ${lack.why}`, next });
+  if (lack.kind !== 'disk') refuse(lack.next ?? 'leave it without HA, or give another node what it lacks');
+  if (lack.paused)
+    refuse(`copy what only ${nearest.node} may still have, then ${root}replication enable job:${lack.paused}`);
+  refuse(`replicate it first: ${root}replication add vmid:${guest.vmid} target:${nearest.node}`);
 }
 
-function dangersOf(guest: GuestDetail, home: Home, holdings: Holdings): readonly Risk[] {
-  const { astray, later, doubts } = failover(guest, home, holdings);
-  const [lost] = [...astray, ...later];
-  if (!lost?.lacks) return doubts;
-  const outcome = lost.lacks.paused ? WITH_OLD_DATA : 'does NOT start';
-  const says = `HA may move it to ${lost.node} when a node fails, and there it ${outcome}: ${lost.lacks.why}.`;
+function failoverRisks(guest: GuestDetail, home: Home, facts: Holdings): readonly Risk[] {
+  const { astray, later, doubts } = failover(guest, home, facts);
+  const [badTarget] = [...astray, ...later];
+  if (!badTarget?.lacks) return doubts;
+  const outcome = badTarget.lacks.paused ? WITH_OLD_DATA : 'does NOT start';
+  const says = `HA may move it to ${badTarget.node} when a node fails, and there it ${outcome}: ${badTarget.lacks.why}.`;
   return [{ code: 'ha-no-disks', says }, ...doubts];
 }

@@ -4,9 +4,10 @@ import type { Guest, HaService } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haGaveUp, haIsMoving, haServiceFor } from '../../src/core/ha.ts';
 import type { Risk } from '../../src/core/plan.ts';
+import { GUEST_TOOL } from '../parts/guest-words.ts';
 import { refusalFor } from './parts/guests.ts';
 
-/** HA has its own will about its guests: it may be moving one, may have given up on it, and keeps a stopped one off. */
+/** HA acts on its guests by itself: it may be moving one, may have given up on it, and keeps a stopped one off. */
 export const haState = defineCheck({
   name: 'ha-state',
   kinds: ['start', 'stop', 'move', 'rollback', 'replace', 'destroy'],
@@ -24,7 +25,7 @@ export const haState = defineCheck({
         fail('conflict', {
           what,
           why: `It is ${guest.status}, but HA gave up on it (state "error") and ignores every command`,
-          next: outOfError(change, guest, service),
+          next: howToClearError(change, guest, service),
         });
       if (change.kind !== 'stop') return [];
       return [{ code: 'ha-managed', says: change.how === 'reboot' ? RESTARTS : KEEPS_OFF, vmid: guest.vmid }];
@@ -37,13 +38,13 @@ const KEEPS_OFF = 'HA keeps it off until somebody starts it: its wanted state be
 const RESTARTS = 'HA manages it, and may be the one that starts it again.';
 
 /**
- * HA ignores every command for a service in error until it was disabled once, and shuts it down then. The state tells
+ * HA ignores every command for a service in error until it was disabled once, and shuts it down then. The state says
  * nothing of the guest: after a stop that failed it still runs (pve-ha-manager 5, source).
  */
-function outOfError(change: ChangeOf<'start' | 'stop'>, { node, type, vmid }: Guest, { sid }: HaService): string {
-  const set = `on ${node}: ha-manager set ${sid} --state`;
-  if (change.kind === 'start') return `find the cause, then ${set} disabled, and then --state started`;
-  if (change.how === 'force') return `${set} ignored, then ${type === 'lxc' ? 'pct' : 'qm'} stop ${vmid}`;
-  if (change.how === 'reboot') return `${set} disabled, and when it is off --state started`;
-  return `${set} disabled, and HA shuts it down`;
+function howToClearError(change: ChangeOf<'start' | 'stop'>, { node, type, vmid }: Guest, { sid }: HaService): string {
+  const setState = `on ${node}: ha-manager set ${sid} --state`;
+  if (change.kind === 'start') return `find the cause, then ${setState} disabled, and then --state started`;
+  if (change.how === 'force') return `${setState} ignored, then ${GUEST_TOOL[type]} stop ${vmid}`;
+  if (change.how === 'reboot') return `${setState} disabled, and when it is off --state started`;
+  return `${setState} disabled, and HA shuts it down`;
 }

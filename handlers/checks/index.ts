@@ -37,7 +37,7 @@ import { usedNumber } from './used-number.ts';
 import { vmLayout } from './vm-layout.ts';
 import { wayIn } from './way-in.ts';
 
-/** What every plan passes, after its command has made it and again before its run. The first refusal is the one shown. */
+/** Every plan passes these, after its command has made it and again before its run. The first refusal is the one shown. */
 export const checks: readonly Check[] = [
   // Whether anything can be changed now.
   quorum,

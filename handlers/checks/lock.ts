@@ -29,8 +29,8 @@ export const lock = defineCheck({
     const guards = guestsAtHome(changes, context).flatMap((listed) => {
       // The list of the cluster is up to ten seconds old.
       const guest = context.configured(listed.vmid) ?? listed;
-      const own = byGuest.get(guest.vmid) ?? [];
-      return own.map((change) => unlocked(guest, refusalFor(guest, context), harmlessLocks(change)));
+      const ofGuest = byGuest.get(guest.vmid) ?? [];
+      return ofGuest.map((change) => unlocked(guest, refusalFor(guest, context), harmlessLocks(change)));
     });
     return { guards };
   },

@@ -8,59 +8,61 @@ import { type NewerData, newerData } from '../parts/newer-data.ts';
 import { destinations } from './parts/destinations.ts';
 import { guestsAtHome, refusalFor } from './parts/guests.ts';
 
-type Touching = ChangeOf<'replication' | 'replace' | 'rollback' | 'move'>;
+type OverwritingChange = ChangeOf<'replication' | 'replace' | 'rollback' | 'move'>;
 
-/** What only a node that failed has of a guest is never deleted on the word of one person. */
+/** Changes of a guest that only a failed node has are never deleted on the word of one person. */
 export const newerDataCheck = defineCheck({
   name: 'newer-data',
   kinds: ['replication', 'replace', 'rollback', 'move'],
-  // The check old-disks looks at the target of a new job.
+  // The check old-disks judges the target of a new job.
   concerns: (change) => change.kind !== 'replication' || !['add', 'disable'].includes(change.how),
   async look(changes, context) {
     const byGuest = Map.groupBy(changes, ({ vmid }) => vmid);
     const found = await allInSlices(guestsAtHome(changes, context), async (guest) => {
       const newer = await newerData(guest, context.everything);
-      const risks = await Promise.all(byGuest.get(guest.vmid)!.map((change) => riskOf(change, guest, newer, context)));
+      const ofGuest = byGuest.get(guest.vmid) ?? [];
+      const risks = await Promise.all(ofGuest.map((change) => lossRisks(change, guest, newer, context)));
       return { guest, risks: risks.flat() };
     });
     const endangered = found.filter(({ risks }) => risks.length > 0);
     return {
-      risks: endangered.flatMap(({ risks }) => joined(risks)),
+      risks: endangered.flatMap(({ risks }) => mergeByCode(risks)),
       actions: endangered.map(({ guest }) => ({ guest, action: 'replication.remove', risk: 'disruptive' })),
     };
   },
 });
 
-async function riskOf(
-  change: Touching,
+async function lossRisks(
+  change: OverwritingChange,
   guest: Guest,
   newer: readonly NewerData[],
   context: CheckContext,
 ): Promise<readonly Risk[]> {
   if (newer.length === 0) return [];
-  const risks = (code: string, some: readonly NewerData[], fate: string) =>
-    some.map((one) => ({
+  const risksFor = (endangered: readonly NewerData[], code: string, fate: string) =>
+    endangered.map((data) => ({
       code,
       vmid: guest.vmid,
-      says: `${whereItIs(one, guest, context)}. ${fate}: copy what you need from ${one.node} first.`,
+      says: `${describeNewerData(data, guest, context)}. ${fate}: copy what you need from ${data.node} first.`,
     }));
   if (change.kind === 'replication') {
-    const own = newer.filter(({ job }) => job.id === change.job);
-    return risks(change.how === 'remove' ? 'deletes-lost-changes' : 'overwrites-target', own, 'This DELETES them');
+    const ofJob = newer.filter(({ job }) => job.id === change.job);
+    const code = change.how === 'remove' ? 'deletes-lost-changes' : 'overwrites-target';
+    return risksFor(ofJob, code, 'This DELETES them');
   }
   if (change.kind === 'move') {
     const nodes = await destinations(guest, change, context);
-    const there = newer.filter(({ node }) => nodes.includes(node));
-    if (there[0] && nodes.length === 1) refuseMove(there[0], guest, context);
-    return risks('overwrites-target', there, 'If HA moves it there, that DELETES them');
+    const onTargets = newer.filter(({ node }) => nodes.includes(node));
+    if (onTargets[0] && nodes.length === 1) refuseMove(onTargets[0], guest, context);
+    return risksFor(onTargets, 'overwrites-target', 'If HA moves it there, that DELETES them');
   }
-  // The guest's disks become others, and the next run of the job brings that to its target.
+  // A restore or rollback replaces the guest's disks, and the next run of the job brings that to its target.
   // A job that was paused to keep a lost disk stays so, and a restore must be able to go on from there.
   const afterFailover = newer.filter(({ sign }) => sign !== 'lost-disk');
-  return risks('deletes-lost-changes', afterFailover, 'The next replication DELETES them');
+  return risksFor(afterFailover, 'deletes-lost-changes', 'The next replication DELETES them');
 }
 
-function whereItIs({ job, node, sign }: NewerData, guest: Guest, { label, plan }: CheckContext): string {
+function describeNewerData({ job, node, sign }: NewerData, guest: Guest, { label, plan }: CheckContext): string {
   const replication = plan.target.vmid === guest.vmid ? `replication ${job.id}` : 'its replication';
   const since = {
     'not-run': `${replication} has not run from ${guest.node} yet, as after a failover`,
@@ -74,14 +76,18 @@ function whereItIs({ job, node, sign }: NewerData, guest: Guest, { label, plan }
 function refuseMove(newer: NewerData, guest: Guest, context: CheckContext): never {
   return fail('conflict', {
     what: refusalFor(guest, context),
-    why: `${whereItIs(newer, guest, context)}. A move there DELETES them`,
+    why: `${describeNewerData(newer, guest, context)}. A move there DELETES them`,
     next: `copy what you need from ${newer.node}, then enable or run its job: {root}replication list`,
   });
 }
 
 /** A plan has each code once for a guest, and a guest may have several jobs. */
-const joined = (risks: readonly Risk[]): readonly Risk[] =>
-  [...Map.groupBy(risks, ({ code }) => code).values()].map((same) => ({
-    ...same[0]!,
-    says: same.map(({ says }) => says).join(' '),
-  }));
+function mergeByCode(risks: readonly Risk[]): readonly Risk[] {
+  const byCode = new Map<string, Risk>();
+  for (const risk of risks) {
+    const earlier = byCode.get(risk.code);
+    if (earlier) byCode.set(risk.code, { ...earlier, says: `${earlier.says} ${risk.says}` });
+    else byCode.set(risk.code, risk);
+  }
+  return [...byCode.values()];
+}

@@ -5,6 +5,7 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { isOnItsWay, stillThere, whyStillThere } from '../../src/core/pve/still-there.ts';
 import { guestNames } from '../parts/guest-names.ts';
+import { GUEST_TOOL } from '../parts/guest-words.ts';
 
 /** Work that is cut off half way leaves a lock and half a copy. So a node is left alone while any is under way there. */
 export const nodeBusy = defineCheck({
@@ -18,29 +19,37 @@ export const nodeBusy = defineCheck({
 
 async function assertIdle(node: string, context: CheckContext): Promise<void> {
   const { everything, what } = context;
-  const [all, here, services, named, plans] = await Promise.all([
+  const [allGuests, guestsOfNode, services, named, plans] = await Promise.all([
     everything.guests(),
     everything.guestsOf(node),
     everything.haServices(),
     guestNames(context.reader),
     context.underWay(),
   ]);
-  const moving = all.filter((guest) => guest.node !== node && isOnItsWay(guest, services));
+  const moving = allGuests.filter((guest) => guest.node !== node && isOnItsWay(guest, services));
   if (moving[0])
     fail('conflict', {
       what,
       why: `Proxmox is moving ${named(moving)}, perhaps to this node`,
-      next: ends(moving[0], context),
+      next: whenToRetry(moving[0], context),
     });
-  const silent = here.filter(({ status }) => status === 'unknown');
-  if (silent.length > 0)
-    fail('unavailable', { what, why: `Nobody knows whether ${named(silent)} runs`, next: 'try again in a minute' });
-  const busy = stillThere(here, services).filter(({ because }) => because !== 'runs');
+  const inUnknownState = guestsOfNode.filter(({ status }) => status === 'unknown');
+  if (inUnknownState.length > 0)
+    fail('unavailable', {
+      what,
+      why: `Nobody knows whether ${named(inUnknownState)} runs`,
+      next: 'try again in a minute',
+    });
+  const busy = stillThere(guestsOfNode, services).filter(({ because }) => because !== 'runs');
   if (busy[0])
-    fail('conflict', { what, why: whyStillThere(node, busy, named).join('\n'), next: ends(busy[0].guest, context) });
+    fail('conflict', {
+      what,
+      why: whyStillThere(node, busy, named).join('\n'),
+      next: whenToRetry(busy[0].guest, context),
+    });
   // A reboot starts its own guests again, and whoever comes next waits for its lock.
-  const others = plans.map(changesOf).filter((changes) => !changes.some(({ kind }) => kind === 'node-off'));
-  if (others.flat().some((change) => bringsGuest(change, node)))
+  const otherRuns = plans.map(changesOf).filter((changes) => !changes.some(({ kind }) => kind === 'node-off'));
+  if (otherRuns.flat().some((change) => bringsGuest(change, node)))
     fail('conflict', {
       what,
       why: `Another run is about to put a guest on ${node}, or to start one there`,
@@ -53,8 +62,8 @@ function bringsGuest(change: Change, node: string): boolean {
   return (change.kind === 'create' || change.kind === 'replace' || change.kind === 'start') && change.node === node;
 }
 
-function ends({ lock, node, type, vmid }: Guest, { sees }: CheckContext): string {
+function whenToRetry({ lock, node, type, vmid }: Guest, { sees }: CheckContext): string {
   if (lock === undefined) return 'try again when HA is done: {root}ha list';
   if (!sees(vmid)) return 'try again when that has ended';
-  return `try again when that has ended; if no task does it any more, on ${node}: ${type === 'lxc' ? 'pct' : 'qm'} unlock ${vmid}`;
+  return `try again when that has ended; if no task does it any more, on ${node}: ${GUEST_TOOL[type]} unlock ${vmid}`;
 }

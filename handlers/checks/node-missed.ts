@@ -4,25 +4,26 @@ import { fail } from '../../src/core/failure.ts';
 import type { Risk } from '../../src/core/plan.ts';
 import { cephWithout, quorumWithout } from '../../src/core/pve/node-leaves.ts';
 
-/** What happens to Ceph and to the quorum while a node is off. Without quorum, nodes with HA reset themselves. */
+/** Ceph and the quorum must hold while a node is off. Without quorum, nodes with HA reset themselves. */
 export const nodeMissed = defineCheck({
   name: 'node-missed',
   kinds: ['node-off'],
   async look(changes, context) {
-    return { risks: (await Promise.all(changes.map((change) => withoutIt(change, context)))).flat() };
+    return { risks: (await Promise.all(changes.map((change) => absenceRisks(change, context)))).flat() };
   },
 });
 
-async function withoutIt({ node, reboot }: ChangeOf<'node-off'>, context: CheckContext): Promise<readonly Risk[]> {
+async function absenceRisks({ node, reboot }: ChangeOf<'node-off'>, context: CheckContext): Promise<readonly Risk[]> {
   const { everything, what } = context;
   const [ceph, membership, services] = await Promise.all([
     everything.ceph(),
     everything.membership(),
     everything.haServices(),
   ]);
-  const [lack] = ceph ? cephWithout(node, ceph) : [];
+  const lack = ceph && cephWithout(node, ceph)[0];
   if (lack) fail('conflict', { what, why: `${lack.why}. Guests on it could stop`, next: 'mend Ceph first' });
-  const [need] = membership.members.length > 1 ? quorumWithout(node, membership) : [];
+  if (membership.members.length <= 1) return [];
+  const [need] = quorumWithout(node, membership);
   if (!need) return [];
   if (services.some(({ requested }) => requested === 'started'))
     fail('conflict', {

@@ -8,10 +8,12 @@ import { emptiedNodes } from '../parts/emptied-nodes.ts';
 export const nodeSpare = defineCheck({
   name: 'node-spare',
   kinds: ['node-emptied'],
-  look: async (changes, context) => ({ guards: await Promise.all(changes.map(({ node }) => spared(node, context))) }),
+  look: async (changes, context) => ({
+    guards: await Promise.all(changes.map(({ node }) => assertNodeCanLeave(node, context))),
+  }),
 });
 
-async function spared(node: string, context: CheckContext): Promise<Guard> {
+async function assertNodeCanLeave(node: string, context: CheckContext): Promise<Guard> {
   const { everything, what } = context;
   const [nodes, membership, ceph, emptied] = await Promise.all([
     everything.nodes(),
@@ -24,7 +26,7 @@ async function spared(node: string, context: CheckContext): Promise<Guard> {
     const next = need.code === 'quorum' ? 'add a node or a QDevice first' : 'mend that first: one node at a time';
     fail('conflict', { what, why: need.why, next });
   }
-  const other = [...emptied.values()].find((one) => one.node !== node);
+  const other = [...emptied.values()].find((candidate) => candidate.node !== node);
   if (other) fail('conflict', { what, why: other.why, next: `one node at a time; ${other.next}` });
   return { code: `spare:${node}`, says: `no other node is away, and quorum and Ceph hold without ${node}` };
 }

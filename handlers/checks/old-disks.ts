@@ -2,26 +2,26 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import { fromConfig } from '../../src/core/pve/guest-config.ts';
 import { noOldDisks } from '../parts/newer-data.ts';
 
-/** A new replication job finds no disks of the guest's number on its target: they may be all that is left of something. */
+/** A new replication job must find no disks with the guest's vmid on its target: they may be all that is left of something. */
 export const oldDisks = defineCheck({
   name: 'old-disks',
   kinds: ['replication'],
   concerns: ({ how }) => how === 'add',
   async look(changes, context) {
-    const removed = new Set(
-      context.changes.flatMap((change) => (change.kind === 'replication' && change.how === 'remove' ? change.job : [])),
-    );
-    const looks = changes.map(async ({ vmid, job, target }) => {
+    const jobChanges = context.changes.filter((change) => change.kind === 'replication');
+    const removed = new Set(jobChanges.filter(({ how }) => how === 'remove').map(({ job }) => job));
+    const pending = changes.map(async ({ vmid, job, target }) => {
       if (target === undefined || removed.has(job)) return;
-      await noOldDisks({ vmid, node: target }, storagesOf(vmid, context), context.everything, context.what);
+      await noOldDisks({ vmid, node: target }, replicatedStorages(vmid, context), context.everything, context.what);
     });
-    await Promise.all(looks);
+    await Promise.all(pending);
     return {};
   },
 });
 
-function storagesOf(vmid: number, { changes, configured }: CheckContext): readonly string[] {
-  const made = changes.find((change) => change.kind === 'create' && change.vmid === vmid);
-  const setup = made?.kind === 'create' ? fromConfig(made.given) : configured(vmid);
-  return (setup?.volumes ?? []).flatMap(({ storage, replicate }) => (replicate && storage) || []);
+function replicatedStorages(vmid: number, { changes, configured }: CheckContext): readonly string[] {
+  const creation = changes.filter((change) => change.kind === 'create').find((change) => change.vmid === vmid);
+  const setup = creation ? fromConfig(creation.given) : configured(vmid);
+  const replicated = (setup?.volumes ?? []).filter(({ replicate }) => replicate);
+  return replicated.flatMap(({ storage }) => storage ?? []);
 }

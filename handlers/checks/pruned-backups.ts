@@ -11,17 +11,18 @@ import {
   lostBackups,
   lostOf,
   type Pruning,
+  type Rule,
   type UnknownPruning,
   withNewRule,
 } from '../backup/parts/lost-backups.ts';
-import { attempt } from '../parts/guests.ts';
+import { attempt } from '../parts/attempt.ts';
 import { comesBack } from '../parts/used-numbers.ts';
 import { destinations } from './parts/destinations.ts';
 import { briefText, listFacts, lossText, ownerText, ruleText } from './parts/pruning-text.ts';
 
-type OfGuest = ChangeOf<'join-backup-job' | 'create' | 'move' | 'recover'>;
+type GuestJobChange = ChangeOf<'join-backup-job' | 'create' | 'move' | 'recover'>;
 
-const OF_HIDDEN = 'A backup job DELETES backups of a guest that you may not see.';
+const HIDDEN_GUEST_LINE = 'A backup job DELETES backups of a guest that you may not see.';
 
 /**
  * After each backup a job prunes all that the guest's number has on its storage, whoever made it (pve-manager 9.2,
@@ -32,46 +33,53 @@ export const prunedBackups = defineCheck({
   kinds: ['join-backup-job', 'set-retention', 'create', 'move', 'recover'],
   async look(changes, context) {
     const read = await attempt(() => context.everything.backupJobs());
-    // The check backups-end says so, and a command that changes a job has read it.
+    // The check backups-end reports that, and a command that changes a job has read the jobs already.
     if ('failed' in read) return {};
     const jobs = read.value;
     const byGuest = Map.groupBy(
       changes.filter((change) => change.kind !== 'set-retention'),
       ({ vmid }) => vmid,
     );
-    const [ruled, taken] = await Promise.all([
-      Promise.all(changes.flatMap((change) => (change.kind === 'set-retention' ? ofRule(change, jobs, context) : []))),
-      Promise.all([...byGuest.values()].map((own) => ofGuest(own, jobs, context))),
+    const retentionChanges = changes.filter((change) => change.kind === 'set-retention');
+    const [byRetention, byGuestChange] = await Promise.all([
+      Promise.all(retentionChanges.map((change) => jobsAfterNewRetention(change, jobs, context))),
+      Promise.all([...byGuest].map(([vmid, ofVmid]) => jobsAfterGuestChanges(vmid, ofVmid, jobs, context))),
     ]);
-    const { known, unknown } = await lostBackups([...ruled, ...taken].flat(), context);
-    const ofChangedJob = ruled.flat().map(({ guest }) => guest);
+    const { known, unknown } = await lostBackups([...byRetention, ...byGuestChange].flat(), context);
+    const ofChangedJob = byRetention.flat().map(({ guest }) => guest);
     if (ofChangedJob.length > 0 && unknown[0]) refuseUnknown(unknown[0], context);
     const damaged = known.find(({ leavesOnlyDamaged }) => leavesOnlyDamaged);
     if (damaged && changes.every(({ kind }) => kind !== 'recover')) refuseLastGood(damaged, context);
-    return findings(known, unknown, ofChangedJob, context);
+    return pruningFindings(known, unknown, ofChangedJob, context);
   },
 });
 
-async function ofRule(change: ChangeOf<'set-retention'>, jobs: readonly BackupJob[], context: CheckContext) {
+async function jobsAfterNewRetention(
+  change: ChangeOf<'set-retention'>,
+  jobs: readonly BackupJob[],
+  context: CheckContext,
+) {
   const job = jobs.find(({ id }) => id === change.job);
-  return job ? withNewRule(job, keepFrom(change.keep) ?? 'all', context) : [];
+  if (!job) return [];
+  return withNewRule(job, keepFrom(change.keep) ?? 'all', context);
 }
 
-/** One entry for each node on which the guest may be afterwards. */
-async function ofGuest(
-  own: readonly OfGuest[],
+/** Returns one entry for each node on which the guest may be afterwards. */
+async function jobsAfterGuestChanges(
+  vmid: number,
+  changes: readonly GuestJobChange[],
   jobs: readonly BackupJob[],
   context: CheckContext,
 ): Promise<readonly JobsOfGuest[]> {
-  const made = own.find((change) => change.kind === 'create');
-  const guest = made ? newGuest(made) : context.guest(own[0]!.vmid);
-  const isDestroyed = context.changes.some((change) => change.kind === 'destroy' && change.vmid === guest?.vmid);
+  const creation = changes.find((change) => change.kind === 'create');
+  const guest = creation ? newGuest(creation) : context.guest(vmid);
+  const isDestroyed = context.changes.some((change) => change.kind === 'destroy' && change.vmid === vmid);
   if (!guest || isDestroyed) return [];
-  const joins = own.filter((change) => change.kind === 'join-backup-job');
-  const moved = own.findLast((change) => change.kind === 'move' || change.kind === 'recover');
+  const joins = changes.filter((change) => change.kind === 'join-backup-job');
+  const moved = changes.findLast((change) => change.kind === 'move' || change.kind === 'recover');
   const pool = joins.find((join) => join.pool !== undefined)?.pool ?? guest.pool;
   const enabled = jobs.filter((job) => job.enabled);
-  const before = made ? [] : enabled.filter((job) => covers(job, guest));
+  const before = creation ? [] : enabled.filter((job) => covers(job, guest));
   const nodes = moved ? await destinations(guest, moved, context) : [guest.node];
   return nodes.map((node) => {
     const there = { ...guest, node, pool };
@@ -85,47 +93,46 @@ function newGuest({ vmid, type, node, given }: ChangeOf<'create'>): Guest {
   return { vmid, type, name, node, pool: given['pool'], status: 'stopped', tags: [], template: false };
 }
 
-function findings(
+function pruningFindings(
   known: readonly Pruning[],
   unknown: readonly UnknownPruning[],
   ofChangedJob: readonly Guest[],
   context: CheckContext,
 ): Findings {
-  const losing = known.filter((one) => lostOf(one).length > 0);
-  const usual = losing.filter((one) => goesOnAsBefore(one, context));
-  const losses = losing.filter((one) => !usual.includes(one));
-  const graver = new Set(losses.filter(({ onlyRotates }) => !onlyRotates).map(({ guest }) => guest.vmid));
-  const isGrave = ({ guest }: Pruning) => graver.has(guest.vmid) || ofChangedJob.length > 0;
+  const losing = known.filter((pruning) => lostOf(pruning).length > 0);
+  const usual = losing.filter((pruning) => goesOnAsBefore(pruning, context));
+  const losses = losing.filter((pruning) => !usual.includes(pruning));
+  const vmidsWithRealLoss = new Set(losses.filter(({ onlyRotates }) => !onlyRotates).map(({ guest }) => guest.vmid));
+  const isGrave = ({ guest }: Pruning) => vmidsWithRealLoss.has(guest.vmid) || ofChangedJob.length > 0;
   const grave = losses.filter(isGrave);
-  const named = [grave, losses.filter((one) => !isGrave(one))].map((some) => deletions(some, context));
+  const mild = losses.filter((pruning) => !isGrave(pruning));
+  const named = [describeDeletions(grave, context), describeDeletions(mild, context)];
   // Neither a new guest nor an emergency waits for an admin just because a storage does not answer.
-  const inDoubt = unknown.filter(({ guest }) => !isMadeOrRecovered(guest, context));
-  const guests = [...ofChangedJob, ...[...grave, ...inDoubt].map(({ guest }) => guest)];
+  const unreadable = unknown.filter(({ guest }) => !isMadeOrRecovered(guest, context));
+  const guests = [...ofChangedJob, ...[...grave, ...unreadable].map(({ guest }) => guest)];
   return {
     risks: [
       ...named.flatMap(({ risks }) => risks),
-      ...unknown.map((one) => unknownRisk(one, context)),
-      ...otherJobs(known.filter(({ guest }) => context.sees(guest.vmid))),
+      ...unknown.map((pruning) => unknownRisk(pruning, context)),
+      ...otherJobRisks(known.filter(({ guest }) => context.sees(guest.vmid))),
     ],
     observations: [
       ...named.flatMap(({ facts }) => facts),
-      ...usual.flatMap((one) => listFacts('Expire as usual', one, context)),
+      ...usual.flatMap((pruning) => listFacts('Expire as usual', pruning, context)),
     ],
     actions: guests.map((guest) => ({ guest, action: 'backup.retention', risk: 'destructive' })),
   };
 }
 
 /** The risks of these guests share one text, which a card shows once. */
-function deletions(losses: readonly Pruning[], context: CheckContext) {
-  const { says, facts } = lossText(
-    losses.filter(({ guest }) => context.sees(guest.vmid)),
-    context,
-  );
-  const risks = [...Map.groupBy(losses, ({ guest }) => guest.vmid)].map(([vmid, own]): Risk => {
-    const items = own.flatMap((loss) => toApprove(loss, context).map(itemOf));
+function describeDeletions(losses: readonly Pruning[], context: CheckContext) {
+  const visible = losses.filter(({ guest }) => context.sees(guest.vmid));
+  const { says, facts } = lossText(visible, context);
+  const risks = [...Map.groupBy(losses, ({ guest }) => guest.vmid)].map(([vmid, ofVmid]): Risk => {
+    const items = ofVmid.flatMap((loss) => backupsToApprove(loss, context).map(riskItemOf));
     const risk = { code: 'deletes-backups', vmid, items };
-    if (!context.sees(vmid)) return { ...risk, says: OF_HIDDEN };
-    return { ...risk, says, brief: own.map((loss) => briefText(loss, context)).join(' ') };
+    if (!context.sees(vmid)) return { ...risk, says: HIDDEN_GUEST_LINE };
+    return { ...risk, says, brief: ofVmid.map((loss) => briefText(loss, context)).join(' ') };
   });
   return { risks, facts };
 }
@@ -138,10 +145,10 @@ const goesOnAsBefore = ({ guest, first }: Pruning, { changes }: CheckContext): b
 const isMadeOrRecovered = ({ vmid }: Guest, { changes }: CheckContext): boolean =>
   changes.some((change) => (change.kind === 'create' || change.kind === 'recover') && change.vmid === vmid);
 
-const itemOf = ({ storage, at }: Backup): string => `${storage}@${at}`;
+const riskItemOf = ({ storage, at }: Backup): string => `${storage}@${at}`;
 
 /** A job goes on while its new rule waits for approval. What it has added since then only expires by that rule. */
-function toApprove(loss: Pruning, { changes, previous }: CheckContext): readonly Backup[] {
+function backupsToApprove(loss: Pruning, { changes, previous }: CheckContext): readonly Backup[] {
   const approved = previous?.risks.find(({ code, vmid }) => code === 'deletes-backups' && vmid === loss.guest.vmid);
   if (!approved?.items || changes.every(({ kind }) => kind !== 'set-retention')) return lostOf(loss);
   const newest = Math.max(...approved.items.map((item) => Number(item.split('@')[1])));
@@ -155,12 +162,18 @@ const unknownRisk = ({ guest, storage, failure }: UnknownPruning, context: Check
 });
 
 /** Each job prunes the backups of the other too, so the one that keeps less decides. */
-function otherJobs(known: readonly Pruning[]): readonly Risk[] {
-  const pairs = known.flatMap(({ others, storage }) => others.map((rule) => ({ rule, storage })));
-  return [...Map.groupBy(pairs, ({ rule }) => rule.job)].map(([job, same]) => {
-    const { rule, storage } = same[0]!;
-    const says = `Backup ${ruleText(rule)} also prunes on ${storage}, for ${count(same.length, 'guest')} of this plan. Only what both jobs keep stays.`;
-    return { code: `other-job-prunes:${job}`, says };
+function otherJobRisks(known: readonly Pruning[]): readonly Risk[] {
+  const byJob = new Map<string, { readonly rule: Rule; readonly storage: string; guests: number }>();
+  for (const { others, storage } of known) {
+    for (const rule of others) {
+      const entry = byJob.get(rule.job) ?? { rule, storage, guests: 0 };
+      entry.guests += 1;
+      byJob.set(rule.job, entry);
+    }
+  }
+  return [...byJob.values()].map(({ rule, storage, guests }) => {
+    const says = `Backup ${ruleText(rule)} also prunes on ${storage}, for ${count(guests, 'guest')} of this plan. Only what both jobs keep stays.`;
+    return { code: `other-job-prunes:${rule.job}`, says };
   });
 }
 

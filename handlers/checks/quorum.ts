@@ -40,7 +40,7 @@ export const quorum = defineCheck({
     await assertQuorum(context, context.what);
     return { guards: [{ code: 'quorate', says: 'the cluster has quorum' }] };
   },
-  // A node without quorum lists the others as offline, so a command finds many things amiss that have this one cause.
+  // A node without quorum lists the others as offline, so many refusals of a command have this one cause.
   async explain({ kind, what }, { privileges = [] }, context) {
     if (privileges.length > 0 && (kind === 'unavailable' || kind === 'conflict')) await assertQuorum(context, what);
   },

@@ -13,20 +13,21 @@ export const rawLines = defineCheck({
   concerns: (change) => isRestore(change) && change.type === 'lxc',
   async look(changes, context) {
     const restores = await restoresOf(changes, context);
-    for (const restore of restores) if (!restore.isCopy) mayDoWithout(restore, context.what);
-    const isStarted = (vmid: number) => context.changes.some((one) => one.kind === 'start' && one.vmid === vmid);
-    return { risks: restores.flatMap((restore) => risksOf(restore, isStarted(restore.change.vmid))) };
+    for (const restore of restores) if (!restore.isCopy) assertCanDoWithoutRawLines(restore, context.what);
+    const isStarted = (vmid: number) =>
+      context.changes.some((change) => change.kind === 'start' && change.vmid === vmid);
+    return { risks: restores.flatMap((restore) => rawLineRisks(restore, isStarted(restore.change.vmid))) };
   },
 });
 
 /** What the guest has now counts too: the backup that is made first could not bring that back either. */
-function mayDoWithout({ archived, asRoot, present }: Restore, what: string): void {
+function assertCanDoWithoutRawLines({ archived, asRoot, present }: Restore, what: string): void {
   const sources = [
     { has: 'The backup has', lines: droppedLines(archived.setup) },
     { has: 'It now has', lines: droppedLines(present) },
   ];
   for (const { has, lines } of sources) {
-    const harm = harmOf(lines);
+    const harm = harmOfDropping(lines);
     if (harm) fail('no-privilege', { what, why: `${has} ${harm}`, next: asRoot });
   }
 }
@@ -34,16 +35,21 @@ function mayDoWithout({ archived, asRoot, present }: Restore, what: string): voi
 const SYSTEM_PATH = /^\/(dev|sys|proc|run|(usr\/)?lib\/modules)(\/|$)/;
 const FILE_SYSTEM = /^(ext\d|xfs|btrfs|zfs|nfs4?|cifs|smb3|ceph|vfat|ntfs3?)$/;
 
-/** Where the line mounts a folder of data. Devices and single files can be added afterwards, and nothing is written in their place. */
+/**
+ * Returns the target of a line that mounts a folder of data. Devices and single files do not count: they can be added
+ * afterwards, and nothing is written in their place.
+ */
 function dataFolderOf(line: RawLine): readonly string[] {
   const mount = mountOf(line);
   if (!mount || mount.options.includes('create=file')) return [];
-  const isData = mount.options.some(isBind) ? !SYSTEM_PATH.test(mount.source) : FILE_SYSTEM.test(mount.type);
-  return isData ? [mount.target] : [];
+  const isBindMount = mount.options.some(isBind);
+  if (isBindMount && SYSTEM_PATH.test(mount.source)) return [];
+  if (!isBindMount && !FILE_SYSTEM.test(mount.type)) return [];
+  return [mount.target];
 }
 
 /** Files are unpacked with the owners of the map that holds then, so an id map cannot be added afterwards. */
-function harmOf(lines: readonly RawLine[]): string | undefined {
+function harmOfDropping(lines: readonly RawLine[]): string | undefined {
   if (lines.some(({ key }) => ID_MAP.test(key)))
     return 'an id map of its own (lxc.idmap), which Proxmox restores only for root. Without it, its files would get other owners';
   const folders = lines.flatMap(dataFolderOf);
@@ -51,13 +57,13 @@ function harmOf(lines: readonly RawLine[]): string | undefined {
   return `mounts in lxc.mount.entry (${folders.join(', ')}), which Proxmox restores only for root. Without them, it would run without that data`;
 }
 
-function risksOf({ archived, change: { vmid }, isCopy, present }: Restore, isStarted: boolean): readonly Risk[] {
+function rawLineRisks({ archived, change: { vmid }, isCopy, present }: Restore, isStarted: boolean): readonly Risk[] {
   const dropped = shownLines(droppedLines(archived.setup));
   const newer = shownLines(newerLines(present, archived.setup));
   const risks: Risk[] = [];
   if (dropped.length > 0) {
-    const started = isStarted ? ' It is started without them, and what needs them may fail.' : '';
-    const says = `NOT restored, since Proxmox lets only root do that: ${keysOf(dropped)}.${started}`;
+    let says = `NOT restored, since Proxmox lets only root do that: ${keysOf(dropped)}.`;
+    if (isStarted) says += ' It is started without them, and what needs them may fail.';
     risks.push({ code: 'raw-lines', says, vmid });
   }
   if (isCopy && dropped.some((line) => ID_MAP.test(line))) {

@@ -11,32 +11,35 @@ export const restoredDisks = defineCheck({
   concerns: isRestore,
   async look(changes, context) {
     const restores = await restoresOf(changes, context);
-    for (const restore of restores) if (!restore.isCopy) noPathsOfNode(restore, context.what);
-    await Promise.all(restores.map((restore) => sizesKnown(restore, context)));
-    return { risks: restores.flatMap(risksOf) };
+    for (const restore of restores) if (!restore.isCopy) assertNoNodePaths(restore, context.what);
+    await Promise.all(restores.map((restore) => assertDiskSizesKnown(restore, context)));
+    return { risks: restores.flatMap(missingDataRisks) };
   },
 });
 
-/** Without them the guest would run, find its data gone, and write to its own disk in their place. */
-function noPathsOfNode({ archived, asRoot, change, present }: Restore, what: string): void {
-  const then = archived.disks.filter(({ storage }) => storage === undefined);
-  const now = present?.volumes.filter(({ volid }) => volid.startsWith('/')) ?? [];
-  const paths = [...new Set([...then, ...now].map(diskLabel))];
+/** Without its paths of the node the guest would run, find its data gone, and write to its own disk in their place. */
+function assertNoNodePaths({ archived, asRoot, change, present }: Restore, what: string): void {
+  const inBackup = archived.disks.filter(({ storage }) => storage === undefined);
+  const inUse = present?.volumes.filter(({ volid }) => volid.startsWith('/')) ?? [];
+  const paths = [...new Set([...inBackup, ...inUse].map(diskLabel))];
   if (paths.length === 0) return;
   const kind = change.type === 'lxc' ? 'bind mounts' : 'disks of its node';
   const why = `It has ${kind} (${paths.join(', ')}), and only root can give them back`;
   fail('no-privilege', { what, why, next: `leave replace: out to get a copy without them; or ${asRoot}` });
 }
 
-/** Only these make a disk of a container without a size (pve-container 6.1, source). */
+/** Only these storage types make a disk of a container without a size (pve-container 6.1, source). */
 const WITHOUT_LIMIT = ['zfspool', 'btrfs', 'dir', 'nfs', 'cifs', 'glusterfs'];
 
-/** Elsewhere the restore fails, and Proxmox then deletes the configuration of a container that it was to replace. */
-async function sizesKnown({ archived, change: { given, node, type } }: Restore, context: CheckContext): Promise<void> {
+/** On other types the restore fails, and Proxmox then deletes the configuration of a container that it was to replace. */
+async function assertDiskSizesKnown(
+  { archived, change: { given, node, type } }: Restore,
+  context: CheckContext,
+): Promise<void> {
   const unsized = archived.disks.filter(({ size, storage }) => type === 'lxc' && storage !== undefined && size === 0);
   for (const { key } of unsized) {
     const [id] = (given[key] ?? given['storage'] ?? '').split(':');
-    const storage = (await context.everything.storages(node)).find((one) => one.id === id);
+    const storage = (await context.everything.storages(node)).find((candidate) => candidate.id === id);
     if (!storage || WITHOUT_LIMIT.includes(storage.type)) continue;
     fail('conflict', {
       what: context.what,
@@ -46,7 +49,7 @@ async function sizesKnown({ archived, change: { given, node, type } }: Restore, 
   }
 }
 
-function risksOf({ archived, change: { type, vmid } }: Restore): readonly Risk[] {
+function missingDataRisks({ archived, change: { type, vmid } }: Restore): readonly Risk[] {
   return [
     ...emptyDisksLines(type, emptyDisks(archived)).map((says) => ({ code: 'not-in-backup', says, vmid })),
     ...lackingPathsLines(type, lackingPaths(type, archived)).map((says) => ({ code: 'bind-mounts', says, vmid })),

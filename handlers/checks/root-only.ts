@@ -15,23 +15,27 @@ export const rootOnly = defineCheck({
   concerns: isRestore,
   async look(changes, context) {
     const restores = await restoresOf(changes, context);
-    return { risks: (await Promise.all(restores.map((restore) => risksOf(restore, context)))).flat() };
+    return { risks: (await Promise.all(restores.map((restore) => rootOnlyRisks(restore, context)))).flat() };
   },
 });
 
-async function risksOf(restore: Restore, context: CheckContext): Promise<readonly Risk[]> {
+async function rootOnlyRisks(restore: Restore, context: CheckContext): Promise<readonly Risk[]> {
   const { archived, asRoot, change, present } = restore;
   const { type, vmid } = change;
   // A container that is privileged already may stay so.
   const staysPrivileged = type === 'lxc' && present?.unprivileged === false;
-  const why = staysPrivileged ? undefined : await obstacle(type, archived.setup, context, archived.hardwareRandom);
-  if (why) fail('no-privilege', { what: context.what, why, next: asRoot });
-  const wayBack = present && (await obstacle(type, present, context));
-  if (!wayBack) return [];
-  return [{ code: 'root-way-back', says: `The bot may be unable to bring its present state back. ${wayBack}.`, vmid }];
+  if (!staysPrivileged) {
+    const why = await whyTokenCannotRestore(type, archived.setup, context, archived.hardwareRandom);
+    if (why) fail('no-privilege', { what: context.what, why, next: asRoot });
+  }
+  const whyNoWayBack = present && (await whyTokenCannotRestore(type, present, context));
+  if (!whyNoWayBack) return [];
+  return [
+    { code: 'root-way-back', says: `The bot may be unable to bring its present state back. ${whyNoWayBack}.`, vmid },
+  ];
 }
 
-async function obstacle(
+async function whyTokenCannotRestore(
   type: GuestType,
   { devices = [], unprivileged }: GuestSetup,
   context: CheckContext,
@@ -41,23 +45,25 @@ async function obstacle(
     if (unprivileged || (await holds(context, 'Sys.Modify', '/'))) return undefined;
     return 'It is a privileged container, and only an admin of Proxmox may restore one';
   }
-  for (const device of hardwareRandom ? [...devices, { key: 'rng0', mapping: 'hwrng' }] : devices) {
-    const why = await ofDevice(device, context);
+  const allDevices = [...devices];
+  if (hardwareRandom) allDevices.push({ key: 'rng0', mapping: 'hwrng' });
+  for (const device of allDevices) {
+    const why = await whyDeviceNeedsRoot(device, context);
     if (why) return why;
   }
   return undefined;
 }
 
-/** Where the right to use a mapped device stands. Proxmox asks nothing about other devices, such as serial ports. */
-const MAPPINGS: Readonly<Record<string, string>> = {
+/** The right to use a mapped device lies below these paths. Proxmox asks nothing about other devices, such as serial ports. */
+const MAPPING_PATHS: Readonly<Record<string, string>> = {
   hostpci: '/mapping/pci',
   usb: '/mapping/usb',
   virtiofs: '/mapping/dir',
   rng: '/mapping',
 };
 
-async function ofDevice({ key, mapping }: Device, context: CheckContext): Promise<string | undefined> {
-  const folder = MAPPINGS[key.replace(/\d+$/, '')];
+async function whyDeviceNeedsRoot({ key, mapping }: Device, context: CheckContext): Promise<string | undefined> {
+  const folder = MAPPING_PATHS[key.replace(/\d+$/, '')];
   if (folder === undefined) return undefined;
   if (mapping === undefined) return `It has a device of its node (${key}), and only root may restore that`;
   const path = `${folder}/${mapping}`;

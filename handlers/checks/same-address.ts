@@ -5,7 +5,7 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { haIsStarting, haServiceFor } from '../../src/core/ha.ts';
 import { fewAtOnce } from '../../src/core/slices.ts';
 import { count, sentence } from '../../src/core/text/format.ts';
-import { attempt } from '../parts/guests.ts';
+import { answerOf, attempt } from '../parts/attempt.ts';
 import { originalOf } from '../parts/restore/copy-mark.ts';
 import { connected } from './parts/cards.ts';
 import { clashOf } from './parts/clash.ts';
@@ -13,8 +13,8 @@ import { type ComingUp, comingUp } from './parts/coming-up.ts';
 import { readNeighbours } from './parts/neighbours.ts';
 import { haStarts } from './parts/starts.ts';
 
-/** So many other guests are read at most, since a start is routine and each costs its node a question. */
-const MOST = 200;
+/** At most this many other guests are read, since a start is routine and each costs its node a question. */
+const MOST_GUESTS_READ = 200;
 
 /** Two guests with one address take each other's traffic. So the start of the second one is no routine. */
 export const sameAddress = defineCheck({
@@ -28,38 +28,48 @@ export const sameAddress = defineCheck({
   },
   async look(changes, context) {
     const byGuest = [...Map.groupBy(changes, ({ vmid }) => vmid).values()];
-    const answers = await fewAtOnce(byGuest, (own) => attempt(() => comingUp(own, context)));
-    const coming = answers
-      .flatMap((answer) => ('value' in answer && answer.value) || [])
-      .filter((one) => connected(one).length > 0);
+    const answers = await fewAtOnce(byGuest, (ofGuest) => attempt(() => comingUp(ofGuest, context)));
+    const startingGuests = answers
+      .flatMap((answer) => answerOf(answer) ?? [])
+      .filter((starting) => connected(starting).length > 0);
     const unknown = answers.filter((answer) => 'failed' in answer).length;
-    if (coming.length === 0) return { observations: notCompared(unknown) };
-    const { read, unreadable, skipped } = await readNeighbours(await likeliestFirst(coming, context), MOST, context);
+    if (startingGuests.length === 0) return { observations: notComparedFacts(unknown) };
+    const { read, unreadable, skipped } = await readNeighbours(
+      await likeliestFirst(startingGuests, context),
+      MOST_GUESTS_READ,
+      context,
+    );
     const others = read.map((guest) => ({ ...guest, guest }));
-    const found = await fewAtOnce(coming, async (one) => {
-      const dangers = [...(await clashes(one, others, coming, context)), ...withLostOriginal(one, unreadable, context)];
+    const found = await fewAtOnce(startingGuests, async (starting) => {
+      const dangers = [
+        ...(await clashLines(starting, others, startingGuests, context)),
+        ...unreadOriginalLines(starting, unreadable, context),
+      ];
       if (dangers.length === 0) return [];
-      return [{ guest: one.guest, says: [...dangers, ...startedByReboot(one, context), HARM].join(' ') }];
+      return [{ guest: starting.guest, says: [...dangers, ...rebootLines(starting, context), HARM].join(' ') }];
     });
     return {
       risks: found.flat().map(({ guest, says }) => ({ code: 'same-address', says, vmid: guest.vmid })),
-      actions: found.flat().map(({ guest }) => ({ action: START[guest.type], risk: 'disruptive', guest })),
-      observations: notCompared(unknown + unreadable.length + skipped),
+      actions: found.flat().map(({ guest }) => ({ action: START_ACTION[guest.type], risk: 'disruptive', guest })),
+      observations: notComparedFacts(unknown + unreadable.length + skipped),
     };
   },
 });
 
-const START = { lxc: 'ct.start', qemu: 'vm.start' } as const;
+const START_ACTION = { lxc: 'ct.start', qemu: 'vm.start' } as const;
 const HARM = 'While both run, they take each other’s traffic.';
 
-/** A copy is called as its original is, with something added. */
-async function likeliestFirst(coming: readonly ComingUp[], { everything }: CheckContext): Promise<readonly Guest[]> {
+/** Sorts the other guests by how likely they are to clash. A copy is called as its original is, with something added. */
+async function likeliestFirst(
+  startingGuests: readonly ComingUp[],
+  { everything }: CheckContext,
+): Promise<readonly Guest[]> {
   const stem = ({ name }: Guest) => name.toLowerCase().replace(/[-.][^-.]*$/, '');
-  const originals = new Set(coming.map(({ description }) => originalOf(description)?.vmid));
-  const own = coming.map(({ guest }) => guest);
-  const [vmids, nodes] = [new Set(own.map(({ vmid }) => vmid)), new Set(own.map(({ node }) => node))];
-  const names = new Set(own.map(({ name }) => name.toLowerCase()));
-  const stems = new Set(own.map(stem));
+  const originals = new Set(startingGuests.map(({ description }) => originalOf(description)?.vmid));
+  const ownGuests = startingGuests.map(({ guest }) => guest);
+  const [vmids, nodes] = [new Set(ownGuests.map(({ vmid }) => vmid)), new Set(ownGuests.map(({ node }) => node))];
+  const names = new Set(ownGuests.map(({ name }) => name.toLowerCase()));
+  const stems = new Set(ownGuests.map(stem));
   const rank = (guest: Guest): number => {
     if (originals.has(guest.vmid) || names.has(stem(guest))) return 0;
     if (stems.has(stem(guest))) return 1;
@@ -69,23 +79,24 @@ async function likeliestFirst(coming: readonly ComingUp[], { everything }: Check
     (await everything.guests()).filter(({ vmid }) => !vmids.has(vmid)),
     rank,
   );
-  return [0, 1, 2, 3].flatMap((at) => ranked.get(at) ?? []);
+  return [0, 1, 2, 3].flatMap((level) => ranked.get(level) ?? []);
 }
 
-/** One sentence for each guest that has the same address, and runs or will run. */
-async function clashes(
-  one: ComingUp,
+/** Returns one sentence for each guest that has the same address, and runs or will run. */
+async function clashLines(
+  starting: ComingUp,
   others: readonly ComingUp[],
-  coming: readonly ComingUp[],
+  startingGuests: readonly ComingUp[],
   context: CheckContext,
 ): Promise<readonly string[]> {
-  const sentences = [...others, ...coming].map(async (other) => {
-    const shared = other === one ? undefined : clashOf(one, other);
+  const sentences = [...others, ...startingGuests].map(async (other) => {
+    if (other === starting) return [];
+    const shared = clashOf(starting, other);
     if (!shared) return [];
-    const state = coming.includes(other) ? 'is part of this plan too' : await whyItRuns(other, context);
+    const state = startingGuests.includes(other) ? 'is part of this plan too' : await whyItRuns(other, context);
     if (!state) return [];
-    const [own, theirs] = [sentence(context.label(one.guest)), context.label(other.guest)];
-    return [`SAME ADDRESS: ${own} ${shared} ${theirs}, which ${state}.`];
+    const subject = sentence(context.label(starting.guest));
+    return [`SAME ADDRESS: ${subject} ${shared} ${context.label(other.guest)}, which ${state}.`];
   });
   return (await Promise.all(sentences)).flat();
 }
@@ -93,34 +104,40 @@ async function clashes(
 async function whyItRuns({ guest, onboot }: ComingUp, context: CheckContext): Promise<string | undefined> {
   const { everything } = context;
   // The list of the cluster is up to ten seconds old, and the two may be started one after the other.
-  const [now, services, plans] = await Promise.all([
+  const [detail, services, plans] = await Promise.all([
     attempt(() => everything.guestDetail(guest)),
     everything.haServices(),
     context.underWay(),
   ]);
-  if (('value' in now ? now.value : guest).status !== 'stopped') return 'runs';
+  if ((answerOf(detail) ?? guest).status !== 'stopped') return 'runs';
   if (haIsStarting(haServiceFor(guest, services))) return 'HA starts';
   if (onboot) return 'starts at boot';
   const starts = plans.flatMap(changesOf).filter((change) => change.kind === 'start' || haStarts(change));
-  return starts.some((change) => 'vmid' in change && change.vmid === guest.vmid) ? 'another run starts' : undefined;
+  if (starts.some((change) => 'vmid' in change && change.vmid === guest.vmid)) return 'another run starts';
+  return undefined;
 }
 
 /** A copy is often started just because the node of its original is away. That may still run, or come back. */
-function withLostOriginal(one: ComingUp, unreadable: readonly Guest[], { label }: CheckContext): readonly string[] {
-  const original = unreadable.find(({ vmid }) => vmid === originalOf(one.description)?.vmid);
+function unreadOriginalLines(
+  starting: ComingUp,
+  unreadable: readonly Guest[],
+  { label }: CheckContext,
+): readonly string[] {
+  const original = unreadable.find(({ vmid }) => vmid === originalOf(starting.description)?.vmid);
   if (!original) return [];
   return [
-    `${sentence(label(one.guest))} may have the SAME ADDRESS as its original, ${label(original)}, which cannot be read.`,
+    `${sentence(label(starting.guest))} may have the SAME ADDRESS as its original, ${label(original)}, which cannot be read.`,
   ];
 }
 
 /** Nobody asked for its start, so people would not know why it is named. */
-function startedByReboot({ guest }: ComingUp, { changes, label }: CheckContext): readonly string[] {
+function rebootLines({ guest }: ComingUp, { changes, label }: CheckContext): readonly string[] {
   const boots = changes.some((change) => change.kind === 'node-off' && change.reboot && change.node === guest.node);
-  return boots ? [`${guest.node} starts ${label(guest)} when it boots.`] : [];
+  if (!boots) return [];
+  return [`${guest.node} starts ${label(guest)} when it boots.`];
 }
 
-const notCompared = (guests: number): readonly Fact[] =>
-  guests === 0
-    ? []
-    : [{ label: 'Addresses not compared', value: `${count(guests, 'guest')}, whose settings were not read` }];
+function notComparedFacts(guests: number): readonly Fact[] {
+  if (guests === 0) return [];
+  return [{ label: 'Addresses not compared', value: `${count(guests, 'guest')}, whose settings were not read` }];
+}

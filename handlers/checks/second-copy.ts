@@ -17,20 +17,21 @@ export const secondCopy = defineCheck({
   async look(changes, context) {
     const jobs = await context.everything.replicationJobs();
     const guards = changes.map(async ({ vmid, job: id, how }) => {
-      const [guest, job] = [context.guest(vmid), jobs.find((each) => each.id === id)];
+      const [guest, job] = [context.guest(vmid), jobs.find((candidate) => candidate.id === id)];
       // A new job is refused wherever its target has a disk of the guest, so nothing can run there.
       if (!guest || !job) return [];
       const node = otherEnd(job, guest);
-      await notSeenTwice(guest, node, context);
+      await assertNoSecondCopy(guest, node, context);
       // Removing a job must also work while its target is away for ever.
-      return how === 'remove' ? [] : [await wouldBeSeen(guest, node, context)];
+      if (how === 'remove') return [];
+      return [await requireSecondCopyDetectable(guest, node, context)];
     });
     return { guards: (await Promise.all(guards)).flat() };
   },
 });
 
-async function notSeenTwice(guest: Guest, node: string, context: CheckContext): Promise<void> {
-  if (!(await isOnline(node, context)) || !(await cardsOn(node, guest, context)).includes(guest.vmid)) return;
+async function assertNoSecondCopy(guest: Guest, node: string, context: CheckContext): Promise<void> {
+  if (!(await isOnline(node, context)) || !(await vmidsWithCardOn(node, guest, context)).includes(guest.vmid)) return;
   const { label, what } = context;
   if (guest.lock === 'migrate')
     fail('conflict', { what, why: `${label(guest)} is being moved`, next: 'try again when it has arrived' });
@@ -42,7 +43,7 @@ async function notSeenTwice(guest: Guest, node: string, context: CheckContext): 
 }
 
 /** Refuses where nobody can know whether a second copy runs. */
-async function wouldBeSeen(guest: Guest, node: string, context: CheckContext): Promise<Guard> {
+async function requireSecondCopyDetectable(guest: Guest, node: string, context: CheckContext): Promise<Guard> {
   const { configured, label, what } = context;
   const unknown = `so it is unknown whether a second copy of ${label(guest)} runs there`;
   if (!(await isOnline(node, context))) {
@@ -51,11 +52,11 @@ async function wouldBeSeen(guest: Guest, node: string, context: CheckContext): P
   }
   const { networks } = configured(guest.vmid) ?? (await context.everything.guestDetail(guest));
   if (networks.length === 0) {
-    const look = guest.type === 'lxc' ? `lxc-info -n ${guest.vmid}` : `cat /run/qemu-server/${guest.vmid}.pid`;
+    const checkCommand = guest.type === 'lxc' ? `lxc-info -n ${guest.vmid}` : `cat /run/qemu-server/${guest.vmid}.pid`;
     fail('conflict', {
       what,
       why: `${label(guest)} has no network card, and only by that Proxmox shows what runs on ${node}, ${unknown}`,
-      next: `check on ${node}, as root: ${look}. If it does not run there, do this in Proxmox, under Replication`,
+      next: `check on ${node}, as root: ${checkCommand}. If it does not run there, do this in Proxmox, under Replication`,
     });
   }
   return { code: `no-second-copy:${node}`, says: `no second copy of it runs on ${node}` };
@@ -64,7 +65,7 @@ async function wouldBeSeen(guest: Guest, node: string, context: CheckContext): P
 const isOnline = async (node: string, { everything }: CheckContext): Promise<boolean> =>
   (await everything.nodes()).some(({ name, online }) => name === node && online);
 
-async function cardsOn(node: string, guest: Guest, { everything, label, what }: CheckContext) {
+async function vmidsWithCardOn(node: string, guest: Guest, { everything, label, what }: CheckContext) {
   try {
     return await everything.cardsOn(node);
   } catch (error) {

@@ -4,6 +4,7 @@ import { fail } from '../../src/core/failure.ts';
 import type { Settings } from '../../src/core/guest-settings.ts';
 import type { Risk } from '../../src/core/plan.ts';
 import { count, mebibytes, size } from '../../src/core/text/format.ts';
+import { GUEST_NOUN } from '../parts/guest-words.ts';
 import { nextLayout } from '../parts/resize/vm-layout.ts';
 import { refusalFor } from './parts/guests.ts';
 import { type Resized, resized, setsSize } from './parts/resized.ts';
@@ -14,12 +15,12 @@ export const sizesFit = defineCheck({
   kinds: ['configure'],
   concerns: setsSize,
   async look(changes, context) {
-    const risks = await Promise.all(resized(changes, context).map((one) => risksOf(one, context)));
+    const risks = await Promise.all(resized(changes, context).map((resizedGuest) => checkSizes(resizedGuest, context)));
     return { risks: risks.flat() };
   },
 });
 
-async function risksOf({ guest, values }: Resized, context: CheckContext): Promise<readonly Risk[]> {
+async function checkSizes({ guest, values }: Resized, context: CheckContext): Promise<readonly Risk[]> {
   const { everything } = context;
   const what = refusalFor(guest, context);
   const [detail, settings, nodes] = await Promise.all([
@@ -29,10 +30,10 @@ async function risksOf({ guest, values }: Resized, context: CheckContext): Promi
   ]);
   const node = nodes.find(({ name }) => name === guest.node);
   if (!node) return [];
-  coresFit(detail, values, settings, node, what);
+  assertCoresFit(detail, values, settings, node, what);
   if (!values['memory']) return [];
   const mib = Number(values['memory']);
-  memoryFits(detail, mib, node, what);
+  assertMemoryFits(detail, mib, node, what);
   return memoryRisks(detail, mib, node);
 }
 
@@ -40,20 +41,32 @@ async function risksOf({ guest, values }: Resized, context: CheckContext): Promi
  * Of a VM Proxmox accepts more cores than the node has, and then it does not start (qemu-server 9.2, source). So those
  * that are pending count too.
  */
-function coresFit({ type }: GuestDetail, values: Resized['values'], settings: Settings, node: Node, what: string) {
+function assertCoresFit(
+  { type }: GuestDetail,
+  values: Resized['values'],
+  settings: Settings,
+  node: Node,
+  what: string,
+) {
   if (type === 'lxc' && !values['cores']) return;
   const { cores, sockets } = nextLayout(settings, values);
   if (node.cores === undefined || cores * sockets <= node.cores) return;
-  const each = sockets > 1 ? ` (${sockets} sockets with ${cores} each)` : '';
+  let why = `${node.name} has ${count(node.cores, 'core')}, not ${cores * sockets}`;
+  if (sockets > 1) why += ` (${sockets} sockets with ${cores} each)`;
   fail('conflict', {
     what,
-    why: `${node.name} has ${count(node.cores, 'core')}, not ${cores * sockets}${each}`,
+    why,
     next: `choose cores:${Math.max(1, Math.floor(node.cores / sockets))} or fewer`,
   });
 }
 
 /** With less than it uses, the kernel of the node ends processes in a running container. */
-function memoryFits({ memoryUsed = 0, status, type, vmid }: GuestDetail, mib: number, node: Node, what: string): void {
+function assertMemoryFits(
+  { memoryUsed = 0, status, type, vmid }: GuestDetail,
+  mib: number,
+  node: Node,
+  what: string,
+): void {
   const bytes = mib * 1024 ** 2;
   if (node.memoryTotal !== undefined && bytes > node.memoryTotal)
     fail('conflict', {
@@ -65,11 +78,11 @@ function memoryFits({ memoryUsed = 0, status, type, vmid }: GuestDetail, mib: nu
   fail('conflict', {
     what,
     why: `It uses ${size(memoryUsed)} memory now, not less than ${mebibytes(mib)}: its processes could be killed`,
-    next: `choose more, or shut it down first: {root}${type === 'lxc' ? 'ct' : 'vm'} shutdown vmid:${vmid}`,
+    next: `choose more, or shut it down first: {root}${GUEST_NOUN[type]} shutdown vmid:${vmid}`,
   });
 }
 
-/** Little room above what is in use now, or more promised than the node has. */
+/** Warns where there is little room above what is in use now, or where more is promised than the node has free. */
 function memoryRisks({ memoryUsed = 0, status, vmid }: GuestDetail, mib: number, node: Node): readonly Risk[] {
   const bytes = mib * 1024 ** 2;
   const free = (node.memoryTotal ?? Number.POSITIVE_INFINITY) - (node.memoryUsed ?? 0);

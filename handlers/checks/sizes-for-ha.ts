@@ -14,35 +14,38 @@ export const sizesForHa = defineCheck({
   kinds: ['configure'],
   concerns: setsSize,
   async look(changes, context) {
-    const machines = resized(changes, context).filter(({ guest }) => guest.type === 'qemu');
-    return { risks: (await Promise.all(machines.map((one) => risksOf(one, context)))).flat() };
+    const vms = resized(changes, context).filter(({ guest }) => guest.type === 'qemu');
+    return { risks: (await Promise.all(vms.map((vm) => checkHaNodes(vm, context)))).flat() };
   },
 });
 
-async function risksOf({ guest, values }: Resized, context: CheckContext): Promise<readonly Risk[]> {
+async function checkHaNodes({ guest, values }: Resized, context: CheckContext): Promise<readonly Risk[]> {
   const { everything } = context;
   const { vmid } = guest;
   if (!(await haServiceOf(context, guest))) return [];
-  const [settings, { first, last }] = await Promise.all([everything.settings(guest), nodesOfHa(guest, context)]);
+  const [settings, { preferred, lastResort }] = await Promise.all([
+    everything.settings(guest),
+    readHaNodes(guest, context),
+  ]);
   const [before, after] = [nextLayout(settings), nextLayout(settings, values)];
   // Where it did not fit before, nothing gets worse.
-  const lacks = (nodes: readonly Node[]) =>
-    nodes.flatMap((node) => (lackOf(node, before) ? [] : (lackOf(node, after) ?? [])));
-  const [lack] = lacks(first);
-  const large = [guest.node, ...first.filter((node) => !lackOf(node, after)).map(({ name }) => name)];
-  if (lack)
+  const newShortages = (nodes: readonly Node[]) =>
+    nodes.filter((node) => !whyTooSmall(node, before)).flatMap((node) => whyTooSmall(node, after) ?? []);
+  const [shortage] = newShortages(preferred);
+  const largeEnough = [guest.node, ...preferred.filter((node) => !whyTooSmall(node, after)).map(({ name }) => name)];
+  if (shortage)
     fail('conflict', {
       what: refusalFor(guest, context),
-      why: `HA may put it on a node where it would not start any more: ${lack}`,
-      next: `choose less, or first give HA only larger nodes: {root}ha set vmid:${vmid} nodes:${large.join(',')}`,
+      why: `HA may put it on a node where it would not start any more: ${shortage}`,
+      next: `choose less, or first give HA only larger nodes: {root}ha set vmid:${vmid} nodes:${largeEnough.join(',')}`,
     });
   const risks: Risk[] = [];
-  const lackOfLast = lacks(last);
-  if (lackOfLast.length > 0) {
-    const says = `If all nodes of its HA rule fail, HA may put it where it does not start: ${lackOfLast.join('; ')}.`;
+  const lastResortShortages = newShortages(lastResort);
+  if (lastResortShortages.length > 0) {
+    const says = `If all nodes of its HA rule fail, HA may put it where it does not start: ${lastResortShortages.join('; ')}.`;
     risks.push({ code: 'too-large-for-ha', says, vmid });
   }
-  const unknown = first.filter(({ cores, memoryTotal }) => !cores || !memoryTotal).map(({ name }) => name);
+  const unknown = preferred.filter(({ cores, memoryTotal }) => !cores || !memoryTotal).map(({ name }) => name);
   const grows = after.cores * after.sockets > before.cores * before.sockets || after.memory > before.memory;
   if (grows && unknown.length > 0) {
     const says = `HA may put it on ${unknown.join(' or ')}, whose cores and memory cannot be read now: it may not start there.`;
@@ -51,8 +54,8 @@ async function risksOf({ guest, values }: Resized, context: CheckContext): Promi
   return risks;
 }
 
-/** The other nodes that HA chooses from, and those that it takes only when all of these are down. */
-async function nodesOfHa(guest: Guest, { everything }: CheckContext) {
+/** Returns the other nodes that HA chooses from, and those that it takes only when all of these are down. */
+async function readHaNodes(guest: Guest, { everything }: CheckContext) {
   const [nodes, homes, jobs] = await Promise.all([
     everything.nodes(),
     everything.haHomes(),
@@ -62,12 +65,14 @@ async function nodesOfHa(guest: Guest, { everything }: CheckContext) {
   // A replicated VM starts only where its disks are, however large it is.
   const replicas = jobs.filter((job) => job.guest === guest.vmid).map(({ target }) => target);
   const others = nodes.filter(({ name }) => name !== guest.node && (replicas.length === 0 || replicas.includes(name)));
-  if (!home || home.nodes.length === 0) return { first: others, last: [] };
+  if (!home || home.nodes.length === 0) return { preferred: others, lastResort: [] };
   const isInRule = ({ name }: Node) => home.nodes.some((node) => node.name === name);
-  return { first: others.filter(isInRule), last: home.strict ? [] : others.filter((node) => !isInRule(node)) };
+  const preferred = others.filter(isInRule);
+  if (home.strict) return { preferred, lastResort: [] };
+  return { preferred, lastResort: others.filter((node) => !isInRule(node)) };
 }
 
-function lackOf({ name, cores, memoryTotal }: Node, layout: Layout): string | undefined {
+function whyTooSmall({ name, cores, memoryTotal }: Node, layout: Layout): string | undefined {
   if (cores && cores < layout.cores * layout.sockets) return `${name} has ${count(cores, 'core')}`;
   if (memoryTotal && memoryTotal < layout.memory * 1024 ** 2) return `${name} has ${size(memoryTotal)} memory`;
   return undefined;

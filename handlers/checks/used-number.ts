@@ -1,19 +1,24 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
 import { count, dateWithYear } from '../../src/core/text/format.ts';
+import { toMs } from '../../src/core/time-units.ts';
 import { comesBack, type Trace, tracesOfNumbers } from '../parts/used-numbers.ts';
 
-/** Commands avoid the number of a destroyed guest. Where it is asked for, or no other is free, people are told what it has. */
+/** Commands avoid the vmid of a destroyed guest. Where it is asked for, or no other is free, the card says what is left of that guest. */
 export const usedNumber = defineCheck({
   name: 'used-number',
   kinds: ['create'],
   concerns: (change) => !comesBack(change),
   async look(changes, context) {
-    const replicas = context.changes.flatMap((change) => (change.kind === 'replication' && change.target) || []);
+    const replicas = context.changes
+      .filter((change) => change.kind === 'replication')
+      .flatMap(({ target }) => target ?? []);
     const used = await tracesOfNumbers(context, [...changes.map(({ node }) => node), ...replicas]);
     const risks = changes.flatMap(({ vmid }) => {
       const traces = used.get(vmid);
       if (!traces) return [];
-      const left = [...Map.groupBy(traces, placeOf).values()].map((same) => textOf(same, context.zone));
+      const left = [...Map.groupBy(traces, describePlace)].map(([place, group]) =>
+        describeTraces(place, group, context.zone),
+      );
       const says = `The number ${vmid} was another guest's, and the new one inherits what is left: ${left.join('; ')}.`;
       const brief = `The number ${vmid} was another guest's. Ask without it, and an unused one is chosen.`;
       return [{ code: 'used-number', vmid, says, brief }];
@@ -22,7 +27,7 @@ export const usedNumber = defineCheck({
   },
 });
 
-function placeOf(trace: Trace): string {
+function describePlace(trace: Trace): string {
   switch (trace.kind) {
     case 'backup':
       return `on ${trace.storage}`;
@@ -39,11 +44,11 @@ function placeOf(trace: Trace): string {
   }
 }
 
-/** Of traces that have one place. */
-function textOf(same: readonly Trace[], zone: string): string {
-  const first = same[0]!;
-  if (first.kind === 'disk') return `${count(same.length, 'disk')} ${placeOf(first)}`;
-  if (first.kind !== 'backup') return placeOf(first);
-  const newest = Math.max(...same.map((trace) => (trace.kind === 'backup' ? trace.at : 0)));
-  return `${count(same.length, 'backup')} ${placeOf(first)}, the last of ${dateWithYear(newest * 1000, zone)}`;
+/** The traces of one place are all of one kind. */
+function describeTraces(place: string, traces: readonly Trace[], zone: string): string {
+  if (traces.some(({ kind }) => kind === 'disk')) return `${count(traces.length, 'disk')} ${place}`;
+  const backups = traces.filter((trace) => trace.kind === 'backup');
+  if (backups.length === 0) return place;
+  const newest = Math.max(...backups.map(({ at }) => at));
+  return `${count(backups.length, 'backup')} ${place}, the last of ${dateWithYear(toMs(newest), zone)}`;
 }

@@ -8,7 +8,7 @@ import { refusalFor } from './parts/guests.ts';
 import { resized, setsSize } from './parts/resized.ts';
 
 /**
- * Proxmox takes cores and memory that do not suit the other settings of a VM, and tells so only when the VM is to start
+ * Proxmox takes cores and memory that do not suit the other settings of a VM, and says so only when the VM is to start
  * (qemu-server 9.2, source). Settings that wait for that start count too.
  */
 export const vmLayout = defineCheck({
@@ -16,48 +16,49 @@ export const vmLayout = defineCheck({
   kinds: ['configure'],
   concerns: setsSize,
   async look(changes, context) {
-    const machines = resized(changes, context).filter(({ guest }) => guest.type === 'qemu');
-    const looks = machines.map(async ({ guest, values }) => {
+    const vms = resized(changes, context).filter(({ guest }) => guest.type === 'qemu');
+    const pending = vms.map(async ({ guest, values }) => {
       const { everything } = context;
       const [detail, settings] = await Promise.all([everything.guestDetail(guest), everything.settings(guest)]);
-      const fault = faultOf(detail, settings, values);
+      const fault = findFault(detail, settings, values);
       if (fault) fail('conflict', { what: refusalFor(guest, context), ...fault });
     });
-    await Promise.all(looks);
+    await Promise.all(pending);
     return {};
   },
 });
 
 type Fault = { readonly why: string; readonly next: string } | undefined;
 
-function faultOf({ status }: Guest, settings: Settings, values: Readonly<Record<string, string>>): Fault {
+function findFault({ status }: Guest, settings: Settings, values: Readonly<Record<string, string>>): Fault {
   const next = nextLayout(settings, values);
   const layouts = layoutsFor(status !== 'stopped' && 'memory' in values, settings, next);
   return (
-    ofCores(next) ??
-    ofBalloon(settings, next.memory) ??
-    layouts.map((layout) => ofModules(layout, next.memory)).find((fault) => fault !== undefined) ??
-    ofNuma(next)
+    coresFault(next) ??
+    balloonFault(settings, next.memory) ??
+    layouts.map((layout) => memoryModulesFault(layout, next.memory)).find((fault) => fault !== undefined) ??
+    numaFault(next)
   );
 }
 
-function ofCores({ cores, sockets, vcpus, numa, numaNodes }: Layout): Fault {
-  const all = cores * sockets;
-  if (vcpus > all)
+function coresFault({ cores, sockets, vcpus, numa, numaNodes }: Layout): Fault {
+  const totalCores = cores * sockets;
+  if (vcpus > totalCores)
     return {
-      why: `Its setting vcpus is ${vcpus}, and with ${count(all, 'core')} it would not start any more`,
-      next: `choose more cores, or set VCPUs to ${all} in Proxmox first`,
+      why: `Its setting vcpus is ${vcpus}, and with ${count(totalCores, 'core')} it would not start any more`,
+      next: `choose more cores, or set VCPUs to ${totalCores} in Proxmox first`,
     };
-  const beyond = numa ? numaNodes.find(({ lastCpu }) => lastCpu >= all) : undefined;
+  if (!numa) return undefined;
+  const beyond = numaNodes.find(({ lastCpu }) => lastCpu >= totalCores);
   if (!beyond) return undefined;
   return {
-    why: `Its setting ${beyond.key} names CPU ${beyond.lastCpu}, and with ${count(all, 'core')} it would not start any more`,
+    why: `Its setting ${beyond.key} names CPU ${beyond.lastCpu}, and with ${count(totalCores, 'core')} it would not start any more`,
     next: `choose more cores, or change ${beyond.key} with qm set first`,
   };
 }
 
 /** While it is pending that ballooning ends, Proxmox still goes by the present value. */
-function ofBalloon(settings: Settings, mib: number): Fault {
+function balloonFault(settings: Settings, mib: number): Fault {
   const { now, next } = settings.get('balloon') ?? {};
   const balloon = Number(next) || Number(now ?? 0);
   if (balloon <= mib) return undefined;
@@ -67,7 +68,7 @@ function ofBalloon(settings: Settings, mib: number): Fault {
   };
 }
 
-function ofModules(layout: Layout, mib: number): Fault {
+function memoryModulesFault(layout: Layout, mib: number): Fault {
   if (!layout.hotplug) return undefined;
   if (!layout.numa || layout.numaNodes.length > 0)
     return {
@@ -88,7 +89,7 @@ function ofModules(layout: Layout, mib: number): Fault {
   };
 }
 
-function ofNuma({ hotplug, memory, numa, numaNodes, page, sockets }: Layout): Fault {
+function numaFault({ hotplug, memory, numa, numaNodes, page, sockets }: Layout): Fault {
   if (!numa || hotplug) return undefined;
   if (numaNodes.length > 0) {
     const total = numaNodes.reduce((sum, node) => sum + node.memory, 0);

@@ -18,7 +18,7 @@ export const wayIn = defineCheck({
     return {
       risks: [
         ...ofNodes.flat(),
-        ...guests.flatMap((guest) => risksOfGuest(guest, onlyMoves(guest.vmid, changes), context)),
+        ...guests.flatMap((guest) => risksOfInterruptedGuest(guest, onlyMoves(guest.vmid, changes), context)),
       ],
     };
   },
@@ -28,26 +28,30 @@ async function risksOfNode(node: string, context: CheckContext): Promise<readonl
   const { bot, defaults } = context;
   const { addresses } = await addressesOfNode(node, context);
   const isJumpHost = defaults.ssh.jump?.node.toLowerCase() === node.toLowerCase();
-  const jump = `${node} is the JUMP HOST. Without it nobody with SSH access from outside reaches a container.`;
-  return [
-    ...(isJumpHost ? [{ code: 'jump-host', says: jump }] : []),
-    ...ofTheBot({ label: node, name: node, addresses, runsBot: carriesBot(bot, node) }, context),
-  ];
+  const risks: Risk[] = [];
+  if (isJumpHost) {
+    const says = `${node} is the JUMP HOST. Without it nobody with SSH access from outside reaches a container.`;
+    risks.push({ code: 'jump-host', says });
+  }
+  return [...risks, ...risksForBot({ label: node, name: node, addresses, runsBot: carriesBot(bot, node) }, context)];
 }
 
-function risksOfGuest(guest: Guest, moves: boolean, context: CheckContext): readonly Risk[] {
+function risksOfInterruptedGuest(guest: Guest, moves: boolean, context: CheckContext): readonly Risk[] {
   const { name, vmid } = guest;
   const cards = context.configured(vmid)?.networks ?? [];
   const label = sentence(context.label(guest));
   const machine = { label, name, addresses: cards.flatMap(addressesOn), runsBot: carriesBot(context.bot, name, cards) };
-  const proxy = `${label} is the REVERSE PROXY. ${moves ? 'While it moves,' : 'Without it'} all web sites that it serves are down.`;
-  const risks = [
-    ...(context.defaults.proxy?.vmid === vmid ? [{ code: 'reverse-proxy', says: proxy }] : []),
-    ...ofTheBot(machine, context),
-  ];
+  const risks: Risk[] = [];
+  if (context.defaults.proxy?.vmid === vmid) {
+    const when = moves ? 'While it moves,' : 'Without it';
+    const says = `${label} is the REVERSE PROXY. ${when} all web sites that it serves are down.`;
+    risks.push({ code: 'reverse-proxy', says });
+  }
+  risks.push(...risksForBot(machine, context));
   return risks.map((risk) => ({ ...risk, vmid }));
 }
 
+/** A node or a guest. */
 interface Machine {
   readonly label: string;
   readonly name: string;
@@ -55,22 +59,23 @@ interface Machine {
   readonly runsBot: boolean;
 }
 
-const SILENT = 'Without it no command is answered and no alert is posted, and Bascule cannot start it again.';
+const WITHOUT_BOT = 'Without it no command is answered and no alert is posted, and Bascule cannot start it again.';
 
-function ofTheBot(machine: Machine, { bot, defaults }: CheckContext): readonly Risk[] {
+function risksForBot(machine: Machine, { bot, defaults }: CheckContext): readonly Risk[] {
   const { label } = machine;
   const database = bot.database === undefined ? undefined : URL.parse(`postgres://${bot.database}`)?.hostname;
-  if (machine.runsBot) return [{ code: 'carries-bot', says: `${label} seems to run BASCULE itself. ${SILENT}` }];
-  if (isCalled(machine, database))
-    return [{ code: 'carries-bot', says: `${label} seems to hold the database of BASCULE. ${SILENT}` }];
-  if (!isCalled(machine, defaults.botJumpHost)) return [];
+  if (machine.runsBot) return [{ code: 'carries-bot', says: `${label} seems to run BASCULE itself. ${WITHOUT_BOT}` }];
+  if (isHost(machine, database))
+    return [{ code: 'carries-bot', says: `${label} seems to hold the database of BASCULE. ${WITHOUT_BOT}` }];
+  if (!isHost(machine, defaults.botJumpHost)) return [];
   const says = `${label} seems to be the JUMP HOST of Bascule. Without it the bot reaches no node over SSH.`;
   return [{ code: 'jump-host', says }];
 }
 
 /** `host` is a name or an address, as the config has it. */
-function isCalled({ addresses, name }: Machine, host: string | undefined): boolean {
+function isHost({ addresses, name }: Machine, host: string | undefined): boolean {
   if (!host) return false;
   const address = plainAddress(host.replace(/^\[|\]$/g, ''));
-  return address === undefined ? isSameHost(name, host) : addresses.includes(address);
+  if (address === undefined) return isSameHost(name, host);
+  return addresses.includes(address);
 }

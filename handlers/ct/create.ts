@@ -6,7 +6,24 @@ import { addReplicationStep, createCtStep, startStep } from '../../src/core/pve/
 import { downloadTemplateStep } from '../../src/core/pve/template-operations.ts';
 import { mebibytes, size, usedOf } from '../../src/core/text/format.ts';
 import { inside } from '../parts/address.ts';
-import * as options from '../parts/options.ts';
+import {
+  backupOrNone,
+  cores,
+  disk,
+  expires,
+  hostname,
+  memory,
+  newVmid,
+  node,
+  optional,
+  people,
+  replicate,
+  setup,
+  storage,
+  tags,
+  template,
+  yesNo,
+} from '../parts/options.ts';
 import { diskSpace, onGuests, power, replicateIfReplicated } from '../parts/privileges.ts';
 import { freeJobId } from '../parts/replication-targets.ts';
 import { mayReplicate } from '../parts/token-rights.ts';
@@ -15,32 +32,32 @@ import { type NewGuest, newcomers, newcomersIntent } from './parts/create-access
 import { backupOf } from './parts/create-backup.ts';
 import { newCtPreview, newCtResult } from './parts/create-cards.ts';
 import type { CreateIntent } from './parts/create-intent.ts';
-import { chooseNumber, freeHostname, macFor, type Numbered, takenAddresses } from './parts/create-names.ts';
-import { choosePlace, type Place } from './parts/create-placement.ts';
+import { chooseNumber, freeHostname, macFor, takenAddresses } from './parts/create-names.ts';
+import { choosePlace } from './parts/create-placement.ts';
 import { findSetup, insideSteps, nodesAgree, setupIntent, unlockHint, verbsFor } from './parts/create-setup.ts';
 
-const takes = {
-  hostname: options.hostname,
-  node: options.optional(options.node, 'Node to create it on; default: the one with most free memory'),
-  vmid: options.optional(options.newVmid),
-  template: options.optional(options.template),
-  storage: options.optional(options.storage),
-  disk: options.optional(options.disk),
-  cores: options.optional(options.cores),
-  memory: options.optional(options.memory),
-  start: options.optional(options.yesNo('start', 'Start it once it is created; default: yes')),
-  replicate: options.optional(options.replicate),
-  tags: options.optional(options.tags),
-  person: options.optional(options.people),
-  sudo: options.optional(options.yesNo('sudo', 'Whether these people may become root in it; default: no')),
-  expires: options.optional(options.expires, 'How long they have SSH access; default: as the config says'),
-  docker: options.optional(options.yesNo('docker', 'Allow Docker in it (nesting and keyctl); default: no')),
-  setup: options.optional(options.setup),
-  backup: options.optional(options.backupOrNone),
-  protection: options.optional(options.yesNo('protection', 'Protect it against removal; default: as the config says')),
+const options = {
+  hostname,
+  node: optional(node, 'Node to create it on; default: the one with most free memory'),
+  vmid: optional(newVmid),
+  template: optional(template),
+  storage: optional(storage),
+  disk: optional(disk),
+  cores: optional(cores),
+  memory: optional(memory),
+  start: optional(yesNo('start', 'Start it once it is created; default: yes')),
+  replicate: optional(replicate),
+  tags: optional(tags),
+  person: optional(people),
+  sudo: optional(yesNo('sudo', 'Whether these people may become root in it; default: no')),
+  expires: optional(expires, 'How long they have SSH access; default: as the config says'),
+  docker: optional(yesNo('docker', 'Allow Docker in it (nesting and keyctl); default: no')),
+  setup: optional(setup),
+  backup: optional(backupOrNone),
+  protection: optional(yesNo('protection', 'Protect it against removal; default: as the config says')),
 };
 
-type Wanted = Values<typeof takes>;
+type CreateRequest = Values<typeof options>;
 
 export const ctCreate = defineCommand({
   name: 'ct create',
@@ -51,7 +68,7 @@ export const ctCreate = defineCommand({
     'ct create hostname:scratch start:no replicate:no tags:test',
     'ct create hostname:metabase person:@alice sudo:yes docker:yes setup:base',
   ],
-  options: takes,
+  options,
   positional: ['hostname', 'node'],
   action: 'ct.create',
   privileges: [
@@ -76,74 +93,86 @@ export const ctCreate = defineCommand({
   result: newCtResult,
 });
 
-/** Everything that was asked for or follows from the config, each found free and possible. */
-async function choose(wanted: Wanted, context: PlanContext<CreateIntent>, what: string) {
+/** Fills in from the config what was not asked for, and refuses the plan if anything is taken or impossible. */
+async function resolveContainer(wanted: CreateRequest, context: PlanContext<CreateIntent>, what: string) {
   const { ct } = context.defaults;
   const { hostname } = wanted;
   const start = wanted.start ?? true;
-  const agentVerbs = verbsFor(wanted, start, context, what);
+  const sshOptions = verbsFor(wanted, start, context, what);
   const setup = wanted.setup === undefined ? undefined : findSetup(wanted.setup, context, what);
-  const people = await newcomers(wanted, context, what);
+  const access = await newcomers(wanted, context, what);
   const [place, taken] = await Promise.all([
-    choosePlace({ ...wanted, agentVerbs }, context, what),
+    choosePlace({ ...wanted, sshOptions }, context, what),
     takenAddresses(context),
     // Most of this does not depend on the place, so it is read meanwhile.
     usedNumbers(context),
   ]);
-  const used = await usedNumbers(context, [place.node.name, ...(place.replicaOn ? [place.replicaOn] : [])]);
-  const numbered = await chooseNumber(wanted.vmid, taken, context, what, used);
-  const { vmid } = numbered;
+  const nodesWithDisks = [place.node.name];
+  if (place.replicaOn) nodesWithDisks.push(place.replicaOn);
+  const vmidsToAvoid = await usedNumbers(context, nodesWithDisks);
+  const { vmid, address } = await chooseNumber(wanted.vmid, taken, context, what, vmidsToAvoid);
+  let job: PlannedJob | undefined;
+  if (place.replicaOn !== undefined) job = await planReplicationJob(vmid, place.replicaOn, context, what);
   return {
     hostname,
+    vmid,
+    address,
     start,
     docker: wanted.docker ?? false,
     protection: wanted.protection ?? ct.protection,
     setup,
-    people,
+    access,
     place,
-    numbered,
-    unread: taken.unread,
-    job: place.replicaOn === undefined ? undefined : await planJob(vmid, place.replicaOn, context, what),
+    unreadNodes: taken.unread,
+    job,
     tags: [...new Set([...ct.tags, ...(wanted.tags ?? [])])],
-    size: { cores: wanted.cores ?? ct.cores, memory: wanted.memory ?? ct.memory },
-    mac: people ? macFor(vmid, hostname, context) : undefined,
+    cores: wanted.cores ?? ct.cores,
+    memoryMiB: wanted.memory ?? ct.memory,
+    mac: access && macFor(vmid, hostname, context),
   };
 }
 
-type Chosen = Awaited<ReturnType<typeof choose>>;
+type ResolvedContainer = Awaited<ReturnType<typeof resolveContainer>>;
 
-async function stepsOf(chosen: Chosen, context: PlanContext, what: string): Promise<readonly PlannedStep[]> {
-  const { docker, hostname, job, mac, numbered, people, place, protection, setup, size, start, tags } = chosen;
-  const { address, vmid } = numbered;
+async function creationSteps(
+  container: ResolvedContainer,
+  context: PlanContext,
+  what: string,
+): Promise<readonly PlannedStep[]> {
+  const { access, address, docker, hostname, job, mac, place, setup, start, vmid } = container;
   const guest = { node: place.node.name, type: 'lxc', vmid, name: hostname } as const;
-  const made: NewGuest = { ...guest, cluster: context.reader.name, mac: mac ?? '', ip: address.ip };
-  const extra = insideSteps(docker, setup, people, made);
-  await nodesAgree([...extra.before, ...extra.after], context, what);
-  const params = parameters(hostname, place, { ...numbered, mac }, size, { tags, protection }, context);
-  const create = createCtStep(place.node.name, vmid, hostname, params);
-  const { download, template } = place;
-  return [
-    ...(download ? [downloadTemplateStep(place.node.name, template.storage, download)] : []),
-    { ...create, byHand: [...unlockHint(made, context), ...(create.byHand ?? [])] },
-    ...extra.before,
-    ...(start ? [startStep(guest, { undo: true })] : []),
-    ...(job ? [addReplicationStep(job.id, job.target, job.schedule, `Replicating to ${job.target}`)] : []),
-    ...extra.after,
-  ];
+  const newGuest: NewGuest = { ...guest, cluster: context.reader.name, mac: mac ?? '', ip: address.ip };
+  const { beforeStart, afterStart } = insideSteps(docker, setup, access, newGuest);
+  await nodesAgree([...beforeStart, ...afterStart], context, what);
+  const create = createCtStep(guest.node, vmid, hostname, createParameters(container, context));
+  const steps: PlannedStep[] = [];
+  if (place.download) steps.push(downloadTemplateStep(guest.node, place.template.storage, place.download));
+  steps.push({ ...create, byHand: [...unlockHint(newGuest, context), ...(create.byHand ?? [])] });
+  steps.push(...beforeStart);
+  if (start) steps.push(startStep(guest, { undo: true }));
+  if (job) steps.push(addReplicationStep(job.id, job.target, job.schedule, `Replicating to ${job.target}`));
+  return [...steps, ...afterStart];
 }
 
-async function plan(wanted: Wanted, context: PlanContext<CreateIntent>): Promise<PlanBody<CreateIntent>> {
+async function plan(wanted: CreateRequest, context: PlanContext<CreateIntent>): Promise<PlanBody<CreateIntent>> {
   const { reader, defaults } = context;
   const { hostname } = wanted;
   const what = `${hostname} was not created`;
   await freeHostname(hostname, context, what);
-  const chosen = await choose(wanted, context, what);
-  const { job, numbered, people, place, size, tags } = chosen;
-  const { vmid, address } = numbered;
+  const container = await resolveContainer(wanted, context, what);
+  const { access, address, job, place, tags, vmid } = container;
   const node = place.node.name;
   const pool = defaults.ct.pool ? { pool: defaults.ct.pool } : {};
-  const steps = await stepsOf(chosen, context, what);
+  const steps = await creationSteps(container, context, what);
   const backup = await backupOf(wanted.backup, { vmid, node, ...pool }, context, what);
+  const reserves = [
+    `vmid/${reader.name}/${vmid}`,
+    `address/${reader.name}/${address.ip}`,
+    `hostname/${reader.name}/${hostname}`,
+  ];
+  if (job) reserves.push(`replication/${reader.name}/${job.id}`);
+  // Nobody gets access here while another run removes all of theirs.
+  const personLocks = (access?.people ?? []).map(({ id }) => `link/${id}`);
   return {
     refusal: what,
     target: {
@@ -154,37 +183,26 @@ async function plan(wanted: Wanted, context: PlanContext<CreateIntent>): Promise
       vmid,
       tags,
       ...pool,
-      protected: chosen.protection,
+      protected: container.protection,
     },
     title: `Create CT ${vmid} ${hostname} on ${node}`,
-    intent: { ...intentOf(chosen, context), ...backup.intent },
+    intent: { ...createIntent(container, context), ...backup.intent },
     guards: [
       ...place.guards,
       { code: `vmid-free:${vmid}`, says: `the number ${vmid} is free` },
       { code: `hostname-free:${hostname}`, says: `the name ${hostname} is free` },
       { code: `address-free:${address.ip}`, says: `no guest has ${address.ip}` },
     ],
-    observations: [
-      ...observations(place),
-      ...(job?.unchecked ? [{ label: 'Token rights', value: job.unchecked }] : []),
-    ],
-    risks: [...risks(numbered, chosen.unread, context), ...tooMuch(size.memory, place.node), ...(people?.risks ?? [])],
+    observations: creationFacts(container),
+    risks: [...addressRisks(container, context), ...memoryRisks(container), ...(access?.risks ?? [])],
     steps: [...steps, ...backup.steps],
-    reserves: [
-      `vmid/${reader.name}/${vmid}`,
-      `address/${reader.name}/${address.ip}`,
-      `hostname/${reader.name}/${hostname}`,
-      ...(job ? [`replication/${reader.name}/${job.id}`] : []),
-    ],
-    // Nobody gets access here while another run removes all of theirs.
-    locks: [`guest/${reader.name}/${vmid}`, ...(people?.people ?? []).map(({ id }) => `link/${id}`)],
+    reserves,
+    locks: [`guest/${reader.name}/${vmid}`, ...personLocks],
   };
 }
 
-/** Everything that people approve. */
-function intentOf(chosen: Chosen, { defaults: { ct }, zone }: PlanContext): CreateIntent {
-  const { docker, hostname, job, mac, numbered, people, place, setup, size, start, tags } = chosen;
-  const { address, vmid } = numbered;
+function createIntent(container: ResolvedContainer, { defaults: { ct }, zone }: PlanContext): CreateIntent {
+  const { access, address, cores, docker, hostname, job, mac, memoryMiB, place, setup, start, tags, vmid } = container;
   return {
     node: place.node.name,
     vmid,
@@ -198,12 +216,12 @@ function intentOf(chosen: Chosen, { defaults: { ct }, zone }: PlanContext): Crea
     ...(place.download ? { downloadFrom: place.download.from } : {}),
     storage: place.storage.id,
     diskGiB: place.disk,
-    cores: size.cores,
-    memoryMiB: size.memory,
+    cores,
+    memoryMiB,
     swapMiB: ct.swap,
     unprivileged: ct.unprivileged,
     onboot: ct.onboot,
-    protection: chosen.protection,
+    protection: container.protection,
     tags,
     pool: ct.pool ?? null,
     start,
@@ -211,44 +229,41 @@ function intentOf(chosen: Chosen, { defaults: { ct }, zone }: PlanContext): Crea
     replicationJob: job?.id ?? null,
     schedule: job?.schedule ?? null,
     mac: mac ?? null,
-    access: people ? newcomersIntent(people) : null,
+    access: access ? newcomersIntent(access) : null,
     zone,
     docker,
     setup: setup ? setupIntent(setup) : null,
   };
 }
 
-/** What Proxmox is sent. No password: people log in with SSH keys. It takes switches as 1 and 0 only. */
-function parameters(
-  hostname: string,
-  place: Place,
-  { address, mac }: Numbered & { readonly mac: string | undefined },
-  size: { readonly cores: number; readonly memory: number },
-  { protection, tags }: Pick<Chosen, 'protection' | 'tags'>,
-  { defaults, asker }: PlanContext,
-): Call['params'] {
+/** No password is sent, since people log in with SSH keys. Proxmox takes switches as 1 and 0 only. */
+function createParameters(container: ResolvedContainer, { defaults, asker }: PlanContext): Call['params'] {
+  const { address, cores, hostname, mac, memoryMiB, place, protection, tags } = container;
   const { ct } = defaults;
-  return {
+  let net0 = `name=eth0,bridge=${place.bridge},ip=${address.cidr},gw=${ct.gateway}`;
+  if (mac) net0 += `,hwaddr=${mac}`;
+  const params: Record<string, string | number> = {
     hostname,
     ostemplate: place.template.volid,
     rootfs: `${place.storage.id}:${place.disk}`,
-    cores: size.cores,
-    memory: size.memory,
+    cores,
+    memory: memoryMiB,
     swap: ct.swap,
-    net0: `name=eth0,bridge=${place.bridge},ip=${address.cidr},gw=${ct.gateway}${mac ? `,hwaddr=${mac}` : ''}`,
-    ...(ct.nameserver ? { nameserver: ct.nameserver } : {}),
-    ...(ct.searchdomain ? { searchdomain: ct.searchdomain } : {}),
-    unprivileged: ct.unprivileged ? 1 : 0,
-    onboot: ct.onboot ? 1 : 0,
-    protection: protection ? 1 : 0,
-    ...(tags.length > 0 ? { tags: tags.join(';') } : {}),
-    ...(ct.pool ? { pool: ct.pool } : {}),
-    description: `Made for ${asker.id} by Bascule\n${MARKER}`,
-    start: 0,
+    net0,
   };
+  if (ct.nameserver) params['nameserver'] = ct.nameserver;
+  if (ct.searchdomain) params['searchdomain'] = ct.searchdomain;
+  params['unprivileged'] = ct.unprivileged ? 1 : 0;
+  params['onboot'] = ct.onboot ? 1 : 0;
+  params['protection'] = protection ? 1 : 0;
+  if (tags.length > 0) params['tags'] = tags.join(';');
+  if (ct.pool) params['pool'] = ct.pool;
+  return { ...params, description: `Made for ${asker.id} by Bascule\n${MARKER}`, start: 0 };
 }
 
-async function planJob(vmid: number, target: string, context: PlanContext, what: string) {
+type PlannedJob = Awaited<ReturnType<typeof planReplicationJob>>;
+
+async function planReplicationJob(vmid: number, target: string, context: PlanContext, what: string) {
   const { defaults, reader, everything, reserved } = context;
   const schedule = readSchedule(defaults.ct.replicateSchedule);
   if ('problem' in schedule) {
@@ -268,34 +283,34 @@ async function planJob(vmid: number, target: string, context: PlanContext, what:
   };
 }
 
-function risks({ address }: Numbered, unread: readonly string[], { defaults }: PlanContext): readonly Risk[] {
+function addressRisks({ address, unreadNodes }: ResolvedContainer, { defaults }: PlanContext): readonly Risk[] {
   const { gateway } = defaults.ct;
-  return [
-    ...(inside(address, gateway)
-      ? []
-      : [
-          {
-            code: 'gateway-outside',
-            says: `Gateway ${gateway} is outside ${address.cidr}: it works only where the network routes it on-link.`,
-          },
-        ]),
-    ...unread.map((node) => ({
-      code: `addresses-unread:${node}`,
-      says: `${node} is unreachable: one of its guests may already use ${address.ip}.`,
-    })),
-  ];
+  const risks: Risk[] = [];
+  if (!inside(address, gateway)) {
+    const says = `Gateway ${gateway} is outside ${address.cidr}: it works only where the network routes it on-link.`;
+    risks.push({ code: 'gateway-outside', says });
+  }
+  for (const node of unreadNodes) {
+    const says = `${node} is unreachable: one of its guests may already use ${address.ip}.`;
+    risks.push({ code: `addresses-unread:${node}`, says });
+  }
+  return risks;
 }
 
-/** Proxmox makes it all the same; what it then takes, the other guests of the node lose. */
-function tooMuch(mebibyte: number, { name, memoryTotal }: Place['node']): readonly Risk[] {
-  if (memoryTotal === undefined || mebibyte * 1024 ** 2 <= memoryTotal) return [];
-  const says = `It may take ${mebibytes(mebibyte)} of memory, and ${name} has ${size(memoryTotal)}.`;
+/** Proxmox creates a container with more memory than its node has. What it then takes, the other guests lose. */
+function memoryRisks({ memoryMiB, place }: ResolvedContainer): readonly Risk[] {
+  const { name, memoryTotal } = place.node;
+  if (memoryTotal === undefined || memoryMiB * 1024 ** 2 <= memoryTotal) return [];
+  const says = `It may take ${mebibytes(memoryMiB)} of memory, and ${name} has ${size(memoryTotal)}.`;
   return [{ code: 'more-memory-than-node', says }];
 }
 
-function observations({ node, storage }: Place): Plan['observations'] {
-  return [
-    { label: `Free on ${storage.id}`, value: storage.free === undefined ? 'unknown' : size(storage.free) },
+function creationFacts({ job, place: { node, storage } }: ResolvedContainer): Plan['observations'] {
+  const free = storage.free === undefined ? 'unknown' : size(storage.free);
+  const facts = [
+    { label: `Free on ${storage.id}`, value: free },
     { label: `Memory of ${node.name}`, value: `${usedOf(node.memoryUsed, node.memoryTotal)} used` },
   ];
+  if (job?.unchecked) facts.push({ label: 'Token rights', value: job.unchecked });
+  return facts;
 }

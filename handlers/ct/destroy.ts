@@ -1,21 +1,25 @@
+import type { Fact } from '../../src/core/card.ts';
 import type { Backup, Guest, GuestDetail, Node, ReplicationJob, Volume } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Plan, Risk } from '../../src/core/plan.ts';
+import type { Plan, PlannedStep, Risk } from '../../src/core/plan.ts';
 import { deleteReplicaStep, destroyStep, guestLabel } from '../../src/core/pve/operations.ts';
+import type { RunRecord } from '../../src/core/request.ts';
 import { begun } from '../../src/core/slices.ts';
 import { span } from '../../src/core/text/format.ts';
+import { HOUR, toSeconds } from '../../src/core/time-units.ts';
+import { type Attempt, answerOf, attempt, describe } from '../parts/attempt.ts';
 import { newestGood, notBackedUp } from '../parts/backups.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
-import { attempt, backupText, describe } from '../parts/guests.ts';
+import { backupText } from '../parts/guests.ts';
 import { confirm, ct, oneOf, optional } from '../parts/options.ts';
 import { deletedWith } from '../parts/own-disks.ts';
 import { onGuests, replicateIfReplicated } from '../parts/privileges.ts';
 import { haServiceOf } from '../parts/risks.ts';
 import { publishedFact } from '../proxy/parts/published.ts';
 
-const replicas = oneOf(['delete', 'leave'], {
+const replicasOption = oneOf(['delete', 'leave'], {
   summary: 'What becomes of its replicas on other nodes; default: delete',
   example: 'replicas:leave',
 });
@@ -24,7 +28,7 @@ type DestroyIntent = {
   readonly node: string;
   readonly vmid: number;
   readonly volumes: readonly string[];
-  /** Its replication jobs. */
+  /** The ids of its replication jobs, which are removed with it. */
   readonly purges: readonly string[];
   /** The nodes on which a replica stays. */
   readonly leaves?: readonly string[];
@@ -36,7 +40,7 @@ export const ctDestroy = defineCommand({
   name: 'ct destroy',
   summary: 'Destroy a stopped container with its disks; this cannot be undone',
   examples: ['ct destroy 103', 'ct destroy 103 reason:"moved to 104"'],
-  options: { vmid: ct, confirm: optional(confirm), replicas: optional(replicas) },
+  options: { vmid: ct, confirm: optional(confirm), replicas: optional(replicasOption) },
   positional: ['vmid'],
   action: 'ct.destroy',
   aliases: ['pct destroy {vmid}'],
@@ -45,68 +49,81 @@ export const ctDestroy = defineCommand({
   version: 1,
   plan,
   preview: (plan) => previewCard(plan, ['Deletes its disks. Only a backup can bring it back.']),
-  result: (plan: Plan<DestroyIntent>, run) =>
-    resultCard(`CT ${plan.target.id} ${plan.target.name} is destroyed`, run, [
-      plan.intent.backupsStay
-        ? `Its backups stay. As long as there are any, new guests pass over the number ${plan.target.id}.`
-        : `The number ${plan.target.id} is free again.`,
-      ...leftovers(plan),
-    ]),
+  result,
 });
 
-/** What stays by the approved plan. Another guest may use such a disk, so `storage space` says whether it can go. */
-function leftovers({ intent: { leaves = [], vmid, volumes } }: Plan<DestroyIntent>): readonly string[] {
+function result(plan: Plan<DestroyIntent>, run: RunRecord) {
+  const { id, name } = plan.target;
+  let aboutVmid = `The number ${id} is free again.`;
+  if (plan.intent.backupsStay)
+    aboutVmid = `Its backups stay. As long as there are any, new guests pass over the number ${id}.`;
+  return resultCard(`CT ${id} ${name} is destroyed`, run, [aboutVmid, ...leftReplicaLines(plan)]);
+}
+
+/** Another guest may use the disk of a replica that was left, so `storage space` says whether it can go. */
+function leftReplicaLines({ intent: { leaves = [], vmid, volumes } }: Plan<DestroyIntent>): readonly string[] {
   if (leaves.length === 0) return [];
   const [storage] = volumes.flatMap((volid) => /^([^:/]+):/.exec(volid)?.[1] ?? []);
+  let command = `{root}storage space node:${leaves[0] ?? 'NODE'}`;
+  if (storage) command += ` storage:${storage}`;
   return [
     `Its replica is still on ${leaves.join(' and ')}, in the way of a new replicated ${vmid}.`,
-    `Next, to delete it: {root}storage space node:${leaves[0] ?? 'NODE'}${storage ? ` storage:${storage}` : ''}`,
+    `Next, to delete it: ${command}`,
   ];
 }
 
-interface Wanted {
+interface DestroyRequest {
   readonly vmid: string;
   readonly confirm?: number;
   readonly replicas?: 'delete' | 'leave';
 }
 
 async function plan(
-  { vmid, confirm: typed, replicas }: Wanted,
+  { vmid, confirm: confirmedVmid, replicas }: DestroyRequest,
   context: PlanContext<DestroyIntent>,
 ): Promise<PlanBody<DestroyIntent>> {
   const { reader } = context;
   const guest = await reader.findGuest(vmid, 'lxc');
   const label = guestLabel(guest);
   const what = `${label} was not destroyed`;
-  if (typed !== undefined && typed !== guest.vmid) {
+  if (confirmedVmid !== undefined && confirmedVmid !== guest.vmid) {
     fail('bad-input', {
       what,
-      why: `confirm:${typed} is not its number`,
+      why: `confirm:${confirmedVmid} is not its number`,
       next: `type its number again: confirm:${guest.vmid}`,
     });
   }
   await reachable(guest, context, what);
-  // The lists of its backups and disks begin with these.
+  // Listing its backups and its disks needs the storages, so they are asked for early.
   begun(reader.storages(guest.node));
   const detail = await reader.guestDetail(guest);
-  mayGo(detail, context, what);
-  const [service, jobs, nodes, backups, disks] = await Promise.all([
+  assertStoppedAndUnprotected(detail, context, what);
+  const [service, jobs, nodes, backups, strays] = await Promise.all([
     haServiceOf(context, guest),
     reader.replicationJobs(),
     context.everything.nodes(),
     attempt(() => reader.backups(guest)),
-    disksOf(guest, detail, context),
+    findStrayDisks(guest, detail, context),
   ]);
-  const own = jobs.filter((job) => job.guest === guest.vmid).toSorted((a, b) => a.id.localeCompare(b.id, 'en'));
-  const leaves = replicas === 'leave';
-  const leave = `{root}ct destroy vmid:${guest.vmid} replicas:leave destroys it and leaves that replica`;
-  if (!leaves) replicasReachable(own, nodes, what, leave);
-  const now = context.clock.now() / 1000;
+  const ownJobs = jobs.filter((job) => job.guest === guest.vmid).toSorted((a, b) => a.id.localeCompare(b.id, 'en'));
+  const leavesReplicas = replicas === 'leave';
+  const leaveHint = `{root}ct destroy vmid:${guest.vmid} replicas:leave destroys it and leaves that replica`;
+  if (!leavesReplicas) assertReplicasReachable(ownJobs, nodes, what, leaveHint);
+  const now = toSeconds(context.clock.now());
   const identity = detail.mac ?? '';
-  // Only the result tells of it, so a first backup meanwhile asks for no new approval.
-  const backupsStay = context.previous
-    ? context.previous.intent.backupsStay
-    : 'failed' in backups || backups.value.length > 0;
+  let backupsStay = 'failed' in backups || backups.value.length > 0;
+  // Only the result shows this, so a first backup meanwhile asks for no new approval.
+  if (context.previous) backupsStay = context.previous.intent.backupsStay === true;
+  const risks: Risk[] = [];
+  if (service) risks.push({ code: 'ha-managed', says: 'It is removed from HA as well.' });
+  risks.push(
+    ...replicaRisks(ownJobs, leavesReplicas),
+    ...notInBackupRisks(detail),
+    ...backupAgeRisks(answerOf(backups), now),
+  );
+  const steps: PlannedStep[] = [];
+  if (!leavesReplicas) steps.push(...ownJobs.map((job) => deleteReplicaStep(job, leaveHint)));
+  steps.push(destroyStep(guest, identity, strays.deleted.length > 0));
   return {
     refusal: what,
     target: guestTarget(guest, { identity, protected: detail.protection }),
@@ -114,9 +131,9 @@ async function plan(
     intent: {
       node: guest.node,
       vmid: guest.vmid,
-      volumes: [...detail.volumes.map((volume) => volume.volid), ...disks.deleted].sort(),
-      purges: own.map((job) => job.id),
-      leaves: leaves ? own.map((job) => job.target) : [],
+      volumes: [...detail.volumes.map((volume) => volume.volid), ...strays.deleted].sort(),
+      purges: ownJobs.map((job) => job.id),
+      leaves: leavesReplicas ? ownJobs.map((job) => job.target) : [],
       ...(backupsStay ? { backupsStay: true } : {}),
     },
     guards: [
@@ -124,37 +141,19 @@ async function plan(
       { code: 'unprotected', says: 'its protection is off' },
     ],
     observations: [
-      {
-        label: 'Disks',
-        value: [...deletedWith(detail).map(diskText), ...disks.deleted].join(', ') || 'none',
-      },
-      ...(disks.kept.length > 0
-        ? [{ label: 'NOT deleted', value: `${disks.kept.join(', ')}: not in its configuration` }]
-        : []),
-      ...foreignDisks(detail),
-      // Where there is none, the risk says so already.
-      ...('value' in backups && backups.value.length === 0
-        ? []
-        : [{ label: 'Last successful backup', value: describe(backups, (all) => backupText(all, now)) }]),
+      ...diskFacts(detail, strays),
+      ...backupFacts(backups, now),
       { label: 'Network card', value: detail.mac ?? 'none' },
       ...(await publishedFact(guest, context)),
     ],
-    risks: [
-      ...(service ? [{ code: 'ha-managed', says: 'It is removed from HA as well.' }] : []),
-      ...replicated(own, leaves),
-      ...onlyCopy(detail),
-      ...noBackup('value' in backups ? backups.value : undefined, now),
-    ],
-    steps: [
-      ...(leaves ? [] : own.map((job) => deleteReplicaStep(job, leave))),
-      destroyStep(guest, identity, disks.deleted.length > 0),
-    ],
+    risks,
+    steps,
     reserves: [],
     locks: [`guest/${reader.name}/${guest.vmid}`],
   };
 }
 
-function mayGo(detail: GuestDetail, context: PlanContext, what: string): void {
+function assertStoppedAndUnprotected(detail: GuestDetail, context: PlanContext, what: string): void {
   if (detail.status !== 'stopped') {
     fail('conflict', {
       what,
@@ -171,65 +170,87 @@ function mayGo(detail: GuestDetail, context: PlanContext, what: string): void {
   }
 }
 
-function foreignDisks(detail: GuestDetail): Plan['observations'] {
+function diskFacts(detail: GuestDetail, strays: StrayDisks): readonly Fact[] {
   const deleted = deletedWith(detail);
-  const kept = detail.volumes.filter((volume) => volume.storage !== undefined && !deleted.includes(volume));
-  return kept.map(({ key, volid }) => ({ label: `${key} is NOT deleted`, value: `${volid} has another number` }));
+  const facts = [{ label: 'Disks', value: [...deleted.map(diskText), ...strays.deleted].join(', ') || 'none' }];
+  if (strays.kept.length > 0)
+    facts.push({ label: 'NOT deleted', value: `${strays.kept.join(', ')}: not in its configuration` });
+  const foreign = detail.volumes.filter((volume) => volume.storage !== undefined && !deleted.includes(volume));
+  for (const { key, volid } of foreign)
+    facts.push({ label: `${key} is NOT deleted`, value: `${volid} has another number` });
+  return facts;
 }
 
-const diskText = ({ key, volid, size }: Volume): string =>
-  `${volid}${size ? ` (${size})` : ''}${key.startsWith('unused') ? ', unused' : ''}`;
+function diskText({ key, volid, size }: Volume): string {
+  let text = volid;
+  if (size) text += ` (${size})`;
+  if (key.startsWith('unused')) text += ', unused';
+  return text;
+}
+
+function backupFacts(backups: Attempt<readonly Backup[]>, now: number): readonly Fact[] {
+  // Where there is no backup, a risk says so already.
+  if ('value' in backups && backups.value.length === 0) return [];
+  return [{ label: 'Last successful backup', value: describe(backups, (all) => backupText(all, now)) }];
+}
+
+/** Disks that have the guest's vmid in their name, but that its configuration does not name. */
+interface StrayDisks {
+  readonly deleted: readonly string[];
+  readonly kept: readonly string[];
+}
 
 /**
- * Disks with its number that its configuration does not name. They may hold somebody's data, so they stay; but a create
- * that was cut off has left a configuration without any disk, and what it had made goes with it.
+ * Stray disks may hold somebody's data, so they stay. But a create that was cut off has left a configuration without
+ * any disk, and what it had made goes with it.
  */
-async function disksOf(
-  guest: Guest,
-  { volumes }: GuestDetail,
-  { reader }: PlanContext,
-): Promise<{ readonly deleted: readonly string[]; readonly kept: readonly string[] }> {
-  const found = await attempt(() => reader.disksOf(guest));
-  const strays = 'value' in found ? found.value.filter((disk) => !volumes.some(({ volid }) => volid === disk)) : [];
-  return volumes.length === 0 ? { deleted: strays, kept: [] } : { deleted: [], kept: strays };
+async function findStrayDisks(guest: Guest, { volumes }: GuestDetail, { reader }: PlanContext): Promise<StrayDisks> {
+  const disks = answerOf(await attempt(() => reader.disksOf(guest))) ?? [];
+  const strays = disks.filter((disk) => !volumes.some(({ volid }) => volid === disk));
+  if (volumes.length === 0) return { deleted: strays, kept: [] };
+  return { deleted: [], kept: strays };
 }
 
 /** A node that is off deletes nothing, and the run would wait for it in vain. */
-function replicasReachable(jobs: readonly ReplicationJob[], nodes: readonly Node[], what: string, leave: string): void {
-  const off = jobs.find(({ target }) => nodes.some((node) => node.name === target && !node.online));
-  if (!off) return;
+function assertReplicasReachable(
+  jobs: readonly ReplicationJob[],
+  nodes: readonly Node[],
+  what: string,
+  leaveHint: string,
+): void {
+  const unreachableJob = jobs.find(({ target }) => nodes.some((node) => node.name === target && !node.online));
+  if (!unreachableJob) return;
   fail('unavailable', {
     what,
-    why: `Its replica on ${off.target} cannot be deleted now: ${off.target} is unreachable`,
-    next: `wait until ${off.target} is back, or: ${leave}`,
+    why: `Its replica on ${unreachableJob.target} cannot be deleted now: ${unreachableJob.target} is unreachable`,
+    next: `wait until ${unreachableJob.target} is back, or: ${leaveHint}`,
   });
 }
 
-function replicated(jobs: readonly ReplicationJob[], leaves: boolean): readonly Risk[] {
+function replicaRisks(jobs: readonly ReplicationJob[], leavesReplicas: boolean): readonly Risk[] {
   if (jobs.length === 0) return [];
   const targets = [...new Set(jobs.map((job) => job.target))].join(' and ');
-  if (leaves) return [{ code: 'replica-stays', says: `Its replica on ${targets} stays: delete it by hand.` }];
+  if (leavesReplicas) return [{ code: 'replica-stays', says: `Its replica on ${targets} stays: delete it by hand.` }];
   return [{ code: 'replicated', says: `Its replica on ${targets} is deleted first, which takes a few minutes.` }];
 }
 
-/** What no backup brings back. */
-function onlyCopy(detail: GuestDetail): readonly Risk[] {
+function notInBackupRisks(detail: GuestDetail): readonly Risk[] {
   const disks = notBackedUp(deletedWith(detail));
   if (disks.length === 0) return [];
   return [{ code: 'not-in-backup', says: `Backups leave out ${disks.join(', ')}: that data is lost.` }];
 }
 
-/** Nightly backups with two hours of grace. */
-const RECENT_SECONDS = 26 * 3600;
+/** A backup counts as recent for one night and two hours of grace. */
+const RECENT_SECONDS = 26 * HOUR;
 
-/** `undefined`: the backups could not be read. */
-function noBackup(backups: readonly Backup[] | undefined, now: number): readonly Risk[] {
-  const newest = backups && newestGood(backups);
-  if (newest && now - newest.at <= RECENT_SECONDS) return [];
-  const says = newest
-    ? `The last successful backup is ${span(now - newest.at)} old.`
-    : backups
-      ? `NO ${backups.length > 0 ? 'usable ' : ''}backup was found.`
-      : 'Whether there is a backup is unknown.';
-  return [{ code: 'no-recent-backup', says }];
+/** `backups` is undefined where they could not be read. */
+function backupAgeRisks(backups: readonly Backup[] | undefined, now: number): readonly Risk[] {
+  const code = 'no-recent-backup';
+  if (!backups) return [{ code, says: 'Whether there is a backup is unknown.' }];
+  if (backups.length === 0) return [{ code, says: 'NO backup was found.' }];
+  const newest = newestGood(backups);
+  if (!newest) return [{ code, says: 'NO usable backup was found.' }];
+  const age = now - newest.at;
+  if (age <= RECENT_SECONDS) return [];
+  return [{ code, says: `The last successful backup is ${span(age)} old.` }];
 }

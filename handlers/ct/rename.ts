@@ -42,15 +42,22 @@ async function plan(wanted: string, hostname: string, context: PlanContext): Pro
   await reachable(guest, context, what);
   await freeHostname(hostname, context, what, vmid);
   const { mac, protection } = await reader.guestDetail(guest);
-  const call = (name: string): Call => ({
+  const setHostname = (name: string): Call => ({
     method: 'PUT',
     path: apiPath('nodes', node, 'lxc', vmid, 'config'),
     params: { hostname: name },
   });
-  const probe = (value: string): Probe => ({ kind: 'guest-config', node, type: 'lxc', vmid, key: 'hostname', value });
+  const hasHostname = (value: string): Probe => ({
+    kind: 'guest-config',
+    node,
+    type: 'lxc',
+    vmid,
+    key: 'hostname',
+    value,
+  });
   return {
     refusal: what,
-    target: guestTarget(guest, { ...(mac ? { identity: mac } : {}), protected: protection }),
+    target: guestTarget(guest, { identity: mac, protected: protection }),
     title: `Rename ${vmid} ${name} to ${hostname}`,
     intent: { node, vmid, from: name, hostname },
     guards: [],
@@ -60,11 +67,18 @@ async function plan(wanted: string, hostname: string, context: PlanContext): Pro
       {
         name: 'rename',
         says: `Renaming ${vmid} ${name} to ${hostname}`,
-        call: call(hostname),
-        probe: probe(hostname),
+        call: setHostname(hostname),
+        probe: hasHostname(hostname),
         // The value is absolute, so a repeat changes nothing.
         repeat: 'refused',
-        undo: [{ says: `Renaming ${vmid} back to ${name}`, call: call(name), probe: probe(name), needsMarker: false }],
+        undo: [
+          {
+            says: `Renaming ${vmid} back to ${name}`,
+            call: setHostname(name),
+            probe: hasHostname(name),
+            needsMarker: false,
+          },
+        ],
       },
     ],
     reserves: [`hostname/${reader.name}/${hostname}`],

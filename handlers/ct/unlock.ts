@@ -1,7 +1,7 @@
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { MARKER } from '../../src/core/plan.ts';
+import { MARKER, type NodeCall } from '../../src/core/plan.ts';
 import { nodeStep } from '../../src/core/pve/node-operations.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
@@ -43,63 +43,66 @@ export const ctUnlock = defineCommand({
 
 async function plan(wanted: string, context: PlanContext): Promise<PlanBody<UnlockIntent>> {
   const { reader, nodes } = context;
-  const found = await reader.findGuest(wanted, 'lxc');
-  const label = guestLabel(found);
+  const guest = await reader.findGuest(wanted, 'lxc');
+  const label = guestLabel(guest);
   const what = `${label} was not unlocked`;
-  await reachable(found, context, what);
-  lockedByCreate(found, what);
-  withAccess(found, context, what);
-  const made = await makerOf(found, context, what);
-  const call = {
-    cluster: reader.name,
-    node: found.node,
-    verb: 'ct.unlock',
-    args: {
-      vmid: found.vmid,
-      marker: MARKER.replace('{run}', made.request.id),
-      ...(made.upid === undefined ? {} : { upid: made.upid }),
-    },
+  await reachable(guest, context, what);
+  assertLockedByCreate(guest, what);
+  assertSshAccess(guest, context, what);
+  const creation = await findInterruptedCreate(guest, context, what);
+  const args: Record<string, string | number> = {
+    vmid: guest.vmid,
+    marker: MARKER.replace('{run}', creation.request.id),
   };
-  // The node looks for running tasks and at the evidence, and throws what it would refuse.
+  if (creation.upid !== undefined) args['upid'] = creation.upid;
+  const call: NodeCall = { cluster: reader.name, node: guest.node, verb: 'ct.unlock', args };
+  // The node checks for running tasks and for proof that this run made the container, and throws what it would refuse.
   await nodes.dryRun(call);
   return {
     refusal: what,
-    target: guestTarget(found),
-    title: `Unlock ${label} on ${found.node}`,
-    intent: { node: found.node, vmid: found.vmid, lock: 'create', run: made.request.id, upid: made.upid ?? null },
+    target: guestTarget(guest),
+    title: `Unlock ${label} on ${guest.node}`,
+    intent: {
+      node: guest.node,
+      vmid: guest.vmid,
+      lock: 'create',
+      run: creation.request.id,
+      upid: creation.upid ?? null,
+    },
     guards: [
       { code: 'locked:create', says: 'its lock is that of a create' },
-      { code: `killed:${made.request.id}`, says: `run ${made.request.id} made it, and has ended` },
+      { code: `killed:${creation.request.id}`, says: `run ${creation.request.id} made it, and has ended` },
     ],
     observations: [
-      { label: 'Created by', value: `run ${made.request.id} for ${made.request.requester}` },
-      { label: 'When', value: dateTime(made.request.startedAt ?? made.request.createdAt, context.zone) },
-      { label: 'How it ended', value: made.request.note || made.request.state },
-      { label: 'Task', value: made.upid ?? 'unknown: its answer was lost' },
+      { label: 'Created by', value: `run ${creation.request.id} for ${creation.request.requester}` },
+      { label: 'When', value: dateTime(creation.request.startedAt ?? creation.request.createdAt, context.zone) },
+      { label: 'How it ended', value: creation.request.note || creation.request.state },
+      { label: 'Task', value: creation.upid ?? 'unknown: its answer was lost' },
     ],
     risks: [],
     steps: [
       nodeStep(call, {
         name: 'unlock',
         says: `Unlocking ${label}`,
-        byHand: [`ssh root@${found.node} pct config ${found.vmid}`, `ssh root@${found.node} pct unlock ${found.vmid}`],
+        byHand: [`ssh root@${guest.node} pct config ${guest.vmid}`, `ssh root@${guest.node} pct unlock ${guest.vmid}`],
       }),
     ],
     reserves: [],
-    locks: [`guest/${reader.name}/${found.vmid}`],
+    locks: [`guest/${reader.name}/${guest.vmid}`],
   };
 }
 
-function lockedByCreate({ lock, node, vmid }: Guest, what: string): void {
+function assertLockedByCreate({ lock, node, vmid }: Guest, what: string): void {
   if (lock === 'create') return;
+  if (!lock) fail('conflict', { what, why: 'It is not locked', next: 'nothing to do' });
   fail('conflict', {
     what,
-    why: lock ? `Its lock is "${lock}", not that of a create` : 'It is not locked',
-    next: lock ? `if no task still uses it, on ${node}: pct unlock ${vmid}` : 'nothing to do',
+    why: `Its lock is "${lock}", not that of a create`,
+    next: `if no task still uses it, on ${node}: pct unlock ${vmid}`,
   });
 }
 
-function withAccess({ node, vmid }: Guest, { nodes }: PlanContext, what: string): void {
+function assertSshAccess({ node, vmid }: Guest, { nodes }: PlanContext, what: string): void {
   if (nodes.has(node)) return;
   fail('unavailable', {
     what,
@@ -108,19 +111,23 @@ function withAccess({ node, vmid }: Guest, { nodes }: PlanContext, what: string)
   });
 }
 
-interface Maker {
+interface InterruptedCreate {
   readonly request: RequestRecord;
   readonly upid?: string;
 }
 
-/** The newest request that made this number and did not end well. */
-async function makerOf(guest: Guest, { records, reader, root }: PlanContext, what: string): Promise<Maker> {
+/** Finds the newest request that created this vmid and did not succeed. */
+async function findInterruptedCreate(
+  guest: Guest,
+  { records, reader, root }: PlanContext,
+  what: string,
+): Promise<InterruptedCreate> {
   const requests = await records.requests({ states: ['failed', 'in-doubt', 'running', 'undoing'], limit: 500 });
-  const own = requests.filter(
+  const creates = requests.filter(
     ({ cluster, command, plan, startedAt }) =>
       cluster === reader.name && command === 'ct create' && plan.target.vmid === guest.vmid && startedAt !== undefined,
   );
-  const request = own.toSorted((a, b) => (b.startedAt ?? 0) - (a.startedAt ?? 0))[0];
+  const request = creates.toSorted((a, b) => (b.startedAt ?? 0) - (a.startedAt ?? 0))[0];
   if (!request) {
     return fail('forbidden', {
       what,
@@ -139,5 +146,5 @@ async function makerOf(guest: Guest, { records, reader, root }: PlanContext, wha
   const { steps } = await records.run(request.id);
   const create = request.plan.steps.find(({ probe }) => probe.kind === 'ct-created');
   const upid = steps.find(({ name }) => name === create?.name)?.upid;
-  return { request, ...(upid === undefined ? {} : { upid }) };
+  return { request, upid };
 }

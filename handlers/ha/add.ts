@@ -3,6 +3,7 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import type { PlannedStep, Risk } from '../../src/core/plan.ts';
 import { scheduleText } from '../../src/core/pve/calendar-event.ts';
+import type { HaSettings } from '../../src/core/pve/ha-operations.ts';
 import { addToHa, haStep, removeFromHa } from '../../src/core/pve/ha-operations.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
@@ -33,11 +34,10 @@ export const haAdd = defineCommand({
   risk: 'disruptive',
   version: 1,
   plan,
-  preview: (plan) =>
-    previewCard(plan, [
-      `It stays ${plan.intent.state === 'stopped' ? 'stopped' : 'as it is, without a restart'}.`,
-      `HA may run it on: ${plan.intent.home}.`,
-    ]),
+  preview: (plan) => {
+    const stays = plan.intent.state === 'stopped' ? 'stopped' : 'as it is, without a restart';
+    return previewCard(plan, [`It stays ${stays}.`, `HA may run it on: ${plan.intent.home}.`]);
+  },
   result: (plan, run) =>
     resultCard(`Under HA: ${plan.target.id} ${plan.target.name}`, run, [
       ...plan.observations.slice(0, 1).map(({ label, value }) => `${label}: ${value}.`),
@@ -45,12 +45,12 @@ export const haAdd = defineCommand({
     ]),
 });
 
-interface Wanted extends HomeWish {
+interface HaAddRequest extends HomeWish {
   readonly vmid: string;
 }
 
-async function plan({ vmid, ...wish }: Wanted, context: PlanContext): Promise<PlanBody<HaIntent>> {
-  const { failback = true } = wish;
+async function plan({ vmid, ...request }: HaAddRequest, context: PlanContext): Promise<PlanBody<HaIntent>> {
+  const { failback = true } = request;
   const { reader, everything } = context;
   const found = await reader.findGuest(vmid);
   const label = guestLabel(found);
@@ -66,35 +66,37 @@ async function plan({ vmid, ...wish }: Wanted, context: PlanContext): Promise<Pl
       why: 'It is under HA already',
       next: `change it: ${context.root}ha set vmid:${found.vmid} nodes:…`,
     });
-  const [[detail, holdings], setup] = await Promise.all([readWithHoldings(found, everything), everything.haSetup()]);
+  const [[detail, facts], setup] = await Promise.all([readWithHoldings(found, everything), everything.haSetup()]);
   notMigrating(setup, what);
-  const state = stateOf(detail, what);
-  const home = homeFor(detail, wish, { holdings, setup }, what);
-  sparesNewerData(detail, home, holdings, failback, what);
-  const line = `ha-manager add ${sid} --state ${state}`;
-  const doer = await haDoer(context, found, what, line);
-  const group = setup.kind === 'groups' ? groupFor(detail, home, failback, setup, doer) : undefined;
-  const settings = { state, ...(group ? group.settings : failback ? {} : { failback }) };
-  const add = haStep('add', `Putting ${label} under HA`, addToHa(sid, settings, doer), {
+  const state = initialHaState(detail, what);
+  const home = homeFor(detail, request, { facts, setup }, what);
+  sparesNewerData(detail, home, facts, failback, what);
+  const manualCommand = `ha-manager add ${sid} --state ${state}`;
+  const channel = await haDoer(context, found, what, manualCommand);
+  const group = setup.kind === 'groups' ? groupFor(detail, home, failback, setup, channel) : undefined;
+  let settings: HaSettings & { readonly state: string } = { state };
+  if (group) settings = { ...settings, ...group.settings };
+  else if (!failback) settings = { ...settings, failback };
+  const add = haStep('add', `Putting ${label} under HA`, addToHa(sid, settings, channel), {
     says: `Taking ${label} out of HA`,
-    work: removeFromHa(sid, doer),
+    work: removeFromHa(sid, channel),
   });
-  const steps: readonly PlannedStep[] = group ? [...group.steps, add] : [add, ...ruleSteps(detail, home, setup, doer)];
-  await rehearsed(steps, context, what, line);
-  const move = moveByHa(detail, home, holdings, failback);
+  const steps: readonly PlannedStep[] = group
+    ? [...group.steps, add]
+    : [add, ...ruleSteps(detail, home, setup, channel)];
+  await rehearsed(steps, context, what, manualCommand);
+  const move = moveByHa(detail, home, facts, failback);
+  const risks = [...move.risks];
+  const nodeHasHaGuest = services.some(({ node, requested }) => node === found.node && requested !== 'ignored');
+  if (!nodeHasHaGuest) risks.push(firstOnNodeRisk(found.node));
   return {
     refusal: what,
-    target: guestTarget(found, { ...(detail.mac ? { identity: detail.mac } : {}), protected: detail.protection }),
+    target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
     title: `Put ${label} under HA`,
     intent: { node: found.node, vmid: found.vmid, state, home: homeText(home), failback },
     guards: [...guards, { code: 'not-in-ha', says: 'it is not under HA' }],
-    observations: outlook(detail, failover(detail, home, holdings).to, holdings),
-    risks: [
-      ...move.risks,
-      ...(services.some(({ node, requested }) => node === found.node && requested !== 'ignored')
-        ? []
-        : firstThere(found.node)),
-    ],
+    observations: failoverFacts(detail, failover(detail, home, facts).to, facts),
+    risks,
     steps: causing(steps, move.causes),
     reserves: [],
     locks: [`guest/${reader.name}/${found.vmid}`, `ha/${reader.name}`],
@@ -102,25 +104,24 @@ async function plan({ vmid, ...wish }: Wanted, context: PlanContext): Promise<Pl
 }
 
 /** By itself Proxmox starts a stopped guest that comes under HA. */
-function stateOf({ status }: GuestDetail, what: string): string {
+function initialHaState({ status }: GuestDetail, what: string): string {
   if (status === 'stopped') return 'stopped';
   if (status !== 'unknown') return 'started';
   return fail('unavailable', { what, why: 'Its node does not report whether it runs', next: 'try again in a minute' });
 }
 
-/** The first observation, which the result repeats. */
-function outlook({ vmid, node }: GuestDetail, to: readonly string[], { jobs }: Holdings) {
-  const own = jobs.filter(({ guest, target, removing }) => guest === vmid && to.includes(target) && !removing);
-  const loses = own[0] ? `; changes since the last replication (${scheduleText(own[0].schedule)}) are lost` : '';
-  const says =
-    to.length > 0 ? `starts on ${to.join(' or ')} after about 2 min${loses}` : `stays down until ${node} is back`;
-  return [{ label: `If ${node} fails`, value: says }];
+/** This must be the first observation of the plan, since the result repeats that one. */
+function failoverFacts({ vmid, node }: GuestDetail, targets: readonly string[], { jobs }: Holdings) {
+  const label = `If ${node} fails`;
+  if (targets.length === 0) return [{ label, value: `stays down until ${node} is back` }];
+  let value = `starts on ${targets.join(' or ')} after about 2 min`;
+  const job = jobs.find(({ guest, target, removing }) => guest === vmid && targets.includes(target) && !removing);
+  if (job) value += `; changes since the last replication (${scheduleText(job.schedule)}) are lost`;
+  return [{ label, value }];
 }
 
 /** HA arms the watchdog of a node with its first guest there. */
-const firstThere = (node: string): readonly Risk[] => [
-  {
-    code: 'ha-first-on-node',
-    says: `It is the first guest under HA on ${node}: from now on ${node} resets itself, with all its guests, after 60 s without quorum.`,
-  },
-];
+const firstOnNodeRisk = (node: string): Risk => ({
+  code: 'ha-first-on-node',
+  says: `It is the first guest under HA on ${node}: from now on ${node} resets itself, with all its guests, after 60 s without quorum.`,
+});

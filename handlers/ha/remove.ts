@@ -45,18 +45,18 @@ async function plan(
   const what = `${label} was not taken out of HA`;
   await reachable(found, context, what);
   const [services, setup] = await Promise.all([everything.haServices(), everything.haSetup()]);
-  const service = services.find((each) => each.sid === sid);
+  const service = services.find((entry) => entry.sid === sid);
   if (!service) return fail('conflict', { what, why: 'It is not under HA', next: 'nothing to do' });
-  const line = `ha-manager remove ${sid}`;
-  const doer = await haDoer(context, found, what, line);
+  const manualCommand = `ha-manager remove ${sid}`;
+  const channel = await haDoer(context, found, what, manualCommand);
   const rule = currentRule(setup, sid);
-  const steps: PlannedStep[] = [haStep('remove', `Taking ${label} out of HA`, removeFromHa(sid, doer))];
+  const steps: PlannedStep[] = [haStep('remove', `Taking ${label} out of HA`, removeFromHa(sid, channel))];
   // Rules of Proxmox VE 9 lose the guest by themselves; a group of 8 that was made for it alone would stay.
   if (setup.kind === 'groups' && rule?.guests.length === 1 && `${rule.name}-`.startsWith(`home-${found.vmid}-`)) {
-    const gone = setHaGroup({ name: rule.name, strict: false, failback: true, there: true }, doer);
-    steps.push({ ...haStep('group', `Removing HA group ${rule.name}`, gone), alone: true, needs: ['remove'] });
+    const removal = setHaGroup({ name: rule.name, strict: false, failback: true, there: true }, channel);
+    steps.push({ ...haStep('group', `Removing HA group ${rule.name}`, removal), alone: true, needs: ['remove'] });
   }
-  await rehearsed(steps, context, what, line);
+  await rehearsed(steps, context, what, manualCommand);
   return {
     refusal: what,
     target: guestTarget(found),

@@ -1,3 +1,4 @@
+import type { Fact } from '../../src/core/card.ts';
 import type { GuestDetail, HaHome, HaService, HaSetup } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -39,32 +40,36 @@ export const haSet = defineCommand({
   risk: 'disruptive',
   version: 1,
   plan,
-  preview: (plan) => previewCard(plan, changes(plan)),
-  result: (plan, run) => resultCard(`HA changed: ${plan.target.id} ${plan.target.name}`, run, changes(plan)),
+  preview: (plan) => previewCard(plan, settingLines(plan)),
+  result: (plan, run) => resultCard(`HA changed: ${plan.target.id} ${plan.target.name}`, run, settingLines(plan)),
 });
 
-const changes = ({ intent }: Plan<HaIntent>): readonly string[] => [
-  `HA may run it on: ${intent.home}.`,
-  STATES[intent.state] ?? '',
-  `When a node that it prefers is back, ${intent.failback ? 'HA moves it there again' : 'it stays where it is'}.`,
-];
+function settingLines({ intent }: Plan<HaIntent>): readonly string[] {
+  const failback = intent.failback ? 'HA moves it there again' : 'it stays where it is';
+  return [
+    `HA may run it on: ${intent.home}.`,
+    STATE_LINES[intent.state] ?? '',
+    `When a node that it prefers is back, ${failback}.`,
+  ];
+}
 
-const STATES: Readonly<Record<string, string | undefined>> = {
+const STATE_LINES: Readonly<Record<string, string | undefined>> = {
   started: 'HA keeps it running.',
   stopped: 'HA keeps it stopped.',
   disabled: 'HA stops it and forgets its errors.',
   ignored: 'HA leaves it alone: if its node fails, it stays down.',
 };
 
-const EQUAL = 'Proxmox allows that for no guest that a rule keeps apart from others, or together with them';
+const WHY_EQUAL_PRIORITY =
+  'Proxmox allows that for no guest that a rule keeps apart from others, or together with them';
 
-interface Wanted extends HomeWish {
+interface HaSetRequest extends HomeWish {
   readonly vmid: string;
   readonly state?: 'started' | 'stopped' | 'disabled' | 'ignored' | undefined;
 }
 
-async function plan({ vmid, state, ...wish }: Wanted, context: PlanContext): Promise<PlanBody<HaIntent>> {
-  const { failback } = wish;
+async function plan({ vmid, state, ...request }: HaSetRequest, context: PlanContext): Promise<PlanBody<HaIntent>> {
+  const { failback } = request;
   const { reader, everything, root } = context;
   const found = await reader.findGuest(vmid);
   const label = guestLabel(found);
@@ -76,104 +81,109 @@ async function plan({ vmid, state, ...wish }: Wanted, context: PlanContext): Pro
     everything.haHomes(),
     everything.haSetup(),
   ]);
-  const service = services.find((each) => each.sid === sid);
-  const now = homes.find((each) => each.sid === sid);
-  if (!service || !now)
+  const service = services.find((entry) => entry.sid === sid);
+  const current = homes.find((entry) => entry.sid === sid);
+  if (!service || !current)
     return fail('conflict', { what, why: 'It is not under HA', next: `${root}ha add vmid:${found.vmid}` });
   notMigrating(setup, what);
-  if (failback === undefined && state === undefined && wish.nodes === undefined && wish.strict === undefined)
+  if (failback === undefined && state === undefined && request.nodes === undefined && request.strict === undefined)
     fail('bad-input', { what, why: 'Nothing to change was named', next: 'give nodes:, strict:, failback: or state:' });
-  const wanted = stateFor(service, state, what, root);
-  const [detail, holdings] = await readWithHoldings(found, everything);
-  const home = homeFor(detail, wish, { holdings, setup, now }, what);
-  agreesWithNeighbours(home, now, homes, what);
-  const back = failback ?? now.failback;
-  // What HA sees to already, no order to stop it may be refused for.
-  const draws = wish.nodes !== undefined || wish.strict !== undefined || failback === true;
-  if (draws && wanted.after !== 'ignored') sparesNewerData(detail, home, holdings, back, what);
-  const line = `ha-manager set ${sid} --state ${wanted.after}`;
-  const doer = await haDoer(context, found, what, line);
+  const states = resolveState(service, state, what, root);
+  const [detail, facts] = await readWithHoldings(found, everything);
+  const home = homeFor(detail, request, { facts, setup, current }, what);
+  agreesWithNeighbours(home, current, homes, what);
+  const newFailback = failback ?? current.failback;
+  // An order to stop the guest must not be refused because of a preference that HA has already.
+  const mayAttractGuest = request.nodes !== undefined || request.strict !== undefined || failback === true;
+  if (mayAttractGuest && states.after !== 'ignored') sparesNewerData(detail, home, facts, newFailback, what);
+  const manualCommand = `ha-manager set ${sid} --state ${states.after}`;
+  const channel = await haDoer(context, found, what, manualCommand);
   if (setup.kind === 'groups' && failback !== undefined && home.nodes.length === 0)
     fail('bad-input', {
       what,
       why: 'Without preferred nodes there is nowhere to move back to',
       next: 'name them: nodes:…',
     });
-  const steps = stepsOf({ detail, home, back, now, state: wanted }, setup, doer, label);
+  const steps = updateSteps({ detail, home, failback: newFailback, current, state: states }, setup, channel, label);
   if (steps.length === 0) fail('conflict', { what, why: 'It is so already', next: 'nothing to do' });
-  await rehearsed(steps, context, what, line);
-  const to = failover(detail, home, holdings).to;
-  const move = wanted.after === 'started' ? moveByHa(detail, home, holdings, back) : { risks: [], causes: [] };
+  await rehearsed(steps, context, what, manualCommand);
+  const targets = failover(detail, home, facts).to;
+  let ifNodeFails = `it stays down until ${found.node} is back`;
+  if (targets.length > 0) ifNodeFails = `HA takes it to ${targets.join(' or ')}`;
+  const observations: Fact[] = [
+    { label: 'So far', value: `${states.before}; ${homeText(current)}` },
+    { label: `If ${found.node} fails`, value: ifNodeFails },
+  ];
+  if (mustBeEqual(current) && (request.nodes?.length ?? 0) > 1)
+    observations.push({ label: 'No node is preferred', value: WHY_EQUAL_PRIORITY });
+  const move = states.after === 'started' ? moveByHa(detail, home, facts, newFailback) : { risks: [], causes: [] };
+  const causes = [...move.causes];
   // With groups the failback of a guest is that of its group, so no call names both.
-  const isOfGroup = setup.kind === 'groups' && back !== now.failback;
-  const ofGroup = isOfGroup ? [{ kind: 'ha', how: 'set', vmid: found.vmid, failback: back } as const] : [];
-  const isLevelled = mustBeEqual(now) && (wish.nodes?.length ?? 0) > 1;
+  if (setup.kind === 'groups' && newFailback !== current.failback)
+    causes.push({ kind: 'ha', how: 'set', vmid: found.vmid, failback: newFailback });
   return {
     refusal: what,
-    target: guestTarget(found, { ...(detail.mac ? { identity: detail.mac } : {}), protected: detail.protection }),
+    target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
     title: `Change HA of ${label}`,
-    intent: { node: found.node, vmid: found.vmid, state: wanted.after, home: homeText(home), failback: back },
+    intent: { node: found.node, vmid: found.vmid, state: states.after, home: homeText(home), failback: newFailback },
     guards: [{ code: 'in-ha', says: 'it is under HA' }],
-    observations: [
-      { label: 'So far', value: `${wanted.before}; ${homeText(now)}` },
-      {
-        label: `If ${found.node} fails`,
-        value: to.length > 0 ? `HA takes it to ${to.join(' or ')}` : `it stays down until ${found.node} is back`,
-      },
-      ...(isLevelled ? [{ label: 'No node is preferred', value: EQUAL }] : []),
-    ],
-    risks: [...move.risks, ...stateRisks(wanted.after, wanted.before, detail.status), ...togetherRisks(now)],
-    steps: causing(steps, [...move.causes, ...ofGroup]),
+    observations,
+    risks: [...move.risks, ...stateRisks(states.after, states.before, detail.status), ...togetherRisks(current)],
+    steps: causing(steps, causes),
     reserves: [],
     locks: [`guest/${reader.name}/${found.vmid}`, `ha/${reader.name}`],
   };
 }
 
-interface Change {
+interface HaUpdate {
   readonly detail: GuestDetail;
   readonly home: Home;
-  /** Failback. */
-  readonly back: boolean;
-  readonly now: HaHome;
+  readonly failback: boolean;
+  readonly current: HaHome;
   readonly state: { readonly before: string; readonly after: string };
 }
 
-function stepsOf(
-  { detail, home, back, now, state }: Change,
+function updateSteps(
+  { detail, home, failback: newFailback, current, state }: HaUpdate,
   setup: HaSetup,
-  doer: HaDoer,
+  channel: HaDoer,
   label: string,
 ): readonly PlannedStep[] {
-  const { sid } = now;
-  const group = setup.kind === 'groups' ? groupFor(detail, home, back, setup, doer) : undefined;
-  const settings: HaSettings = {
-    ...(state.after === state.before ? {} : { state: state.after }),
-    ...(group ? group.settings : back === now.failback ? {} : { failback: back }),
-  };
-  const before: HaSettings = {
-    ...(settings.state === undefined ? {} : { state: state.before }),
-    ...(settings.failback === undefined ? {} : { failback: now.failback }),
-    ...(settings.group === undefined ? {} : { group: currentRule(setup, sid)?.name ?? null }),
-  };
-  const set = haStep('set', `Changing what HA does with ${label}`, setInHa(sid, settings, doer), {
+  const { sid } = current;
+  const group = setup.kind === 'groups' ? groupFor(detail, home, newFailback, setup, channel) : undefined;
+  // Both name only what changes.
+  let settings: HaSettings = {};
+  let oldSettings: HaSettings = {};
+  if (state.after !== state.before) {
+    settings = { state: state.after };
+    oldSettings = { state: state.before };
+  }
+  if (group?.settings.group !== undefined) {
+    settings = { ...settings, ...group.settings };
+    oldSettings = { ...oldSettings, group: currentRule(setup, sid)?.name ?? null };
+  }
+  if (!group && newFailback !== current.failback) {
+    settings = { ...settings, failback: newFailback };
+    oldSettings = { ...oldSettings, failback: current.failback };
+  }
+  const preferenceSteps = group?.steps ?? ruleSteps(detail, home, setup, channel);
+  if (Object.keys(settings).length === 0) return preferenceSteps;
+  const settingsStep = haStep('set', `Changing what HA does with ${label}`, setInHa(sid, settings, channel), {
     says: `Restoring what HA did with ${label}`,
-    work: setInHa(sid, before, doer),
+    work: setInHa(sid, oldSettings, channel),
   });
-  return [
-    ...(group ? group.steps : ruleSteps(detail, home, setup, doer)),
-    ...(Object.keys(settings).length > 0 ? [set] : []),
-  ];
+  return [...preferenceSteps, settingsStep];
 }
 
 /** A guest that HA gave up on takes no order before its error is cleared. */
-function stateFor(
-  { sid, requested, crmState, state: shown }: HaService,
+function resolveState(
+  { sid, requested, crmState, state: shownState }: HaService,
   state: string | undefined,
   what: string,
   root: string,
 ): { readonly before: string; readonly after: string } {
   const before = requested === undefined || requested === 'enabled' ? 'started' : requested;
-  if ((crmState === 'error' || shown === 'error') && state !== 'disabled')
+  if ((crmState === 'error' || shownState === 'error') && state !== 'disabled')
     fail('conflict', {
       what,
       why: 'HA gave up on it (state "error") and ignores every other command',
@@ -187,10 +197,11 @@ function stateRisks(after: string, before: string, status: string): readonly Ris
   if ((after === 'stopped' || after === 'disabled') && status !== 'stopped')
     return [{ code: 'ha-stops', says: 'HA shuts it down now.' }];
   if (after === 'started' && status === 'stopped') return [{ code: 'ha-starts', says: 'HA starts it now.' }];
-  return after === 'ignored' ? [{ code: 'ha-ignores', says: 'If its node fails, it stays down.' }] : [];
+  if (after === 'ignored') return [{ code: 'ha-ignores', says: 'If its node fails, it stays down.' }];
+  return [];
 }
 
-const togetherRisks = ({ together }: HaHome): readonly Risk[] =>
-  together.length > 0
-    ? [{ code: 'ha-together', says: 'HA moves along with it the guests that a rule keeps together with it.' }]
-    : [];
+function togetherRisks({ together }: HaHome): readonly Risk[] {
+  if (together.length === 0) return [];
+  return [{ code: 'ha-together', says: 'HA moves along with it the guests that a rule keeps together with it.' }];
+}

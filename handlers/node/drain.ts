@@ -7,6 +7,7 @@ import { migrateStep } from '../../src/core/pve/migration.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
 import { shutdownStep } from '../../src/core/pve/operations.ts';
 import { DRAINS } from '../../src/core/records-kept.ts';
+import { MINUTE } from '../../src/core/time-units.ts';
 import { knownNode, online } from '../parts/checks.ts';
 import { keepsConnections } from '../parts/migration/plan.ts';
 import { besideOthers, meanwhile, secondsToMove } from '../parts/migration/time.ts';
@@ -52,61 +53,62 @@ export const nodeDrain = defineCommand({
   watch: { shelf: DRAINS, look: ({ intent }, context) => mustStayOn(intent.node, context) },
 });
 
-interface Wanted {
+interface DrainRequest {
   readonly node: string;
   readonly for: number | undefined;
   readonly until: string | undefined;
   readonly down: boolean | undefined;
 }
 
-async function plan(wanted: Wanted, context: PlanContext<DrainIntent>): Promise<PlanBody<DrainIntent>> {
+async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Promise<PlanBody<DrainIntent>> {
   const { reader, everything } = context;
   const nodes = await reader.nodes();
-  const found = knownNode(nodes, wanted.node, `${wanted.node} was not emptied`);
-  const { name } = found;
+  const drainedNode = knownNode(nodes, wanted.node, `${wanted.node} was not emptied`);
+  const { name } = drainedNode;
   const what = `${name} was not emptied`;
-  const guards = [online(found, nodes, what)];
-  const quiet = quietTime(wanted, context, what);
+  const guards = [online(drainedNode, nodes, what)];
+  const silence = quietTime(wanted, context, what);
   readAheadToLeave(name, everything);
   readAheadToMove(name, everything);
   await noneUnclear(context, what);
-  const here = await guestsOn(name, context);
-  const { moves, stuck, off, stay } = await placed(name, here, context);
-  if (stuck.length > 0) mayShutDown(stuck, here, wanted.down ?? false, what);
-  const steps = await leavingSteps(moves, stuck, off, context);
+  const guests = await guestsOn(name, context);
+  const { moves, stuck, off: stoppedMoves, stay } = await placed(name, guests, context);
+  if (stuck.length > 0) assertMayShutDown(stuck, guests, wanted.down ?? false, what);
+  const steps = await leavingSteps(moves, stuck, stoppedMoves, context);
   const byHa = moves.filter(({ pinned }) => pinned);
   const isHaUsed = (await everything.haServices()).some(({ requested }) => requested !== 'ignored');
-  const beginsMaintenance = isHaUsed && found.hastate !== 'maintenance';
-  if (beginsMaintenance) {
-    const step = await maintenanceStep(name, true, emptyOf(name, byHa, false), context, what);
-    steps.push({ ...step, alone: true, needs: needed(steps, off), causes: byHa.map(causedMove) });
-  }
   // Where the maintenance has begun before, HA is at its moves already.
-  steps.push(await lastStep(name, needed(steps, off), emptyOf(name, beginsMaintenance ? [] : byHa, true), context));
-  if (quiet) steps.push(quietStep(name, quiet, context));
-  const { running, stopped } = here;
+  const beginsMaintenance = isHaUsed && drainedNode.hastate !== 'maintenance';
+  if (beginsMaintenance) {
+    const step = await maintenanceStep(name, true, waitUntilEmpty(name, byHa, false), context, what);
+    steps.push({ ...step, alone: true, needs: requiredStepNames(steps, stoppedMoves), causes: byHa.map(causedMove) });
+  }
+  const isEmpty = waitUntilEmpty(name, beginsMaintenance ? [] : byHa, true);
+  steps.push(await finalCheckStep(name, requiredStepNames(steps, stoppedMoves), isEmpty, context));
+  if (silence) steps.push(quietStep(name, silence, context));
+  const { running, stopped } = guests;
   return {
     refusal: what,
     target: { kind: 'node', id: name, name, node: name },
     title: `Empty node ${name}`,
     intent: {
       node: name,
-      moves: [...moves, ...off].map(({ guest, place, pinned }) => ({
+      moves: [...moves, ...stoppedMoves].map(({ guest, place, pinned }) => ({
         vmid: guest.vmid,
         to: place.node,
         pinned,
-        guest: here.sees(guest) ? here.named([guest]) : null,
+        guest: guests.sees(guest) ? guests.named([guest]) : null,
       })),
       down: stuck.map(({ guest }) => guest.vmid),
-      quiet: quiet?.says ?? null,
+      quiet: silence?.says ?? null,
     },
     guards,
     observations: [
-      ...ofEach([...moves, ...off], here, moveText, 'move to other nodes'),
-      ...ofEach(stay, here, ({ why }) => `is off, and stays there: ${why}`, 'are off, and stay there'),
-      ...copiesStop(here),
+      ...ofEach([...moves, ...stoppedMoves], guests, moveText, 'move to other nodes'),
+      ...ofEach(stay, guests, ({ why }) => `is off, and stays there: ${why}`, 'are off, and stay there'),
+      ...copiesStop(guests),
     ],
-    risks: dangers(moves, stuck, here),
+    risks: drainRisks(moves, stuck, guests),
     steps,
     reserves: [],
     locks: [
@@ -117,81 +119,88 @@ async function plan(wanted: Wanted, context: PlanContext<DrainIntent>): Promise<
   };
 }
 
-/** One line for each reason. */
-function whyStuck(stuck: readonly Stuck[], { named, sees }: GuestsOn): readonly string[] {
+/** Guests with the same reason share a line. */
+function stuckReasons(stuck: readonly Stuck[], { named, sees }: GuestsOn): readonly string[] {
   const visible = stuck.filter(({ guest }) => sees(guest));
-  return [
-    ...[...Map.groupBy(visible, ({ why }) => why)].map(
-      ([why, same]) => `${named(same.map(({ guest }) => guest))} cannot move. ${why}`,
-    ),
-    ...(visible.length < stuck.length ? [`${HIDDEN} cannot move`] : []),
-  ];
+  const lines: string[] = [];
+  for (const [why, group] of Map.groupBy(visible, ({ why }) => why))
+    lines.push(`${named(group.map(({ guest }) => guest))} cannot move. ${why}`);
+  if (visible.length < stuck.length) lines.push(`${HIDDEN} cannot move`);
+  return lines;
 }
 
-function mayShutDown(stuck: readonly Stuck[], here: GuestsOn, isAllowed: boolean, what: string): void {
-  const managed = stuck.find((one) => one.managed);
-  if (isAllowed && !managed) return;
-  const next = managed ? 'change that first' : 'change that, or add down:yes, and it is shut down instead';
-  fail('conflict', { what, why: whyStuck(stuck, here).join('\n'), next });
+function assertMayShutDown(stuck: readonly Stuck[], guests: GuestsOn, isDownAllowed: boolean, what: string): void {
+  const hasHaGuest = stuck.some(({ managed }) => managed);
+  if (isDownAllowed && !hasHaGuest) return;
+  const next = hasHaGuest ? 'change that first' : 'change that, or add down:yes, and it is shut down instead';
+  fail('conflict', { what, why: stuckReasons(stuck, guests).join('\n'), next });
 }
 
-/** What must have worked before the node counts as empty: guests that are off may stay. */
-const needed = (steps: readonly PlannedStep[], off: readonly Move[]): readonly string[] =>
-  steps.map(({ name }) => name).filter((name) => !off.some(({ guest }) => name === moveName(guest)));
+/** These steps must have worked before the node counts as empty. Guests that are off may stay. */
+const requiredStepNames = (steps: readonly PlannedStep[], stoppedMoves: readonly Move[]): readonly string[] =>
+  steps.map(({ name }) => name).filter((name) => !stoppedMoves.some(({ guest }) => name === moveStepName(guest)));
 
-const moveName = ({ vmid }: Pick<Guest, 'vmid'>): string => `move-${vmid}`;
+const moveStepName = ({ vmid }: Pick<Guest, 'vmid'>): string => `move-${vmid}`;
 
 async function leavingSteps(
   moves: readonly Move[],
   stuck: readonly Stuck[],
-  off: readonly Move[],
+  stoppedMoves: readonly Move[],
   context: PlanContext,
 ): Promise<PlannedStep[]> {
-  const most = await context.everything.workers();
-  const asked = moves.filter(({ pinned }) => !pinned);
-  const away = await Promise.all(asked.map((move) => moveStep(move, most, context)));
-  const names = [...away.map(({ name }) => name), ...stuck.map((one) => shutStep(one).name)];
+  const maxWorkers = await context.everything.workers();
+  const stepsFor = (some: readonly Move[]) => Promise.all(some.map((move) => moveStep(move, maxWorkers, context)));
+  const runningSteps = await stepsFor(moves.filter(({ pinned }) => !pinned));
+  const stoppedSteps = await stepsFor(stoppedMoves);
+  const shutdownSteps = stuck.map(shutdownInsteadStep);
   // Where one fails, its target may be gone or full: no other guest is interrupted for a node that has to stay on.
-  const inOrder = (step: PlannedStep, at: number) => ({ ...step, needs: names.slice(0, at) });
+  const interrupting = [...runningSteps, ...shutdownSteps].map(({ name }) => name);
+  const afterFirst = (amount: number, step: PlannedStep) => ({ ...step, needs: interrupting.slice(0, amount) });
   return [
-    ...away.map(inOrder),
-    ...(await Promise.all(off.map((move) => moveStep(move, most, context)))).map((step) => inOrder(step, away.length)),
-    ...stuck.map((one, at) => inOrder(shutStep(one), away.length + at)),
+    ...runningSteps.map((step, index) => afterFirst(index, step)),
+    ...stoppedSteps.map((step) => afterFirst(runningSteps.length, step)),
+    ...shutdownSteps.map((step, index) => afterFirst(runningSteps.length + index, step)),
   ];
 }
 
-const causedMove = ({ guest, place, unsure }: Move): Change => ({
-  kind: 'move',
-  vmid: guest.vmid,
-  running: true,
-  ...(unsure ? {} : { target: place.node }),
-});
+/** The move has no target where HA may choose among several nodes. */
+function causedMove({ guest, place, unsure }: Move): Change {
+  const move = { kind: 'move', vmid: guest.vmid, running: true } as const;
+  if (unsure) return move;
+  return { ...move, target: place.node };
+}
 
 type Settle = NonNullable<PlannedStep['settle']>;
 
-/** It waits for as long as HA may need for the guests that it moves by itself. */
-function emptyOf(node: string, byHa: readonly Move[], spare: boolean): Settle {
-  const arrive = byHa.length > 0 ? { arrive: byHa.map(({ guest }) => guest.vmid) } : {};
-  const moving = byHa.reduce((total, { place }) => total + secondsToMove(place, true), 0);
-  return { probe: { kind: 'node-empty', node, spare, ...arrive }, seconds: (spare ? 60 : 120) + moving };
+/** The step waits for as long as HA may need for the guests that it moves by itself. */
+function waitUntilEmpty(node: string, byHa: readonly Move[], mustBeSpare: boolean): Settle {
+  const probe = { kind: 'node-empty', node, spare: mustBeSpare } as const;
+  const baseSeconds = mustBeSpare ? MINUTE : 2 * MINUTE;
+  if (byHa.length === 0) return { probe, seconds: baseSeconds };
+  const movingSeconds = byHa.reduce((total, { place }) => total + secondsToMove(place, true), 0);
+  return { probe: { ...probe, arrive: byHa.map(({ guest }) => guest.vmid) }, seconds: baseSeconds + movingSeconds };
 }
 
-async function moveStep({ guest, managed, place }: Move, most: number, context: PlanContext): Promise<PlannedStep> {
+async function moveStep(
+  { guest, managed, place }: Move,
+  maxWorkers: number,
+  context: PlanContext,
+): Promise<PlannedStep> {
   const running = guest.status !== 'stopped';
   const connections = running && guest.type === 'qemu' && (await keepsConnections([guest.node, place.node], context));
   const seconds = secondsToMove(place, managed);
   const step = migrateStep(guest, { target: place.node, running, managed, connections, seconds });
-  return { ...step, name: moveName(guest), alone: true, beside: besideOthers(guest, place, most) };
+  return { ...step, name: moveStepName(guest), alone: true, beside: besideOthers(guest, place, maxWorkers) };
 }
 
-const shutStep = ({ guest }: Stuck): PlannedStep => ({
-  ...shutdownStep(guest, 180),
+const shutdownInsteadStep = ({ guest }: Stuck): PlannedStep => ({
+  ...shutdownStep(guest, 3 * MINUTE),
   name: `shutdown-${guest.vmid}`,
   alone: true,
 });
 
-/** Only now is it known whether the node may go off. */
-async function lastStep(
+/** Only after this step is it known whether the node may go off. It also records the node as emptied. */
+async function finalCheckStep(
   name: string,
   needs: readonly string[],
   settle: Settle,
@@ -209,7 +218,7 @@ async function lastStep(
     ...step,
     settle,
     otherwise: `leave ${name} on, fix that, and ask again: {root}node drain node:${name}`,
-    // A guest that is off may have failed to move. Nobody keeps the card of such a run true, so it promises nothing.
+    // A guest that is off may have failed to move. The card of such a run is not kept up to date, so it promises nothing.
     stays: `No guest ran on ${name} when this ended. Before a reboot or shutdown, Bascule checks again. When it is back: {root}node return node:${name}`,
     alone: true,
     needs,
@@ -217,33 +226,29 @@ async function lastStep(
 }
 
 function moveText({ guest, place, why, pinned }: Move): string {
-  return `to ${place.node}, ${meanwhile(guest, place)}: ${why}${pinned ? `, and takes it home when ${guest.node} returns` : ''}`;
+  const text = `to ${place.node}, ${meanwhile(guest, place)}: ${why}`;
+  if (!pinned) return text;
+  return `${text}, and takes it home when ${guest.node} returns`;
 }
 
-function dangers(moves: readonly Move[], stuck: readonly Stuck[], here: GuestsOn): readonly Risk[] {
-  const { named, sees } = here;
-  const full = [...new Set(moves.filter(({ tight }) => tight).map(({ place }) => place.node))];
-  // The checks know the dangers of a move only where it is sure where the guest goes.
-  const own = moves
-    .filter(({ guest, unsure }) => unsure && sees(guest))
-    .flatMap(({ guest, place }) =>
-      place.risks
-        .filter(({ code }) => code !== 'memory-tight' && code !== 'ha-failback')
-        .map(({ code, says }) => ({ code, says: `${named([guest])}: ${says}`, vmid: guest.vmid })),
-    );
-  return [
-    ...(stuck.length > 0
-      ? [
-          {
-            code: 'guests-down',
-            says: `DOWN until it returns: ${named(stuck.map(({ guest }) => guest))}. ${whyStuck(stuck, here).join('. ')}.`,
-          },
-        ]
-      : []),
-    ...full.map((to) => ({
-      code: `memory:${to}`,
-      says: `${to} runs out of memory if all its guests use what they may.`,
-    })),
-    ...own,
-  ];
+function drainRisks(moves: readonly Move[], stuck: readonly Stuck[], guests: GuestsOn): readonly Risk[] {
+  const { named, sees } = guests;
+  const risks: Risk[] = [];
+  if (stuck.length > 0) {
+    const names = named(stuck.map(({ guest }) => guest));
+    const says = `DOWN until it returns: ${names}. ${stuckReasons(stuck, guests).join('. ')}.`;
+    risks.push({ code: 'guests-down', says });
+  }
+  const overcommitted = new Set(moves.filter(({ tight }) => tight).map(({ place }) => place.node));
+  for (const target of overcommitted)
+    risks.push({ code: `memory:${target}`, says: `${target} runs out of memory if all its guests use what they may.` });
+  // The checks know the dangers of a move only where its target is certain.
+  for (const { guest, place, unsure } of moves) {
+    if (!unsure || !sees(guest)) continue;
+    for (const { code, says } of place.risks) {
+      if (code === 'memory-tight' || code === 'ha-failback') continue;
+      risks.push({ code, says: `${named([guest])}: ${says}`, vmid: guest.vmid });
+    }
+  }
+  return risks;
 }

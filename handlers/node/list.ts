@@ -12,33 +12,36 @@ export const nodeList = defineCommand({
   risk: 'read',
   async answer(_options, { reader, root }) {
     const [nodes, guests] = await Promise.all([reader.nodes(), reader.guests()]);
-    if (nodes.length === 0) return { title: `No node that you may see: cluster ${reader.name}`, tone: 'plain' };
-    const on = Map.groupBy(guests, ({ node }) => node);
-    const down = nodes.filter((node) => !node.online);
+    const [firstNode] = nodes;
+    if (!firstNode) return { title: `No node that you may see: cluster ${reader.name}`, tone: 'plain' };
+    const guestsByNode = Map.groupBy(guests, ({ node }) => node);
+    const unreachable = nodes.filter(({ online }) => !online).map(({ name }) => name);
+    const total = count(nodes.length, 'node');
+    const table = {
+      columns: ['Node', 'State', 'CPU', 'Memory', 'Up', 'Guests'],
+      rows: nodes.map((node) => nodeRow(node, guestsByNode.get(node.name) ?? [])),
+    };
+    const footer = `${root}node show ${firstNode.name} for more`;
+    if (unreachable.length === 0)
+      return { title: `${total}, all up: cluster ${reader.name}`, tone: 'good', table, footer };
     return {
-      title:
-        down.length === 0
-          ? `${count(nodes.length, 'node')}, all up: cluster ${reader.name}`
-          : `${down.length} of ${count(nodes.length, 'node')} UNREACHABLE: ${down.map((node) => node.name).join(', ')}`,
-      tone: down.length === 0 ? 'good' : 'warning',
-      table: {
-        columns: ['Node', 'State', 'CPU', 'Memory', 'Up', 'Guests'],
-        rows: nodes.map((node) => row(node, on.get(node.name) ?? [])),
-      },
-      footer: `${root}node show ${nodes[0]!.name} for more`,
+      title: `${unreachable.length} of ${total} UNREACHABLE: ${unreachable.join(', ')}`,
+      tone: 'warning',
+      table,
+      footer,
     };
   },
 });
 
-function row(node: Node, here: readonly Guest[]): readonly string[] {
-  if (!node.online) return [node.name, 'UNREACHABLE', '', '', '', `${here.length} unknown`];
-  const running = here.filter((guest) => guest.status === 'running').length;
+function nodeRow(node: Node, guests: readonly Guest[]): readonly string[] {
+  if (!node.online) return [node.name, 'UNREACHABLE', '', '', '', `${guests.length} unknown`];
+  const running = guests.filter((guest) => guest.status === 'running').length;
   return [
     node.name,
     'up',
     percent(node.cpu),
     usedOf(node.memoryUsed, node.memoryTotal),
     node.uptime === undefined ? '' : span(node.uptime),
-    `${running}/${here.length} running`,
+    `${running}/${guests.length} running`,
   ];
 }

@@ -8,8 +8,10 @@ import { recordStep } from '../../src/core/pve/node-operations.ts';
 import { stayedAway } from '../../src/core/pve/node-power.ts';
 import { startStep } from '../../src/core/pve/operations.ts';
 import { DRAINS } from '../../src/core/records-kept.ts';
+import type { RunRecord } from '../../src/core/request.ts';
 import { fewAtOnce } from '../../src/core/slices.ts';
 import { count, sentence } from '../../src/core/text/format.ts';
+import { HOUR, MINUTE } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
 import { knownNode, online } from '../parts/checks.ts';
 import { guestNames } from '../parts/guest-names.ts';
@@ -34,31 +36,37 @@ export const nodeReturn = defineCommand({
   risk: 'disruptive',
   version: 1,
   plan: ({ node: wanted }, context) => plan(wanted, context),
-  preview: (made: Plan<ReturnIntent>) => {
-    const moves = made.steps.filter(({ beside }) => beside).length;
-    const byHa = made.intent.byHa ?? [];
-    if (moves + byHa.length === 0) return previewCard(made, ['No guest has to move.']);
-    return previewCard(made, [
-      ...(moves > 0 ? paceOf(made, 'Moves its guests home') : []),
-      ...(byHa.length > 0 ? ['HA moves its own guests home as soon as the maintenance ends.'] : []),
-      `Containers are down meanwhile, VMs go on running.${moves > 0 ? ' You can stop it at any time.' : ''}`,
-    ]);
-  },
-  result: ({ intent: { node: name, byHa = [] }, steps }, run) => {
-    const done = new Set(run.steps.filter(({ state }) => state === 'done').map((step) => step.name));
-    const home = steps.filter((step) => step.probe.kind === 'guest-moved' && done.has(step.name)).length;
-    const stayed = run.steps.flatMap(({ result }) => stayedAway(result));
-    const names = (came: boolean) =>
-      [...new Set(byHa.filter(({ vmid }) => stayed.includes(vmid) !== came).map(({ guest }) => guest))].join(', ');
-    const [brought, left] = [names(true), names(false)];
-    return resultCard(`Returned: ${name} takes guests again`, run, [
-      ...(home > 0 ? [`${count(home, 'guest')} moved home.`] : []),
-      ...(brought ? [`HA moved home: ${brought}.`] : []),
-      ...(left ? [`HA did NOT move home: ${left}. Its rules may be against it: {root}ha list`] : []),
-      ...(home + byHa.length > 0 ? [] : ['Bascule moved no guest.']),
-    ]);
-  },
+  preview,
+  result,
 });
+
+function preview(plan: Plan<ReturnIntent>) {
+  const botMoves = plan.steps.some(({ beside }) => beside);
+  const haMoves = (plan.intent.byHa ?? []).length > 0;
+  if (!botMoves && !haMoves) return previewCard(plan, ['No guest has to move.']);
+  const lines: string[] = [];
+  if (botMoves) lines.push(...paceOf(plan, 'Moves its guests home'));
+  if (haMoves) lines.push('HA moves its own guests home as soon as the maintenance ends.');
+  const downtime = 'Containers are down meanwhile, VMs go on running.';
+  lines.push(botMoves ? `${downtime} You can stop it at any time.` : downtime);
+  return previewCard(plan, lines);
+}
+
+function result({ intent, steps }: Plan<ReturnIntent>, run: RunRecord) {
+  const { byHa = [] } = intent;
+  const done = new Set(run.steps.filter(({ state }) => state === 'done').map(({ name }) => name));
+  const movedCount = steps.filter(({ name, probe }) => probe.kind === 'guest-moved' && done.has(name)).length;
+  const stayedVmids = run.steps.flatMap((step) => stayedAway(step.result));
+  const namesOf = (guests: typeof byHa) => [...new Set(guests.map(({ guest }) => guest))].join(', ');
+  const arrived = namesOf(byHa.filter(({ vmid }) => !stayedVmids.includes(vmid)));
+  const stayed = namesOf(byHa.filter(({ vmid }) => stayedVmids.includes(vmid)));
+  const lines: string[] = [];
+  if (movedCount > 0) lines.push(`${count(movedCount, 'guest')} moved home.`);
+  if (arrived) lines.push(`HA moved home: ${arrived}.`);
+  if (stayed) lines.push(`HA did NOT move home: ${stayed}. Its rules may be against it: {root}ha list`);
+  if (movedCount + byHa.length === 0) lines.push('Bascule moved no guest.');
+  return resultCard(`Returned: ${intent.node} takes guests again`, run, lines);
+}
 
 type ReturnIntent = {
   readonly node: string;
@@ -77,45 +85,52 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Retu
   const what = `${name} did not return`;
   const guards = [online(found, nodes, what)];
   await noneUnclear(context, what);
-  const away = await drained(name, context);
-  const inMaintenance = hastate === 'maintenance' || away.maintenance;
-  const [guests, named, drawn] = await Promise.all([
+  const lastDrain = await drained(name, context);
+  const inMaintenance = hastate === 'maintenance' || lastDrain.maintenance;
+  const [guests, named, returningByHa] = await Promise.all([
     everything.guests(),
     guestNames(reader),
     inMaintenance ? drawnHome(name, context) : [],
   ]);
-  const up = new Set(nodes.filter((one) => one.online).map((one) => one.name));
-  const own = away.moved.filter(({ vmid }) => !drawn.some((guest) => guest.vmid === vmid));
-  const [homes] = await Promise.all([
-    fewAtOnce(own, (each) => homeward(each, name, { guests, up }, context)),
-    haSparesData(name, drawn, context, what),
+  const up = new Set(nodes.filter((candidate) => candidate.online).map((candidate) => candidate.name));
+  const movedByBot = lastDrain.moved.filter(({ vmid }) => !returningByHa.some((guest) => guest.vmid === vmid));
+  const [homeMoves] = await Promise.all([
+    fewAtOnce(movedByBot, (move) => homeward(move, name, { guests, up }, context)),
+    haSparesData(name, returningByHa, context, what),
   ]);
-  const forgetting = await forget(name, context);
+  const forgetSteps = await forgetDrainSteps(name, context);
   const steps: PlannedStep[] = [];
   if (inMaintenance) {
     // The last step waits for HA's guests, so that ours move meanwhile.
-    const settle = readyWith(name, forgetting.length > 0 ? [] : drawn);
+    const settle = waitUntilReady(name, forgetSteps.length > 0 ? [] : returningByHa);
     const step = await maintenanceStep(name, false, settle, context, what);
-    steps.push({ ...step, causes: drawn.map(({ vmid }) => ({ kind: 'move', vmid, target: name, running: true })) });
+    steps.push({
+      ...step,
+      causes: returningByHa.map(({ vmid }) => ({ kind: 'move', vmid, target: name, running: true })),
+    });
   }
-  const byHa = drawn.map((guest) => ({ vmid: guest.vmid, guest: named([guest]) }));
-  const first = steps.map((step) => step.name);
-  for (const { step } of homes) if (step) steps.push({ ...step, alone: true, needs: first });
-  for (const vmid of away.down) {
-    const guest = guests.find((one) => one.vmid === vmid && one.node === name && one.status === 'stopped');
-    if (guest) steps.push({ ...startStep(guest), name: `start-${vmid}`, alone: true, needs: first });
+  const byHa = returningByHa.map((guest) => ({ vmid: guest.vmid, guest: named([guest]) }));
+  const maintenanceSteps = steps.map((step) => step.name);
+  for (const { step } of homeMoves) if (step) steps.push({ ...step, alone: true, needs: maintenanceSteps });
+  for (const vmid of lastDrain.down) {
+    const guest = guests.find(
+      (candidate) => candidate.vmid === vmid && candidate.node === name && candidate.status === 'stopped',
+    );
+    if (guest) steps.push({ ...startStep(guest), name: `start-${vmid}`, alone: true, needs: maintenanceSteps });
   }
-  steps.push(...forgetting.slice(0, -1), ...forgetting.slice(-1).map((step) => awaiting(step, name, drawn)));
+  const lastForgetStep = forgetSteps.at(-1);
+  if (lastForgetStep) steps.push(...forgetSteps.slice(0, -1), withWaitForHa(lastForgetStep, name, returningByHa));
+  const lockedVmids = [...movedByBot, ...returningByHa].map(({ vmid }) => vmid).concat(lastDrain.down);
   if (steps.length === 0)
     fail('conflict', { what, why: `${name} is not in maintenance, and nothing was moved away`, next: 'nothing to do' });
   return {
     refusal: what,
     target: { kind: 'node', id: name, name, node: name },
     title: `Return node ${name}`,
-    intent: { node: name, drain: away.run ?? null, steps: steps.map((step) => step.name), byHa },
+    intent: { node: name, drain: lastDrain.run ?? null, steps: steps.map((step) => step.name), byHa },
     guards,
     observations: withoutRepeats([
-      ...homes.map(({ fact }) => fact),
+      ...homeMoves.map(({ fact }) => fact),
       ...byHa.map(({ guest }) => ({ label: sentence(guest), value: 'HA takes it home by itself' })),
     ]),
     risks: [],
@@ -124,7 +139,7 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Retu
     locks: [
       nodesLock(reader.name),
       `node/${reader.name}/${name}`,
-      ...[...[...own, ...drawn].map(({ vmid }) => vmid), ...away.down].map((vmid) => `guest/${reader.name}/${vmid}`),
+      ...lockedVmids.map((vmid) => `guest/${reader.name}/${vmid}`),
     ],
   };
 }
@@ -134,34 +149,36 @@ const withoutRepeats = (facts: readonly Fact[]): readonly Fact[] => [
 ];
 
 /** How long HA may need is not known, since it may have to copy whole disks. */
-function readyWith(node: string, drawn: readonly Guest[]): NonNullable<PlannedStep['settle']> {
+function waitUntilReady(node: string, returningByHa: readonly Guest[]): NonNullable<PlannedStep['settle']> {
   const probe = { kind: 'node-power', node, want: 'ready', starts: [] } as const;
-  if (drawn.length === 0) return { probe, seconds: 120 };
-  return { probe: { ...probe, arrive: drawn.map(({ vmid }) => vmid) }, seconds: 3600 + 300 * drawn.length };
+  if (returningByHa.length === 0) return { probe, seconds: 2 * MINUTE };
+  const arrive = returningByHa.map(({ vmid }) => vmid);
+  return { probe: { ...probe, arrive }, seconds: HOUR + 5 * MINUTE * arrive.length };
 }
 
-function awaiting(step: PlannedStep, node: string, drawn: readonly Guest[]): PlannedStep {
-  if (drawn.length === 0) return step;
+function withWaitForHa(step: PlannedStep, node: string, returningByHa: readonly Guest[]): PlannedStep {
+  if (returningByHa.length === 0) return step;
   return {
     ...step,
     says: `${step.says}, and waiting for the guests that HA brings home`,
-    settle: readyWith(node, drawn),
+    settle: waitUntilReady(node, returningByHa),
     otherwise: 'see what HA does: {root}ha list',
   };
 }
 
-/** It counts as away no longer, and its next absence alarms. */
-async function forget(name: string, { kept, reader, clock }: PlanContext): Promise<readonly PlannedStep[]> {
+/** These steps delete the record of the drain and its silences, so that the node's next absence raises an alarm. */
+async function forgetDrainSteps(name: string, { kept, reader, clock }: PlanContext): Promise<readonly PlannedStep[]> {
   const key = `${reader.name}/${name}`;
   const drain = await kept.entry(DRAINS, key);
-  const quiet = (await silencesOf(kept, reader.name, clock.now())).filter(
-    (one) => one.node === name && one.kind === 'node-lost' && one.reason === EMPTIED,
+  const silences = (await silencesOf(kept, reader.name, clock.now())).filter(
+    (silence) => silence.node === name && silence.kind === 'node-lost' && silence.reason === EMPTIED,
   );
-  const records = [...(drain ? [drain] : []), ...(await Promise.all(quiet.map(({ id }) => kept.entry(SILENCES, id))))];
-  return records.flatMap((entry, at) => {
+  const records = await Promise.all(silences.map(({ id }) => kept.entry(SILENCES, id)));
+  if (drain) records.unshift(drain);
+  return records.flatMap((entry, index) => {
     if (!entry) return [];
     const { undo: _, ...step } = recordStep({ shelf: entry.shelf, key: entry.key, value: null }, entry.value, {
-      name: `forget-${at + 1}`,
+      name: `forget-${index + 1}`,
       says: entry.shelf === SILENCES ? `Raising alarms about ${name} again` : `Noting that ${name} has returned`,
     });
     return [{ ...step, alone: true }];

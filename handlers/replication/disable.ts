@@ -7,12 +7,12 @@ import { job } from '../parts/options.ts';
 import { replicate } from '../parts/privileges.ts';
 import { findJob, type JobIntent, jobPlan } from './parts/jobs.ts';
 
-/**
- * Routine, and asks nothing that could be slow: once a failed node is back, replication deletes what only that node has
- * within about a minute (Proxmox VE 9.1).
- */
-const MOVES = 'That copy is still overwritten if the guest moves there, as HA does with failback on.';
+const MOVE_WARNING = 'That copy is still overwritten if the guest moves there, as HA does with failback on.';
 
+/**
+ * This command is routine, and asks nothing that could be slow: once a failed node is back, replication deletes what
+ * only that node has within about a minute (Proxmox VE 9.1).
+ */
 export const replicationDisable = defineCommand({
   name: 'replication disable',
   summary: 'Pause a replication job; after a failover this keeps changes that only the failed node has',
@@ -25,29 +25,29 @@ export const replicationDisable = defineCommand({
   risk: 'routine',
   version: 1,
   async plan({ job }, context: PlanContext<JobIntent>) {
-    const known = await findJob(job, context, 'disabled');
-    if (known.job.disabled) {
+    const found = await findJob(job, context, 'disabled');
+    if (found.job.disabled) {
       fail('conflict', {
-        what: `Replication job ${known.job.id} was not disabled`,
+        what: `Replication job ${found.job.id} was not disabled`,
         why: 'It is disabled already',
         next: 'nothing to do',
       });
     }
-    return jobPlan('Disable', known, context, {
-      step: switchReplicationStep(known.job.id, true),
+    return jobPlan('Disable', found, context, {
+      step: switchReplicationStep(found.job.id, true),
       risks: [],
-      observations: [{ label: 'Schedule', value: scheduleText(known.job.schedule) }],
+      observations: [{ label: 'Schedule', value: scheduleText(found.job.schedule) }],
     });
   },
   preview: (plan) =>
     previewCard(plan, [
       `${plan.intent.target} keeps its copy as it is now. New data is not copied until the job is enabled again.`,
-      MOVES,
+      MOVE_WARNING,
     ]),
   result: (plan, run) =>
     resultCard(`Replication job ${plan.intent.job} is disabled`, run, [
       `${plan.intent.target} keeps its copy as it is now.`,
-      MOVES,
+      MOVE_WARNING,
       `Next: once you have what you need from there, {root}replication enable job:${plan.intent.job}`,
     ]),
 });

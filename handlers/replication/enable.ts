@@ -19,16 +19,16 @@ export const replicationEnable = defineCommand({
   risk: 'routine',
   version: 1,
   async plan({ job }, context: PlanContext<JobIntent>) {
-    const known = await findJob(job, context, 'enabled');
-    const what = `Replication job ${known.job.id} was not enabled`;
-    if (!known.job.disabled) fail('conflict', { what, why: 'It is enabled already', next: 'nothing to do' });
-    const state = await stateOf(known.job, known.guest, context);
-    return jobPlan('Enable', known, context, {
-      step: switchReplicationStep(known.job.id, false),
+    const found = await findJob(job, context, 'enabled');
+    const what = `Replication job ${found.job.id} was not enabled`;
+    if (!found.job.disabled) fail('conflict', { what, why: 'It is enabled already', next: 'nothing to do' });
+    const state = await stateOf(found.job, found.guest, context);
+    return jobPlan('Enable', found, context, {
+      step: switchReplicationStep(found.job.id, false),
       risks: [],
       observations: [
         { label: 'Last copy', value: ageOf(state, context) },
-        { label: 'Schedule', value: scheduleText(known.job.schedule) },
+        { label: 'Schedule', value: scheduleText(found.job.schedule) },
       ],
     });
   },

@@ -2,6 +2,7 @@ import type { ReplicationState } from '../../src/core/cluster.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { scheduleText } from '../../src/core/pve/calendar-event.ts';
 import { count, span } from '../../src/core/text/format.ts';
+import { toSeconds } from '../../src/core/time-units.ts';
 import { guest, optional } from '../parts/options.ts';
 import { readOutside } from '../parts/outside.ts';
 import { jobState, replicationStates } from '../parts/replication-state.ts';
@@ -17,33 +18,37 @@ export const replicationList = defineCommand({
   risk: 'read',
   async answer({ vmid }, context) {
     const { reader, clock, root } = context;
-    const only = vmid === undefined ? undefined : await reader.findGuest(vmid);
-    const jobs = (await reader.replicationJobs()).filter((job) => !only || job.guest === only.vmid);
+    const wantedGuest = vmid === undefined ? undefined : await reader.findGuest(vmid);
+    const jobs = (await reader.replicationJobs()).filter((job) => !wantedGuest || job.guest === wantedGuest.vmid);
     if (jobs.length === 0) {
+      let summary = 'No replication jobs that you may see';
+      if (wantedGuest) summary = `${wantedGuest.vmid} ${wantedGuest.name} is not replicated`;
       return {
-        title: `${only ? `${only.vmid} ${only.name} is not replicated` : 'No replication jobs that you may see'}: cluster ${reader.name}`,
+        title: `${summary}: cluster ${reader.name}`,
         tone: 'plain',
-        footer: `${root}replication add vmid:${only?.vmid ?? '…'} target:…`,
+        footer: `${root}replication add vmid:${wantedGuest?.vmid ?? '…'} target:…`,
       };
     }
     const [guests, nodes] = await Promise.all([reader.guests(), reader.nodes()]);
     const replicated = new Set(jobs.map((job) => job.guest));
-    const [{ byJob: states }, outside] = await Promise.all([
+    const [{ byJob: states }, bindMountLines] = await Promise.all([
       replicationStates(nodes, context),
       readOutside(
-        guests.filter((each) => replicated.has(each.vmid)),
+        guests.filter((candidate) => replicated.has(candidate.vmid)),
         'replication',
         reader,
       ),
     ]);
-    const names = new Map(guests.map((each) => [each.vmid, each.name]));
-    const now = clock.now() / 1000;
+    const names = new Map(guests.map((candidate) => [candidate.vmid, candidate.name]));
+    const now = toSeconds(clock.now());
     const rows = jobs.map((job) => ({ job, state: jobState(job, states.get(job.id), now) }));
-    const bad = rows.filter(({ state }) => !state.well).length;
+    const badCount = rows.filter(({ state }) => !state.well).length;
+    const total = count(jobs.length, 'replication job');
+    const summary = badCount === 0 ? `${total} OK` : `${badCount} of ${total} NOT OK`;
     return {
-      title: `${bad === 0 ? `${count(jobs.length, 'replication job')} OK` : `${bad} of ${count(jobs.length, 'replication job')} NOT OK`}: cluster ${reader.name}`,
-      tone: bad === 0 ? 'good' : 'warning',
-      ...(outside.length > 0 ? { lines: outside } : {}),
+      title: `${summary}: cluster ${reader.name}`,
+      tone: badCount === 0 ? 'good' : 'warning',
+      ...(bindMountLines.length > 0 ? { lines: bindMountLines } : {}),
       table: {
         columns: ['Guest', 'State', 'Copy', 'Nodes', 'Schedule', 'Job'],
         rows: rows.map(({ job, state }) => [
@@ -61,5 +66,6 @@ export const replicationList = defineCommand({
 
 function ageText(state: ReplicationState | undefined, now: number): string {
   if (!state) return 'unknown';
-  return state.lastSync > 0 ? `${span(now - state.lastSync)} old` : 'never';
+  if (state.lastSync > 0) return `${span(now - state.lastSync)} old`;
+  return 'never';
 }

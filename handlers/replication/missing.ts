@@ -13,29 +13,39 @@ export const replicationMissing = defineCommand({
   everyCluster: true,
   async answer(_options, context) {
     const { reader, defaults, root } = context;
-    const seen = await copiesSeenBy(context);
-    const found = await missingCopies(context, seen);
-    const isSent = Object.values(seen?.guests ?? {}).some(({ disks }) => disks.some(({ copies }) => copies.length > 0));
+    const zfsCopies = await copiesSeenBy(context);
+    const missing = await missingCopies(context, zfsCopies);
+    const hasZfsCopies = Object.values(zfsCopies?.guests ?? {}).some(({ disks }) =>
+      disks.some(({ copies }) => copies.length > 0),
+    );
     const footer = `Copies by syncoid or zfs send count too: ${root}system show copies`;
-    if (found.length === 0)
-      return isSent
-        ? { title: `Every guest has current data on another machine: cluster ${reader.name}`, tone: 'good', footer }
-        : { title: `Every guest can start on another node with current data: cluster ${reader.name}`, tone: 'good' };
-    const first = found.find(({ canAdd }) => canAdd);
-    const target = (first && usualTarget(defaults, first.guest.node)) ?? '…';
+    if (missing.length === 0 && hasZfsCopies)
+      return { title: `Every guest has current data on another machine: cluster ${reader.name}`, tone: 'good', footer };
+    if (missing.length === 0)
+      return { title: `Every guest can start on another node with current data: cluster ${reader.name}`, tone: 'good' };
+    const lines = [
+      'If its node fails, such a guest is down until the node is back, or loses data.',
+      ...unsureLines(missing, zfsCopies),
+    ];
+    const addable = missing.find(({ canAdd }) => canAdd)?.guest;
+    if (addable) {
+      const target = usualTarget(defaults, addable.node) ?? '…';
+      lines.push(`Next: ${root}replication add vmid:${addable.vmid} target:${target}`);
+    }
     return {
-      title: missingTitle(found, reader.name),
+      title: missingTitle(missing, reader.name),
       tone: 'warning',
-      lines: [
-        'If its node fails, such a guest is down until the node is back, or loses data.',
-        ...unsureLines(found, seen),
-        ...(first ? [`Next: ${root}replication add vmid:${first.guest.vmid} target:${target}`] : []),
-      ],
+      lines,
       table: {
         columns: ['Guest', 'Copy', 'Node', 'HA'],
-        rows: found.map(({ guest, isHa, says }) => [`${guest.vmid} ${guest.name}`, says, guest.node, isHa ? 'HA' : '']),
+        rows: missing.map(({ guest, isHa, says }) => [
+          `${guest.vmid} ${guest.name}`,
+          says,
+          guest.node,
+          isHa ? 'HA' : '',
+        ]),
       },
-      footer: isSent ? footer : 'A machine outside the cluster counts if shell.copyHosts of the config names it',
+      footer: hasZfsCopies ? footer : 'A machine outside the cluster counts if shell.copyHosts of the config names it',
     };
   },
 });

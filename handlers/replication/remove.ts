@@ -18,12 +18,12 @@ export const replicationRemove = defineCommand({
   risk: 'disruptive',
   version: 1,
   async plan({ job }, context: PlanContext<JobIntent>) {
-    const known = await findJob(job, context, 'removed');
-    await isNotAllThereIs(known, context);
-    const state = await stateOf(known.job, known.guest, context);
-    return jobPlan('Remove', known, context, {
-      step: removeReplicationStep(known.job.id),
-      risks: await withoutReplica(known, context),
+    const found = await findJob(job, context, 'removed');
+    await isNotAllThereIs(found, context);
+    const state = await stateOf(found.job, found.guest, context);
+    return jobPlan('Remove', found, context, {
+      step: removeReplicationStep(found.job.id),
+      risks: await withoutReplica(found, context),
       observations: [{ label: 'Last copy', value: ageOf(state, context) }],
     });
   },

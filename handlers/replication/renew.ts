@@ -18,24 +18,23 @@ export const replicationRenew = defineCommand({
   risk: 'disruptive',
   version: 1,
   async plan({ job }, context: PlanContext<JobIntent>) {
-    const known = await findJob(job, context, 'renewed');
-    const { id, target, schedule, rate } = known.job;
+    const found = await findJob(job, context, 'renewed');
+    const { id, target, schedule, rate } = found.job;
     const what = `Replication job ${id} was not renewed`;
-    await isNotAllThereIs(known, context, what);
+    await isNotAllThereIs(found, context, what);
     const wait = `wait until ${target} is back, then ask again`;
     const node = (await context.everything.nodes()).find(({ name }) => name === target);
     if (!node?.online) fail('unavailable', { what, why: `Its copy is on ${target}, which is unreachable`, next: wait });
-    const state = await stateOf(known.job, known.guest, context);
-    const made = jobPlan('Renew', known, context, {
-      step: deleteReplicaStep(known.job, wait),
-      risks: await withoutReplica(known, context),
-      observations: [
-        { label: 'Last copy', value: ageOf(state, context) },
-        ...(state?.error ? [{ label: 'It fails', value: state.error }] : []),
-      ],
+    const state = await stateOf(found.job, found.guest, context);
+    const observations = [{ label: 'Last copy', value: ageOf(state, context) }];
+    if (state?.error) observations.push({ label: 'It fails', value: state.error });
+    const deletion = jobPlan('Renew', found, context, {
+      step: deleteReplicaStep(found.job, wait),
+      risks: await withoutReplica(found, context),
+      observations,
     });
-    const again = addReplicationStep(id, target, schedule, `Adding replication job ${id} to ${target} again`, rate);
-    return { ...made, steps: [...made.steps, again] };
+    const addAgain = addReplicationStep(id, target, schedule, `Adding replication job ${id} to ${target} again`, rate);
+    return { ...deletion, steps: [...deletion.steps, addAgain] };
   },
   preview: (plan) =>
     previewCard(plan, [

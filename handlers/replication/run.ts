@@ -2,14 +2,16 @@ import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { runReplicationStep } from '../../src/core/pve/operations.ts';
 import { count, span } from '../../src/core/text/format.ts';
+import { MINUTE } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
 import { job } from '../parts/options.ts';
 import { replicate } from '../parts/privileges.ts';
 import { ageOf, findJob, type JobIntent, jobPlan, stateOf } from './parts/jobs.ts';
 
-/** The scheduler looks once a minute; a copy may take as long as it takes, but somebody waits for this one. */
-const SCHEDULER = 90;
-const LONGEST = 1800;
+/** Proxmox's scheduler looks for due jobs once a minute. */
+const SCHEDULER_SECONDS = 90;
+/** A copy may take any time, but somebody waits for this one. */
+const LONGEST_WAIT = 30 * MINUTE;
 
 export const replicationRun = defineCommand({
   name: 'replication run',
@@ -23,21 +25,21 @@ export const replicationRun = defineCommand({
   risk: 'routine',
   version: 1,
   async plan({ job }, context: PlanContext<JobIntent>) {
-    const known = await findJob(job, context, 'run');
-    const { guest } = known;
-    const what = `Replication job ${known.job.id} was not run`;
-    if (known.job.disabled) {
+    const found = await findJob(job, context, 'run');
+    const { guest } = found;
+    const what = `Replication job ${found.job.id} was not run`;
+    if (found.job.disabled) {
       fail('conflict', {
         what,
         why: 'It is disabled',
-        next: `${context.root}replication enable job:${known.job.id}`,
+        next: `${context.root}replication enable job:${found.job.id}`,
       });
     }
-    const target = (await context.everything.nodes()).find((node) => node.name === known.job.target);
+    const target = (await context.everything.nodes()).find((node) => node.name === found.job.target);
     if (!target?.online) {
-      fail('unavailable', { what, why: `Its target ${known.job.target} is offline`, next: 'wait until it is back' });
+      fail('unavailable', { what, why: `Its target ${found.job.target} is offline`, next: 'wait until it is back' });
     }
-    const state = await stateOf(known.job, guest, context);
+    const state = await stateOf(found.job, guest, context);
     if (state?.running) {
       fail('conflict', {
         what,
@@ -48,20 +50,18 @@ export const replicationRun = defineCommand({
     if (/No common base snapshot/.test(state?.error ?? ''))
       fail('conflict', {
         what,
-        why: `The copy on ${known.job.target} is of an older guest or state, and it cannot go on from there`,
-        next: `${context.root}replication renew job:${known.job.id} deletes that copy and copies everything`,
+        why: `The copy on ${found.job.target} is of an older guest or state, and it cannot go on from there`,
+        next: `${context.root}replication renew job:${found.job.id} deletes that copy and copies everything`,
       });
-    const seconds = Math.min(LONGEST, SCHEDULER + Math.max(120, Math.ceil(5 * (state?.duration ?? 0))));
-    return jobPlan('Run', known, context, {
-      step: runReplicationStep(known.job.id, guest.node, known.job.target, seconds),
+    const copySeconds = Math.max(2 * MINUTE, Math.ceil(5 * (state?.duration ?? 0)));
+    const seconds = Math.min(LONGEST_WAIT, SCHEDULER_SECONDS + copySeconds);
+    const observations = [{ label: 'Last copy', value: ageOf(state, context) }];
+    if (state?.duration) observations.push({ label: 'Took', value: span(state.duration) });
+    if (state?.failCount) observations.push({ label: 'Failed', value: failureText(state.failCount, state.error) });
+    return jobPlan('Run', found, context, {
+      step: runReplicationStep(found.job.id, guest.node, found.job.target, seconds),
       risks: [],
-      observations: [
-        { label: 'Last copy', value: ageOf(state, context) },
-        ...(state?.duration ? [{ label: 'Took', value: span(state.duration) }] : []),
-        ...(state?.failCount
-          ? [{ label: 'Failed', value: [count(state.failCount, 'time'), ...reasonOf(state.error)].join(': ') }]
-          : []),
-      ],
+      observations,
     });
   },
   preview: (plan) => previewCard(plan, [`Starts within a minute. ${plan.intent.target} then has the current data.`]),
@@ -71,5 +71,9 @@ export const replicationRun = defineCommand({
     ]),
 });
 
-/** Most errors only repeat the long command that failed; its alert says why. */
-const reasonOf = (error = 'no reason given'): readonly string[] => (error.startsWith('command ') ? [] : [error]);
+function failureText(failCount: number, error = 'no reason given'): string {
+  const times = count(failCount, 'time');
+  // Most errors only repeat the long command that failed. The job's alert says why.
+  if (error.startsWith('command ')) return times;
+  return `${times}: ${error}`;
+}

@@ -1,9 +1,9 @@
 import { posix } from 'node:path';
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { NodeReader } from '../../../src/core/nodes.ts';
-import { attempt } from '../../parts/guests.ts';
+import { answerOf, attempt } from '../../parts/attempt.ts';
 
-/** Which files of a container decide who gets in, or run as root. */
+/** This file knows which files of a container decide who gets in, or run as root. */
 
 const WELL_KNOWN: readonly RegExp[] = [
   // Keys and trusted hosts, in whichever home.
@@ -41,37 +41,48 @@ export const isAboveAccessFiles = (path: string): boolean =>
 const MOST_HOMES = 20;
 
 /**
- * Files that decide on access under a name that does not show it: a link below /etc or among somebody's keys leads to
- * them, or sshd is told to read keys there. What cannot be read adds nothing, and the well-known names still count.
+ * Finds files that decide on access under a name that does not show it: a link below /etc or among somebody's keys leads
+ * to them, or sshd is told to read keys there. What cannot be read adds nothing, and the well-known names still count.
  */
 export async function accessFilesElsewhere(guest: Guest, nodes: NodeReader): Promise<readonly RegExp[]> {
   const found = await Promise.all([linkedFromEtc(guest, nodes), linkedKeys(guest, nodes), keysOfSshd(guest, nodes)]);
-  return found.flat().map(patternOf);
+  return found.flat().map(pathPattern);
 }
 
 async function linkedFromEtc({ node, vmid }: Guest, nodes: NodeReader): Promise<readonly string[]> {
   const listed = await attempt(() => nodes.below(node, vmid, { path: '/etc' }, 'live'));
-  const entries = ('value' in listed && listed.value) || [];
-  return entries.flatMap(({ path, target }) =>
-    target !== undefined && isAccessFile(`/etc/${path}`) ? [ledTo(`/etc/${path}`, target)] : [],
-  );
+  const targets: string[] = [];
+  for (const { path, target } of answerOf(listed) ?? []) {
+    const link = `/etc/${path}`;
+    if (target !== undefined && isAccessFile(link)) targets.push(resolveLink(link, target));
+  }
+  return targets;
 }
 
 async function linkedKeys(guest: Guest, nodes: NodeReader): Promise<readonly string[]> {
-  const accounts = ((await shown('/etc/passwd', guest, nodes))?.text ?? '').split('\n').map((line) => line.split(':'));
-  const homes = accounts.flatMap(([, , , , , home, shell = '']) => (home && /sh(?:ell)?$/.test(shell) ? [home] : []));
-  const looks = [...new Set(homes)].slice(0, MOST_HOMES).map(async (home) => {
+  const passwd = (await readIfPossible('/etc/passwd', guest, nodes))?.text ?? '';
+  const homes = new Set<string>();
+  for (const line of passwd.split('\n')) {
+    const [home, shell = ''] = line.split(':').slice(5);
+    if (home && /sh(?:ell)?$/.test(shell)) homes.add(home);
+  }
+  const pending = [...homes].slice(0, MOST_HOMES).map(async (home) => {
     const keys = posix.join(home, '.ssh/authorized_keys');
-    const target = (await shown(keys, guest, nodes))?.target;
-    return target === undefined ? [] : [ledTo(keys, target)];
+    const target = (await readIfPossible(keys, guest, nodes))?.target;
+    if (target === undefined) return [];
+    return [resolveLink(keys, target)];
   });
-  return (await Promise.all(looks)).flat();
+  return (await Promise.all(pending)).flat();
 }
 
 async function keysOfSshd(guest: Guest, nodes: NodeReader): Promise<readonly string[]> {
   const folder = '/etc/ssh/sshd_config.d';
-  const more = ((await shown(folder, guest, nodes))?.names ?? []).map(({ name }) => `${folder}/${name}`);
-  const files = await Promise.all(['/etc/ssh/sshd_config', ...more].map((path) => shown(path, guest, nodes)));
+  const includedFiles = ((await readIfPossible(folder, guest, nodes))?.names ?? []).map(
+    ({ name }) => `${folder}/${name}`,
+  );
+  const files = await Promise.all(
+    ['/etc/ssh/sshd_config', ...includedFiles].map((path) => readIfPossible(path, guest, nodes)),
+  );
   const text = files.map((file) => file?.text ?? '').join('\n');
   const settings = /^\s*(?:Authorized(?:Keys|Principals)(?:File|Command)|TrustedUserCAKeys)[\s=]+(.+)$/gim;
   return [...text.matchAll(settings)]
@@ -79,15 +90,14 @@ async function keysOfSshd(guest: Guest, nodes: NodeReader): Promise<readonly str
     .map((path) => (/^(?:\/|%h)/.test(path) ? path : `%h/${path}`));
 }
 
-async function shown(path: string, { node, vmid }: Guest, nodes: NodeReader) {
-  const seen = await attempt(() => nodes.show(node, vmid, { path }, 'live'));
-  return 'value' in seen ? seen.value : undefined;
+async function readIfPossible(path: string, { node, vmid }: Guest, nodes: NodeReader) {
+  return answerOf(await attempt(() => nodes.show(node, vmid, { path }, 'live')));
 }
 
-const ledTo = (link: string, target: string): string => posix.resolve(posix.dirname(link), target);
+const resolveLink = (link: string, target: string): string => posix.resolve(posix.dirname(link), target);
 
-/** The path and all below it. In sshd's settings `%h` is a home and `%u` an account. */
-function patternOf(path: string): RegExp {
-  const plain = path.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&');
-  return new RegExp(`^${plain.replace(/^%h/, '.*').replaceAll(/%[uU]/g, '[^/]+')}(?:/|$)`);
+/** The pattern matches the path and all below it. In sshd's settings `%h` is a home and `%u` an account. */
+function pathPattern(path: string): RegExp {
+  const escaped = path.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+  return new RegExp(`^${escaped.replace(/^%h/, '.*').replaceAll(/%[uU]/g, '[^/]+')}(?:/|$)`);
 }

@@ -6,52 +6,56 @@ import { canonical } from '../../../src/core/json.ts';
 import { type Config, fromConfig } from '../../../src/core/pve/guest-config.ts';
 import { haStarts } from './starts.ts';
 
-export type Wiring = Pick<GuestSetup, 'networks' | 'description' | 'onboot'>;
+type NetworkSetup = Pick<GuestSetup, 'networks' | 'description' | 'onboot'>;
 
 /** A guest that runs after a plan, or starts by itself from then on, with the settings that it then has. */
-export interface ComingUp extends Wiring {
+export interface ComingUp extends NetworkSetup {
   readonly guest: Guest;
 }
 
-/** `changes` are those of one guest. It throws Failed where its settings cannot be read. */
+/** Returns the guest if these changes, all of one guest, bring it up. Throws Failed where its settings cannot be read. */
 export async function comingUp(changes: readonly GuestChange[], context: CheckContext): Promise<ComingUp | undefined> {
-  const guest = guestOf(changes, context);
+  const guest = changedGuest(changes, context);
   if (!guest) return undefined;
   const [{ now, next }, services] = await Promise.all([
-    wiringOf(guest, changes, context),
+    readNetworkSetups(guest, changes, context),
     context.everything.haServices(),
   ]);
-  const values = changes.flatMap((change) => (change.kind === 'configure' ? [change.values] : []));
-  const wiring = values.reduce(withValues, next);
+  const values = changes.filter((change) => change.kind === 'configure').map((change) => change.values);
+  const setup = values.reduce(withValues, next);
   const isRenewed = changes.some(({ kind }) => ['create', 'replace', 'rollback', 'configure', 'ha'].includes(kind));
-  const startsByItself = wiring.onboot || changes.some(haStarts) || haIsStarting(haServiceFor(guest, services));
-  const isStarted = changes.some((one) => one.kind === 'start' || (one.kind === 'stop' && one.how === 'reboot'));
+  const startsByItself = setup.onboot || changes.some(haStarts) || haIsStarting(haServiceFor(guest, services));
+  const isStarted = changes.some(
+    (change) => change.kind === 'start' || (change.kind === 'stop' && change.how === 'reboot'),
+  );
   // A guest that is only started again brings no address that is not in use already.
-  const runsSo = now !== undefined && canonical(now.networks) === canonical(wiring.networks);
-  return (isStarted && !runsSo) || (isRenewed && startsByItself) ? { ...wiring, guest } : undefined;
+  const runsWithSameNetworks = now !== undefined && canonical(now.networks) === canonical(setup.networks);
+  if ((isStarted && !runsWithSameNetworks) || (isRenewed && startsByItself)) return { ...setup, guest };
+  return undefined;
 }
 
-function guestOf(changes: readonly GuestChange[], context: CheckContext): Guest | undefined {
-  const made = changes.find((change) => change.kind === 'create');
-  if (!made) return changes[0] && context.guest(changes[0].vmid);
-  const { given, node, type, vmid } = made;
+function changedGuest(changes: readonly GuestChange[], context: CheckContext): Guest | undefined {
+  const creation = changes.find((change) => change.kind === 'create');
+  if (!creation) return changes[0] && context.guest(changes[0].vmid);
+  const { given, node, type, vmid } = creation;
   const name = given['hostname'] ?? given['name'] ?? context.plan.target.name;
   return { vmid, type, node, name, status: 'stopped', tags: [], template: false };
 }
 
-/** `now`: of a guest that runs. */
-async function wiringOf(
+/** `next` is what the guest has at its next start. `now` is there only for a guest that runs. */
+async function readNetworkSetups(
   guest: Guest,
   changes: readonly GuestChange[],
   { configured, everything, nodes }: CheckContext,
-): Promise<{ readonly now?: Wiring; readonly next: Wiring }> {
+): Promise<{ readonly now?: NetworkSetup; readonly next: NetworkSetup }> {
   const { type, vmid } = guest;
   const now = guest.status === 'running' ? configured(vmid) : undefined;
   for (const change of changes) {
     if (change.kind === 'create' || change.kind === 'replace') {
       const { backup, given, node } = change;
-      const archived = backup === undefined ? fromConfig({}) : (await everything.backupGuest(node, backup)).setup;
-      return { next: withValues(archived, given) };
+      if (backup === undefined) return { next: withValues(fromConfig({}), given) };
+      const archived = await everything.backupGuest(node, backup);
+      return { next: withValues(archived.setup, given) };
     }
     if (change.kind === 'rollback') {
       // The notes of a guest are not rolled back.
@@ -62,20 +66,24 @@ async function wiringOf(
       return { next: fromConfig((await nodes.lostGuest(change.target, { vmid, type, from: change.from })).config) };
   }
   const detail = await everything.guestDetail(guest);
-  return { now: detail.status === 'stopped' ? undefined : detail, next: atNextStart(detail) };
+  const next = atNextStart(detail);
+  if (detail.status === 'stopped') return { next };
+  return { now: detail, next };
 }
 
 /** What a call gives wins, card by card. The address of a VM is not part of its card's line, and stays. */
-function withValues(wiring: Wiring, values: Config): Wiring {
+function withValues(setup: NetworkSetup, values: Config): NetworkSetup {
   const given = fromConfig(values);
-  const kept = wiring.networks.filter(({ name }) => !given.networks.some((card) => card.name === name));
+  let kept = setup.networks.filter(({ name }) => !given.networks.some((card) => card.name === name));
+  // With `unique` a restore gives each card a new MAC address.
+  if (values['unique'] === '1') kept = kept.map((card) => ({ ...card, mac: undefined }));
   const replaced = given.networks.map((card) => {
-    const old = /^net\d+$/.test(card.name) ? wiring.networks.find(({ name }) => name === card.name) : undefined;
+    const old = /^net\d+$/.test(card.name) ? setup.networks.find(({ name }) => name === card.name) : undefined;
     return { ...card, ip: card.ip ?? old?.ip, ip6: card.ip6 ?? old?.ip6 };
   });
   return {
-    networks: [...kept.map((card) => (values['unique'] === '1' ? { ...card, mac: undefined } : card)), ...replaced],
-    description: 'description' in values ? given.description : wiring.description,
-    onboot: 'onboot' in values ? given.onboot : wiring.onboot,
+    networks: [...kept, ...replaced],
+    description: 'description' in values ? given.description : setup.description,
+    onboot: 'onboot' in values ? given.onboot : setup.onboot,
   };
 }

@@ -4,7 +4,7 @@ import type { Guest } from '../../../src/core/cluster.ts';
 import { priorityOn, takesGuests } from '../../parts/failover.ts';
 import { haSid } from '../../parts/risks.ts';
 
-/** Where a guest is after this change. Where HA chooses, it may be any of the best nodes that are up. */
+/** Returns the nodes on which a guest may be after this change. Where HA chooses, that is any of the best that are up. */
 export async function destinations(
   guest: Guest,
   { target }: ChangeOf<'move' | 'recover'>,

@@ -8,7 +8,7 @@ import { asText } from '../../../src/core/json.ts';
 import type { FilePath, FileVersion, Sharing } from '../../../src/core/nodes.ts';
 import { perObject } from '../../../src/core/per-object.ts';
 import { type BackupSource, stamp } from '../../../src/core/plan.ts';
-import { attempt, refusedAs } from '../../parts/guests.ts';
+import { answerOf, attempt, refusedAs } from '../../parts/attempt.ts';
 import { bytesOf, pathOf } from '../../parts/paths.ts';
 
 /** What a restore or its undo does in one folder of a container. There is one for each path that the same data has. */
@@ -27,100 +27,116 @@ export interface Item extends Pick<FileVersion, 'type' | 'mode' | 'uid' | 'gid' 
   below(): Promise<readonly string[] | undefined>;
 }
 
-/** Read once for all checks of a plan. */
+/** The moves are read once for all checks of a plan. */
 export const fileMoves = perObject(async (context: CheckContext): Promise<readonly FileMove[]> => {
   const moves = context.changes.map((change) => {
     if (change.kind !== 'restore-file' && change.kind !== 'undo-file') return [];
     const guest = context.guest(change.vmid);
     if (!guest) return [];
-    return change.kind === 'restore-file' ? ofRestore(change, guest, context) : ofUndo(change, guest, context);
+    if (change.kind === 'restore-file') return movesOfRestore(change, guest, context);
+    return movesOfUndo(change, guest, context);
   });
   return (await refusedAs(context.what, () => Promise.all(moves))).flat();
 });
 
-async function ofRestore(change: ChangeOf<'restore-file'>, guest: Guest, context: CheckContext): Promise<FileMove[]> {
+async function movesOfRestore(
+  change: ChangeOf<'restore-file'>,
+  guest: Guest,
+  context: CheckContext,
+): Promise<FileMove[]> {
   const { path, inPlace, from } = change;
-  const own = await itemsOf({ ...guest, path }, context);
-  const restored = typeof from === 'string' ? own.items.get(from) : await inArchive(from, guest, context);
+  const versions = await readVersions({ ...guest, path }, context);
+  const restored = typeof from === 'string' ? versions.items.get(from) : await itemInArchive(from, guest, context);
   // A copy has one name, however many its original had.
   const copy = restored && { ...restored, links: 1 };
-  const move = inPlace ? { guest, path, arrives: copy, aside: own.items.get('live') } : { guest, path, aside: copy };
-  return withSharers(move, own, context);
+  if (!inPlace) return withSharers({ guest, path, aside: copy }, versions, context);
+  return withSharers({ guest, path, arrives: copy, aside: versions.items.get('live') }, versions, context);
 }
 
 /** A copy that lay beside only gets another name. Otherwise the two change places again. */
-async function ofUndo({ run }: ChangeOf<'undo-file'>, guest: Guest, context: CheckContext): Promise<FileMove[]> {
+async function movesOfUndo({ run }: ChangeOf<'undo-file'>, guest: Guest, context: CheckContext): Promise<FileMove[]> {
   const { plan, approvedAt = 0 } = await context.records.request(run);
   const restore = changesOf(plan).find((change) => change.kind === 'restore-file');
   if (!restore) return [];
   const { path } = restore;
-  if (!restore.inPlace) return withSharers({ guest, path }, await itemsOf({ ...guest, path }, context), context);
+  if (!restore.inPlace) return withSharers({ guest, path }, await readVersions({ ...guest, path }, context), context);
   const keptAs = pathOf(Buffer.concat([bytesOf(path), Buffer.from(`.before-restore-${stamp(approvedAt)}`)]));
-  const [now, kept] = await Promise.all([
-    itemsOf({ ...guest, path }, context),
-    itemsOf({ ...guest, path: keptAs }, context),
+  const [current, kept] = await Promise.all([
+    readVersions({ ...guest, path }, context),
+    readVersions({ ...guest, path: keptAs }, context),
   ]);
-  return withSharers({ guest, path, arrives: kept.items.get('live'), aside: now.items.get('live') }, now, context);
+  return withSharers(
+    { guest, path, arrives: kept.items.get('live'), aside: current.items.get('live') },
+    current,
+    context,
+  );
 }
 
-/** The node itself refuses to change data that a container outside its `vmids` has too. */
+/**
+ * Adds the same move for each other path of the data, on the node and in other containers. The node itself refuses to
+ * change data that a container outside the call's `vmids` has too.
+ */
 async function withSharers(
   move: FileMove,
   { bind, sharers = [] }: Sharing,
   context: CheckContext,
 ): Promise<FileMove[]> {
-  const onNode = bind ? [{ ...move, path: { path: bind.path } }] : [];
-  if (sharers.length === 0) return [move, ...onNode];
+  const moves = [move];
+  if (bind) moves.push({ ...move, path: { path: bind.path } });
+  if (sharers.length === 0) return moves;
   const guests = (await Promise.all([context.everything.guests(), context.everything.guestTemplates()])).flat();
-  const others = sharers.flatMap(({ vmid, path }) => {
-    if (vmid === undefined) return [];
-    const guest = guests.find((each) => each.vmid === vmid) ?? unlisted(context.what);
-    return [{ ...move, guest, path: { path } }];
-  });
-  return [move, ...onNode, ...others];
+  for (const { vmid, path } of sharers) {
+    if (vmid === undefined) continue;
+    const guest = guests.find((candidate) => candidate.vmid === vmid) ?? refuseUnseenSharer(context.what);
+    moves.push({ ...move, guest, path: { path } });
+  }
+  return moves;
 }
 
-const unlisted = (what: string): never =>
+const refuseUnseenSharer = (what: string): never =>
   fail('no-privilege', {
     what,
     why: "Another container has the same data, and the bot's token does not see that one, so no policy can be asked about it",
     next: 'an admin gives the token VM.Audit on it',
   });
 
-interface Place {
+interface FileLocation {
   readonly node: string;
   readonly vmid: number;
   readonly path: FilePath;
   readonly volume?: string;
 }
 
-interface Items extends Sharing {
-  /** By the name of the snapshot, or `live`. */
+interface ItemVersions extends Sharing {
+  /** The key is the name of the snapshot, or `live` for the current version. */
   readonly items: ReadonlyMap<string, Item>;
 }
 
-async function itemsOf({ node, vmid, path, volume }: Place, { nodes }: CheckContext): Promise<Items> {
+async function readVersions(
+  { node, vmid, path, volume }: FileLocation,
+  { nodes }: CheckContext,
+): Promise<ItemVersions> {
   const { versions, bind, sharers } = await nodes.versions(node, vmid, path, volume);
   const below = async (from: string) => {
     const listed = await attempt(() => nodes.below(node, vmid, path, from, volume));
-    return 'value' in listed ? listed.value?.map((entry) => entry.path) : undefined;
+    return answerOf(listed)?.map((entry) => entry.path);
   };
   const items = new Map(versions.map((version) => [version.from, { ...version, below: () => below(version.from) }]));
   return { items, bind, sharers };
 }
 
-async function inArchive(
+async function itemInArchive(
   source: Exclude<ChangeOf<'restore-file'>['from'], string>,
   { vmid }: Guest,
   context: CheckContext,
 ): Promise<Item | undefined> {
-  if (source.kind === 'backup') return inBackup(source, context);
+  if (source.kind === 'backup') return itemInBackup(source, context);
   const { node, args } = source;
-  const { items } = await itemsOf({ node, vmid, path: pathIn(args), volume: asText(args['volume']) }, context);
+  const { items } = await readVersions({ node, vmid, path: pathIn(args), volume: asText(args['volume']) }, context);
   return items.get(asText(args['from']));
 }
 
-async function inBackup(source: BackupSource, { everything }: CheckContext): Promise<Item> {
+async function itemInBackup(source: BackupSource, { everything }: CheckContext): Promise<Item> {
   const { owner, below } = await everything.weighBackup(source);
   const { uid, gid, mode } = source.file ?? owner;
   const type = source.file ? 'file' : 'directory';

@@ -4,22 +4,22 @@ import { ANYWHERE, type Home } from '../../parts/failover.ts';
 
 export type HaChange = ChangeOf<'ha' | 'ha-rule'>;
 
-/** Where HA may run each guest that has a rule or a group, once these changes are made. */
+/** Returns where HA may run each guest that has a rule or a group, once these changes are made. */
 export function homesOf({ rules }: HaSetup, changes: readonly HaChange[]): ReadonlyMap<number, Home> {
   const active = rules.filter(({ disabled }) => !disabled);
-  const homes = new Map<string, Home>(active.map((rule) => [rule.name, rule]));
-  const ruleOf = new Map(
+  const preferenceByRule = new Map<string, Home>(active.map((rule) => [rule.name, rule]));
+  const ruleNameByVmid = new Map(
     active.flatMap(({ name, guests }) => guests.map((sid) => [Number(sid.slice(3)), name] as const)),
   );
   for (const change of changes) {
     if (change.kind === 'ha') {
-      if (change.group !== undefined) ruleOf.set(change.vmid, change.group);
+      if (change.group !== undefined) ruleNameByVmid.set(change.vmid, change.group);
       continue;
     }
-    homes.set(change.name, change.home ?? ANYWHERE);
+    preferenceByRule.set(change.name, change.home ?? ANYWHERE);
     if (change.vmids === undefined) continue;
-    for (const [vmid, name] of ruleOf) if (name === change.name) ruleOf.delete(vmid);
-    for (const vmid of change.vmids) ruleOf.set(vmid, change.name);
+    for (const [vmid, name] of ruleNameByVmid) if (name === change.name) ruleNameByVmid.delete(vmid);
+    for (const vmid of change.vmids) ruleNameByVmid.set(vmid, change.name);
   }
-  return new Map([...ruleOf].map(([vmid, name]) => [vmid, homes.get(name) ?? ANYWHERE]));
+  return new Map([...ruleNameByVmid].map(([vmid, name]) => [vmid, preferenceByRule.get(name) ?? ANYWHERE]));
 }

@@ -4,7 +4,7 @@ import type { Guest } from '../../../src/core/cluster.ts';
 import { guestsOf } from './guests.ts';
 import { haStops } from './starts.ts';
 
-/** The changes after which a guest or a node is away, for a while or for ever. */
+/** After changes of these kinds a guest or a node is away, for a while or for ever. */
 export const INTERRUPTIONS = [
   'stop',
   'move',
@@ -35,12 +35,12 @@ export function interruptedBy(changes: readonly Change[], context: CheckContext)
   };
   return {
     guests: guestsOf(changes.filter(isGuestChange).filter(isInterrupted), context),
-    nodes: changes.flatMap((change) =>
-      change.kind === 'node-emptied' || change.kind === 'node-off' ? [change.node] : [],
-    ),
+    nodes: changes
+      .filter((change) => change.kind === 'node-emptied' || change.kind === 'node-off')
+      .map(({ node }) => node),
   };
 }
 
-/** Such a guest is back as soon as it has arrived. */
+/** A guest that the plan only moves is back as soon as it has arrived. */
 export const onlyMoves = (vmid: number, interruptions: readonly Change[]): boolean =>
   interruptions.every((change) => !isGuestChange(change) || change.vmid !== vmid || change.kind === 'move');

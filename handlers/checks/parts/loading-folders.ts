@@ -1,4 +1,4 @@
-/** Folders of which some program loads every file, whatever it is called. */
+/** Some program loads every file in these folders, whatever it is called. */
 const LOADED: readonly RegExp[] = [
   /\/[^/]*(?:\.d|[-_]enabled|\.wants|\.requires)$/,
   /\/(?:confd|vhosts?|crontabs|cron\.[a-z]+)$/,
@@ -9,10 +9,10 @@ const LOADED: readonly RegExp[] = [
 /** Here each file or folder is loaded as a whole, and what lies deeper is its own matter. */
 const PLUGINS = /\/(?:mu-)?plugins$/;
 
-/** The innermost such folder that a path lies in. Some programs also load what is in folders below it. */
+/** Returns the innermost such folder that a path lies in. Some programs also load what is in folders below it. */
 export function loadingFolder(path: string): string | undefined {
   const parts = path.split('/');
-  const folders = parts.slice(2).map((_, at) => parts.slice(0, at + 2).join('/'));
+  const folders = parts.slice(2).map((_, index) => parts.slice(0, index + 2).join('/'));
   const parent = folders.at(-1);
   if (parent !== undefined && PLUGINS.test(parent)) return parent;
   return folders.findLast((folder) => LOADED.some((pattern) => pattern.test(folder)));

@@ -11,10 +11,10 @@ export interface Resized {
   readonly values: Readonly<Record<string, string>>;
 }
 
-/** Each guest with all that the plan sets on it, since its sizes count together. */
+/** Returns each guest with all that the plan sets on it, since its sizes count together. */
 export function resized(changes: readonly ChangeOf<'configure'>[], context: CheckContext): readonly Resized[] {
   return guestsOf(changes, context).map((guest) => {
-    const own = changes.filter(({ vmid }) => vmid === guest.vmid);
-    return { guest, values: Object.fromEntries(own.flatMap(({ values }) => Object.entries(values))) };
+    const ofGuest = changes.filter(({ vmid }) => vmid === guest.vmid);
+    return { guest, values: Object.fromEntries(ofGuest.flatMap(({ values }) => Object.entries(values))) };
   });
 }

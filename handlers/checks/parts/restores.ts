@@ -5,36 +5,40 @@ import type { GuestSetup } from '../../../src/core/guests.ts';
 import { restoreLine } from '../../parts/restore/as-root.ts';
 import { originalOf } from '../../parts/restore/copy-mark.ts';
 
-type Made = ChangeOf<'create' | 'replace'>;
+type CreationChange = ChangeOf<'create' | 'replace'>;
 
-export const isRestore = ({ backup }: Made): boolean => backup !== undefined;
+export const isRestore = ({ backup }: CreationChange): boolean => backup !== undefined;
 
 /** A change that makes a guest out of a backup, with what that backup holds. */
 export interface Restore {
-  readonly change: Made;
+  readonly change: CreationChange;
   readonly archived: ArchivedGuest;
-  /** What the guest that it replaces has now. */
+  /** The settings that the guest has now, where the restore replaces one. */
   readonly present: GuestSetup | undefined;
-  /** Otherwise it takes the place of the guest in the backup, and is relied on as that was. */
+  /** A restore that is no copy takes the place of the guest in the backup, and is relied on as that was. */
   readonly isCopy: boolean;
-  /** What to do where only root can restore it. */
+  /** The advice for where only root can restore it. */
   readonly asRoot: string;
 }
 
-export async function restoresOf(changes: readonly Made[], context: CheckContext): Promise<readonly Restore[]> {
+export async function restoresOf(
+  changes: readonly CreationChange[],
+  context: CheckContext,
+): Promise<readonly Restore[]> {
   const restores = changes.map(async (change) => {
     const { backup, given, kind, node, vmid } = change;
     if (backup === undefined) return [];
     const isCopy = kind === 'create' && originalOf(given['description']) !== undefined;
     const archived = await context.everything.backupGuest(node, backup);
     const asRoot = `${precaution(change, isCopy)}as root on ${node}: ${restoreLine(change, backup, isCopy)}`;
-    return [{ change, archived, present: kind === 'replace' ? context.configured(vmid) : undefined, isCopy, asRoot }];
+    const present = kind === 'replace' ? context.configured(vmid) : undefined;
+    return [{ change, archived, present, isCopy, asRoot }];
   });
   return (await Promise.all(restores)).flat();
 }
 
 /** By hand, nothing is backed up first and no copy is disconnected. */
-function precaution({ kind, vmid }: Made, isCopy: boolean): string {
+function precaution({ kind, vmid }: CreationChange, isCopy: boolean): string {
   if (kind === 'replace') return `back it up with {root}backup run vmid:${vmid}, then restore it `;
   if (!isCopy) return 'restore it ';
   return 'restore it by hand, and before you start it, disconnect it and untick Start at boot; ';

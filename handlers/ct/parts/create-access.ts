@@ -8,45 +8,51 @@ import { keyRisks, keysFor, keyText, linkedPerson } from '../../ssh/parts/github
 import { type Access, grantSteps, linuxName, NEW_ID } from '../../ssh/parts/steps.ts';
 import type { AccessIntent } from './create-intent.ts';
 
-/** Who gets SSH access to a new container, with which keys, for how long and through which jump host. */
+/** This file plans who gets SSH access to a new container: with which keys, for how long, through which jump host. */
 
 export interface PeopleWish {
   readonly person?: readonly string[] | undefined;
   readonly sudo?: boolean | undefined;
-  /** Seconds. */
+  /** How long the access lasts, in seconds. */
   readonly expires?: number | undefined;
 }
 
+/** A person who gets access to the new container. */
 export interface Newcomer {
   readonly id: string;
   readonly name: string;
   readonly login: string;
   readonly githubId: number;
-  /** Linux account. */
+  /** Their Linux account in the container. */
   readonly user: string;
+  /** Their lines for authorized_keys. */
   readonly lines: readonly string[];
   readonly fingerprints: readonly string[];
-  /** For people, to compare. */
+  /** The keys as a card shows them, for people to compare. */
   readonly keys: readonly string[];
 }
 
 export interface Newcomers {
   readonly people: readonly Newcomer[];
   readonly sudo: boolean;
-  /** Seconds from the approval. */
-  readonly lease: number;
+  /** How long the access lasts, in seconds from the approval. */
+  readonly timeLimit: number;
   readonly jump?: { readonly node: string; readonly account: string; readonly host: string; readonly port: number };
-  /** Records of containers that are gone; those of the new one's number end. */
-  readonly olds: readonly Grant[];
+  /** The recorded grants of this cluster. One with the new container's vmid is of a destroyed guest, and is replaced. */
+  readonly oldGrants: readonly Grant[];
   readonly risks: readonly Risk[];
 }
 
-/** Undefined when nobody is named. Throws with the reason when somebody cannot get access. */
-export async function newcomers(wish: PeopleWish, context: PlanContext, what: string): Promise<Newcomers | undefined> {
+/** Returns undefined when nobody is named. Throws with the reason when somebody cannot get access. */
+export async function newcomers(
+  request: PeopleWish,
+  context: PlanContext,
+  what: string,
+): Promise<Newcomers | undefined> {
   const { defaults, nodes } = context;
-  if (!wish.person) return undefined;
-  const sudo = wish.sudo ?? false;
-  const lease = timeLimitOf(wish.expires, defaults, what);
+  if (!request.person) return undefined;
+  const sudo = request.sudo ?? false;
+  const timeLimit = timeLimitOf(request.expires, defaults, what);
   if (sudo && !defaults.ssh.sudo)
     fail('forbidden', { what, why: 'The config allows no sudo (house.ssh.sudo)', next: 'ask without sudo:yes' });
   const { jump } = defaults.ssh;
@@ -58,62 +64,58 @@ export async function newcomers(wish: PeopleWish, context: PlanContext, what: st
     });
   const people: Newcomer[] = [];
   const risks: Risk[] = [];
-  for (const text of wish.person) {
-    const { newcomer, risks: own } = await newcomerOf(text, context, what);
-    const twin = people.find((other) => other.id === newcomer.id || other.user === newcomer.user);
-    if (twin?.id === newcomer.id) continue;
-    if (twin) {
+  for (const typed of request.person) {
+    const { newcomer, risks: risksOfKeys } = await resolvePerson(typed, context, what);
+    const duplicate = people.find((other) => other.id === newcomer.id || other.user === newcomer.user);
+    if (duplicate?.id === newcomer.id) continue;
+    if (duplicate) {
       fail('conflict', {
         what,
-        why: `${twin.name} and ${newcomer.name} would both have the account ${newcomer.user} in it`,
+        why: `${duplicate.name} and ${newcomer.name} would both have the account ${newcomer.user} in it`,
         next: `give one of them another account name: ${context.root}person add person:… github:… name:…`,
       });
     }
     people.push(newcomer);
-    risks.push(...own);
+    risks.push(...risksOfKeys);
   }
-  const olds = (await readRecords(context.kept, GRANTS, grantSchema)).filter(
-    (old) => old.cluster === context.reader.name,
-  );
-  return { people, sudo, lease, ...(jump ? { jump } : {}), olds, risks: [...risks, ...sudoRisk(people, sudo)] };
+  const grants = await readRecords(context.kept, GRANTS, grantSchema);
+  const oldGrants = grants.filter(({ cluster }) => cluster === context.reader.name);
+  return { people, sudo, timeLimit, jump, oldGrants, risks: [...risks, ...sudoRisks(people, sudo)] };
 }
 
-async function newcomerOf(
-  text: string,
+async function resolvePerson(
+  typed: string,
   context: PlanContext,
   what: string,
 ): Promise<{ readonly newcomer: Newcomer; readonly risks: readonly Risk[] }> {
-  const who = await linkedPerson(text, context, what);
-  const seen = await keysFor(who, context.github, what);
-  const { refused } = seen;
+  const person = await linkedPerson(typed, context, what);
+  const github = await keysFor(person, context.github, what);
+  const { refused } = github;
   const newcomer: Newcomer = {
-    id: who.id,
-    name: who.name,
-    login: seen.login,
-    githubId: seen.id,
-    user: linuxName(who.login, who.alias),
-    lines: seen.keys.map(({ line }) => line),
-    fingerprints: seen.keys.map(({ fingerprint }) => fingerprint),
-    keys: seen.keys.map(keyText),
+    id: person.id,
+    name: person.name,
+    login: github.login,
+    githubId: github.id,
+    user: linuxName(person.login, person.alias),
+    lines: github.keys.map(({ line }) => line),
+    fingerprints: github.keys.map(({ fingerprint }) => fingerprint),
+    keys: github.keys.map(keyText),
   };
-  const left = [...new Set(refused.map(({ why }) => why))].join('; ');
-  return {
-    newcomer,
-    risks: [
-      ...keyRisks(seen),
-      ...(refused.length > 0
-        ? [{ code: 'keys-left-out', says: `${count(refused.length, 'key')} of ${seen.login} will not work: ${left}.` }]
-        : []),
-    ],
-  };
+  const risks = [...keyRisks(github)];
+  if (refused.length > 0) {
+    const reasons = [...new Set(refused.map(({ why }) => why))].join('; ');
+    const says = `${count(refused.length, 'key')} of ${github.login} will not work: ${reasons}.`;
+    risks.push({ code: 'keys-left-out', says });
+  }
+  return { newcomer, risks };
 }
 
-function sudoRisk(people: readonly Newcomer[], sudo: boolean): readonly Risk[] {
+function sudoRisks(people: readonly Newcomer[], sudo: boolean): readonly Risk[] {
   if (!sudo) return [];
   return [{ code: 'sudo', says: `${people.map(({ user }) => user).join(', ')} may do everything in it, as root.` }];
 }
 
-/** Where the container will be; its network card is ours to choose, so that the grant is bound to it. */
+/** The container as it will be. The bot chooses its MAC address, so that a grant can be bound to it. */
 export interface NewGuest {
   readonly cluster: string;
   readonly node: string;
@@ -124,7 +126,10 @@ export interface NewGuest {
 }
 
 /** Accounts and keys are gone with the container when its create is undone; jump host and records need an undo of their own. */
-export function newcomerSteps({ people, sudo, lease, jump, olds }: Newcomers, guest: NewGuest): readonly PlannedStep[] {
+export function newcomerSteps(
+  { people, sudo, timeLimit, jump, oldGrants }: Newcomers,
+  guest: NewGuest,
+): readonly PlannedStep[] {
   return people.flatMap((person) => {
     const access: Access = {
       id: NEW_ID,
@@ -142,29 +147,27 @@ export function newcomerSteps({ people, sudo, lease, jump, olds }: Newcomers, gu
       fingerprints: person.fingerprints,
       ...(jump ? { jump: { node: jump.node, account: jump.account, address: guest.ip } } : {}),
       from: '{stamp}',
-      ends: { seconds: lease },
+      ends: { seconds: timeLimit },
     };
-    const before = olds.find(({ vmid, user }) => vmid === guest.vmid && user === person.user);
-    return grantSteps(access, {
-      ...(people.length > 1 ? { suffix: person.user } : {}),
-      ...(before ? { before } : {}),
-    }).map(goesWithContainer);
+    const oldGrant = oldGrants.find(({ vmid, user }) => vmid === guest.vmid && user === person.user);
+    const suffix = people.length > 1 ? person.user : undefined;
+    return grantSteps(access, { suffix, before: oldGrant }).map(goesWithContainer);
   });
 }
 
-/** What is done inside a container is gone with it. */
+/** A step inside the container needs no undo of its own: undoing the create removes what it did. */
 export function goesWithContainer(step: PlannedStep): PlannedStep {
   if (!isNodeCall(step.call) || !step.call.verb.startsWith('ct.')) return step;
   const { undo: _, ...rest } = step;
   return { ...rest, goesWith: 'create' };
 }
 
-/** Hashed: who, which keys, how long, through which jump host. */
-export function newcomersIntent({ people, sudo, lease, jump }: Newcomers): AccessIntent {
+/** These go into the fingerprint: who gets access, with which keys, for how long, through which jump host. */
+export function newcomersIntent({ people, sudo, timeLimit, jump }: Newcomers): AccessIntent {
   return {
     people: people.map(({ id, login, githubId, user, keys }) => ({ id, login, githubId, user, keys })),
     sudo,
-    leaseSeconds: lease,
+    leaseSeconds: timeLimit,
     jump: jump ? { ...jump } : null,
   };
 }

@@ -7,69 +7,67 @@ import { findBackupJob, joinStep } from '../../backup/parts/job-changes.ts';
 import { jobsIfSeen } from '../../parts/backups.ts';
 import type { CreateIntent } from './create-intent.ts';
 
-/** The backup job of a new container. Nobody thinks of it until the container is lost. */
+/** A new container is put into a backup job at once, since nobody thinks of that until the container is lost. */
 export interface NewBackup {
   readonly intent: Pick<CreateIntent, 'backupJobs' | 'backupJob' | 'through'>;
   readonly steps: readonly PlannedStep[];
 }
 
-const takenBy = (backupJobs: readonly string[]): NewBackup => ({ intent: { backupJobs }, steps: [] });
+const coveredBy = (backupJobs: readonly string[]): NewBackup => ({ intent: { backupJobs }, steps: [] });
 
-interface Newcomer {
+interface NewContainer {
   readonly vmid: number;
   readonly node: string;
   readonly pool?: string;
 }
 
 /**
- * `wanted`: a job, false for none, undefined for the only job there is. That one is a convenience: where the bot cannot
- * change it, the plan says that there is no job, as it always did.
+ * `wanted` is the id of a job, false for none, or undefined for the only job there is. That default is a convenience:
+ * where the bot cannot change that job, the plan is not refused, and says that there is no job.
  */
 export async function backupOf(
   wanted: string | false | undefined,
-  guest: Newcomer,
+  guest: NewContainer,
   context: PlanContext<CreateIntent>,
   what: string,
 ): Promise<NewBackup> {
-  const look = () => context.reader.backupJobs();
-  const jobs = typeof wanted === 'string' ? await look() : await jobsIfSeen(look);
+  const readJobs = () => context.reader.backupJobs();
+  const jobs = typeof wanted === 'string' ? await readJobs() : await jobsIfSeen(readJobs);
   if (!jobs) return { intent: {}, steps: [] };
-  const taking = jobs.filter((job) => job.enabled && covers(job, guest)).map(({ id }) => id);
+  const coveringIds = jobs.filter((job) => job.enabled && covers(job, guest)).map(({ id }) => id);
   if (typeof wanted === 'string') {
     const job = findBackupJob(jobs, wanted, what);
-    return taking.includes(job.id) ? takenBy(taking) : joined(fitting(job, guest, what), guest, context, what);
+    if (coveringIds.includes(job.id)) return coveredBy(coveringIds);
+    const why = whyJobCannotTake(job, guest);
+    if (why) fail('conflict', { what, why: `Backup job ${job.id} ${why}`, next: 'choose another job, or backup:no' });
+    return planJoining(job, guest, context, what);
   }
   const enabled = jobs.filter((job) => job.enabled);
-  const [only] = enabled;
-  const isUsual = only && enabled.length === 1 && !only.pool && (only.node ?? guest.node) === guest.node;
-  if (taking.length > 0 || wanted === false || !isUsual) return takenBy(taking);
+  const [onlyJob] = enabled;
+  const hasDefault = onlyJob && enabled.length === 1 && !onlyJob.pool && (onlyJob.node ?? guest.node) === guest.node;
+  if (coveringIds.length > 0 || wanted === false || !hasDefault) return coveredBy(coveringIds);
   try {
-    return await joined(only, guest, context, what);
+    return await planJoining(onlyJob, guest, context, what);
   } catch (error) {
-    if (error instanceof Failed) return takenBy([]);
+    if (error instanceof Failed) return coveredBy([]);
     throw error;
   }
 }
 
-function fitting(job: BackupJob, { node }: Newcomer, what: string): BackupJob {
-  const why = !job.enabled
-    ? 'is disabled: it backs up nobody'
-    : job.pool
-      ? `takes the guests of pool ${job.pool} only`
-      : job.node && job.node !== node
-        ? `only takes guests on ${job.node}`
-        : undefined;
-  if (why === undefined) return job;
-  return fail('conflict', { what, why: `Backup job ${job.id} ${why}`, next: 'choose another job, or backup:no' });
+function whyJobCannotTake(job: BackupJob, { node }: NewContainer): string | undefined {
+  if (!job.enabled) return 'is disabled: it backs up nobody';
+  if (job.pool) return `takes the guests of pool ${job.pool} only`;
+  if (job.node && job.node !== node) return `only takes guests on ${job.node}`;
+  return undefined;
 }
 
 /**
- * The last step, since a job fails over a number without a guest. When it fails, the container is finished all the same
- * and stays; when the container is undone, Proxmox takes it out of the job as well.
+ * Joining is the last step, since a job fails on a vmid that has no guest. When it fails, the container is finished all
+ * the same and stays. When the container is undone, Proxmox takes it out of the job as well.
  */
-async function joined(
+async function planJoining(
   job: BackupJob,
-  { vmid }: Newcomer,
+  { vmid }: NewContainer,
   context: PlanContext<CreateIntent>,
   what: string,
 ): Promise<NewBackup> {

@@ -4,89 +4,84 @@ import { scheduleText } from '../../../src/core/pve/calendar-event.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { count, mebibytes, span } from '../../../src/core/text/format.ts';
 import { said } from '../../../src/core/text/said.ts';
+import { toMs } from '../../../src/core/time-units.ts';
 import { resultCard } from '../../parts/cards.ts';
 import { endsAt } from '../../parts/time-limits.ts';
 import type { AccessIntent, CreateIntent } from './create-intent.ts';
 
-/** What people see of a new container, before and after. */
+/** These are the cards of `ct create`: the plan that people approve, and the result. */
 
 type CreatePlan = Plan<CreateIntent>;
 
 export function newCtPreview(plan: CreatePlan): Card {
   const { intent, observations, risks } = plan;
-  const size = [
-    count(intent.cores, 'core'),
-    `${mebibytes(intent.memoryMiB)} memory`,
-    `${intent.diskGiB} GiB disk`,
-    intent.address.split('/')[0],
-  ];
-  const { lines, details } = accessText(plan);
+  const sizes = `${count(intent.cores, 'core')}, ${mebibytes(intent.memoryMiB)} memory, ${intent.diskGiB} GiB disk`;
+  let summary = `${sizes}, ${withoutPrefixLength(intent.address)}`;
+  if (!intent.start) summary += '. It is not started';
+  const { lines, details } = describeAccess(plan);
   return {
     title: plan.title,
     tone: risks.length > 0 ? 'warning' : 'plain',
-    lines: [
-      `${size.join(', ')}${intent.start ? '' : '. It is not started'}`,
-      safetyText(plan),
-      ...downloadLines(plan),
-      ...lines,
-      ...setupLines(plan),
-    ],
+    lines: [summary, redundancyLine(plan), ...downloadLines(plan), ...lines, ...setupLines(plan)],
     facts: observations,
-    details: [...details, ...configuration(plan)],
+    details: [...details, ...configurationLines(plan)],
   };
 }
 
-/** Its size is told by nobody beforehand; those of Proxmox are about that large. */
+const withoutPrefixLength = (cidr: string): string => cidr.replace(/\/.*/, '');
+
+/** Proxmox does not report the size of a template beforehand, so the line says what is usual. */
 function downloadLines({ intent }: CreatePlan): readonly string[] {
   const from = intent.downloadFrom;
   if (!from) return [];
-  const storage = intent.template.split(':')[0]!;
+  const storage = intent.template.replace(/:.*/, '');
   return [
     `${intent.templateName} is downloaded first, from ${from} to ${storage}: mostly 100 to 200 MB, so it can take some minutes.`,
   ];
 }
 
-/** What is there when its node fails: `Replicated to ovh3 every 5 min. No backup job, no HA.` */
-function safetyText({ intent }: CreatePlan): string {
+/** Says what is left if its node fails: `Replicated to ovh3 every 5 min. No backup job, no HA.` */
+function redundancyLine({ intent }: CreatePlan): string {
   const { backupJobs, replicateTo, schedule } = intent;
-  const copies =
-    replicateTo && schedule ? `Replicated to ${replicateTo} ${scheduleText(schedule)}.` : 'NOT replicated.';
-  if (backupJobs === undefined) return `${copies} No HA.`;
-  return `${copies} ${backupJobs.length > 0 ? `Backup job ${backupJobs.join(', ')}` : 'No backup job'}, no HA.`;
+  let replication = 'NOT replicated.';
+  if (replicateTo && schedule) replication = `Replicated to ${replicateTo} ${scheduleText(schedule)}.`;
+  if (backupJobs === undefined) return `${replication} No HA.`;
+  if (backupJobs.length === 0) return `${replication} No backup job, no HA.`;
+  return `${replication} Backup job ${backupJobs.join(', ')}, no HA.`;
 }
 
-/** What only an expert checks. */
-function configuration(plan: CreatePlan): readonly string[] {
-  const { intent, target } = plan;
+/** Only an expert checks these, so they go into the details. */
+function configurationLines({ intent, target }: CreatePlan): readonly string[] {
   const tags = target.tags ?? [];
+  const settings = [intent.unprivileged ? 'unprivileged' : 'PRIVILEGED'];
+  if (intent.docker) settings.push('Docker allowed (nesting, keyctl)');
+  if (intent.onboot) settings.push('starts with its node');
+  settings.push(intent.protection ? 'protected' : 'NOT protected');
+  if (tags.length > 0) settings.push(`tags ${tags.join(' ')}`);
+  if (intent.pool) settings.push(`pool ${intent.pool}`);
   return [
     `${intent.address} on ${intent.bridge}, gateway ${intent.gateway}`,
     `${intent.templateName} on ${intent.storage}, swap ${mebibytes(intent.swapMiB)}`,
-    [
-      intent.unprivileged ? 'unprivileged' : 'PRIVILEGED',
-      ...(intent.docker ? ['Docker allowed (nesting, keyctl)'] : []),
-      ...(intent.onboot ? ['starts with its node'] : []),
-      intent.protection ? 'protected' : 'NOT protected',
-      ...(tags.length > 0 ? [`tags ${tags.join(' ')}`] : []),
-      ...(intent.pool ? [`pool ${intent.pool}`] : []),
-    ].join(', '),
+    settings.join(', '),
   ];
 }
 
-/** Who gets in, for everybody to read; the fingerprints of their keys, for who compares them. */
-function accessText(plan: CreatePlan): { readonly lines: readonly string[]; readonly details: readonly string[] } {
+/** Everybody reads who gets in. The fingerprints of their keys go into the details, for those who compare them. */
+function describeAccess(plan: CreatePlan): { readonly lines: readonly string[]; readonly details: readonly string[] } {
   const access = plan.intent.access;
   if (!access) return { lines: [], details: ['No root password: people log in with SSH keys'] };
   const { people, sudo, leaseSeconds, jump } = access;
   const names = people.map(({ user }) => user).join(', ');
-  const via = jump ? ` via jump host ${jump.node}` : ', WITHOUT a jump host';
+  let terms = span(leaseSeconds);
+  if (sudo) terms += ', with sudo';
+  terms += jump ? ` via jump host ${jump.node}` : ', WITHOUT a jump host';
   return {
-    lines: [`SSH access for ${names}: ${span(leaseSeconds)}${sudo ? ', with sudo' : ''}${via}.`],
+    lines: [`SSH access for ${names}: ${terms}.`],
     details: people.flatMap(({ user, keys }) => keys.map((key) => `Key of ${user}: ${key}`)),
   };
 }
 
-/** Not the script itself, which is long: the sum says which it is, and people read it before they approve. */
+/** The script is too long for the card. Its checksum says which it is, and people read it before they approve. */
 function setupLines(plan: CreatePlan): readonly string[] {
   const setup = plan.intent.setup;
   if (!setup) return [];
@@ -99,50 +94,47 @@ function setupLines(plan: CreatePlan): readonly string[] {
 
 export function newCtResult(plan: CreatePlan, run: RunRecord): Card {
   const { intent } = plan;
-  const { access, replicateTo, schedule, setup, start } = intent;
-  const ip = intent.address.split('/')[0]!;
-  const name = `CT ${intent.vmid} ${intent.hostname}`;
-  return {
-    ...resultCard(
-      start
-        ? `Created: ${name} runs on ${intent.node}, ${ip}`
-        : `Created, not started: ${name} on ${intent.node}, ${ip}`,
-      run,
-      [
-        ...(access ? [accessLine(access, intent.zone, run)] : []),
-        ...(setup ? [`The script ${setup.name} ran in it; its output is in the thread.`] : []),
-        ...(replicateTo ? [] : [`It is not replicated: only ${intent.node} has it.`]),
-        ...(intent.backupJobs?.length === 0
-          ? [`No job backs it up: {root}backup cover vmid:${intent.vmid} adds it to one.`]
-          : []),
-        ...(access
-          ? []
-          : [`Next: {root}ssh grant person:… vmid:${intent.vmid}, or on ${intent.node}: pct enter ${intent.vmid}`]),
-      ],
-    ),
-    ...(access ? { code: access.people.map(({ user }) => loginLine(user, access, intent.address)) } : {}),
-    details: [
-      `${intent.address} on ${intent.bridge}, gateway ${intent.gateway}`,
-      ...(replicateTo && schedule
-        ? [
-            `Replicated to ${replicateTo} ${scheduleText(schedule)} (job ${intent.replicationJob ?? `${intent.vmid}-0`}); the first run copies everything`,
-          ]
-        : []),
-    ],
-  };
+  const { access, replicateTo, schedule } = intent;
+  const details = [`${intent.address} on ${intent.bridge}, gateway ${intent.gateway}`];
+  if (replicateTo && schedule) {
+    const job = intent.replicationJob ?? `${intent.vmid}-0`;
+    details.push(
+      `Replicated to ${replicateTo} ${scheduleText(schedule)} (job ${job}); the first run copies everything`,
+    );
+  }
+  const card = resultCard(resultTitle(intent), run, resultLines(intent, run));
+  if (!access) return { ...card, details };
+  return { ...card, code: access.people.map(({ user }) => loginLine(user, access, intent.address)), details };
+}
+
+function resultTitle({ address, hostname, node, start, vmid }: CreateIntent): string {
+  const ip = withoutPrefixLength(address);
+  if (start) return `Created: CT ${vmid} ${hostname} runs on ${node}, ${ip}`;
+  return `Created, not started: CT ${vmid} ${hostname} on ${node}, ${ip}`;
+}
+
+function resultLines(intent: CreateIntent, run: RunRecord): readonly Text[] {
+  const { access, backupJobs, node, replicateTo, setup, vmid, zone } = intent;
+  const lines: Text[] = [];
+  if (access) lines.push(accessLine(access, zone, run));
+  if (setup) lines.push(`The script ${setup.name} ran in it; its output is in the thread.`);
+  if (!replicateTo) lines.push(`It is not replicated: only ${node} has it.`);
+  if (backupJobs?.length === 0) lines.push(`No job backs it up: {root}backup cover vmid:${vmid} adds it to one.`);
+  if (!access) lines.push(`Next: {root}ssh grant person:… vmid:${vmid}, or on ${node}: pct enter ${vmid}`);
+  return lines;
 }
 
 function accessLine({ people, sudo, leaseSeconds }: AccessIntent, zone: string, { approvedAt }: RunRecord): Text {
   const names = people.map(({ user }) => user).join(', ');
-  const until =
-    approvedAt === undefined
-      ? `for ${span(leaseSeconds)} from the approval`
-      : said`until ${endsAt(approvedAt + leaseSeconds * 1000, zone)}`;
-  return said`${names} can log in ${until}${sudo ? ', with sudo' : ''}. Open sessions are not closed then.`;
+  let until: Text = `for ${span(leaseSeconds)} from the approval`;
+  if (approvedAt !== undefined) until = said`until ${endsAt(approvedAt + toMs(leaseSeconds), zone)}`;
+  const withSudo = sudo ? ', with sudo' : '';
+  return said`${names} can log in ${until}${withSudo}. Open sessions are not closed then.`;
 }
 
 function loginLine(user: string, { jump }: AccessIntent, cidr: string): string {
-  const ip = cidr.split('/')[0]!;
-  if (!jump) return `ssh ${user}@${ip}`;
-  return `ssh -J ${jump.account}@${jump.host}${jump.port === 22 ? '' : `:${jump.port}`} ${user}@${ip}`;
+  const login = `${user}@${withoutPrefixLength(cidr)}`;
+  if (!jump) return `ssh ${login}`;
+  const port = jump.port === 22 ? '' : `:${jump.port}`;
+  return `ssh -J ${jump.account}@${jump.host}${port} ${login}`;
 }

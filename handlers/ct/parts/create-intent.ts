@@ -1,16 +1,17 @@
 import type { ThroughIntent } from '../../backup/parts/job-changes.ts';
 
-/** Everything that people approve of a new container. */
+/** This is everything that people approve of a new container. It is stored with the plan, so its names stay. */
 export type CreateIntent = ThroughIntent & {
   readonly node: string;
   readonly vmid: number;
   readonly hostname: string;
-  /** CIDR. */
+  /** The address with its prefix length: `10.1.0.112/24`. */
   readonly address: string;
   readonly gateway: string;
+  /** Whether the gateway lies in the network of that address. */
   readonly gatewayInside: boolean;
   readonly bridge: string;
-  /** Its volume id. */
+  /** The volume id of the template. */
   readonly template: string;
   readonly templateName: string;
   /** The host from which the template is downloaded first. */
@@ -31,6 +32,7 @@ export type CreateIntent = ThroughIntent & {
   readonly schedule: string | null;
   readonly mac: string | null;
   readonly access: AccessIntent | null;
+  /** The time zone in which the result shows the end of the access. */
   readonly zone: string;
   readonly docker: boolean;
   readonly setup: SetupIntent | null;
@@ -49,6 +51,7 @@ export type AccessIntent = {
     readonly keys: readonly string[];
   }[];
   readonly sudo: boolean;
+  /** How long the access lasts, from the approval. */
   readonly leaseSeconds: number;
   readonly jump: {
     readonly node: string;
@@ -62,5 +65,6 @@ export type SetupIntent = {
   readonly name: string;
   readonly sha256: string;
   readonly bytes: number;
+  /** How long the script may run. */
   readonly minutes: number;
 };

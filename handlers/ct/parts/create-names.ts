@@ -5,29 +5,30 @@ import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import { fewAtOnce } from '../../../src/core/slices.ts';
 import { type Address, bareIp, deriveAddress, LARGEST_IN_OCTET } from '../../parts/address.ts';
+import { attempt } from '../../parts/attempt.ts';
 import { notReserved } from '../../parts/checks.ts';
-import { attempt } from '../../parts/guests.ts';
 import type { CreateIntent } from './create-intent.ts';
 
-/** What a new container is called: its hostname, number and address, each unique over the cluster. */
+/** A new guest needs a hostname, a vmid and an address, each unique in the cluster. This file finds and checks them. */
 
-/** Throws when the name is reserved, or in use by another guest than `own`. */
-export async function freeHostname(hostname: string, context: PlanContext, what: string, own?: number): Promise<void> {
-  const twin = (await context.everything.guests()).find(
-    ({ name, vmid }) => name.toLowerCase() === hostname && vmid !== own,
-  );
-  if (twin) {
-    const visible = await isVisible(twin, context);
-    fail('conflict', {
-      what,
-      why: `The name ${hostname} is taken${visible ? ` by ${twin.type === 'lxc' ? 'CT' : 'VM'} ${twin.vmid} on ${twin.node}` : ''}`,
-      next: 'choose another hostname',
-    });
+/** Throws when the name is reserved, or in use by another guest than `ownVmid`. */
+export async function freeHostname(
+  hostname: string,
+  context: PlanContext,
+  what: string,
+  ownVmid?: number,
+): Promise<void> {
+  const guests = await context.everything.guests();
+  const owner = guests.find(({ name, vmid }) => name.toLowerCase() === hostname && vmid !== ownVmid);
+  if (owner) {
+    const kind = owner.type === 'lxc' ? 'CT' : 'VM';
+    let why = `The name ${hostname} is taken`;
+    if (await isVisible(owner, context)) why += ` by ${kind} ${owner.vmid} on ${owner.node}`;
+    fail('conflict', { what, why, next: 'choose another hostname' });
   }
-  const name = `hostname/${context.reader.name}/${hostname}`;
   notReserved(
     context,
-    name,
+    `hostname/${context.reader.name}/${hostname}`,
     `the name ${hostname}`,
     what,
     'choose another hostname, or end that request first: {root}approval list',
@@ -40,22 +41,24 @@ async function isVisible(guest: Guest, { reader }: PlanContext): Promise<boolean
 }
 
 export interface TakenAddresses {
-  /** IPv4 → vmid of the guest that has it. */
+  /** The guest that has each IPv4 address. */
   readonly byIp: ReadonlyMap<string, Guest>;
   /** Nodes whose guests could not be read, since they are down. */
   readonly unread: readonly string[];
 }
 
-/** Fixed addresses of every guest; DHCP leases are not in Proxmox. */
+/** Reads the fixed addresses of every guest. Proxmox does not know those that come from DHCP. */
 export async function takenAddresses({ everything }: PlanContext): Promise<TakenAddresses> {
   const [guests, nodes] = await Promise.all([everything.guests(), everything.nodes()]);
-  const up = new Set(nodes.filter((node) => node.online).map((node) => node.name));
-  const unread = new Set(guests.filter((guest) => !up.has(guest.node)).map((guest) => guest.node));
-  const readable = guests.filter((guest) => up.has(guest.node));
+  const onlineNodes = new Set(nodes.filter((node) => node.online).map((node) => node.name));
+  const unread = new Set(guests.filter((guest) => !onlineNodes.has(guest.node)).map((guest) => guest.node));
+  const readable = guests.filter((guest) => onlineNodes.has(guest.node));
   const byIp = new Map<string, Guest>();
-  const found = await fewAtOnce(readable, (guest) => addressesOf(guest, everything));
-  for (const [index, addresses] of found.entries()) {
-    const guest = readable[index]!;
+  const found = await fewAtOnce(readable, async (guest) => ({
+    guest,
+    addresses: await readAddresses(guest, everything),
+  }));
+  for (const { guest, addresses } of found) {
     if (addresses === 'unreachable') unread.add(guest.node);
     else for (const ip of addresses) byIp.set(ip, guest);
   }
@@ -63,7 +66,7 @@ export async function takenAddresses({ everything }: PlanContext): Promise<Taken
 }
 
 /** A node may go down between two answers; a guest destroyed meanwhile has no address any more. */
-async function addressesOf(
+async function readAddresses(
   guest: Guest,
   everything: PlanContext['everything'],
 ): Promise<readonly string[] | 'unreachable'> {
@@ -84,8 +87,8 @@ export interface Numbered {
 }
 
 /**
- * The number asked for, the one planned before, or the smallest free one whose address is free too; one of `avoid` only
- * when there is no other.
+ * Takes the vmid that was asked for, else the one planned before, else the smallest free one whose address is free too.
+ * One of `avoid` is taken only when there is no other.
  */
 export async function chooseNumber(
   wanted: number | undefined,
@@ -94,15 +97,15 @@ export async function chooseNumber(
   what: string,
   avoid: ReadonlySet<number> = new Set(),
 ): Promise<Numbered> {
-  if (wanted !== undefined) return checkedNumber(wanted, taken, context, what);
+  if (wanted !== undefined) return requireFreeVmid(wanted, taken, context, what);
   const before = plannedNumber(context);
-  if (before !== undefined && (await context.everything.vmidFree(before)) && addressOf(before, taken, context)) {
-    return checkedNumber(before, taken, context, what);
+  if (before !== undefined && (await context.everything.vmidFree(before)) && freeAddressFor(before, taken, context)) {
+    return requireFreeVmid(before, taken, context, what);
   }
-  const [first, last] = rangeOf(context);
+  const [first, last] = vmidRange(context);
   const skip = new Set<number>();
   if (last !== undefined) {
-    for (let vmid = first; vmid <= last; vmid += 1) if (!addressOf(vmid, taken, context)) skip.add(vmid);
+    for (let vmid = first; vmid <= last; vmid += 1) if (!freeAddressFor(vmid, taken, context)) skip.add(vmid);
     if (skip.size === last - first + 1) {
       fail('conflict', {
         what,
@@ -113,55 +116,57 @@ export async function chooseNumber(
   }
   for (const vmid of reservedNumbers(context)) skip.add(vmid);
   const range = last === undefined ? undefined : ([first, last] as const);
-  const next = (without: ReadonlySet<number>) => context.everything.nextVmid(without, range);
-  const unused = avoid.size > 0 ? await attempt(() => next(skip.union(avoid))) : undefined;
-  const vmid = unused && 'value' in unused ? unused.value : await next(skip);
-  return checkedNumber(vmid, taken, context, what);
+  const nextVmidExcept = (excluded: ReadonlySet<number>) => context.everything.nextVmid(excluded, range);
+  if (avoid.size > 0) {
+    const neverUsed = await attempt(() => nextVmidExcept(skip.union(avoid)));
+    if ('value' in neverUsed) return requireFreeVmid(neverUsed.value, taken, context, what);
+  }
+  return requireFreeVmid(await nextVmidExcept(skip), taken, context, what);
 }
 
-/** That of the guest that the approved plan makes. */
+/** Returns the vmid of the guest that the approved plan creates, when the plan is made again before its run. */
 export const plannedNumber = ({ previous }: PlanContext): number | undefined =>
   previous && changesOf(previous).find((change) => change.kind === 'create')?.vmid;
 
-/** By other requests on this cluster. */
+/** Returns the vmids that other requests have reserved on this cluster. */
 export function reservedNumbers({ reader, reserved }: PlanContext): ReadonlySet<number> {
-  const matches = [...reserved].map((name) => /^vmid\/(.+)\/(\d+)$/.exec(name));
-  return new Set(matches.flatMap((match) => (match?.[1] === reader.name ? [Number(match[2])] : [])));
+  const vmids = new Set<number>();
+  for (const reservation of reserved) {
+    const [, cluster, vmid] = /^vmid\/(.+)\/(\d+)$/.exec(reservation) ?? [];
+    if (cluster === reader.name) vmids.add(Number(vmid));
+  }
+  return vmids;
 }
 
-/** Proxmox numbers start at 100; a number that becomes an octet ends at 255. */
-function rangeOf({ defaults }: PlanContext): readonly [number, number | undefined] {
+/** Proxmox's vmids start at 100. Where the vmid becomes an octet of the address, they end at 255. */
+function vmidRange({ defaults }: PlanContext): readonly [number, number | undefined] {
   const [first, last] = defaults.ct.range ?? [100, undefined];
   if (!defaults.ct.address.includes('{vmid}')) return [first, last];
   return [first, Math.max(first, Math.min(last ?? LARGEST_IN_OCTET, LARGEST_IN_OCTET))];
 }
 
-function addressOf(vmid: number, taken: TakenAddresses, context: PlanContext): Address | undefined {
+function freeAddressFor(vmid: number, taken: TakenAddresses, context: PlanContext): Address | undefined {
   const address = deriveAddress(context.defaults.ct.address, vmid);
   if ('problem' in address || address.ip === context.defaults.ct.gateway || taken.byIp.has(address.ip))
     return undefined;
-  return context.reserved.has(`address/${context.reader.name}/${address.ip}`) ? undefined : address;
+  if (context.reserved.has(`address/${context.reader.name}/${address.ip}`)) return undefined;
+  return address;
 }
 
-async function checkedNumber(
+async function requireFreeVmid(
   vmid: number,
   taken: TakenAddresses,
   context: PlanContext,
   what: string,
 ): Promise<Numbered> {
   const { defaults, reader, everything } = context;
+  const next = 'leave vmid: out to get the next free one';
   const range = defaults.ct.range;
   if (range && (vmid < range[0] || vmid > range[1])) {
-    fail('bad-input', {
-      what,
-      why: `New containers get a number from ${range[0]} to ${range[1]}, not ${vmid} (house.ct.range in the config)`,
-      next: 'leave vmid: out to get the next free one',
-    });
+    const why = `New containers get a number from ${range[0]} to ${range[1]}, not ${vmid} (house.ct.range in the config)`;
+    fail('bad-input', { what, why, next });
   }
-  if (!(await everything.vmidFree(vmid))) {
-    fail('conflict', { what, why: `The number ${vmid} is taken`, next: 'leave vmid: out to get the next free one' });
-  }
-  const next = 'leave vmid: out to get the next free one';
+  if (!(await everything.vmidFree(vmid))) fail('conflict', { what, why: `The number ${vmid} is taken`, next });
   notReserved(context, `vmid/${reader.name}/${vmid}`, `the number ${vmid}`, what, next);
   const address = deriveAddress(defaults.ct.address, vmid);
   if ('problem' in address) {
@@ -178,8 +183,8 @@ async function checkedNumber(
 }
 
 /**
- * A network card of our own choice, since a grant is bound to it before the container is there. Other each time, and
- * the same when planned again.
+ * The bot chooses the MAC address itself, since a grant is bound to it before the container exists. Each request gets
+ * another one, and keeps it when it is planned again.
  */
 export function macFor(vmid: number, hostname: string, { previous, reader, clock }: PlanContext<CreateIntent>): string {
   const before = previous?.intent.mac;

@@ -12,7 +12,7 @@ import { replicates, targetNode } from '../../parts/replication-targets.ts';
 import type { CreateIntent } from './create-intent.ts';
 import { chooseTemplate } from './create-template.ts';
 
-/** Where a new container goes: node, template, storage, bridge and the node it is copied to. */
+/** This file chooses where a new container goes: node, template, storage, bridge and the node it is replicated to. */
 
 export interface Wish {
   readonly node?: string;
@@ -20,95 +20,95 @@ export interface Wish {
   readonly storage?: string;
   readonly disk?: number;
   readonly replicate?: boolean | string;
-  /** Options that need SSH access to the node, for the refusal of a node without it. */
-  readonly agentVerbs?: readonly string[];
+  /** The given options that need SSH access to the node, such as `docker:`. The refusal of a node names them. */
+  readonly sshOptions?: readonly string[];
 }
 
 export interface Place {
   readonly node: Node;
   readonly template: Template;
-  /** It is downloaded first. */
+  /** Set where the node lacks the template, and downloads it first. */
   readonly download?: OfferedTemplate;
   readonly storage: Storage;
-  /** GiB. */
+  /** The size of the root disk in GiB. */
   readonly disk: number;
   readonly bridge: string;
   readonly replicaOn?: string;
   readonly guards: readonly Guard[];
 }
 
-/** The node asked for; else the one planned before; else the one with most free memory where everything fits. */
-export async function choosePlace(wish: Wish, context: PlanContext<CreateIntent>, what: string): Promise<Place> {
+/** Takes the node that was asked for, else the one planned before, else the one with most free memory where all fits. */
+export async function choosePlace(request: Wish, context: PlanContext<CreateIntent>, what: string): Promise<Place> {
   const nodes = await context.reader.nodes();
-  if (wish.node !== undefined) return placeOn(knownNode(nodes, wish.node, what), nodes, wish, true, context, what);
-  const before = context.previous?.target.node;
-  const rank = (node: Node) => (node.name === before ? Number.POSITIVE_INFINITY : freeMemory(node));
+  if (request.node !== undefined)
+    return requirePlacementOn(knownNode(nodes, request.node, what), nodes, request, true, context, what);
+  const plannedNode = context.previous?.target.node;
+  const rank = (node: Node) => (node.name === plannedNode ? Number.POSITIVE_INFINITY : freeMemory(node));
   const emptied = await emptiedNodes(context);
-  const unwanted = nodes.flatMap(({ name, online }) => (online && emptied.get(name)) || []);
+  const emptiedRefusals = nodes.filter((node) => node.online).flatMap(({ name }) => emptied.get(name) ?? []);
   const candidates = nodes
     .filter((node) => node.online && !emptied.has(node.name))
     .sort((a, b) => rank(b) - rank(a) || (a.name < b.name ? -1 : 1));
   let refusals: Refusal[] = [];
   // A node that has the template is ready sooner than one that has to download it.
   for (const mayDownload of [false, true]) {
-    refusals = [...unwanted];
+    refusals = [...emptiedRefusals];
     for (const candidate of candidates) {
       try {
-        return await placeOn(candidate, nodes, wish, mayDownload, context, what);
+        return await requirePlacementOn(candidate, nodes, request, mayDownload, context, what);
       } catch (error) {
         if (!(error instanceof Failed)) throw error;
         refusals.push({ node: candidate.name, why: error.failure.why });
       }
     }
   }
+  let why = 'No node is online';
+  if (refusals.length > 0) why = `No node can take it:\n${reasons(refusals).join('\n')}`;
   return fail('conflict', {
     what,
-    why: refusals.length > 0 ? `No node can take it:\n${reasons(refusals).join('\n')}` : 'No node is online',
+    why,
     next: 'change what does not fit, for example template:, storage:, disk: or replicate:no',
   });
 }
 
-async function placeOn(
+async function requirePlacementOn(
   node: Node,
   nodes: readonly Node[],
-  wish: Wish,
+  request: Wish,
   mayDownload: boolean,
   context: PlanContext<CreateIntent>,
   what: string,
 ): Promise<Place> {
   const { reader, defaults } = context;
-  const up = online(node, nodes, what);
-  withAgent(node, wish.agentVerbs ?? [], context, what);
+  const onlineGuard = online(node, nodes, what);
+  assertSshAccess(node, request.sshOptions ?? [], context, what);
   const { bridge } = defaults.ct;
   const given = { net0: `name=eth0,bridge=${bridge}` };
-  const connects = begun(canBeMadeOn([node.name], { type: 'lxc', given, starts: false }, context.everything));
+  const bridgeVerdicts = begun(canBeMadeOn([node.name], { type: 'lxc', given, starts: false }, context.everything));
   const storages = await reader.storages(node.name);
-  const wanted = wish.template ?? defaults.ct.template;
+  const wanted = request.template ?? defaults.ct.template;
   const where = { node: node.name, storages };
-  const { template, download, guard } = await chooseTemplate(wanted, where, mayDownload, context, what);
-  const disk = wish.disk ?? defaults.ct.disk;
-  const room = roomOn(storages, wish.storage ?? defaults.ct.storage, node.name, disk, what);
-  const [obstacle] = (await connects).get(node.name)?.against ?? [];
+  const { template, download, guard: templateGuard } = await chooseTemplate(wanted, where, mayDownload, context, what);
+  const disk = request.disk ?? defaults.ct.disk;
+  const room = roomOn(storages, request.storage ?? defaults.ct.storage, node.name, disk, what);
+  const [obstacle] = (await bridgeVerdicts).get(node.name)?.against ?? [];
   if (obstacle) {
-    const next = obstacle.code.startsWith('right:') ? obstacle.next : undefined;
-    fail(next ? 'no-privilege' : 'not-found', {
-      what,
-      why: obstacle.why,
-      next: next ?? 'choose another node, or an admin corrects house.ct.bridge in the config',
-    });
+    const { code, why, next } = obstacle;
+    if (code.startsWith('right:') && next) fail('no-privilege', { what, why, next });
+    fail('not-found', { what, why, next: 'choose another node, or an admin corrects house.ct.bridge in the config' });
   }
-  const replica = await chooseReplica(wish.replicate, { node, nodes, storages }, room.storage, context, what);
+  const replica = await chooseReplica(request.replicate, { node, nodes, storages }, room.storage, context, what);
   return {
     node,
     template,
-    ...(download ? { download } : {}),
+    download,
     storage: room.storage,
     disk,
     bridge,
-    ...(replica ? { replicaOn: replica.name } : {}),
+    replicaOn: replica?.name,
     guards: [
-      up,
-      guard,
+      onlineGuard,
+      templateGuard,
       ...room.guards,
       { code: `bridge:${node.name}/${bridge}`, says: `${node.name} has bridge ${bridge}` },
       ...(replica?.guards ?? []),
@@ -116,12 +116,13 @@ async function placeOn(
   };
 }
 
-function withAgent(node: Node, agentVerbs: readonly string[], context: PlanContext, what: string): void {
-  if (agentVerbs.length === 0 || context.nodes.has(node.name)) return;
+function assertSshAccess(node: Node, sshOptions: readonly string[], context: PlanContext, what: string): void {
+  if (sshOptions.length === 0 || context.nodes.has(node.name)) return;
+  const [need, them] = sshOptions.length === 1 ? ['needs', 'it'] : ['need', 'them'];
   fail('unavailable', {
     what,
-    why: `${agentVerbs.join(', ')} ${agentVerbs.length === 1 ? 'needs' : 'need'} SSH access to ${node.name}, which the bot does not have`,
-    next: `choose another node, leave ${agentVerbs.length === 1 ? 'it' : 'them'} out, or give the bot access: bascule setup node prints how`,
+    why: `${sshOptions.join(', ')} ${need} SSH access to ${node.name}, which the bot does not have`,
+    next: `choose another node, leave ${them} out, or give the bot access: bascule setup node prints how`,
   });
 }
 
@@ -131,9 +132,9 @@ interface Source {
   readonly storages: readonly Storage[];
 }
 
-/** Which node gets the copies; undefined for none. */
+/** Returns the node that gets the replica, or undefined where the container is not replicated. */
 async function chooseReplica(
-  wish: boolean | string | undefined,
+  request: boolean | string | undefined,
   source: Source,
   storage: Storage,
   { reader, defaults }: PlanContext,
@@ -141,9 +142,9 @@ async function chooseReplica(
 ): Promise<{ readonly name: string; readonly guards: readonly Guard[] } | undefined> {
   const { node, nodes, storages } = source;
   const configured = defaults.ct.replicateTo;
-  if (wish === false || (wish === undefined && configured.length === 0)) return undefined;
+  if (request === false || (request === undefined && configured.length === 0)) return undefined;
   const other = configured.find((name) => name.toLowerCase() !== node.name.toLowerCase());
-  const wanted = typeof wish === 'string' ? wish : (other ?? noTarget(configured, node.name, what));
+  const wanted = typeof request === 'string' ? request : (other ?? refuseWithoutTarget(configured, node.name, what));
   const target = targetNode(nodes, wanted, node.name, what, 'replicate');
   const sides = [
     { node: node.name, storages },
@@ -153,13 +154,8 @@ async function chooseReplica(
   return { name: target.name, guards: [target.guard, replicates(storage.id, sides, what, next)] };
 }
 
-function noTarget(configured: readonly string[], node: string, what: string): never {
-  return fail('bad-input', {
-    what,
-    why:
-      configured.length === 0
-        ? 'The config names no node to replicate to (house.ct.replicateTo)'
-        : `The config replicates only to ${node} itself (house.ct.replicateTo)`,
-    next: 'name one: replicate:ovh3, or choose replicate:no',
-  });
+function refuseWithoutTarget(configured: readonly string[], node: string, what: string): never {
+  let why = `The config replicates only to ${node} itself (house.ct.replicateTo)`;
+  if (configured.length === 0) why = 'The config names no node to replicate to (house.ct.replicateTo)';
+  return fail('bad-input', { what, why, next: 'name one: replicate:ovh3, or choose replicate:no' });
 }

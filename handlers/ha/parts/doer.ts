@@ -5,18 +5,21 @@ import { type Guard, isNodeCall, type PlannedStep } from '../../../src/core/plan
 import type { HaDoer } from '../../../src/core/pve/ha-operations.ts';
 import { holds } from '../../parts/token-rights.ts';
 
-/** What every change of HA needs. */
+/** This file checks what every change of HA needs. */
 
-/** The API where our token may use it, else the program on a node. `line`: what a person types instead. */
-export async function haDoer(context: PlanContext, guest: Guest, what: string, line: string): Promise<HaDoer> {
+/**
+ * Chooses how HA is changed: through the API where the bot's token may do that, which is undefined here, else by the
+ * program on a node. `manualCommand` is what a person types instead.
+ */
+export async function haDoer(context: PlanContext, guest: Guest, what: string, manualCommand: string): Promise<HaDoer> {
   if (await holds(context, 'Sys.Console', '/')) return undefined;
-  const up = (await context.everything.nodes()).filter(({ online }) => online).map(({ name }) => name);
-  const node = [guest.node, ...up].find((name) => up.includes(name) && context.nodes.has(name));
+  const onlineNodes = (await context.everything.nodes()).filter(({ online }) => online).map(({ name }) => name);
+  const node = [guest.node, ...onlineNodes].find((name) => onlineNodes.includes(name) && context.nodes.has(name));
   if (node !== undefined) return { cluster: context.reader.name, node };
   return fail('unavailable', {
     what,
     why: 'The API wants Sys.Console on / for this, which the bot should not have, and it has no SSH access to a node',
-    next: `on a node: ${line}; bascule setup node prints how to give the bot SSH access`,
+    next: `on a node: ${manualCommand}; bascule setup node prints how to give the bot SSH access`,
   });
 }
 
@@ -25,7 +28,7 @@ export async function rehearsed(
   steps: readonly PlannedStep[],
   { nodes }: PlanContext,
   what: string,
-  line: string,
+  manualCommand: string,
 ): Promise<void> {
   const call = steps[0]?.call;
   if (!call || !isNodeCall(call)) return;
@@ -33,31 +36,26 @@ export async function rehearsed(
     await nodes.dryRun(call);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    const { kind, why, next } = error.failure;
-    const isOld = kind === 'bad-input';
-    throw new Failed(
-      {
-        ...error.failure,
-        what,
-        why: isOld ? `The program bascule-node on ${call.node} is too old for this` : why,
-        next: isOld ? `update it: bascule setup node; or on a node: ${line}` : next,
-      },
-      { cause: error },
-    );
+    let { why, next } = error.failure;
+    if (error.failure.kind === 'bad-input') {
+      why = `The program bascule-node on ${call.node} is too old for this`;
+      next = `update it: bascule setup node; or on a node: ${manualCommand}`;
+    }
+    throw new Failed({ ...error.failure, what, why, next }, { cause: error });
   }
 }
 
 /** Without quorum HA starts nothing, and a node with guests under HA resets itself. */
 export function outlivesItsNode({ members, expected, needed }: Membership, { node }: Guest, what: string): Guard {
-  const votes = members.find(({ name }) => name === node)?.votes ?? 1;
-  if (members.length > 1 && expected - votes >= needed)
-    return { code: `outlives:${node}`, says: `the cluster keeps quorum without ${node}` };
+  if (members.length <= 1) {
+    const why = 'The cluster has one node: there is no other on which it could start';
+    return fail('conflict', { what, why, next: 'add nodes first' });
+  }
+  const votesLeft = expected - (members.find(({ name }) => name === node)?.votes ?? 1);
+  if (votesLeft >= needed) return { code: `outlives:${node}`, says: `the cluster keeps quorum without ${node}` };
   return fail('conflict', {
     what,
-    why:
-      members.length > 1
-        ? `Without ${node} the others have ${expected - votes} of ${needed} needed votes: HA could start nothing there, and would reset them as well`
-        : 'The cluster has one node: there is no other on which it could start',
+    why: `Without ${node} the others have ${votesLeft} of ${needed} needed votes: HA could start nothing there, and would reset them as well`,
     next: members.length === 2 ? 'add a QDevice first: on a node, pvecm qdevice setup ADDRESS' : 'add nodes first',
   });
 }

@@ -16,52 +16,60 @@ import { ANYWHERE, type Holdings, type Home, isSameHome, landings, priorityOn } 
 import { commandToCopy } from '../../parts/replication-state.ts';
 import { haSid } from '../../parts/risks.ts';
 
-/** Where HA may run a guest: a rule of Proxmox VE 9, a group of 8, the same to people. */
+/** This file plans on which nodes HA may run a guest. That is a rule in Proxmox VE 9 and a group in 8; people see no difference. */
 
 export type HaIntent = {
   readonly node: string;
   readonly vmid: number;
-  /** What HA keeps it in. */
+  /** The state in which HA keeps the guest. */
   readonly state: string;
-  /** Where it may run, in words. */
+  /** The nodes on which it may run, in words. */
   readonly home: string;
   readonly failback: boolean;
 };
 
 export interface HomeWish {
-  /** Ranks of equal nodes, the best first. Empty: any. */
+  /** The nodes in ranks of equal priority, the best rank first. An empty list means any node. */
   readonly nodes?: readonly (readonly string[])[] | undefined;
   readonly strict?: boolean | undefined;
   readonly failback?: boolean | undefined;
 }
 
-function ranked(ranks: readonly (readonly string[])[], strict: boolean): Home {
-  const all = ranks.flatMap((names, index) => names.map((name) => ({ name, priority: ranks.length - index })));
-  return { nodes: all.filter(({ name }, at) => all.findIndex((other) => other.name === name) === at), strict };
+function preferenceFromRanks(ranks: readonly (readonly string[])[], strict: boolean): Home {
+  const priorities = new Map<string, number>();
+  for (const [index, names] of ranks.entries()) {
+    for (const name of names) if (!priorities.has(name)) priorities.set(name, ranks.length - index);
+  }
+  return { nodes: [...priorities].map(([name, priority]) => ({ name, priority })), strict };
 }
 
 /** Proxmox VE 9 lets a rule keep guests together or apart only if all their nodes are equal. */
-export const mustBeEqual = (now: HaHome | undefined): boolean =>
-  now !== undefined && now.together.length + now.apart.length > 0;
+export const mustBeEqual = (current: HaHome | undefined): boolean =>
+  current !== undefined && current.together.length + current.apart.length > 0;
 
 /**
- * What was wished for; by itself only nodes on which the guest would start. With rules these are equal, unless it is to
- * move back: so an admin can still keep it apart from others. `now`: where it may run so far.
+ * Takes the nodes that were asked for, and by default only those on which the guest would start. With rules these get
+ * equal priority unless it is to move back, so that an admin can still keep it apart from others. `current` is where it may
+ * run so far.
  */
 export function homeFor(
   guest: GuestDetail,
   { nodes, strict, failback }: HomeWish,
-  { holdings, setup, now }: { readonly holdings: Holdings; readonly setup: HaSetup; readonly now?: HaHome },
+  { facts, setup, current }: { readonly facts: Holdings; readonly setup: HaSetup; readonly current?: HaHome },
   what: string,
 ): Home {
-  const all = landings(guest, holdings);
-  const fitting = all.filter(({ lacks }) => !lacks).map(({ node }) => node);
-  const isFree = fitting.length === all.length;
+  const all = landings(guest, facts);
+  const fittingNodes = all.filter(({ lacks }) => !lacks).map(({ node }) => node);
+  const canRunAnywhere = fittingNodes.length === all.length;
   if (nodes === undefined) {
-    if (now && now.nodes.length > 0) return { nodes: now.nodes, strict: strict ?? now.strict };
-    if (isFree && !strict) return ANYWHERE;
-    const areEqual = mustBeEqual(now) || (setup.kind === 'rules' && !failback);
-    return ranked(areEqual ? [fitting] : fitting.map((name) => [name]), strict ?? true);
+    if (current && current.nodes.length > 0) return { nodes: current.nodes, strict: strict ?? current.strict };
+    if (canRunAnywhere && !strict) return ANYWHERE;
+    const areEqual = mustBeEqual(current) || (setup.kind === 'rules' && !failback);
+    if (areEqual) return preferenceFromRanks([fittingNodes], strict ?? true);
+    return preferenceFromRanks(
+      fittingNodes.map((name) => [name]),
+      strict ?? true,
+    );
   }
   if (nodes.length === 0) {
     if (!strict) return ANYWHERE;
@@ -71,46 +79,51 @@ export function homeFor(
       next: 'name the nodes, or leave strict out',
     });
   }
-  const ranks = nodes.map((rank) => rank.map((name) => knownNode(holdings.nodes, name, what, 'nodes').name));
-  return ranked(mustBeEqual(now) ? [ranks.flat()] : ranks, strict ?? !isFree);
+  const ranks = nodes.map((rank) => rank.map((name) => knownNode(facts.nodes, name, what, 'nodes').name));
+  return preferenceFromRanks(mustBeEqual(current) ? [ranks.flat()] : ranks, strict ?? !canRunAnywhere);
 }
 
-/** What Proxmox VE 9 would refuse of a new rule, after the approval (pve-ha-manager 5.2, source). */
-export function agreesWithNeighbours(home: Home, now: HaHome, homes: readonly HaHome[], what: string): void {
-  if (home.nodes.length === 0 || isSameHome(home, now)) return;
-  const withRule = (sids: readonly string[]) =>
+/** Refuses now what Proxmox VE 9 would refuse of a new rule after the approval (pve-ha-manager 5.2, source). */
+export function agreesWithNeighbours(home: Home, current: HaHome, homes: readonly HaHome[], what: string): void {
+  const [firstNode] = home.nodes;
+  if (!firstNode || isSameHome(home, current)) return;
+  const thoseWithRule = (sids: readonly string[]) =>
     homes.filter(({ sid, rule }) => sids.includes(sid) && rule !== undefined);
-  if (withRule(now.together).length > 0) {
+  if (thoseWithRule(current.together).length > 0) {
     const why = 'HA keeps it together with other guests, and Proxmox allows only one rule of nodes for all of them';
     fail('conflict', { what, why, next: 'change their rule in Proxmox: Datacenter → HA' });
   }
   // Guests that are each kept apart from this one may still share a node, so only pairs are sure to collide.
-  const isCramped = ({ nodes }: Home) => new Set([...home.nodes, ...nodes].map(({ name }) => name)).size < 2;
-  if (withRule(now.apart).some(isCramped)) {
-    const why = `HA keeps it apart from a guest that has only ${home.nodes[0]!.name} in its rule too`;
+  const leavesOneNode = ({ nodes }: Home) => new Set([...home.nodes, ...nodes].map(({ name }) => name)).size < 2;
+  if (thoseWithRule(current.apart).some(leavesOneNode)) {
+    const why = `HA keeps it apart from a guest that has only ${firstNode.name} in its rule too`;
     fail('conflict', { what, why, next: 'name more nodes' });
   }
 }
 
-/** The move that HA makes as soon as it knows, as a danger and as a change. */
+/** HA may move the guest as soon as it has the new preference. This returns that move as a risk and as a change. */
 export function moveByHa(
   guest: GuestDetail,
   home: Home,
-  holdings: Holdings,
+  facts: Holdings,
   failback: boolean,
 ): { readonly risks: readonly Risk[]; readonly causes: readonly Change[] } {
-  const best = bestNodes(guest, home, holdings, failback);
-  if (best.length === 0 || guest.status === 'stopped') return { risks: [], causes: [] };
-  const how = guest.type === 'lxc' ? 'It is down until it has arrived.' : 'It goes on running.';
+  const targets = immediateTargets(guest, home, facts, failback);
+  const [firstTarget] = targets;
+  if (firstTarget === undefined || guest.status === 'stopped') return { risks: [], causes: [] };
+  const downtime = guest.type === 'lxc' ? 'It is down until it has arrived.' : 'It goes on running.';
   return {
-    risks: [{ code: `ha-moves:${best[0]!}`, says: `HA moves it to ${best.join(' or ')} at once. ${how}` }],
-    causes: best.map((target) => ({ kind: 'move', vmid: guest.vmid, target, running: true })),
+    risks: [{ code: `ha-moves:${firstTarget}`, says: `HA moves it to ${targets.join(' or ')} at once. ${downtime}` }],
+    causes: targets.map((target) => ({ kind: 'move', vmid: guest.vmid, target, running: true })),
   };
 }
 
-/** They follow from the last step, with which HA knows everything. */
-export const causing = (steps: readonly PlannedStep[], causes: readonly Change[]): readonly PlannedStep[] =>
-  steps.map((step) => (causes.length > 0 && step === steps.at(-1) ? { ...step, causes } : step));
+/** The changes follow from the last step, since HA knows everything only then. */
+export function causing(steps: readonly PlannedStep[], causes: readonly Change[]): readonly PlannedStep[] {
+  const last = steps.at(-1);
+  if (!last || causes.length === 0) return steps;
+  return steps.with(-1, { ...last, causes });
+}
 
 /**
  * HA moves a guest by replicating it there first, as people do, and even by a disabled job. After a failover that deletes
@@ -123,9 +136,13 @@ export function sparesNewerData(
   failback: boolean,
   what: string,
 ): void {
-  const here = priorityOn(home, guest.node);
-  const drawn = home.nodes.filter(({ priority }) => priority > here && (failback || here < 0)).map(({ name }) => name);
-  const job = jobs.find(({ id, guest: of, target }) => of === guest.vmid && drawn.includes(target) && !synced.has(id));
+  const currentPriority = priorityOn(home, guest.node);
+  const attractingNodes = home.nodes
+    .filter(({ priority }) => priority > currentPriority && (failback || currentPriority < 0))
+    .map(({ name }) => name);
+  const job = jobs.find(
+    ({ id, guest: vmid, target }) => vmid === guest.vmid && attractingNodes.includes(target) && !synced.has(id),
+  );
   if (!job) return;
   fail('conflict', {
     what,
@@ -134,85 +151,108 @@ export function sparesNewerData(
   });
 }
 
-/** The nodes among which HA chooses as soon as it knows; none: the guest stays. */
-function bestNodes({ node }: GuestDetail, home: Home, holdings: Holdings, failback: boolean): readonly string[] {
-  const up = home.nodes.filter(({ name }) => holdings.nodes.some((each) => each.name === name && each.online));
-  const top = Math.max(...up.map(({ priority }) => priority));
-  const here = home.nodes.find(({ name }) => name === node);
-  const stays = here ? !failback || here.priority >= top : !home.strict && !failback;
-  return stays ? [] : up.filter(({ priority }) => priority === top).map(({ name }) => name);
+/** Returns the nodes among which HA chooses as soon as it has the new preference. With none the guest stays. */
+function immediateTargets({ node }: GuestDetail, home: Home, facts: Holdings, failback: boolean): readonly string[] {
+  const onlineNodes = home.nodes.filter(({ name }) =>
+    facts.nodes.some((candidate) => candidate.name === name && candidate.online),
+  );
+  const topPriority = Math.max(...onlineNodes.map(({ priority }) => priority));
+  const currentNode = home.nodes.find(({ name }) => name === node);
+  if (currentNode && (!failback || currentNode.priority >= topPriority)) return [];
+  if (!currentNode && !home.strict && !failback) return [];
+  return onlineNodes.filter(({ priority }) => priority === topPriority).map(({ name }) => name);
 }
 
-const nodesText = ({ nodes }: Home): string =>
+/** Writes the nodes as Proxmox takes them: `ovh1:2,ovh3:1`. */
+const nodesText = ({ nodes }: Pick<Home, 'nodes'>): string =>
   nodes.map(({ name, priority }) => (priority > 0 ? `${name}:${priority}` : name)).join(',');
 
-const freeName = ({ rules }: HaSetup, vmid: number): string =>
-  [`home-${vmid}`, ...rules.map((_rule, index) => `home-${vmid}-${index + 2}`)].find(
-    (name) => !rules.some((rule) => rule.name === name),
-  )!;
+function freeRuleName({ rules }: HaSetup, vmid: number): string {
+  const taken = new Set(rules.map(({ name }) => name));
+  let name = `home-${vmid}`;
+  for (let suffix = 2; taken.has(name); suffix += 1) name = `home-${vmid}-${suffix}`;
+  return name;
+}
 
 export const currentRule = ({ rules }: HaSetup, sid: string): HaRule | undefined =>
   rules.find(({ disabled, guests }) => !disabled && guests.includes(sid));
 
 /**
- * Steps of Proxmox VE 9. A guest has one node rule, and the list of a rule is replaced as a whole: one that others share
- * is left to them, and the guest gets its own.
+ * Returns the steps for Proxmox VE 9. A guest has one node rule, and the list of a rule is replaced as a whole. So a rule
+ * that others share is left to them, and the guest gets its own.
  */
-export function ruleSteps(guest: GuestDetail, home: Home, setup: HaSetup, doer: HaDoer): readonly PlannedStep[] {
+export function ruleSteps(guest: GuestDetail, home: Home, setup: HaSetup, channel: HaDoer): readonly PlannedStep[] {
   const sid = haSid(guest);
-  const now = currentRule(setup, sid);
-  if (now ? isSameHome(now, home) : home.nodes.length === 0) return [];
-  const wish = (rule: HaRule, guests: readonly string[], there = true): RuleWish => ({
-    ...{ name: rule.name, guests, nodes: nodesText(rule), strict: rule.strict, there },
-  });
-  const own: HaRule = { ...home, name: freeName(setup, guest.vmid), guests: [sid], failback: true, disabled: false };
-  const others = now?.guests.filter((each) => each !== sid) ?? [];
-  const step = (name: string, says: string, to: RuleWish, back: RuleWish) =>
-    haStep(name, says, setHaRule(to, doer), { says: `Restoring HA rule ${back.name}`, work: setHaRule(back, doer) });
-  if (now && others.length === 0) {
-    const changed = { ...now, ...home };
-    return home.nodes.length === 0
-      ? [step('rule', `Removing HA rule ${now.name}`, wish(now, []), wish(now, now.guests, false))]
-      : [step('rule', `Changing HA rule ${now.name}`, wish(changed, now.guests), wish(now, now.guests))];
+  const current = currentRule(setup, sid);
+  if (current && isSameHome(current, home)) return [];
+  const ruleStep = (name: string, says: string, change: RuleWish, undo: RuleWish) =>
+    haStep(name, says, setHaRule(change, channel), {
+      says: `Restoring HA rule ${undo.name}`,
+      work: setHaRule(undo, channel),
+    });
+  const steps: PlannedStep[] = [];
+  if (current) {
+    const { name, guests } = current;
+    const others = guests.filter((other) => other !== sid);
+    if (others.length === 0 && home.nodes.length === 0)
+      return [ruleStep('rule', `Removing HA rule ${name}`, updateRule(current, []), createRule(current))];
+    const restore = updateRule(current, guests);
+    if (others.length === 0)
+      return [ruleStep('rule', `Changing HA rule ${name}`, updateRule({ ...current, ...home }, guests), restore)];
+    steps.push(ruleStep('leave', `Taking ${guest.vmid} out of HA rule ${name}`, updateRule(current, others), restore));
   }
-  return [
-    ...(now
-      ? [step('leave', `Taking ${guest.vmid} out of HA rule ${now.name}`, wish(now, others), wish(now, now.guests))]
-      : []),
-    ...(home.nodes.length > 0
-      ? [step('rule', `Adding HA rule ${own.name}`, wish(own, own.guests, false), wish(own, []))]
-      : []),
-  ];
+  if (home.nodes.length > 0) {
+    const name = freeRuleName(setup, guest.vmid);
+    const rule: HaRule = { ...home, name, guests: [sid], failback: true, disabled: false };
+    steps.push(ruleStep('rule', `Adding HA rule ${name}`, createRule(rule), updateRule(rule, [])));
+  }
+  return steps;
 }
 
+/** A rule that is left without guests is removed. */
+function updateRule(rule: HaRule, guests: readonly string[]): RuleWish {
+  return { name: rule.name, guests, nodes: nodesText(rule), strict: rule.strict, there: true };
+}
+
+const createRule = (rule: HaRule): RuleWish => ({ ...updateRule(rule, rule.guests), there: false });
+
 /**
- * The group of Proxmox VE 8 that says the same, made or changed first where it must be; null: none. Groups that others
- * use are never changed.
+ * Finds the group of Proxmox VE 8 that has this preference, with a step that makes or changes it where needed. Groups
+ * that others use are never changed. `group: null` takes the guest out of its group.
  */
 export function groupFor(
   guest: GuestDetail,
   home: Home,
   failback: boolean,
   setup: HaSetup,
-  doer: HaDoer,
+  channel: HaDoer,
 ): { readonly settings: Pick<HaSettings, 'group'>; readonly steps: readonly PlannedStep[] } {
-  const now = currentRule(setup, haSid(guest));
-  if (home.nodes.length === 0) return { settings: now ? { group: null } : {}, steps: [] };
-  const like = setup.rules.find((group) => isSameHome(group, home) && group.failback === failback);
-  if (like) return { settings: like === now ? {} : { group: like.name }, steps: [] };
-  const wish = (name: string, { nodes, strict }: Home, back: boolean, there: boolean): GroupWish => ({
-    ...{ name, nodes: nodesText({ nodes, strict }), strict, failback: back, there },
-  });
-  const isOwn = now !== undefined && now.guests.length === 1;
-  const name = isOwn ? now.name : freeName(setup, guest.vmid);
-  const before: GroupWish = isOwn
-    ? wish(name, now, now.failback, true)
-    : { name, strict: false, failback: true, there: true };
-  const step = haStep(
-    'group',
-    `${isOwn ? 'Changing' : 'Adding'} HA group ${name}`,
-    setHaGroup(wish(name, home, failback, isOwn), doer),
-    { says: `Restoring HA group ${name}`, work: setHaGroup(before, doer) },
-  );
-  return { settings: isOwn ? {} : { group: name }, steps: [step] };
+  const current = currentRule(setup, haSid(guest));
+  if (home.nodes.length === 0) return { settings: current ? { group: null } : {}, steps: [] };
+  const matchingGroup = setup.rules.find((group) => isSameHome(group, home) && group.failback === failback);
+  if (matchingGroup && matchingGroup === current) return { settings: {}, steps: [] };
+  if (matchingGroup) return { settings: { group: matchingGroup.name }, steps: [] };
+  const groupStep = (says: string, change: GroupWish, undo: GroupWish) =>
+    haStep('group', says, setHaGroup(change, channel), {
+      says: `Restoring HA group ${undo.name}`,
+      work: setHaGroup(undo, channel),
+    });
+  const wanted = { nodes: nodesText(home), strict: home.strict, failback };
+  if (current?.guests.length === 1) {
+    const { name } = current;
+    const restore = {
+      name,
+      nodes: nodesText(current),
+      strict: current.strict,
+      failback: current.failback,
+      there: true,
+    };
+    return { settings: {}, steps: [groupStep(`Changing HA group ${name}`, { name, ...wanted, there: true }, restore)] };
+  }
+  const name = freeRuleName(setup, guest.vmid);
+  const remove = { name, strict: false, failback: true, there: true };
+  return {
+    settings: { group: name },
+    steps: [groupStep(`Adding HA group ${name}`, { name, ...wanted, there: false }, remove)],
+  };
 }

@@ -9,32 +9,37 @@ import { offer, returnOffer } from './drained.ts';
 
 export type DrainIntent = {
   readonly node: string;
-  /** `pinned`: it leaves with the maintenance mode. `guest`: its name, or null where it is hidden; earlier versions left it out. */
   readonly moves: readonly {
     readonly vmid: number;
     readonly to: string;
+    /** HA moves it when the maintenance mode begins. */
     readonly pinned: boolean;
+    /** Its name, or null where the asker may not see it. Earlier versions left it out. */
     readonly guest?: string | null;
   }[];
   /** Guests that are shut down instead. */
   readonly down: readonly number[];
-  /** Until when its absence raises no alarm: `for 4 h`. */
+  /** How long its absence raises no alarm, in words: `for 4 h`. */
   readonly quiet: string | null;
 };
 
 export function drainPreview(plan: Plan<DrainIntent>): Card {
   const { moves, node, quiet } = plan.intent;
-  const which = moves.some(({ guest }) => guest === null) ? 'its guests' : count(moves.length, 'guest');
-  const [how, ...why] = paceOf(plan, `Moves ${which}`);
-  return previewCard(plan, [
-    ...(moves.length > 0 ? [`${how ?? ''} You can stop it at any time.`, ...why] : ['No guest has to move.']),
-    quiet === null
-      ? `Alerts about ${node} are not silenced: switching it off raises one.`
-      : `While ${node} is off, that raises no alarm ${quiet}. If it is still off then, it alarms.`,
-  ]);
+  const lines: string[] = [];
+  if (moves.length > 0) {
+    const hasHidden = moves.some(({ guest }) => guest === null);
+    const guests = hasHidden ? 'its guests' : count(moves.length, 'guest');
+    const [pace, ...reasons] = paceOf(plan, `Moves ${guests}`);
+    lines.push(`${pace ?? ''} You can stop it at any time.`, ...reasons);
+  } else {
+    lines.push('No guest has to move.');
+  }
+  if (quiet === null) lines.push(`Alerts about ${node} are not silenced: switching it off raises one.`);
+  else lines.push(`While ${node} is off, that raises no alarm ${quiet}. If it is still off then, it alarms.`);
+  return previewCard(plan, lines);
 }
 
-/** Dangers by which others depend on the node although no guest runs there. */
+/** Risks with these codes mean that others depend on the node, although no guest runs there. */
 const STILL_NEEDED = new Set(['gateway', 'jump-host', 'carries-bot']);
 
 export function drainResult(plan: Plan<DrainIntent>, run: RunRecord): Answered {
@@ -43,24 +48,28 @@ export function drainResult(plan: Plan<DrainIntent>, run: RunRecord): Answered {
     const lines = [`Guests may run there: before it goes off, {root}node drain ${node}`];
     return { ...resultCard(`In use again: ${node}, which was emptied before`, run, lines), tone: 'plain' };
   }
-  const needs = plan.risks.filter(({ code, vmid }) => vmid === undefined && STILL_NEEDED.has(code));
-  const goOff = `{root}node reboot ${node}, or {root}node shutdown ${node}`;
-  const home = `Afterwards {root}node return ${node} brings its guests home.`;
-  const more = {
-    facts: whereTo(plan),
+  const dependencies = plan.risks.filter(({ code, vmid }) => vmid === undefined && STILL_NEEDED.has(code));
+  const powerCommands = `{root}node reboot ${node}, or {root}node shutdown ${node}`;
+  const returnLine = `Afterwards {root}node return ${node} brings its guests home.`;
+  const factsAndOffers = {
+    facts: movedGuestFacts(plan),
     offers: [offer('Reboot', 'node reboot', node), offer('Shut down', 'node shutdown', node), returnOffer(node)],
   };
-  if (needs.length === 0) {
-    const lines = ['No guest runs there, and all that moved have arrived.', `Next: ${goOff}`, home];
-    return { ...resultCard(`Empty, may go off: ${node}`, run, lines), ...more };
+  if (dependencies.length === 0) {
+    const lines = ['No guest runs there, and all that moved have arrived.', `Next: ${powerCommands}`, returnLine];
+    return { ...resultCard(`Empty, may go off: ${node}`, run, lines), ...factsAndOffers };
   }
-  const lines = [...needs.map(({ says }) => says), `Next: change that, or accept the outage: ${goOff}`, home];
-  return { ...resultCard(`Empty, but STILL NEEDED: ${node}`, run, lines), tone: 'warning', ...more };
+  const lines = [
+    ...dependencies.map(({ says }) => says),
+    `Next: change that, or accept the outage: ${powerCommands}`,
+    returnLine,
+  ];
+  return { ...resultCard(`Empty, but STILL NEEDED: ${node}`, run, lines), tone: 'warning', ...factsAndOffers };
 }
 
-/** Where HA takes a guest when the maintenance begins, HA decides. Earlier plans name their moves as their first facts. */
-const whereTo = ({ intent, observations }: Plan<DrainIntent>): readonly Fact[] =>
-  intent.moves.flatMap(({ guest, pinned, to }, at) => {
+/** HA chooses the target of a pinned guest, so none is named. Earlier plans name their guests only in their first facts. */
+const movedGuestFacts = ({ intent, observations }: Plan<DrainIntent>): readonly Fact[] =>
+  intent.moves.flatMap(({ guest, pinned, to }, index) => {
     if (guest === null) return [];
-    return [{ label: guest ?? observations[at]?.label ?? '', value: pinned ? 'moved by HA' : `now on ${to}` }];
+    return [{ label: guest ?? observations[index]?.label ?? '', value: pinned ? 'moved by HA' : `now on ${to}` }];
   });

@@ -2,8 +2,9 @@ import type { Offer } from '../../../src/core/card.ts';
 import { changesOfStep } from '../../../src/core/changes/of-step.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { RequestRecord, StepRecord } from '../../../src/core/request.ts';
+import { DAY, toMs } from '../../../src/core/time-units.ts';
 
-/** Reason of the silence while a node is away; by it the return finds that silence again. */
+/** This is the stored reason of the silence while a node is away. `node return` finds that silence again by it. */
 export const EMPTIED = 'it was emptied before';
 
 export const offer = (verb: string, command: string, node: string): Offer => ({
@@ -14,8 +15,9 @@ export const offer = (verb: string, command: string, node: string): Offer => ({
 
 export const returnOffer = (node: string): Offer => offer('Return', 'node return', node);
 
-/** What emptied a node last, as its runs say. */
+/** What the last drain of a node did, as its runs recorded it. */
 export interface Drained {
+  /** The id of its newest run. */
   readonly run?: string;
   /** Guests that it moved itself. Those that HA moved, HA brings back. */
   readonly moved: readonly { readonly vmid: number; readonly to: string }[];
@@ -25,40 +27,51 @@ export interface Drained {
   readonly maintenance: boolean;
 }
 
-/** One that failed or was stopped, and the next one within that time, emptied the node together. */
-const SAME_WORK_MS = 24 * 3600_000;
+/** A drain that failed or was stopped, and the next one within this time, emptied the node together. */
+const SAME_WORK_MS = toMs(DAY);
 
 export async function drained(node: string, { reader, records }: PlanContext): Promise<Drained> {
   const ended = await records.requests({ states: ['done', 'failed', 'in-doubt'], limit: 500 });
-  const own = ended
+  const newestFirst = ended
     .filter(({ cluster, plan, startedAt }) => cluster === reader.name && plan.target.id === node && startedAt)
     .toSorted((a, b) => (b.startedAt ?? 0) - (a.startedAt ?? 0))
     .filter(({ command, state }) => command === 'node drain' || (command === 'node return' && state === 'done'));
-  const end = own.findIndex((one, at) => one.command === 'node return' || !belongs(one, own[at - 1]));
-  const drains = own.slice(0, end < 0 ? own.length : end);
-  const each = await Promise.all(drains.map(async (drain) => whatItDid(drain, (await records.run(drain.id)).steps)));
+  const drains: RequestRecord[] = [];
+  for (const request of newestFirst) {
+    const later = drains.at(-1);
+    if (request.command === 'node return' || (later && !isSameWork(request, later))) break;
+    drains.push(request);
+  }
+  const effects = await Promise.all(
+    drains.map(async (drain) => effectsOfDrain(drain, (await records.run(drain.id)).steps)),
+  );
   // Of a guest that moved twice, the last time counts.
-  const moved = new Map(each.toReversed().flatMap((one) => one.moved.map((move) => [move.vmid, move] as const)));
+  const oldestMovesFirst = effects.toReversed().flatMap(({ moved }) => moved);
+  const lastMoves = new Map(oldestMovesFirst.map((move) => [move.vmid, move]));
   return {
-    ...(drains[0] ? { run: drains[0].id } : {}),
-    moved: [...moved.values()],
-    down: [...new Set(each.flatMap(({ down }) => down))],
-    maintenance: each.some(({ maintenance }) => maintenance),
+    run: drains[0]?.id,
+    moved: [...lastMoves.values()],
+    down: [...new Set(effects.flatMap(({ down }) => down))],
+    maintenance: effects.some(({ maintenance }) => maintenance),
   };
 }
 
-const belongs = ({ state, startedAt = 0 }: RequestRecord, next: RequestRecord | undefined): boolean =>
-  next === undefined || (state !== 'done' && (next.startedAt ?? 0) - startedAt < SAME_WORK_MS);
+const isSameWork = ({ state, startedAt = 0 }: RequestRecord, later: RequestRecord): boolean =>
+  state !== 'done' && (later.startedAt ?? 0) - startedAt < SAME_WORK_MS;
 
 /** A move that failed may have brought the guest there all the same: where it is now decides. */
-function whatItDid({ plan }: RequestRecord, rows: readonly StepRecord[]): Omit<Drained, 'run'> {
-  const begun = new Set(rows.filter(({ state }) => state !== 'pending').map(({ name }) => name));
+function effectsOfDrain({ plan }: RequestRecord, stepRecords: readonly StepRecord[]): Omit<Drained, 'run'> {
+  const begun = new Set(stepRecords.filter(({ state }) => state !== 'pending').map(({ name }) => name));
   const changes = plan.steps
     .filter(({ name }) => begun.has(name))
     .flatMap(({ call, probe }) => changesOfStep({ call, probe }));
+  const moved: { vmid: number; to: string }[] = [];
+  for (const change of changes) {
+    if (change.kind === 'move' && change.target) moved.push({ vmid: change.vmid, to: change.target });
+  }
   return {
-    moved: changes.flatMap((one) => (one.kind === 'move' && one.target ? [{ vmid: one.vmid, to: one.target }] : [])),
-    down: changes.flatMap((one) => (one.kind === 'stop' ? [one.vmid] : [])),
+    moved,
+    down: changes.filter((change) => change.kind === 'stop').map(({ vmid }) => vmid),
     maintenance: changes.some(({ kind }) => kind === 'maintenance'),
   };
 }

@@ -5,7 +5,7 @@ import { priorityOn, takesGuests } from '../../parts/failover.ts';
 import { haSid, serviceOf } from '../../parts/risks.ts';
 
 /**
- * The guests that HA moves to a node by itself once its maintenance ends: those that prefer it, and those that the
+ * Lists the guests that HA moves to a node by itself once its maintenance ends: those that prefer it, and those that the
  * maintenance took from it. Without failback a guest stays where it is (pve-ha-manager 5.2, source).
  */
 export async function drawnHome(node: string, { everything }: PlanContext): Promise<readonly Guest[]> {
@@ -16,16 +16,17 @@ export async function drawnHome(node: string, { everything }: PlanContext): Prom
     everything.haHomes(),
     everything.haTakenFrom(),
   ]);
-  const homeOf = new Map(homes.map((home) => [home.sid, home]));
-  const others = nodes.filter(takesGuests).map(({ name }) => name);
-  const isBest = (home: HaHome) => others.every((other) => priorityOn(home, other) <= priorityOn(home, node));
+  const homeBySid = new Map(homes.map((home) => [home.sid, home]));
+  const availableNodes = nodes.filter(takesGuests).map(({ name }) => name);
+  const isTopChoice = (home: HaHome) =>
+    availableNodes.every((other) => priorityOn(home, other) <= priorityOn(home, node));
   return guests.filter((guest) => {
-    const home = homeOf.get(haSid(guest));
+    const home = homeBySid.get(haSid(guest));
     const service = serviceOf(guest, services);
-    if (!home?.failback || !haIsStarting(service) || !isBest(home)) return false;
+    if (!home?.failback || !haIsStarting(service) || !isTopChoice(home)) return false;
     // HA ends a move that it has begun, and then brings the guest back.
     if (guest.node === node) return haIsMoving(service);
-    if (!others.includes(guest.node)) return false;
+    if (!availableNodes.includes(guest.node)) return false;
     return takenFrom.get(home.sid) === node || priorityOn(home, node) > priorityOn(home, guest.node);
   });
 }

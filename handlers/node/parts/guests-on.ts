@@ -6,17 +6,17 @@ import { guestNames, type Named } from '../../parts/guest-names.ts';
 import { yesNo } from '../../parts/options.ts';
 import { serviceOf } from '../../parts/risks.ts';
 
-/** The guests of a node that is to be emptied or switched off. */
+/** This file reads and describes the guests of a node that is to be emptied or switched off. */
 
 export const down = yesNo('down', 'Shut down guests that cannot move; default: no');
 
-/** One node at a time: two that leave together could each be spared, but not both. */
+/** Nodes leave one at a time: the cluster may bear the loss of either of two, but not of both. */
 export const nodesLock = (cluster: string): string => `nodes/${cluster}`;
 
-/** While nobody knows how it ended, that run keeps all others of this kind waiting. */
+/** A run whose result is unknown still holds the lock of the nodes, and would keep this one waiting. */
 export async function noneUnclear({ reader, records }: PlanContext, what: string): Promise<void> {
-  const unclear = await records.requests({ states: ['in-doubt'], limit: 500 });
-  const run = unclear.find(({ plan, state }) => state === 'in-doubt' && plan.locks.includes(nodesLock(reader.name)));
+  const inDoubt = await records.requests({ states: ['in-doubt'], limit: 500 });
+  const run = inDoubt.find(({ plan, state }) => state === 'in-doubt' && plan.locks.includes(nodesLock(reader.name)));
   if (!run) return;
   fail('conflict', {
     what,
@@ -26,19 +26,19 @@ export async function noneUnclear({ reader, records }: PlanContext, what: string
 }
 
 export interface GuestsOn {
-  /** Also those that the asker may not see: they are never named. */
+  /** The lists also hold guests that the asker may not see. Those are never named. */
   readonly running: readonly Guest[];
   readonly stopped: readonly Guest[];
   /** Guests of other nodes whose copy is kept up to date here. */
   readonly copied: readonly Guest[];
-  /** HA's entries of the running ones; those that it is told to ignore are as if there were none. */
+  /** HA's entries of the node's guests, by vmid. An entry in the state `ignored` counts as none. */
   readonly services: ReadonlyMap<number, HaService>;
   readonly named: Named;
   readonly sees: (guest: Pick<Guest, 'vmid'>) => boolean;
 }
 
 export async function guestsOn(node: string, { everything, reader }: PlanContext): Promise<GuestsOn> {
-  const [all, here, visible, named, services, jobs] = await Promise.all([
+  const [allGuests, here, visible, named, services, jobs] = await Promise.all([
     everything.guests(),
     everything.guestsOf(node),
     reader.guests(),
@@ -47,38 +47,39 @@ export async function guestsOn(node: string, { everything, reader }: PlanContext
     everything.replicationJobs(),
   ]);
   const copied = new Set(jobs.filter(({ target, disabled }) => target === node && !disabled).map(({ guest }) => guest));
-  const seen = new Set(visible.map(({ vmid }) => vmid));
+  const visibleVmids = new Set(visible.map(({ vmid }) => vmid));
+  const servicesByVmid = new Map<number, HaService>();
+  for (const guest of here) {
+    const service = serviceOf(guest, services);
+    if (service) servicesByVmid.set(guest.vmid, service);
+  }
   return {
     running: here.filter(({ status }) => status !== 'stopped'),
     stopped: here.filter(({ status }) => status === 'stopped'),
-    copied: all.filter((guest) => guest.node !== node && copied.has(guest.vmid)),
-    services: new Map(
-      here.flatMap((guest) => {
-        const service = serviceOf(guest, services);
-        return service ? [[guest.vmid, service] as const] : [];
-      }),
-    ),
+    copied: allGuests.filter((guest) => guest.node !== node && copied.has(guest.vmid)),
+    services: servicesByVmid,
     named,
-    sees: ({ vmid }) => seen.has(vmid),
+    sees: ({ vmid }) => visibleVmids.has(vmid),
   };
 }
 
 export const HIDDEN = 'Guests that you may not see';
 
-/** A line for each guest. Those that the asker may not see share one, which says nothing of them but `ofHidden`. */
+/** Makes a fact for each guest. Those that the asker may not see share one, which says only `hiddenText`. */
 export function ofEach<T extends { readonly guest: Guest }>(
-  all: readonly T[],
+  entries: readonly T[],
   { named, sees }: GuestsOn,
-  say: (one: T) => string,
-  ofHidden: string,
+  describeEntry: (entry: T) => string,
+  hiddenText: string,
 ): readonly Fact[] {
-  const visible = all.filter(({ guest }) => sees(guest));
-  return [
-    ...visible.map((one) => ({ label: named([one.guest]), value: say(one) })),
-    ...(visible.length < all.length ? [{ label: HIDDEN, value: ofHidden }] : []),
-  ];
+  const visible = entries.filter(({ guest }) => sees(guest));
+  const facts = visible.map((entry) => ({ label: named([entry.guest]), value: describeEntry(entry) }));
+  if (visible.length < entries.length) facts.push({ label: HIDDEN, value: hiddenText });
+  return facts;
 }
 
-/** Their last copy grows old while the node is away. */
-export const copiesStop = ({ copied, named }: GuestsOn): readonly Fact[] =>
-  copied.length === 0 ? [] : [{ label: 'Not replicated meanwhile', value: named(copied) }];
+/** The replicas on a node grow old while it is away. */
+export function copiesStop({ copied, named }: GuestsOn): readonly Fact[] {
+  if (copied.length === 0) return [];
+  return [{ label: 'Not replicated meanwhile', value: named(copied) }];
+}

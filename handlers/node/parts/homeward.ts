@@ -12,37 +12,41 @@ import { serviceOf } from '../../parts/risks.ts';
 import type { Drained } from './drained.ts';
 import { HIDDEN } from './guests-on.ts';
 
-/** What somebody has moved since stays where they wanted it. */
+/** Plans the move of one guest back to its node, or says why it stays. One that somebody has moved since stays there. */
 export async function homeward(
   { vmid, to }: Drained['moved'][number],
   home: string,
   { guests, up }: { readonly guests: readonly Guest[]; readonly up: ReadonlySet<string> },
   context: PlanContext,
 ): Promise<{ readonly fact: Fact; readonly step?: PlannedStep }> {
-  const guest = guests.find((one) => one.vmid === vmid);
-  const seen = (await context.reader.guests()).some((one) => one.vmid === vmid);
-  const label = seen ? `${vmid} ${guest?.name ?? ''}`.trim() : HIDDEN;
-  const says = (value: string) => ({ fact: { label, value: seen ? value : 'come home where they can' } });
-  if (!guest) return says('is gone');
+  const guest = guests.find((candidate) => candidate.vmid === vmid);
+  const isVisible = (await context.reader.guests()).some((candidate) => candidate.vmid === vmid);
+  const withFact = (value: string) => {
+    if (!isVisible) return { fact: { label: HIDDEN, value: 'come home where they can' } };
+    return { fact: { label: `${vmid} ${guest?.name ?? ''}`.trim(), value } };
+  };
+  if (!guest) return withFact('is gone');
   if (isOnItsWay(guest, await context.everything.haServices()))
-    return says('is being moved just now, and is left alone');
-  if (guest.node === home) return says('is home already');
-  if (guest.node !== to) return says(`stays on ${guest.node}: somebody moved it since`);
-  if (!up.has(to)) return says(`stays on ${to}, which is unreachable`);
-  if (guest.lock) return says(`stays on ${to}: Proxmox is working on it (${guest.lock})`);
-  const [detail, around, keeps] = await Promise.all([
+    return withFact('is being moved just now, and is left alone');
+  if (guest.node === home) return withFact('is home already');
+  if (guest.node !== to) return withFact(`stays on ${guest.node}: somebody moved it since`);
+  if (!up.has(to)) return withFact(`stays on ${to}, which is unreachable`);
+  if (guest.lock) return withFact(`stays on ${to}: Proxmox is working on it (${guest.lock})`);
+  const [detail, facts, canKeepConnections] = await Promise.all([
     context.everything.guestDetail(guest),
     surroundingsOf(guest, context),
     guest.type === 'qemu' && keepsConnections([to, home], context),
   ]);
-  const place = migrationTargets(detail, asReturned(around, home)).find((one) => one.node === home);
-  if (!place || place.against[0]) return says(`stays on ${to}: ${place?.against[0]?.why ?? `${home} is not there`}`);
-  const managed = serviceOf(detail, around.services) !== undefined;
+  const place = migrationTargets(detail, asReturned(facts, home)).find((candidate) => candidate.node === home);
+  if (!place) return withFact(`stays on ${to}: ${home} is not there`);
+  const [obstacle] = place.against;
+  if (obstacle) return withFact(`stays on ${to}: ${obstacle.why}`);
+  const managed = serviceOf(detail, facts.services) !== undefined;
   const seconds = secondsToMove(place, managed);
   const running = detail.status !== 'stopped';
-  const connections = running && keeps;
+  const connections = running && canKeepConnections;
   const step = migrateStep(detail, { target: home, running, managed, connections, seconds });
-  const { fact } = says(`comes home from ${to}, ${meanwhile(detail, place)}`);
+  const { fact } = withFact(`comes home from ${to}, ${meanwhile(detail, place)}`);
   const beside = besideOthers(detail, place, await context.everything.workers());
   return { fact, step: { ...step, name: `move-${vmid}`, beside } };
 }

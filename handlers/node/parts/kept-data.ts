@@ -4,30 +4,33 @@ import { fail } from '../../../src/core/failure.ts';
 import { readHoldings } from '../../parts/failover.ts';
 
 /**
- * When the maintenance of a node ends, HA takes home whoever prefers it, and replicates there first, even by a disabled job
- * (Proxmox VE 9.2). If the guest came from there after a failure, somebody keeps with that job what only this node has.
+ * When the maintenance of a node ends, HA takes home the guests that prefer it, and replicates there first, even by a
+ * disabled job (Proxmox VE 9.2). If a guest left that node in a failover, somebody has disabled its job to keep the
+ * changes that only this node has.
  */
 export async function haSparesData(
   node: string,
-  drawn: readonly Guest[],
+  returningGuests: readonly Guest[],
   { everything, reader }: PlanContext,
   what: string,
 ): Promise<void> {
-  const kept = (await everything.replicationJobs()).filter(({ disabled, target }) => disabled && target === node);
-  const pairs = kept.flatMap((job) => {
-    const guest = drawn.find(({ vmid }) => vmid === job.guest);
-    return guest ? [{ guest, job }] : [];
+  const jobs = await everything.replicationJobs();
+  const disabledJobs = jobs.filter(({ disabled, target }) => disabled && target === node);
+  const pairs = disabledJobs.flatMap((job) => {
+    const guest = returningGuests.find(({ vmid }) => vmid === job.guest);
+    if (!guest) return [];
+    return [{ guest, job }];
   });
   if (pairs.length === 0) return;
   const { synced } = await readHoldings(
     everything,
     pairs.map(({ guest }) => guest.node),
   );
-  const found = pairs.find(({ job }) => !synced.has(job.id));
-  if (!found) return;
-  const { guest, job } = found;
-  const isSeen = (await reader.guests()).some(({ vmid }) => vmid === guest.vmid);
-  if (!isSeen)
+  const endangered = pairs.find(({ job }) => !synced.has(job.id));
+  if (!endangered) return;
+  const { guest, job } = endangered;
+  const isVisible = (await reader.guests()).some(({ vmid }) => vmid === guest.vmid);
+  if (!isVisible)
     fail('conflict', {
       what,
       why: `HA would then move a guest that you may not see to it, and delete what only ${node} has`,

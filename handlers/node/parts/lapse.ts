@@ -2,15 +2,15 @@ import type { Guest } from '../../../src/core/cluster.ts';
 import type { Lapse, LapseContext } from '../../../src/core/command.ts';
 import { needsOf } from '../../../src/core/pve/node-leaves.ts';
 import { stillThere, whyStillThere } from '../../../src/core/pve/still-there.ts';
+import { answerOf, attempt } from '../../parts/attempt.ts';
 import { guestNames, type Named } from '../../parts/guest-names.ts';
-import { attempt } from '../../parts/guests.ts';
 import { returnOffer } from './drained.ts';
 
-/** Reasons of a lapse. Those that lie with the other nodes have the codes of `needsOf`. */
-const isThere = ({ vmid }: Guest): string => `guest:${vmid}`;
+/** These are reason codes of a lapse. Reasons that lie with the other nodes have the codes that `node drain` checks. */
+const guestReason = ({ vmid }: Guest): string => `guest:${vmid}`;
 const WENT_OFF = 'off';
 
-/** Why a node that was called empty may not go off now. */
+/** Says why a node that was reported as empty may not go off now. The card of its drain then shows that instead. */
 export async function mustStayOn(node: string, context: LapseContext): Promise<Lapse | undefined> {
   const { everything, reader } = context;
   const [nodes, guests, services, membership, named] = await Promise.all([
@@ -22,26 +22,25 @@ export async function mustStayOn(node: string, context: LapseContext): Promise<L
   ]);
   const listed = guests.filter((guest) => guest.node === node);
   const isOff = membership.quorate && !nodes.some(({ name, online }) => name === node && online);
-  if (isOff) return whileOff(node, listed, named, context.before);
-  const [own, ceph] = await Promise.all([attempt(() => everything.guestsOf(node)), attempt(() => everything.ceph())]);
+  if (isOff) return lapseWhileOff(node, listed, named, context.before);
+  const [fromNode, ceph] = await Promise.all([
+    attempt(() => everything.guestsOf(node)),
+    attempt(() => everything.ceph()),
+  ]);
   // For some seconds after its node has booted, the state of a guest is not known.
-  const here = ('value' in own ? own.value : listed).filter(({ status }) => status !== 'unknown');
-  const there = stillThere(here, services);
-  const needs = [
-    ...needsOf(node, { nodes, membership, ceph: 'value' in ceph ? ceph.value : undefined }),
-    ...('failed' in ceph ? [{ code: 'ceph', why: 'The state of Ceph cannot be read' }] : []),
-  ];
-  if (there.length + needs.length === 0) return undefined;
-  const next = there.length > 0 ? `empty it again: {root}node drain ${node}` : 'leave it on until that is fixed';
+  const withKnownState = (answerOf(fromNode) ?? listed).filter(({ status }) => status !== 'unknown');
+  const remaining = stillThere(withKnownState, services);
+  const needs: { code: string; why: string }[] = [...needsOf(node, { nodes, membership, ceph: answerOf(ceph) })];
+  if ('failed' in ceph) needs.push({ code: 'ceph', why: 'The state of Ceph cannot be read' });
+  if (remaining.length + needs.length === 0) return undefined;
+  const explanations = [...whyStillThere(node, remaining, named), ...needs.map(({ why }) => why)];
+  const next = remaining.length > 0 ? `empty it again: {root}node drain ${node}` : 'leave it on until that is fixed';
   return {
-    reasons: [...there.map(({ guest }) => isThere(guest)), ...needs.map(({ code }) => code)],
+    reasons: [...remaining.map(({ guest }) => guestReason(guest)), ...needs.map(({ code }) => code)],
     card: {
       title: `Must NOT go off: ${node}, which was emptied before`,
       tone: 'bad',
-      lines: [
-        ...[...whyStillThere(node, there, named), ...needs.map(({ why }) => why)].map((why) => `${why}.`),
-        `Next: ${next}`,
-      ],
+      lines: [...explanations.map((why) => `${why}.`), `Next: ${next}`],
       offers: [returnOffer(node)],
     },
     resolved: `Resolved: what kept ${node} from going off`,
@@ -49,11 +48,16 @@ export async function mustStayOn(node: string, context: LapseContext): Promise<L
 }
 
 /** Its absence may be silenced, and then nobody would hear of the guests that went down with it. */
-function whileOff(node: string, listed: readonly Guest[], named: Named, before: Lapse | undefined): Lapse | undefined {
-  const down = listed.filter((guest) => before?.reasons.includes(isThere(guest)));
+function lapseWhileOff(
+  node: string,
+  listed: readonly Guest[],
+  named: Named,
+  before: Lapse | undefined,
+): Lapse | undefined {
+  const down = listed.filter((guest) => before?.reasons.includes(guestReason(guest)));
   if (down.length === 0) return before?.reasons.includes(WENT_OFF) ? undefined : before;
   return {
-    reasons: [WENT_OFF, ...down.map(isThere)],
+    reasons: [WENT_OFF, ...down.map(guestReason)],
     card: {
       title: `Guests DOWN with ${node}, which was emptied before`,
       tone: 'bad',

@@ -2,9 +2,9 @@ import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { NodeCall, PlannedStep, Probe } from '../../../src/core/plan.ts';
 import { nodeStep } from '../../../src/core/pve/node-operations.ts';
-import { attempt } from '../../parts/guests.ts';
+import { attempt } from '../../parts/attempt.ts';
 
-/** HA's maintenance mode of a node, which only the program on that node switches. */
+/** Only the program on a node can switch HA's maintenance mode of that node. */
 export async function maintenanceStep(
   node: string,
   on: boolean,
@@ -13,23 +13,25 @@ export async function maintenanceStep(
   what: string,
 ): Promise<PlannedStep> {
   const call: NodeCall = { cluster: reader.name, node, verb: 'node.maintenance', args: { on } };
-  const line = `ha-manager crm-command node-maintenance ${on ? 'enable' : 'disable'} ${node}`;
-  const tried = await attempt(async () => nodes.dryRun(call));
-  if ('failed' in tried)
+  const manualCommand = `ha-manager crm-command node-maintenance ${on ? 'enable' : 'disable'} ${node}`;
+  const dryRun = await attempt(async () => nodes.dryRun(call));
+  if ('failed' in dryRun)
     fail('unavailable', {
       what,
-      why: `The bot cannot switch the maintenance mode of HA on ${node}: ${tried.failed}`,
-      next: `on ${node}: ${line}, then ask again; or install the newest program there: bascule setup node`,
+      why: `The bot cannot switch the maintenance mode of HA on ${node}: ${dryRun.failed}`,
+      next: `on ${node}: ${manualCommand}, then ask again; or install the newest program there: bascule setup node`,
     });
-  const end = `{root}node return node:${node}`;
-  return {
-    ...nodeStep(call, {
-      name: 'maintenance',
-      says: `Switching the maintenance mode of ${node} ${on ? 'on' : 'off'}`,
-      ...(on ? { byHand: [`To end the maintenance of ${node}: ${end}`] } : {}),
-    }),
-    ...(on ? { stays: `${node} stays in maintenance: HA starts nothing there. To end that: ${end}` } : {}),
-    settle,
-    otherwise: `on ${node}: ha-manager status`,
-  };
+  const otherwise = `on ${node}: ha-manager status`;
+  if (!on) {
+    const step = nodeStep(call, { name: 'maintenance', says: `Switching the maintenance mode of ${node} off` });
+    return { ...step, settle, otherwise };
+  }
+  const returnCommand = `{root}node return node:${node}`;
+  const step = nodeStep(call, {
+    name: 'maintenance',
+    says: `Switching the maintenance mode of ${node} on`,
+    byHand: [`To end the maintenance of ${node}: ${returnCommand}`],
+  });
+  const stays = `${node} stays in maintenance: HA starts nothing there. To end that: ${returnCommand}`;
+  return { ...step, stays, settle, otherwise };
 }

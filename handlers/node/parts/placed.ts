@@ -7,12 +7,13 @@ import type { DrainIntent } from './drain-cards.ts';
 import type { GuestsOn } from './guests-on.ts';
 import { type Leaving, type Move, placeAll, placeStopped, type Stuck } from './placement.ts';
 
-interface Places {
+interface DrainTargets {
   readonly moves: readonly Move[];
-  /** They run, and no node can take them. */
+  /** These guests run, and no node can take them. */
   readonly stuck: readonly Stuck[];
-  /** Of guests that are off: those that go along, and those that stay. */
+  /** These guests are off, and move along. */
   readonly off: readonly Move[];
+  /** These guests are off, and stay. */
   readonly stay: readonly Stuck[];
 }
 
@@ -21,26 +22,27 @@ export async function placed(
   name: string,
   { running, stopped, services }: GuestsOn,
   context: PlanContext<DrainIntent>,
-): Promise<Places> {
+): Promise<DrainTargets> {
   const { everything, previous } = context;
-  const approved = new Map(previous?.intent.moves.map(({ vmid, to }) => [vmid, to]));
-  const read = async (each: Guest): Promise<Leaving> => {
-    const [guest, around] = await Promise.all([everything.guestDetail(each), surroundingsOf(each, context)]);
-    return { guest, around, managed: services.has(guest.vmid), before: approved.get(guest.vmid) };
+  const approvedTargets = new Map(previous?.intent.moves.map(({ vmid, to }) => [vmid, to]));
+  const read = async (listed: Guest): Promise<Leaving> => {
+    const [guest, facts] = await Promise.all([everything.guestDetail(listed), surroundingsOf(listed, context)]);
+    return { guest, facts, managed: services.has(guest.vmid), approvedTarget: approvedTargets.get(guest.vmid) };
   };
-  const [leaving, resting, harm] = await Promise.all([
+  const [leaving, leavingStopped, harm] = await Promise.all([
     fewAtOnce(running, read),
     fewAtOnce(stopped, read),
     backupHarm([...running, ...stopped], context),
   ]);
-  const withHarm = (one: Leaving): Leaving => ({
-    ...one,
-    around: { ...one.around, backupHarm: harm.get(one.guest.vmid) },
+  const withHarm = (leavingGuest: Leaving): Leaving => ({
+    ...leavingGuest,
+    facts: { ...leavingGuest.facts, backupHarm: harm.get(leavingGuest.guest.vmid) },
   });
-  const uses = new Map<string, number>();
-  for (const { node: on, status, memoryTotal = 0 } of await everything.guests())
-    if (status !== 'stopped') uses.set(on, (uses.get(on) ?? 0) + memoryTotal);
-  const { moves, stuck } = placeAll(name, leaving.map(withHarm), uses);
-  const off = placeStopped(name, resting.map(withHarm), moves);
+  const committedMemory = new Map<string, number>();
+  for (const { node, status, memoryTotal = 0 } of await everything.guests()) {
+    if (status !== 'stopped') committedMemory.set(node, (committedMemory.get(node) ?? 0) + memoryTotal);
+  }
+  const { moves, stuck } = placeAll(name, leaving.map(withHarm), committedMemory);
+  const off = placeStopped(name, leavingStopped.map(withHarm), moves);
   return { moves, stuck, off: off.moves, stay: off.stuck };
 }

@@ -1,5 +1,6 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import { duration, size } from '../../../src/core/text/format.ts';
+import { MINUTE } from '../../../src/core/time-units.ts';
 import type { Place, Surroundings } from '../../parts/migration/parts.ts';
 import { asEmptied } from '../../parts/migration/read.ts';
 import { migrationTargets, sparesBackups } from '../../parts/migration/targets.ts';
@@ -8,25 +9,26 @@ import { reasons } from '../../parts/reasons.ts';
 import { haSid } from '../../parts/risks.ts';
 import { Room } from './room.ts';
 
-/** Where each guest of a node goes when that is emptied. Pure: nothing is read here. */
+/** This file decides where each guest of a node goes when that is emptied. Nothing is read from the cluster here. */
 
 export interface Leaving {
   readonly guest: GuestDetail;
-  readonly around: Surroundings;
-  /** HA moves it, also when we ask. */
+  readonly facts: Surroundings;
+  /** The guest is under HA, so HA does the move, also when the bot asks for it. */
   readonly managed: boolean;
-  /** Where an approved plan sends it. */
-  readonly before?: string;
+  /** The node to which the approved plan sends it. */
+  readonly approvedTarget?: string;
 }
 
 export interface Move extends Leaving {
   readonly place: Place;
+  /** Why this target was chosen, for the card. */
   readonly why: string;
   /** HA prefers the node that is emptied: it would carry the guest back at once, so it leaves with maintenance mode. */
   readonly pinned: boolean;
-  /** Of a pinned guest: HA likes several nodes alike, and may choose another one. */
+  /** The guest is pinned, and HA prefers several nodes equally, so it may choose another one. */
   readonly unsure?: boolean;
-  /** There, guests may come to use more memory than there is. */
+  /** The guests of the target may come to use more memory than it has. */
   readonly tight: boolean;
 }
 
@@ -39,129 +41,174 @@ export interface Placed {
   readonly stuck: readonly Stuck[];
 }
 
-/** `uses`: bytes that the running guests of each node may use. */
-export function placeAll(node: string, guests: readonly Leaving[], uses: ReadonlyMap<string, number>): Placed {
-  const leaving = guests.map((one) => inMaintenance(one, node));
-  const memory = ({ guest }: Leaving) => guest.memoryTotal ?? 0;
-  // The largest first, while there is room for it.
-  const bySize = leaving.toSorted((a, b) => memory(b) - memory(a));
-  const byChoice = bySize.toSorted((a, b) => placesOf(a).size - placesOf(b).size);
-  const ways = [bySize, byChoice].flatMap((order) => [false, true].map((spread) => ({ order, spread })));
-  const results = ways.map(({ order, spread }) => place(node, order, new Room(uses), spread));
-  const worst = ({ moves, stuck }: Placed) => stuck.length * 1000 + moves.filter(({ tight }) => tight).length;
-  return results.reduce((best, each) => (worst(each) < worst(best) ? each : best));
+/**
+ * Places the running guests in several orders, and takes the result that leaves the fewest stuck. `committedMemory` has
+ * the bytes that the running guests of each node may use.
+ */
+export function placeAll(
+  node: string,
+  guests: readonly Leaving[],
+  committedMemory: ReadonlyMap<string, number>,
+): Placed {
+  const memoryOf = ({ guest }: Leaving) => guest.memoryTotal ?? 0;
+  // The largest guest goes first, while there is room for it.
+  const largestFirst = guests
+    .map((leaving) => assumeMaintenance(leaving, node))
+    .sort((a, b) => memoryOf(b) - memoryOf(a));
+  const fewestChoicesFirst = largestFirst.toSorted((a, b) => possibleNodes(a).size - possibleNodes(b).size);
+  const results: Placed[] = [];
+  for (const order of [largestFirst, fewestChoicesFirst]) {
+    for (const spread of [false, true]) results.push(placeInOrder(node, order, new Room(committedMemory), spread));
+  }
+  const penalty = ({ moves, stuck }: Placed) => stuck.length * 1000 + moves.filter(({ tight }) => tight).length;
+  return results.reduce((best, result) => (penalty(result) < penalty(best) ? result : best));
 }
 
-/** `spread`: to where most memory is left, even if a better place could still take it. */
-function place(node: string, leaving: readonly Leaving[], room: Room, spread: boolean): Placed {
-  const able = new Map(leaving.map((one) => [one, placesOf(one)] as const));
+/** With `spread` a guest goes to where most memory is left, even if a better target could still take it. */
+function placeInOrder(node: string, guests: readonly Leaving[], capacity: Room, spread: boolean): Placed {
+  const candidates = guests.map((leaving) => ({ leaving, nodes: possibleNodes(leaving) }));
   const moves: Move[] = [];
   const stuck: Stuck[] = [];
-  for (const one of leaving) {
-    const { guest, around, before } = one;
-    const places = migrationTargets(guest, room.left(around));
-    const fits = ({ node: to }: Place) => room.spare(to, guest, around) >= 0;
-    const others = besides(one, leaving);
-    const sent = moves.find((move) => others.some(({ guest: other }) => other.vmid === move.guest.vmid));
-    const allowed = places.filter(
-      ({ node: to, against }) =>
-        against.length === 0 &&
-        others.every((other) => able.get(other)!.has(to)) &&
-        (sent === undefined || sent.place.node === to),
+  for (const leaving of guests) {
+    const { guest, facts, approvedTarget } = leaving;
+    const targets = migrationTargets(guest, capacity.left(facts));
+    const spareMemory = (target: Place) => capacity.spare(target.node, guest, facts);
+    const fits = (target: Place) => spareMemory(target) >= 0;
+    const companions = candidates.filter((other) => isKeptTogether(leaving, other.leaving));
+    const companionMove = moves.find((move) =>
+      companions.some((other) => other.leaving.guest.vmid === move.guest.vmid),
     );
-    // Spare memory is no reason to harm backups.
-    const possible = allowed.filter(({ backupHarm }) => backupHarm <= allowed[0]!.backupHarm);
-    if (spread) possible.sort((a, b) => room.spare(b.node, guest, around) - room.spare(a.node, guest, around));
-    const pinned = [one, ...others].some((each) => isPinned(each, node));
-    const free = pinned ? undefined : (allowed.find(({ node: to }) => to === before) ?? possible.find(fits));
-    const found = free ?? possible[0];
-    const wrong = pinned ? places.find((each) => isBest(one, each.node, places) && each.against.length > 0) : undefined;
-    if (!found || wrong) {
-      const alone = places.some(({ against }) => against.length === 0);
-      const why = alone ? 'HA keeps it together with other guests, and no node can take them all' : reasonOf(places);
-      stuck.push({ ...one, why: wrong ? `HA could move it to ${wrong.node}: ${wrong.against[0]!.why}` : why });
-      continue;
+    const allowed = targets.filter(
+      (target) =>
+        target.against.length === 0 &&
+        companions.every(({ nodes }) => nodes.has(target.node)) &&
+        (companionMove === undefined || companionMove.place.node === target.node),
+    );
+    const ranked = harmlessToBackups(allowed);
+    if (spread) ranked.sort((a, b) => spareMemory(b) - spareMemory(a));
+    const pinned = isPinned(leaving, node) || companions.some((other) => isPinned(other.leaving, node));
+    let choicesOfHa: readonly Place[] = [];
+    let [chosen] = ranked;
+    if (pinned) choicesOfHa = targets.filter((target) => mayHaChoose(leaving, target.node, targets));
+    else chosen = allowed.find((target) => target.node === approvedTarget) ?? ranked.find(fits) ?? chosen;
+    const [badChoice] = refusalsOf(choicesOfHa);
+    if (badChoice) {
+      stuck.push({ ...leaving, why: `HA could move it to ${badChoice.node}: ${badChoice.why}` });
+    } else if (!chosen) {
+      stuck.push({ ...leaving, why: whyStuck(targets) });
+    } else {
+      const why = whyThisTarget(chosen, targets, pinned);
+      moves.push({ ...leaving, place: chosen, pinned, unsure: choicesOfHa.length > 1, why, tight: !fits(chosen) });
+      capacity.take(chosen, guest);
     }
-    const unsure = pinned && places.filter((each) => isBest(one, each.node, places)).length > 1;
-    moves.push({ ...one, place: found, pinned, unsure, why: whyThere(found, places, pinned), tight: !fits(found) });
-    room.take(found, guest);
   }
   return { moves, stuck };
+}
+
+/** Spare memory is no reason to harm backups, so only targets that harm them no more than the best one are left. */
+function harmlessToBackups(bestFirst: readonly Place[]): Place[] {
+  const [best] = bestFirst;
+  if (!best) return [];
+  return bestFirst.filter(({ backupHarm }) => backupHarm <= best.backupHarm);
 }
 
 /** Nobody waits for a guest that is off, so it keeps no node waiting for longer than this either. */
-const LONGEST_COPY = 600;
+const LONGEST_COPY = 10 * MINUTE;
 
-/** Guests that are off go along where that is quick. `after`: the moves before them, which need room as well. */
-export function placeStopped(node: string, guests: readonly Leaving[], after: readonly Move[]): Placed {
-  const room = new Room(new Map());
-  for (const move of after) room.take(move.place, move.guest);
+/** Guests that are off go along where that is quick. The moves before them need room as well. */
+export function placeStopped(node: string, guests: readonly Leaving[], earlierMoves: readonly Move[]): Placed {
+  const capacity = new Room(new Map());
+  for (const move of earlierMoves) capacity.take(move.place, move.guest);
   const moves: Move[] = [];
   const stuck: Stuck[] = [];
-  for (const one of guests) {
-    const { guest, around, before } = inMaintenance(one, node);
-    const places = migrationTargets(guest, room.left(around));
-    const possible = places.filter(({ against }) => against.length === 0);
-    const found = possible.find(({ node: to }) => to === before) ?? possible[0];
-    if (found && found.untold.length > 0) {
-      stuck.push({ ...one, why: `the size of ${found.untold.join(' and ')} is unknown, so copying may take hours` });
+  for (const leaving of guests) {
+    const { guest, facts, approvedTarget } = assumeMaintenance(leaving, node);
+    const targets = migrationTargets(guest, capacity.left(facts));
+    const possible = targets.filter(({ against }) => against.length === 0);
+    const chosen = possible.find((target) => target.node === approvedTarget) ?? possible[0];
+    if (!chosen) {
+      stuck.push({ ...leaving, why: whyNoTarget(targets) });
       continue;
     }
-    const copying = found ? copySeconds(toCopy(guest, found)) : 0;
-    if (!found || copying > LONGEST_COPY) {
-      const long =
-        found && `copying its ${size(toCopy(guest, found))} would take about ${duration(Math.ceil(copying))}`;
-      stuck.push({ ...one, why: long ?? reasonOf(places) });
+    const tooSlow = whyCopyIsTooSlow(guest, chosen);
+    if (tooSlow) {
+      stuck.push({ ...leaving, why: tooSlow });
       continue;
     }
-    const { copies, replica } = found;
-    const why = replica ? whyThere(found, places, false) : copies > 0 ? 'its disks are copied' : 'sees its disks';
-    moves.push({ ...one, place: found, pinned: false, why, tight: false });
-    room.take(found, guest);
+    let why = chosen.copies > 0 ? 'its disks are copied' : 'sees its disks';
+    if (chosen.replica) why = whyThisTarget(chosen, targets, false);
+    moves.push({ ...leaving, place: chosen, pinned: false, why, tight: false });
+    capacity.take(chosen, guest);
   }
   return { moves, stuck };
 }
 
-/** As HA will see the node that is emptied. */
-const inMaintenance = (one: Leaving, node: string): Leaving => ({ ...one, around: asEmptied(one.around, node) });
-
-/** Nodes that can take it, whoever else comes. */
-const placesOf = ({ guest, around }: Leaving): ReadonlySet<string> =>
-  new Set(migrationTargets(guest, around).flatMap(({ node, against }) => (against.length === 0 ? [node] : [])));
-
-/** HA takes them along: sent elsewhere, they would all move twice (Proxmox VE 9.2). */
-function besides(one: Leaving, leaving: readonly Leaving[]): readonly Leaving[] {
-  const together = (one.managed && homeOf(one)?.together) || [];
-  return leaving.filter(({ guest, managed }) => managed && together.includes(haSid(guest)));
+function whyCopyIsTooSlow(guest: GuestDetail, target: Place): string | undefined {
+  if (target.untold.length > 0)
+    return `the size of ${target.untold.join(' and ')} is unknown, so copying may take hours`;
+  const bytes = toCopy(guest, target);
+  const seconds = copySeconds(bytes);
+  if (seconds > LONGEST_COPY) return `copying its ${size(bytes)} would take about ${duration(Math.ceil(seconds))}`;
+  return undefined;
 }
 
-function reasonOf(places: readonly Place[]): string {
-  const refusals = places.map(({ node, against }) => ({ node, why: against[0]!.why }));
-  return reasons(refusals).join('; ') || 'there is no other node';
+/** Returns the guest with the cluster as HA will see it once the node is in maintenance. */
+function assumeMaintenance(leaving: Leaving, node: string): Leaving {
+  return { ...leaving, facts: asEmptied(leaving.facts, node) };
 }
 
-function whyThere(place: Place, places: readonly Place[], pinned: boolean): string {
+/** Returns the nodes that could take the guest if it were the only one to move. */
+function possibleNodes({ guest, facts }: Leaving): ReadonlySet<string> {
+  const possible = migrationTargets(guest, facts).filter(({ against }) => against.length === 0);
+  return new Set(possible.map(({ node }) => node));
+}
+
+/** HA takes such a guest along: sent elsewhere, they would all move twice (Proxmox VE 9.2). */
+function isKeptTogether(leaving: Leaving, other: Leaving): boolean {
+  if (!leaving.managed || !other.managed) return false;
+  return homeOf(leaving)?.together.includes(haSid(other.guest)) === true;
+}
+
+/** Returns the first obstacle of each target that has one. */
+function refusalsOf(targets: readonly Place[]): readonly { readonly node: string; readonly why: string }[] {
+  return targets.flatMap(({ node, against }) => against.slice(0, 1).map(({ why }) => ({ node, why })));
+}
+
+function whyStuck(targets: readonly Place[]): string {
+  const couldMoveAlone = targets.some(({ against }) => against.length === 0);
+  if (couldMoveAlone) return 'HA keeps it together with other guests, and no node can take them all';
+  return whyNoTarget(targets);
+}
+
+function whyNoTarget(targets: readonly Place[]): string {
+  return reasons(refusalsOf(targets)).join('; ') || 'there is no other node';
+}
+
+function whyThisTarget(place: Place, places: readonly Place[], pinned: boolean): string {
   const { replica, copies, free } = place;
   if (pinned) return 'HA prefers it next';
   if (replica) return `its replica is there (${replica.id})`;
   if (sparesBackups(place, places)) return `best for its backups, ${size(free)} of memory free`;
-  return `${copies > 0 ? 'no replica elsewhere' : 'sees its disks'}, ${size(free)} of memory free`;
+  if (copies > 0) return `no replica elsewhere, ${size(free)} of memory free`;
+  return `sees its disks, ${size(free)} of memory free`;
 }
 
-const homeOf = ({ guest, around }: Leaving) => around.homes.find(({ sid }) => sid === haSid(guest));
+const homeOf = ({ guest, facts }: Leaving) => facts.homes.find(({ sid }) => sid === haSid(guest));
 
-const priority = (one: Leaving, node: string): number =>
-  homeOf(one)?.nodes.find(({ name }) => name === node)?.priority ?? -1;
+const haPriority = (leaving: Leaving, node: string): number =>
+  homeOf(leaving)?.nodes.find(({ name }) => name === node)?.priority ?? -1;
 
-function isPinned(one: Leaving, node: string): boolean {
-  const home = homeOf(one);
-  if (!one.managed || !home?.failback) return false;
-  return one.around.nodes.every(({ name }) => name === node || priority(one, name) < priority(one, node));
+function isPinned(leaving: Leaving, node: string): boolean {
+  const home = homeOf(leaving);
+  if (!leaving.managed || !home?.failback) return false;
+  return leaving.facts.nodes.every(
+    ({ name }) => name === node || haPriority(leaving, name) < haPriority(leaving, node),
+  );
 }
 
-/** Where HA may send it: those that are up and that it prefers alike. */
-function isBest(one: Leaving, node: string, places: readonly Place[]): boolean {
+/** HA chooses among the nodes that are up, and that have the highest priority of those. */
+function mayHaChoose(leaving: Leaving, node: string, places: readonly Place[]): boolean {
   const up = places.filter(({ against }) => !against.some(({ code }) => /^(offline|ha-node)$/.test(code)));
-  const best = Math.max(...up.map((each) => priority(one, each.node)));
-  return up.some((each) => each.node === node) && priority(one, node) === best;
+  const best = Math.max(...up.map((candidate) => haPriority(leaving, candidate.node)));
+  return up.some((candidate) => candidate.node === node) && haPriority(leaving, node) === best;
 }

@@ -1,3 +1,4 @@
+import type { Fact } from '../../../src/core/card.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import {
   type Answered,
@@ -15,6 +16,7 @@ import { DRAINS } from '../../../src/core/records-kept.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { fewAtOnce } from '../../../src/core/slices.ts';
 import { count, duration, span } from '../../../src/core/text/format.ts';
+import { MINUTE, toSeconds } from '../../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../../parts/cards.ts';
 import { knownNode, online } from '../../parts/checks.ts';
 import { node, optional } from '../../parts/options.ts';
@@ -23,104 +25,101 @@ import { returnOffer } from './drained.ts';
 import { copiesStop, down, type GuestsOn, guestsOn, nodesLock, noneUnclear } from './guests-on.ts';
 import { readAheadToLeave } from './read-ahead.ts';
 
-/** Rebooting a node and switching it off, which differ in whether anybody comes back. */
+/** `node reboot` and `node shutdown` are one command here. They differ in whether the node and its guests come back. */
 
-type Verb = 'reboot' | 'shutdown';
+type NodePowerVerb = 'reboot' | 'shutdown';
 type PowerOptions = { readonly node: Option<string>; readonly down: Option<boolean | undefined> };
 
 type NodePowerIntent = {
   readonly node: string;
-  /** Those that go down with it. */
+  /** The vmids of the guests that go down with it. */
   readonly guests: readonly number[];
   /** The cluster has no other node. */
   readonly sole?: true;
+  /** `node drain` has emptied it, so the result offers `node return`. */
   readonly emptied?: true;
 };
 type NodePowerPlan = Plan<NodePowerIntent>;
 
 const WORDS = {
-  reboot: { order: 'Reboot', done: 'rebooted', until: 'until it is back' },
-  shutdown: { order: 'Shut down', done: 'shut down', until: 'until somebody switches it on again' },
+  reboot: {
+    summary: 'Reboot a node that runs no guest, and wait until it is back',
+    order: 'Reboot',
+    done: 'rebooted',
+    until: 'until it is back',
+  },
+  shutdown: {
+    summary: 'Switch off a node that runs no guest',
+    order: 'Shut down',
+    done: 'shut down',
+    until: 'until somebody switches it on again',
+  },
 } as const;
 
-export function nodePowerCommand(verb: Verb): ChangeCommand<PowerOptions, NodePowerIntent> {
+export function nodePowerCommand(verb: NodePowerVerb): ChangeCommand<PowerOptions, NodePowerIntent> {
   const reboots = verb === 'reboot';
+  // After a reboot the bot starts the guests that the node does not start by itself.
+  const startPrivileges = reboots ? power : [];
   return defineCommand<PowerOptions, NodePowerIntent>({
     name: `node ${verb}`,
-    summary: reboots
-      ? 'Reboot a node that runs no guest, and wait until it is back'
-      : 'Switch off a node that runs no guest',
+    summary: WORDS[verb].summary,
     examples: [`node ${verb} ovh2`, `node ${verb} ovh2 down:yes`],
     options: { node, down: optional(down, 'Its guests may go down with it; default: no') },
     positional: ['node'],
     action: `node.${verb}`,
     aliases: [`pvesh create /nodes/{node}/status --command ${verb}`],
-    // What the node does not start again by itself, the bot starts.
-    privileges: [{ path: '/nodes', privileges: ['Sys.PowerMgmt'] }, ...(reboots ? power : [])],
+    privileges: [{ path: '/nodes', privileges: ['Sys.PowerMgmt'] }, ...startPrivileges],
     risk: 'disruptive',
     version: 1,
-    plan: (wanted, context) => plan(verb, wanted, context),
-    preview: (made) => previewCard(made, effects(verb, made)),
-    result: (made, run) => (reboots ? back(made, run) : off(made, run)),
+    plan: (wanted, context) => planNodePower(verb, wanted, context),
+    preview: (plan) => previewCard(plan, previewLines(verb, plan)),
+    result: reboots ? rebootResult : shutdownResult,
   });
 }
 
-async function plan(
-  verb: Verb,
+async function planNodePower(
+  verb: NodePowerVerb,
   wanted: { readonly node: string; readonly down: boolean | undefined },
   context: PlanContext,
 ): Promise<PlanBody<NodePowerIntent>> {
   const { reader } = context;
   const nodes = await reader.nodes();
   const { order, done } = WORDS[verb];
-  const found = knownNode(nodes, wanted.node, `${wanted.node} was not ${done}`);
-  const { name, uptime } = found;
+  const target = knownNode(nodes, wanted.node, `${wanted.node} was not ${done}`);
+  const { name, uptime } = target;
   const what = `${name} was not ${done}`;
-  const guards = [online(found, nodes, what)];
+  const guards = [online(target, nodes, what)];
   readAheadToLeave(name, context.everything);
   await noneUnclear(context, what);
-  const [here, membership] = await Promise.all([guestsOn(name, context), reader.membership()]);
-  const sole = membership.members.length === 1;
-  mayGoDown(here, wanted.down ?? false, sole ? undefined : `{root}node drain node:${name}`, what);
-  const { running, stopped, named } = here;
+  const [guests, membership] = await Promise.all([guestsOn(name, context), reader.membership()]);
+  const isOnlyNode = membership.members.length === 1;
+  const drainCommand = isOnlyNode ? undefined : `{root}node drain node:${name}`;
+  assertGuestsMayGoDown(guests, wanted.down ?? false, drainCommand, what);
+  const { running, stopped, named } = guests;
   const vmids = running.map(({ vmid }) => vmid);
   const reboots = verb === 'reboot';
-  const booting = reboots ? await startingBySelf(here, context) : [];
-  const woken = booting.filter(({ status }) => status === 'stopped');
-  const staysOff = stopped.filter(({ vmid }) => !woken.some((guest) => guest.vmid === vmid));
-  const emptied = (await context.kept.entry(DRAINS, `${reader.name}/${name}`)) !== undefined;
+  const onboot = reboots ? await readOnbootGuests(guests, context) : [];
+  const stoppedOnboot = onboot.filter(({ status }) => status === 'stopped');
+  const runningOnboot = onboot.filter(({ status }) => status !== 'stopped');
+  let intent: NodePowerIntent = { node: name, guests: vmids };
+  if (isOnlyNode) intent = { ...intent, sole: true };
+  if (await context.kept.entry(DRAINS, `${reader.name}/${name}`)) intent = { ...intent, emptied: true };
+  const starts = runningOnboot.map(({ vmid }) => vmid);
+  let powerStep: PlannedStep = nodePowerStep(name, verb, { goes: vmids, starts, sole: intent.sole });
+  if (stoppedOnboot.length > 0)
+    powerStep = { ...powerStep, causes: stoppedOnboot.map(({ vmid }) => ({ kind: 'start', vmid, node: name })) };
+  const steps = [powerStep];
+  if (reboots) steps.push(...running.map(startAgainStep));
+  const whatRuns = running.length === 0 ? 'no guest runs there' : `nothing else runs there than ${named(running)}`;
   return {
     refusal: what,
     target: { kind: 'node', id: name, name, node: name },
     title: `${order} node ${name}`,
-    intent: { node: name, guests: vmids, ...(sole ? { sole } : {}), ...(emptied ? { emptied } : {}) },
-    guards: [
-      ...guards,
-      {
-        code: `guests:${vmids.join()}`,
-        says: running.length === 0 ? 'no guest runs there' : `nothing else runs there than ${named(running)}`,
-      },
-    ],
-    observations: [
-      ...(uptime === undefined ? [] : [{ label: 'Up', value: `for ${span(uptime)}` }]),
-      ...(staysOff.length > 0 ? [{ label: 'Already off', value: named(staysOff) }] : []),
-      ...(woken.length > 0 ? [{ label: 'Off now, but started at boot', value: named(woken) }] : []),
-      ...copiesStop(here),
-    ],
-    risks: goingDown(here, verb),
-    steps: [
-      {
-        ...nodePowerStep(name, verb, {
-          goes: vmids,
-          starts: booting.filter((guest) => !woken.includes(guest)).map(({ vmid }) => vmid),
-          ...(sole ? { sole } : {}),
-        }),
-        ...(woken.length > 0
-          ? { causes: woken.map(({ vmid }) => ({ kind: 'start', vmid, node: name }) as const) }
-          : {}),
-      },
-      ...(reboots ? running.map(startAgain) : []),
-    ],
+    intent,
+    guards: [...guards, { code: `guests:${vmids.join()}`, says: whatRuns }],
+    observations: powerFacts(uptime, guests, stoppedOnboot),
+    risks: downtimeRisks(guests, verb),
+    steps,
     reserves: [],
     locks: [
       nodesLock(reader.name),
@@ -130,38 +129,50 @@ async function plan(
   };
 }
 
-const goingDown = ({ running, named }: GuestsOn, verb: Verb): readonly Risk[] =>
-  running.length === 0 ? [] : [{ code: 'guests-down', says: `DOWN ${WORDS[verb].until}: ${named(running)}.` }];
+function powerFacts(uptime: number | undefined, guests: GuestsOn, stoppedOnboot: readonly Guest[]): readonly Fact[] {
+  const { stopped, named } = guests;
+  const staysOff = stopped.filter(({ vmid }) => !stoppedOnboot.some((guest) => guest.vmid === vmid));
+  const facts: Fact[] = [];
+  if (uptime !== undefined) facts.push({ label: 'Up', value: `for ${span(uptime)}` });
+  if (staysOff.length > 0) facts.push({ label: 'Already off', value: named(staysOff) });
+  if (stoppedOnboot.length > 0) facts.push({ label: 'Off now, but started at boot', value: named(stoppedOnboot) });
+  return [...facts, ...copiesStop(guests)];
+}
 
-/** What the node has not started by itself. One that does not start is named, and keeps no other. */
-const startAgain = (guest: Guest): PlannedStep => ({
-  ...startStep(guest, { seconds: 180 }),
+function downtimeRisks({ running, named }: GuestsOn, verb: NodePowerVerb): readonly Risk[] {
+  if (running.length === 0) return [];
+  return [{ code: 'guests-down', says: `DOWN ${WORDS[verb].until}: ${named(running)}.` }];
+}
+
+/** Starts a guest unless the node has done so. One that does not start is named, and holds up no other. */
+const startAgainStep = (guest: Guest): PlannedStep => ({
+  ...startStep(guest, { seconds: 3 * MINUTE }),
   name: `start-${guest.vmid}`,
   says: `Starting ${guestLabel(guest)}, unless it runs`,
   alone: true,
   needs: ['reboot'],
 });
 
-/** `drain`: the command that moves them away; there is none where the cluster has no other node. */
-function mayGoDown(
+/** `drainCommand` moves the guests away. There is none where the cluster has no other node. */
+function assertGuestsMayGoDown(
   { running, services, named }: GuestsOn,
-  isAllowed: boolean,
-  drain: string | undefined,
+  isDownAllowed: boolean,
+  drainCommand: string | undefined,
   what: string,
 ): void {
   const managed = running.filter(({ vmid }) => services.has(vmid));
-  const first = drain ? `move them away first: ${drain}` : 'shut them down first';
-  if (managed.length > 0) fail('conflict', { what, why: `HA runs ${named(managed)} there`, next: first });
-  if (running.length > 0 && !isAllowed)
+  const remedy = drainCommand ? `move them away first: ${drainCommand}` : 'shut them down first';
+  if (managed.length > 0) fail('conflict', { what, why: `HA runs ${named(managed)} there`, next: remedy });
+  if (running.length > 0 && !isDownAllowed)
     fail('conflict', {
       what,
       why: `Guests would go down: ${named(running)}`,
-      next: `${first}; or add down:yes, and they go down with it`,
+      next: `${remedy}; or add down:yes, and they go down with it`,
     });
 }
 
-/** Those that the node starts when it boots, also if they are off now. It leaves HA's guests to HA. */
-async function startingBySelf(
+/** Returns the guests that the node starts when it boots, also if they are off now. It leaves HA's guests to HA. */
+async function readOnbootGuests(
   { running, stopped, services }: GuestsOn,
   { everything }: PlanContext,
 ): Promise<readonly Guest[]> {
@@ -170,48 +181,52 @@ async function startingBySelf(
   return details.filter(({ onboot }) => onboot);
 }
 
-function effects(verb: Verb, made: NodePowerPlan): readonly string[] {
-  const some = made.intent.guests.length > 0;
-  return [
-    some
-      ? 'Its guests are shut down first. One that takes longer than 3 minutes is FORCED OFF: unsaved data is lost.'
-      : 'No guest runs there.',
-    ...(verb === 'reboot'
-      ? [`It ends when ${made.intent.node} is back${some ? ' and its guests run again' : ''}.`]
-      : ['The bot cannot switch it on again: that takes its power button or its management card.']),
-  ];
+function previewLines(verb: NodePowerVerb, { intent }: NodePowerPlan): readonly string[] {
+  const hasGuests = intent.guests.length > 0;
+  let aboutGuests = 'No guest runs there.';
+  if (hasGuests)
+    aboutGuests =
+      'Its guests are shut down first. One that takes longer than 3 minutes is FORCED OFF: unsaved data is lost.';
+  if (verb === 'shutdown')
+    return [aboutGuests, 'The bot cannot switch it on again: that takes its power button or its management card.'];
+  if (hasGuests) return [aboutGuests, `It ends when ${intent.node} is back and its guests run again.`];
+  return [aboutGuests, `It ends when ${intent.node} is back.`];
 }
 
-function back(made: NodePowerPlan, run: RunRecord): Answered {
-  const { startedAt = 0, endedAt = startedAt } = run.steps[0] ?? {};
-  const guests = made.intent.guests.length;
-  const { name } = made.target;
-  const seconds = Math.ceil((endedAt - startedAt) / 1000);
-  const card = resultCard(`Rebooted: ${name} is back after ${duration(seconds)}`, run, [
-    ...surprises(made, run),
-    ...(guests > 0 ? ['All guests that ran there run again.'] : []),
-    ...(guests === 0 && unnamedDown(run.steps[0]?.result) === 0 ? ['No guest was down.'] : []),
-    ...(made.intent.emptied ? [`Next: bring its guests home: {root}node return ${name}`] : []),
-  ]);
-  return made.intent.emptied ? { ...card, offers: [returnOffer(name)] } : card;
+function rebootResult(plan: NodePowerPlan, run: RunRecord): Answered {
+  const { startedAt = 0, endedAt = startedAt, result } = run.steps[0] ?? {};
+  const { name } = plan.target;
+  const seconds = Math.ceil(toSeconds(endedAt - startedAt));
+  const title = `Rebooted: ${name} is back after ${duration(seconds)}`;
+  const lines = [...lateGuestLines(plan, run)];
+  if (plan.intent.guests.length > 0) lines.push('All guests that ran there run again.');
+  else if (unnamedDown(result) === 0) lines.push('No guest was down.');
+  if (!plan.intent.emptied) return resultCard(title, run, lines);
+  lines.push(`Next: bring its guests home: {root}node return ${name}`);
+  return { ...resultCard(title, run, lines), offers: [returnOffer(name)] };
 }
 
 /** Proxmox has no way to keep guests from being started while a node is told to go down. */
-function surprises({ target }: Plan, { steps }: RunRecord): readonly string[] {
-  const also = unnamedDown(steps[0]?.result);
-  if (also === 0) return [];
-  const which = also === 1 ? 'It was started' : 'They were started';
+function lateGuestLines({ target }: Plan, { steps }: RunRecord): readonly string[] {
+  const lateGuests = unnamedDown(steps[0]?.result);
+  if (lateGuests === 0) return [];
+  const which = lateGuests === 1 ? 'It was started' : 'They were started';
   return [
-    `${count(also, 'more guest')} went DOWN with it. ${which} after the last check.`,
+    `${count(lateGuests, 'more guest')} went DOWN with it. ${which} after the last check.`,
     `Next: see what runs: {root}node show node:${target.name}`,
   ];
 }
 
-const off = (made: NodePowerPlan, run: RunRecord): ReturnType<typeof resultCard> =>
-  resultCard(`Shut down: ${made.target.name} ${made.intent.sole ? 'no longer answers' : 'has left the cluster'}`, run, [
-    ...surprises(made, run),
+function shutdownResult(plan: NodePowerPlan, run: RunRecord): Answered {
+  const { emptied, guests, sole } = plan.intent;
+  const { name } = plan.target;
+  const lines = [
+    ...lateGuestLines(plan, run),
     'Its power goes off within minutes: look at it before you unplug anything.',
-    ...(made.intent.guests.length > 0 ? ['Its guests are down until it is on again.'] : []),
-    'Next: when you are done, switch it on at its power button or management card.',
-    ...(made.intent.emptied ? [`Then bring its guests home: {root}node return ${made.target.name}`] : []),
-  ]);
+  ];
+  if (guests.length > 0) lines.push('Its guests are down until it is on again.');
+  lines.push('Next: when you are done, switch it on at its power button or management card.');
+  if (emptied) lines.push(`Then bring its guests home: {root}node return ${name}`);
+  const state = sole ? 'no longer answers' : 'has left the cluster';
+  return resultCard(`Shut down: ${name} ${state}`, run, lines);
+}

@@ -8,11 +8,11 @@ import { readTime } from '../../../src/core/text/read-time.ts';
 import { silenceId } from '../../alert/parts/silence-id.ts';
 import { EMPTIED } from './drained.ts';
 
-/** Until when the absence of a node raises no alarm. */
+/** The time during which the absence of a node raises no alarm. */
 export interface Quiet {
-  /** `for 4 h`, `until Wed 18:00`. */
+  /** The time in words: `for 4 h`, `until Wed 18:00`. */
   readonly says: string;
-  /** A stamp, or the hole for one that counts from the approval. */
+  /** Its end as a stamp, or a placeholder that the run fills in, counting from the approval. */
   readonly until: string;
 }
 
@@ -25,19 +25,19 @@ export function quietTime(
     fail('bad-input', { what, why: 'for: and until: both say when it is back', next: 'use one of them' });
   if (seconds !== undefined) return { says: `for ${span(seconds)}`, until: `{until:${seconds}}` };
   if (until === undefined) return undefined;
-  const read = readTime(until, { zone, now: clock.now(), side: 'future' });
-  if (!('value' in read))
-    return fail('bad-input', { what, why: `until: ${until} ${read.problem}`, next: 'correct it' });
-  if (read.value <= clock.now())
+  const time = readTime(until, { zone, now: clock.now(), side: 'future' });
+  if (!('value' in time))
+    return fail('bad-input', { what, why: `until: ${until} ${time.problem}`, next: 'correct it' });
+  if (time.value <= clock.now())
     fail('bad-input', { what, why: `until: ${until} is in the past`, next: 'choose a later time' });
-  return { says: `until ${dateAndTime(read.value, zone)}`, until: stamp(read.value) };
+  return { says: `until ${dateAndTime(time.value, zone)}`, until: stamp(time.value) };
 }
 
-/** Only that it is unreachable; whatever else happens there is posted. */
+/** Silences only that the node is unreachable. Whatever else happens there is posted. */
 export function quietStep(name: string, { says, until }: Quiet, { asker, reader }: PlanContext): PlannedStep {
-  const about = { cluster: reader.name, node: name, kind: 'node-lost' };
-  const id = silenceId({ ...about, until });
-  const value = { id, ...about, until, reason: EMPTIED, by: asker.id };
+  const subject = { cluster: reader.name, node: name, kind: 'node-lost' };
+  const id = silenceId({ ...subject, until });
+  const value = { id, ...subject, until, reason: EMPTIED, by: asker.id };
   const { undo: _, ...step } = recordStep({ shelf: SILENCES, key: id, value }, null, {
     name: 'quiet',
     says: `Raising no alarm while ${name} is off, ${says}`,

@@ -2,24 +2,25 @@ import type { ClusterReader } from '../../../src/core/cluster.ts';
 import { fewAtOnce } from '../../../src/core/slices.ts';
 
 /**
- * The reader asks each thing once for a plan. What is begun here is there by the time it is needed, and whoever needs
- * it then also hears of its failure.
+ * The reader asks each thing once for a plan. So a question that is begun here is answered by the time it is needed,
+ * and the code that needs it then also gets its failure.
  */
 
-/** What the checks of a node that leaves will ask for. */
+/** Begins the questions that the checks will ask about a node that leaves. */
 export function readAheadToLeave(node: string, reader: ClusterReader): void {
   void Promise.allSettled([reader.ceph(), reader.nodeAddresses(node)]);
 }
 
-/** What the moves of its guests will ask for. */
+/** Begins the questions that planning the moves of its guests will ask. */
 export function readAheadToMove(node: string, reader: ClusterReader): void {
   const read = async () => {
     const [guests, nodes] = await Promise.all([reader.guests(), reader.nodes()]);
-    const here = guests.filter((guest) => guest.node === node);
-    const hasVms = here.some(({ status, type }) => type === 'qemu' && status !== 'stopped');
+    const guestsOfNode = guests.filter((guest) => guest.node === node);
+    const hasVms = guestsOfNode.some(({ status, type }) => type === 'qemu' && status !== 'stopped');
+    const nodesToAsk = hasVms ? nodes.filter(({ online }) => online) : [];
     await Promise.allSettled([
-      fewAtOnce(here, (guest) => reader.guestDetail(guest)),
-      fewAtOnce(hasVms ? nodes.filter(({ online }) => online) : [], ({ name }) => reader.movesConnections(name)),
+      fewAtOnce(guestsOfNode, (guest) => reader.guestDetail(guest)),
+      fewAtOnce(nodesToAsk, ({ name }) => reader.movesConnections(name)),
     ]);
   };
   void Promise.allSettled([read()]);

@@ -1,49 +1,54 @@
-import type { GuestDetail } from '../../../src/core/cluster.ts';
+import type { GuestDetail, Storage } from '../../../src/core/cluster.ts';
 import type { Place, Surroundings } from '../../parts/migration/parts.ts';
 
-/** Memory and disk space that is left on each node while guests are placed there one by one. */
+/** Keeps track of the memory and disk space that is left on each node while guests are placed there one by one. */
 export class Room {
   /** Bytes of memory that the running guests of each node may use. */
-  readonly #may: Map<string, number>;
+  readonly #committed: Map<string, number>;
   /** Bytes of memory that the guests placed so far use now. */
   readonly #used = new Map<string, number>();
   /** Bytes that they copy, by `node/storage`. */
   readonly #copied = new Map<string, number>();
 
-  constructor(uses: ReadonlyMap<string, number>) {
-    this.#may = new Map(uses);
+  constructor(committedMemory: ReadonlyMap<string, number>) {
+    this.#committed = new Map(committedMemory);
   }
 
   take({ into, node }: Place, { memoryTotal = 0, memoryUsed = 0, status, type }: GuestDetail): void {
-    for (const [storage, bytes] of into) add(this.#copied, `${node}/${storage}`, bytes);
+    for (const [storage, bytes] of into) addBytes(this.#copied, `${node}/${storage}`, bytes);
     if (status === 'stopped') return;
-    add(this.#may, node, memoryTotal);
-    add(this.#used, node, type === 'qemu' ? memoryTotal : memoryUsed);
+    addBytes(this.#committed, node, memoryTotal);
+    addBytes(this.#used, node, type === 'qemu' ? memoryTotal : memoryUsed);
   }
 
-  /** What was read, less what those who come before it will have taken. */
-  left(around: Surroundings): Surroundings {
-    const nodes = around.nodes.map((each) => ({
-      ...each,
-      memoryUsed: (each.memoryUsed ?? 0) + (this.#used.get(each.name) ?? 0),
+  /** Returns the facts as they were read, less what the guests placed so far will have taken. */
+  left(facts: Surroundings): Surroundings {
+    const nodes = facts.nodes.map((node) => ({
+      ...node,
+      memoryUsed: (node.memoryUsed ?? 0) + (this.#used.get(node.name) ?? 0),
     }));
-    const storages = new Map(
-      [...around.storages].map(([node, all]) => [
+    const storages = new Map<string, readonly Storage[]>();
+    for (const [node, ofNode] of facts.storages)
+      storages.set(
         node,
-        all.map((one) => {
-          const taken = this.#copied.get(`${node}/${one.id}`) ?? 0;
-          return one.free === undefined || taken === 0 ? one : { ...one, free: Math.max(0, one.free - taken) };
-        }),
-      ]),
-    );
-    return { ...around, nodes, storages };
+        ofNode.map((storage) => this.#afterCopies(node, storage)),
+      );
+    return { ...facts, nodes, storages };
   }
 
-  /** Bytes of memory left there if all its guests, and this one, use what they may. Negative: too little. */
+  #afterCopies(node: string, storage: Storage): Storage {
+    const taken = this.#copied.get(`${node}/${storage.id}`) ?? 0;
+    if (storage.free === undefined || taken === 0) return storage;
+    return { ...storage, free: Math.max(0, storage.free - taken) };
+  }
+
+  /** Returns the bytes of memory left if all guests of the node, and this one, use what they may. It can be negative. */
   spare(node: string, { memoryTotal = 0 }: GuestDetail, { nodes }: Surroundings): number {
-    const all = nodes.find(({ name }) => name === node)?.memoryTotal ?? Number.POSITIVE_INFINITY;
-    return all - (this.#may.get(node) ?? 0) - memoryTotal;
+    const installed = nodes.find(({ name }) => name === node)?.memoryTotal ?? Number.POSITIVE_INFINITY;
+    return installed - (this.#committed.get(node) ?? 0) - memoryTotal;
   }
 }
 
-const add = (to: Map<string, number>, key: string, bytes: number): void => void to.set(key, (to.get(key) ?? 0) + bytes);
+function addBytes(totals: Map<string, number>, key: string, bytes: number): void {
+  totals.set(key, (totals.get(key) ?? 0) + bytes);
+}

@@ -22,7 +22,7 @@ export type AddIntent = {
 };
 
 /** Proxmox also copies disks that are unused or that only a snapshot still has, and refuses the job over one of them. */
-function otherStorage(disks: readonly Volume[]): string {
+function howToFixStorage(disks: readonly Volume[]): string {
   const [disk] = disks;
   if (disk?.key.includes(' in snapshot '))
     return `${disk.volid} is ${disk.key}: delete that snapshot if nobody needs it`;
@@ -30,14 +30,14 @@ function otherStorage(disks: readonly Volume[]): string {
   return 'move the disk to a ZFS storage that both nodes have';
 }
 
-/** One replication job more. */
+/** Plans a new replication job for a guest. */
 export async function replicationPlan(wanted: WantedReplication, context: PlanContext): Promise<PlanBody<AddIntent>> {
   const { reader, everything, defaults } = context;
   const guest = await reader.findGuest(wanted.vmid);
   const what = `${guestLabel(guest)} is not replicated to ${wanted.target}`;
   await reachable(guest, context, what);
   const destination = targetNode(await reader.nodes(), wanted.target, guest.node, what, 'target');
-  const [detail, old, here, there, jobs] = await Promise.all([
+  const [detail, snapshotVolumes, sourceStorages, targetStorages, jobs] = await Promise.all([
     reader.guestDetail(guest),
     reader.snapshotVolumes(guest),
     reader.storages(guest.node),
@@ -46,45 +46,46 @@ export async function replicationPlan(wanted: WantedReplication, context: PlanCo
   ]);
   const volumes = [
     ...detail.volumes,
-    ...old.filter(({ volid }) => !detail.volumes.some((disk) => disk.volid === volid)),
+    ...snapshotVolumes.filter(({ volid }) => !detail.volumes.some((disk) => disk.volid === volid)),
   ];
-  const storages = storagesToCopy({ ...detail, volumes }, here, what);
+  const storages = storagesToCopy({ ...detail, volumes }, sourceStorages, what);
   const sides = [
-    { node: guest.node, storages: here },
-    { node: destination.name, storages: there },
+    { node: guest.node, storages: sourceStorages },
+    { node: destination.name, storages: targetStorages },
   ];
-  const own = jobs.filter((job) => job.guest === guest.vmid);
-  const twin = own.find((job) => job.target === destination.name);
-  if (twin) fail('conflict', { what, ...already(twin) });
+  const ownJobs = jobs.filter((job) => job.guest === guest.vmid);
+  const existingJob = ownJobs.find((job) => job.target === destination.name);
+  if (existingJob) fail('conflict', { what, ...whyJobIsInTheWay(existingJob) });
   const unknownRights = await mayReplicate(context, guest, what);
-  const event = wanted.schedule ?? defaults.ct.replicateSchedule;
-  const id = freeJobId(guest.vmid, own, context.reserved, reader.name);
+  const schedule = wanted.schedule ?? defaults.ct.replicateSchedule;
+  const id = freeJobId(guest.vmid, ownJobs, context.reserved, reader.name);
+  const observations = [
+    { label: 'Disks on', value: storages.join(' ') },
+    { label: 'Other jobs', value: ownJobs.map((job) => `${job.id} to ${job.target}`).join(', ') || 'none' },
+  ];
+  if (unknownRights) observations.push({ label: 'Token rights', value: `not checked: ${unknownRights}` });
   return {
     refusal: what,
     target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
     title: `Replicate ${guestLabel(guest)} from ${guest.node} to ${destination.name}`,
-    intent: { job: id, source: guest.node, target: destination.name, schedule: event, storages },
+    intent: { job: id, source: guest.node, target: destination.name, schedule: schedule, storages },
     guards: [
       destination.guard,
       ...storages.map((storage) =>
-        replicates(storage, sides, what, otherStorage(volumes.filter((volume) => volume.storage === storage))),
+        replicates(storage, sides, what, howToFixStorage(volumes.filter((volume) => volume.storage === storage))),
       ),
       { code: `replication-free:${id}`, says: `no job ${id} and none to ${destination.name} exists` },
     ],
-    observations: [
-      { label: 'Disks on', value: storages.join(' ') },
-      { label: 'Other jobs', value: own.map((job) => `${job.id} to ${job.target}`).join(', ') || 'none' },
-      ...(unknownRights ? [{ label: 'Token rights', value: `not checked: ${unknownRights}` }] : []),
-    ],
+    observations,
     risks: [],
-    steps: [addReplicationStep(id, destination.name, event, `Adding replication job ${id} to ${destination.name}`)],
+    steps: [addReplicationStep(id, destination.name, schedule, `Adding replication job ${id} to ${destination.name}`)],
     reserves: [`replication/${reader.name}/${id}`],
     locks: [`guest/${reader.name}/${guest.vmid}`],
   };
 }
 
-/** A disabled one may keep what a failed node alone has, so enabling it is a question of its own. */
-function already({ id, disabled, removing }: ReplicationJob): { readonly why: string; readonly next: string } {
+/** A disabled job may keep changes that only a failed node has, so enabling it is a question of its own. */
+function whyJobIsInTheWay({ id, disabled, removing }: ReplicationJob): { readonly why: string; readonly next: string } {
   if (removing) return { why: `Job ${id} to it is being removed`, next: 'try again in a minute' };
   if (disabled) return { why: `Job ${id} to it is disabled`, next: `{root}replication enable job:${id}` };
   return { why: `Job ${id} already copies it there`, next: 'nothing to do, or choose another target' };

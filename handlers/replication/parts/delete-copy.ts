@@ -5,9 +5,9 @@ import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { haServiceOf } from '../../parts/risks.ts';
 import type { KnownJob } from './jobs.ts';
 
-/** What must hold, and what may be lost, when the copy of a replication job is deleted. */
+/** This file says what must hold, and what may be lost, when the replica of a job is deleted. */
 
-/** The node of the guest deletes the copy as soon as it can, also after a return from the dead. */
+/** The guest's node deletes the replica as soon as it can, also if it is unreachable now and comes back later. */
 export async function isNotAllThereIs(
   { job, guest }: KnownJob,
   context: PlanContext,
@@ -22,28 +22,19 @@ export async function isNotAllThereIs(
     });
 }
 
-/** What its guest lacks without that copy. */
 export async function withoutReplica({ job, guest }: KnownJob, context: PlanContext): Promise<readonly Risk[]> {
   const jobs = await context.reader.replicationJobs();
-  const last = !jobs.some((other) => other.guest === guest.vmid && other.id !== job.id && !other.removing);
-  const service = await haServiceOf(context, guest);
-  return [
-    ...(last
-      ? [
-          {
-            code: 'last-replica',
-            says: `This is its only replica: after that, only ${guest.node} has its data.`,
-          },
-        ]
-      : []),
-    // HA moves only the configuration and does not check whether the disks are there (Proxmox VE 9.1).
-    ...(service
-      ? [
-          {
-            code: 'ha-managed',
-            says: `HA would still move it to ${job.target}, and could not start it there without its disks.`,
-          },
-        ]
-      : []),
-  ];
+  const isLast = !jobs.some((other) => other.guest === guest.vmid && other.id !== job.id && !other.removing);
+  const risks: Risk[] = [];
+  if (isLast)
+    risks.push({
+      code: 'last-replica',
+      says: `This is its only replica: after that, only ${guest.node} has its data.`,
+    });
+  // HA moves only the configuration and does not check whether the disks are there (Proxmox VE 9.1).
+  if (await haServiceOf(context, guest)) {
+    const says = `HA would still move it to ${job.target}, and could not start it there without its disks.`;
+    risks.push({ code: 'ha-managed', says });
+  }
+  return risks;
 }

@@ -4,8 +4,9 @@ import { Failed, fail } from '../../../src/core/failure.ts';
 import type { Guard, Plan, PlannedStep, Risk, Target } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { span } from '../../../src/core/text/format.ts';
+import { toSeconds } from '../../../src/core/time-units.ts';
 
-/** Changing a replication job that exists: removing, disabling and enabling differ only in their step. */
+/** The commands that change an existing replication job share this file, since they differ mainly in their step. */
 
 export type JobIntent = { readonly job: string; readonly target: string; readonly guest: number };
 
@@ -17,15 +18,15 @@ export interface KnownJob {
   readonly what: string;
 }
 
-/** `103-0`, or `103` when it has only one job. */
-export async function findJob(wanted: string, context: PlanContext, done: string): Promise<KnownJob> {
+/** Finds a job by its id, `103-0`, or by its guest where that has only one. `participle` ends a refusal: `removed`. */
+export async function findJob(wanted: string, context: PlanContext, participle: string): Promise<KnownJob> {
   const { reader, root } = context;
-  const what = `Replication job ${wanted} was not ${done}`;
+  const what = `Replication job ${wanted} was not ${participle}`;
   const jobs = await reader.replicationJobs();
-  // A guest is found by whatever names it; a number without a guest may still have a job.
-  const guestOf = async () => (/^\d+(-\d+)?$/.test(wanted) ? wanted : String((await reader.findGuest(wanted)).vmid));
-  const named = await guestOf();
-  const matches = jobs.filter((job) => job.id === named || String(job.guest) === named);
+  // A vmid is not looked up, since one without a guest may still have a job.
+  let idOrVmid = wanted;
+  if (!/^\d+(-\d+)?$/.test(wanted)) idOrVmid = String((await reader.findGuest(wanted)).vmid);
+  const matches = jobs.filter((job) => job.id === idOrVmid || String(job.guest) === idOrVmid);
   const job = matches[0];
   if (!job) {
     return fail('not-found', {
@@ -38,7 +39,7 @@ export async function findJob(wanted: string, context: PlanContext, done: string
     return fail('bad-input', {
       what,
       why: `${wanted} has ${matches.length} jobs`,
-      next: `name one: ${matches.map((each) => `job:${each.id}`).join(', ')}`,
+      next: `name one: ${matches.map((match) => `job:${match.id}`).join(', ')}`,
     });
   }
   if (job.removing) {
@@ -57,7 +58,7 @@ export async function findJob(wanted: string, context: PlanContext, done: string
   };
 }
 
-/** When the copy was made, as its source reports; undefined when that node does not answer. */
+/** Reads the state of a job from its source node. Returns undefined when that node does not answer. */
 export async function stateOf(
   job: ReplicationJob,
   guest: Guest,
@@ -74,12 +75,13 @@ export async function stateOf(
 
 export function ageOf(state: ReplicationState | undefined, context: PlanContext): string {
   if (!state) return 'unknown';
-  return state.lastSync > 0 ? `${span(context.clock.now() / 1000 - state.lastSync)} ago` : 'never in this direction';
+  if (state.lastSync > 0) return `${span(toSeconds(context.clock.now()) - state.lastSync)} ago`;
+  return 'never in this direction';
 }
 
-/** The job as a target: its id identifies it, the guest's tags and pool are for policy. */
+/** The job's id identifies the target. The guest's tags and pool are there for the policies. */
 function jobTarget(job: ReplicationJob, guest: Guest): Target {
-  return {
+  const target: Target = {
     kind: 'replication',
     id: job.id,
     name: guest.name,
@@ -87,15 +89,16 @@ function jobTarget(job: ReplicationJob, guest: Guest): Target {
     identity: `${job.id} to ${job.target}`,
     vmid: guest.vmid,
     tags: [...guest.tags].sort(),
-    ...(guest.pool ? { pool: guest.pool } : {}),
   };
+  if (!guest.pool) return target;
+  return { ...target, pool: guest.pool };
 }
 
 export function jobPlan(
   verb: string,
   { job, guest, guards, what }: KnownJob,
   context: PlanContext,
-  more: { readonly step: PlannedStep; readonly risks: readonly Risk[]; readonly observations: Plan['observations'] },
+  change: { readonly step: PlannedStep; readonly risks: readonly Risk[]; readonly observations: Plan['observations'] },
 ): PlanBody<JobIntent> {
   const { reader } = context;
   return {
@@ -104,9 +107,9 @@ export function jobPlan(
     title: `${verb} replication ${job.id}: ${guestLabel(guest)} to ${job.target}`,
     intent: { job: job.id, target: job.target, guest: guest.vmid },
     guards,
-    observations: more.observations,
-    risks: more.risks,
-    steps: [more.step],
+    observations: change.observations,
+    risks: change.risks,
+    steps: [change.step],
     reserves: [],
     locks: [`guest/${reader.name}/${guest.vmid}`],
   };

@@ -1,4 +1,4 @@
-import type { Guest, GuestDetail, Storage } from '../../../src/core/cluster.ts';
+import type { Guest, GuestDetail, ReplicationJob, ReplicationState, Storage } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import {
   type CopiedDisk,
@@ -12,7 +12,9 @@ import {
 import { isRealTime, replicationHealth } from '../../../src/core/pve/replication.ts';
 import { allInSlices } from '../../../src/core/slices.ts';
 import { count, span } from '../../../src/core/text/format.ts';
-import { attempt } from '../../parts/guests.ts';
+import { toSeconds } from '../../../src/core/time-units.ts';
+import type { Attempt } from '../../parts/attempt.ts';
+import { attempt } from '../../parts/attempt.ts';
 import { serviceOf } from '../../parts/risks.ts';
 import { obstacleToReplication, usualTarget } from './obstacle.ts';
 
@@ -20,9 +22,9 @@ import { obstacleToReplication, usualTarget } from './obstacle.ts';
 export interface NoCopy {
   readonly guest: Guest;
   readonly isHa: boolean;
-  /** `old`: it has a replication job or a copy, but no current one. */
+  /** With `old` it has a replication job or a copy, but no current one. */
   readonly state: 'none' | 'old' | 'unknown';
-  /** `NO copy`, `copy is 3 d old`, `unknown: …` */
+  /** The state in words: `NO copy`, `copy is 3 d old`, `unknown: …`. */
   readonly says: string;
   /** It has no replication job, and `replication add` would take it. */
   readonly canAdd: boolean;
@@ -32,30 +34,44 @@ export interface NoCopy {
   readonly isUnsure?: true;
 }
 
-/** Those under HA first: HA starts them elsewhere, copy or not, and only from a replica of Proxmox.
- * `only`: of these guests, not of all. */
+type CopyContext = Pick<ReadContext, 'reader' | 'clock' | 'defaults'>;
+
+/** What one guest lacks. `missingCopies` fills in the rest of its entry. */
+type Lack = Pick<NoCopy, 'state' | 'says' | 'isByChoice'> & { readonly canAdd?: true };
+
+/** What is known of a guest's copies by syncoid or zfs send. */
+interface ZfsCopies {
+  readonly disks: readonly CopiedDisk[];
+  readonly standing: CopyStanding | undefined;
+  /** Whether every machine that may hold a copy was searched. */
+  readonly searched: boolean;
+}
+
+/**
+ * Lists the guests without a current copy, among those of `only` if it is given. Guests under HA come first: HA starts
+ * them elsewhere, copy or not, and only from a replica of Proxmox.
+ */
 export async function missingCopies(
-  { reader, clock, defaults }: Pick<ReadContext, 'reader' | 'clock' | 'defaults'>,
+  context: CopyContext,
   seen: SeenCopies | undefined,
   only?: ReadonlySet<number>,
 ): Promise<readonly NoCopy[]> {
-  const now = clock.now() / 1000;
-  const [all, nodes, jobs, services] = await Promise.all([
+  const { reader, clock } = context;
+  const now = toSeconds(clock.now());
+  const [allGuests, nodes, jobs, services] = await Promise.all([
     reader.guests(),
     reader.nodes(),
     reader.replicationJobs(),
     reader.haServices(),
   ]);
-  const guests = only ? all.filter(({ vmid }) => only.has(vmid)) : all;
+  const guests = allGuests.filter(({ vmid }) => !only || only.has(vmid));
   const hosts = new Set(guests.map(({ node }) => node));
-  const up = nodes.filter(({ name, online }) => online && hosts.has(name)).map(({ name }) => name);
-  const jobsOf = Map.groupBy(
-    jobs.filter(({ removing }) => !removing),
-    ({ guest }) => guest,
-  );
-  const withoutJob = guests.filter(({ vmid, node }) => !jobsOf.has(vmid) && up.includes(node));
-  const [looks, details] = await Promise.all([
-    allInSlices(up, async (node) => {
+  const onlineHosts = nodes.filter(({ name, online }) => online && hosts.has(name)).map(({ name }) => name);
+  const lastingJobs = jobs.filter(({ removing }) => !removing);
+  const jobsByGuest = Map.groupBy(lastingJobs, ({ guest }) => guest);
+  const withoutJob = guests.filter(({ vmid, node }) => !jobsByGuest.has(vmid) && onlineHosts.includes(node));
+  const [nodeAnswers, details] = await Promise.all([
+    allInSlices(onlineHosts, async (node) => {
       const [storages, states] = await Promise.all([
         attempt(() => reader.storages(node)),
         attempt(() => reader.replicationState(node)),
@@ -64,99 +80,118 @@ export async function missingCopies(
     }),
     allInSlices(withoutJob, async (guest) => [guest.vmid, await attempt(() => reader.guestConfigured(guest))] as const),
   ]);
-  const [lookAt, detailOf] = [new Map(looks), new Map(details)];
+  const answersByNode = new Map(nodeAnswers);
+  const detailByVmid = new Map(details);
+
+  const findLack = async (guest: Guest, isHa: boolean, zfs: ZfsCopies): Promise<Lack | undefined> => {
+    const answers = answersByNode.get(guest.node);
+    if (!answers) {
+      const prefix = zfs.standing ? `${zfs.standing.says};` : 'unknown:';
+      return { state: 'unknown', says: `${prefix} ${guest.node} is unreachable` };
+    }
+    if (zfs.standing?.state === 'current' && !isHa) return undefined;
+    const ownJobs = jobsByGuest.get(guest.vmid);
+    if (ownJobs) return lackWithJobs(ownJobs, answers.states, zfs, now);
+    const detail = detailByVmid.get(guest.vmid);
+    if (!detail) throw new Error(`The configuration of guest ${guest.vmid} was not read`);
+    return lackWithoutJob({ guest, isHa, detail, storages: answers.storages }, zfs, context);
+  };
+
   const rows = await allInSlices(guests, async (guest): Promise<readonly NoCopy[]> => {
     const isHa = serviceOf(guest, services) !== undefined;
     const searched = isSearched(guest, seen);
-    const row = (state: NoCopy['state'], says: string, more: Partial<NoCopy> = {}): NoCopy[] => [
-      {
-        guest,
-        isHa,
-        state,
-        says,
-        canAdd: false,
-        ...(state === 'none' && !searched ? { isUnsure: true } : {}),
-        ...more,
-      },
-    ];
-    const copied = copiedDisks(guest, seen);
-    const sent = standingOf(copied, now, searched);
-    const look = lookAt.get(guest.node);
-    if (!look) return row('unknown', `${sent ? `${sent.says};` : 'unknown:'} ${guest.node} is unreachable`);
-    if (sent?.state === 'current' && !isHa) return [];
-    const own = jobsOf.get(guest.vmid) ?? [];
-    if (own.length > 0) {
-      if ('failed' in look.states) return row('unknown', `unknown: ${look.states.failed}`);
-      const states = look.states.value;
-      const each = own.map((job) => {
-        const state = states.find(({ id }) => id === job.id);
-        const health = state ? replicationHealth({ ...job, ...state }, now) : 'never-synced';
-        return { health, lastSync: state?.lastSync ?? 0 };
-      });
-      const isCurrent = each.some(
-        ({ health, lastSync }) => health === 'ok' || (health === 'running' && isRealTime(lastSync)),
-      );
-      if (!isCurrent) return row('old', oldText(Math.max(...each.map(({ lastSync }) => lastSync)), now));
-      const leftOut = copied.filter(({ excluded }) => excluded);
-      const rest = standingOf(leftOut, now, searched);
-      if (leftOut.length === 0 || rest?.state === 'current') return [];
-      if (rest && rest.state !== 'partly') return row(rest.state, `what replication leaves out: ${rest.says}`);
-      const bare = leftOut.filter(({ copies }) => copies.length === 0);
-      return row('old', `replicated, but ${noCopyOf(bare, searched)}`, { isByChoice: true });
-    }
-    const disks = localDisks(guest, detailOf.get(guest.vmid)!, look.storages);
-    if ('unread' in disks) return row('unknown', `unknown: ${disks.unread}`);
-    if (!disks.isLocal) return [];
-    const lack = lackText(sent, copied, searched);
-    if (disks.why) return row('none', `${lack}: ${disks.why}`, { isByChoice: true });
-    // Then the job that sends it needs a look, and not a second way of copying.
-    if (sent && !isHa && sent.state !== 'current') return row(sent.state === 'partly' ? 'none' : sent.state, sent.says);
-    const obstacle = await obstacleToReplication(disks.detail, usualTarget(defaults, guest.node), reader);
-    return obstacle === undefined ? row('none', lack, { canAdd: true }) : row('none', `${lack}: ${obstacle}`);
+    const disks = copiedDisks(guest, seen);
+    const lack = await findLack(guest, isHa, { disks, standing: standingOf(disks, now, searched), searched });
+    if (!lack) return [];
+    const row = { guest, isHa, canAdd: false, ...lack };
+    if (lack.state === 'none' && !searched) return [{ ...row, isUnsure: true }];
+    return [row];
   });
   return rows.flat().toSorted((a, b) => Number(b.isHa) - Number(a.isHa) || a.guest.vmid - b.guest.vmid);
 }
 
-function lackText(sent: CopyStanding | undefined, disks: readonly CopiedDisk[], searched: boolean): string {
-  if (sent?.state === 'partly') return sent.says;
-  if (sent) return `${sent.says}, but HA needs a replica`;
-  if (!searched) return 'NO replica';
-  return disks.some(({ isCopiedBeside }) => isCopiedBeside) ? 'NO copy but on its own node' : 'NO copy';
+function lackWithJobs(
+  jobs: readonly ReplicationJob[],
+  states: Attempt<readonly ReplicationState[]>,
+  { disks, searched }: ZfsCopies,
+  now: number,
+): Lack | undefined {
+  if ('failed' in states) return { state: 'unknown', says: `unknown: ${states.failed}` };
+  const healths = jobs.map((job) => {
+    const state = states.value.find(({ id }) => id === job.id);
+    if (!state) return { health: 'never-synced', lastSync: 0 };
+    return { health: replicationHealth({ ...job, ...state }, now), lastSync: state.lastSync };
+  });
+  const isCurrent = healths.some(
+    ({ health, lastSync }) => health === 'ok' || (health === 'running' && isRealTime(lastSync)),
+  );
+  if (!isCurrent) {
+    const newestSync = Math.max(...healths.map(({ lastSync }) => lastSync));
+    if (!isRealTime(newestSync)) return { state: 'old', says: 'not copied yet' };
+    return { state: 'old', says: `copy is ${span(now - newestSync)} old` };
+  }
+  const leftOut = disks.filter(({ excluded }) => excluded);
+  const standing = standingOf(leftOut, now, searched);
+  if (leftOut.length === 0 || standing?.state === 'current') return undefined;
+  if (standing && standing.state !== 'partly')
+    return { state: standing.state, says: `what replication leaves out: ${standing.says}` };
+  const withoutCopy = leftOut.filter(({ copies }) => copies.length === 0);
+  return { state: 'old', says: `replicated, but ${noCopyOf(withoutCopy, searched)}`, isByChoice: true };
 }
 
-/** Why the list may name guests that have a copy. */
-export function unsureLines(found: readonly NoCopy[], seen: SeenCopies | undefined): readonly string[] {
-  if (!found.some(({ isUnsure }) => isUnsure)) return [];
+interface UnreplicatedGuest {
+  readonly guest: Guest;
+  readonly isHa: boolean;
+  readonly detail: Attempt<GuestDetail>;
+  /** The storages of its node. */
+  readonly storages: Attempt<readonly Storage[]>;
+}
+
+async function lackWithoutJob(
+  { guest, isHa, detail, storages }: UnreplicatedGuest,
+  zfs: ZfsCopies,
+  { defaults, reader }: CopyContext,
+): Promise<Lack | undefined> {
+  if ('failed' in detail) return { state: 'unknown', says: `unknown: its disks cannot be read: ${detail.failed}` };
+  if ('failed' in storages)
+    return { state: 'unknown', says: `unknown: the storages of ${guest.node} cannot be read: ${storages.failed}` };
+  const disks = detail.value.volumes.filter(({ volid }) => !volid.includes(':iso/'));
+  const local = storages.value.filter(({ id, shared }) => !shared && disks.some(({ storage }) => storage === id));
+  if (local.length === 0) return undefined;
+  const lacking = lackText(zfs);
+  const notZfs = local.find(({ type }) => type !== 'zfspool');
+  if (notZfs) {
+    const says = `${lacking}: ${notZfs.id} is ${notZfs.type}, only ZFS can be replicated`;
+    return { state: 'none', says, isByChoice: true };
+  }
+  const { standing } = zfs;
+  // Then the job that sends its copy needs fixing, and the guest needs no second way of copying.
+  if (standing && !isHa && standing.state !== 'current')
+    return { state: standing.state === 'partly' ? 'none' : standing.state, says: standing.says };
+  const obstacle = await obstacleToReplication(detail.value, usualTarget(defaults, guest.node), reader);
+  if (obstacle === undefined) return { state: 'none', says: lacking, canAdd: true };
+  return { state: 'none', says: `${lacking}: ${obstacle}` };
+}
+
+function lackText({ disks, standing, searched }: ZfsCopies): string {
+  if (standing?.state === 'partly') return standing.says;
+  if (standing) return `${standing.says}, but HA needs a replica`;
+  if (!searched) return 'NO replica';
+  if (disks.some(({ isCopiedBeside }) => isCopiedBeside)) return 'NO copy but on its own node';
+  return 'NO copy';
+}
+
+/** Says why the list may name guests that do have a copy. */
+export function unsureLines(missing: readonly NoCopy[], seen: SeenCopies | undefined): readonly string[] {
+  if (!missing.some(({ isUnsure }) => isUnsure)) return [];
   if (!seen) return ['Copies by syncoid or zfs send are UNKNOWN: they are seen only by monitoring with SSH access.'];
-  const where =
-    seen.unread.length > 0
-      ? `on ${seen.unread.slice(0, 3).join(', ')}${seen.unread.length > 3 ? ' and more' : ''}`
-      : 'for some guests';
+  let where = 'for some guests';
+  if (seen.unread.length > 0) where = `on ${seen.unread.slice(0, 3).join(', ')}`;
+  if (seen.unread.length > 3) where += ' and more';
   return [`Copies by syncoid or zfs send are UNKNOWN ${where}: {root}system show copies`];
 }
 
-export const missingTitle = (found: readonly NoCopy[], cluster: string): string =>
-  `${count(found.length, 'guest')} without a ${found.some(({ isUnsure }) => isUnsure) ? 'known ' : ''}current copy on another node: cluster ${cluster}`;
-
-const oldText = (lastSync: number, now: number): string =>
-  isRealTime(lastSync) ? `copy is ${span(now - lastSync)} old` : 'not copied yet';
-
-type Read<T> = { readonly value: T } | { readonly failed: string };
-
-type LocalDisks =
-  | { readonly unread: string }
-  /** `why`: they cannot be replicated. */
-  | { readonly detail: GuestDetail; readonly isLocal: boolean; readonly why?: string };
-
-/** Whether only its own node has its disks. */
-function localDisks(guest: Guest, detail: Read<GuestDetail>, storages: Read<readonly Storage[]>): LocalDisks {
-  if ('failed' in detail) return { unread: `its disks cannot be read: ${detail.failed}` };
-  if ('failed' in storages) return { unread: `the storages of ${guest.node} cannot be read: ${storages.failed}` };
-  const ids = new Set(
-    detail.value.volumes.flatMap(({ storage, volid }) => (storage && !volid.includes(':iso/') ? [storage] : [])),
-  );
-  const local = storages.value.filter(({ id, shared }) => ids.has(id) && !shared);
-  const other = local.find(({ type }) => type !== 'zfspool');
-  const why = other && `${other.id} is ${other.type}, only ZFS can be replicated`;
-  return { detail: detail.value, isLocal: local.length > 0, ...(why ? { why } : {}) };
+export function missingTitle(missing: readonly NoCopy[], cluster: string): string {
+  const copy = missing.some(({ isUnsure }) => isUnsure) ? 'known current copy' : 'current copy';
+  return `${count(missing.length, 'guest')} without a ${copy} on another node: cluster ${cluster}`;
 }
