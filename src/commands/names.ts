@@ -3,39 +3,45 @@ import { type Command, shownName } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
 import { CLUSTER_OPTION } from './registry.ts';
 
-/** The candidate close enough to be meant: at most a third of its letters differ. */
+/**
+ * The candidate that is close enough to be meant: at most a third of its letters differ. Unlike the search in
+ * core/text/nearest.ts, it counts two swapped letters as two typos.
+ */
 export function nearest(typed: string, candidates: readonly string[]): string | undefined {
   let best: string | undefined;
-  let least = Number.POSITIVE_INFINITY;
+  let bestDistance = Number.POSITIVE_INFINITY;
   for (const candidate of candidates) {
-    const d = distance(typed, candidate);
-    if (d < least && d <= Math.max(1, Math.floor(candidate.length / 3))) {
+    const typos = distance(typed, candidate);
+    const allowedTypos = Math.max(1, Math.floor(candidate.length / 3));
+    if (typos < bestDistance && typos <= allowedTypos) {
       best = candidate;
-      least = d;
+      bestDistance = typos;
     }
   }
   return best;
 }
 
-/** The one candidate that begins or ends with the typed word: `host` and `name` are `hostname`. */
-function partly(typed: string, candidates: readonly string[]): string | undefined {
-  const fits = (candidate: string) => candidate.startsWith(typed) || candidate.endsWith(typed);
-  const [only, ...others] = typed.length < 2 ? [] : candidates.filter(fits);
-  return others.length === 0 ? only : undefined;
+/** The one candidate that begins or ends with the typed word: `host` and `name` both find `hostname`. */
+function onlyPartialMatch(typed: string, candidates: readonly string[]): string | undefined {
+  if (typed.length < 2) return undefined;
+  const matches = candidates.filter((candidate) => candidate.startsWith(typed) || candidate.endsWith(typed));
+  return matches.length === 1 ? matches[0] : undefined;
 }
 
 /** Throws Failed with the nearest name when the command has no such option. */
 export function checkName(command: Command, name: string, root: string): void {
   if (Object.hasOwn(command.options, name) || name === CLUSTER_OPTION) return;
-  const names = Object.keys(command.options);
-  const near = nearest(name, names) ?? partly(name, names);
   fail('bad-input', {
     what: `${shownName(command)} was not run: it has no option ${name}:`,
     why: '',
-    next: near
-      ? `did you mean ${near}:?`
-      : names.length > 0
-        ? `its options are ${names.map((n) => `${n}:`).join(' ')}`
-        : `it has no options: ${root}${shownName(command)}`,
+    next: adviceForUnknownOption(command, name, root),
   });
+}
+
+function adviceForUnknownOption(command: Command, typed: string, root: string): string {
+  const names = Object.keys(command.options);
+  const suggestion = nearest(typed, names) ?? onlyPartialMatch(typed, names);
+  if (suggestion) return `did you mean ${suggestion}:?`;
+  if (names.length === 0) return `it has no options: ${root}${shownName(command)}`;
+  return `its options are ${names.map((name) => `${name}:`).join(' ')}`;
 }

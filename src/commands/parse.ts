@@ -9,118 +9,120 @@ import { typedAgain } from './typed-again.ts';
 
 export { nearest, typedAgain };
 
-/** A command with its options as text, nothing checked yet but their names. */
+/** A command with its options as text. Only their names have been checked so far. */
 export interface Parsed {
   readonly command: Command;
   readonly options: Readonly<Record<string, string>>;
 }
 
-/** What an admin types out of habit, as our command or as a hint; handlers/aliases.ts. */
+/** Translates what an admin types out of habit into our command, or into a hint. handlers/aliases.ts has the list. */
 export type Aliases = (words: readonly string[]) => { readonly text: string } | { readonly hint: string } | undefined;
 
 /** Reads `noun verb name:value …`. Throws Failed with a suggestion for everything it cannot read. */
 export function parseText(typed: string, registry: Registry, aliases: Aliases, root: string): Parsed {
   const text = withoutSurroundings(typed, root);
   const tokens = cutTokens(text);
-  const bare = tokens.filter(({ name }) => name === undefined).map(({ value }) => plainWord(value));
-  if (tokens.length === 0) return helpOn('', registry);
-  if (isHelp(bare[0])) return helpOn(bare.slice(1).join(' ') || typedValue(tokens, 'command'), registry);
-  const found = findCommand(bare, registry);
-  if (found) {
-    if (asksHelp(found.command, tokens, found.used)) return helpOn(bare.slice(0, found.used).join(' '), registry);
-    return { command: found.command, options: readOptions({ ...found, text }, registry, root) };
+  if (tokens.length === 0) return helpCommand('', registry);
+  const bareWords = tokens.filter(isBare).map(({ value }) => withPlainDashes(value));
+  if (isHelp(bareWords[0])) {
+    const topic = bareWords.slice(1).join(' ') || tokens.find(({ name }) => name === 'command')?.value;
+    return helpCommand(topic, registry);
   }
-  const help = bare.filter((word) => !isHelp(word));
-  if (help.length < bare.length) return helpOn(help.join(' '), registry);
+  const found = findCommand(bareWords, registry);
+  if (found) {
+    const { command, nameLength } = found;
+    if (asksForHelp(command, tokens, nameLength))
+      return helpCommand(bareWords.slice(0, nameLength).join(' '), registry);
+    return { command, options: readOptions({ command, text, used: nameLength }, registry, root) };
+  }
+  if (bareWords.some(isHelp)) return helpCommand(bareWords.filter((word) => !isHelp(word)).join(' '), registry);
   for (const token of tokens) checkClosed(token, text);
-  const { before, words, behind } = aroundHead(tokens, text);
-  const known = aliases(words);
-  if (known && 'text' in known)
-    return parseText([before, known.text, behind].join(' '), registry, () => undefined, root);
-  if (known)
-    return fail('bad-input', {
-      what: `Not run: ${words.join(' ')}`,
-      why: 'Bascule has commands of its own',
-      next: known.hint,
-    });
-  return unknownCommand(bare, registry, root);
+  const { before, words, after } = splitAtFirstBareWords(tokens, text);
+  const alias = aliases(words);
+  if (!alias) return failUnknownCommand(bareWords, registry, root);
+  if ('text' in alias) return parseText([before, alias.text, after].join(' '), registry, () => undefined, root);
+  return fail('bad-input', {
+    what: `Not run: ${words.join(' ')}`,
+    why: 'Bascule has commands of its own',
+    next: alias.hint,
+  });
 }
 
-/** A phone makes `—schedule` of `--schedule`, and `off–query` of a hyphen. */
-const plainWord = (word: string): string =>
+const isBare = ({ name }: Token): boolean => name === undefined;
+
+/** A phone turns `--schedule` into `—schedule`, and the hyphen of `off-query` into a dash. */
+const withPlainDashes = (word: string): string =>
   word.replace(/^[–—](?=[a-z])/i, '--').replace(/[\u2010-\u2015\u2212]/g, '-');
 
 const isHelp = (word: string | undefined): boolean => ['--help', '-h', '?', 'help'].includes(word?.toLowerCase() ?? '');
 
-/** `ct create --help`, `ct create hostname:a ?`. In a text for people, as in `reason:we need help`, it is a word. */
-function asksHelp(command: Command, tokens: readonly Token[], used: number): boolean {
-  const named = tokens.findIndex(({ name }) => name !== undefined && command.options[name]?.takes === 'line');
-  const words = (named < 0 ? tokens : tokens.slice(0, named)).filter(({ name }) => name === undefined).slice(used);
-  const [first] = command.positional ?? [];
-  const isText = first !== undefined && command.options[first]?.takes === 'line' && words.length > 1;
-  return !isText && words.some(({ value, quoted }) => !quoted && isHelp(value));
+/** True for `ct create --help` and `ct create hostname:a ?`. In free text, as in `reason:we need help`, it is just a word. */
+function asksForHelp(command: Command, tokens: readonly Token[], nameLength: number): boolean {
+  const takesFreeText = (name: string | undefined) => name !== undefined && command.options[name]?.takes === 'line';
+  const freeTextStart = tokens.findIndex(({ name }) => takesFreeText(name));
+  const beforeFreeText = freeTextStart < 0 ? tokens : tokens.slice(0, freeTextStart);
+  const words = beforeFreeText.filter(isBare).slice(nameLength);
+  if (takesFreeText(command.positional?.[0]) && words.length > 1) return false;
+  return words.some(({ value, quoted }) => !quoted && isHelp(value));
 }
 
-function helpOn(about: string | undefined, registry: Registry): Parsed {
-  const help = registry.commands.get('help');
-  if (!help) return unknownCommand(['help'], registry, '');
-  return { command: help, options: about ? { command: about } : {} };
+function helpCommand(topic: string | undefined, registry: Registry): Parsed {
+  const command = registry.commands.get('help');
+  if (!command) return failUnknownCommand(['help'], registry, '');
+  if (!topic) return { command, options: {} };
+  return { command, options: { command: topic } };
 }
 
-const typedValue = (tokens: readonly Token[], wanted: string): string | undefined =>
-  tokens.find(({ name }) => name === wanted)?.value;
-
-/** The first bare words, which a habit may be, and what stood before and behind them as it was typed. */
-function aroundHead(tokens: readonly Token[], text: string) {
-  const first = tokens.findIndex(({ name }) => name === undefined);
-  const end = tokens.findIndex(({ name }, i) => i > first && name !== undefined);
-  const last = end < 0 ? tokens.length : end;
+/** The first run of bare words, which may be an alias, and the text before and after them as it was typed. */
+function splitAtFirstBareWords(tokens: readonly Token[], text: string) {
+  const firstWord = tokens.find(isBare);
+  if (!firstWord) return { before: text, words: [], after: '' };
+  const nextOption = tokens.find((token) => token.from > firstWord.from && !isBare(token));
+  const end = nextOption?.from ?? text.length;
+  const words = tokens.filter(({ from }) => from >= firstWord.from && from < end);
   return {
-    before: first < 0 ? text : text.slice(0, tokens[first]!.from),
-    words: first < 0 ? [] : tokens.slice(first, last).map(({ value }) => plainWord(value)),
-    behind: end < 0 ? '' : text.slice(tokens[end]!.from),
+    before: text.slice(0, firstWord.from),
+    words: words.map(({ value }) => withPlainDashes(value)),
+    after: text.slice(end),
   };
 }
 
+/** `nameLength` is how many words name the command: two for `ct list`, one for `quorum`. */
 function findCommand(
   words: readonly string[],
   registry: Registry,
-): { readonly command: Command; readonly used: number } | undefined {
-  for (const used of [2, 1]) {
-    if (words.length < used) continue;
-    const command = registry.commands.get(words.slice(0, used).join(' ').toLowerCase());
-    if (command) return { command, used };
+): { readonly command: Command; readonly nameLength: number } | undefined {
+  for (const nameLength of [2, 1]) {
+    if (words.length < nameLength) continue;
+    const command = registry.commands.get(words.slice(0, nameLength).join(' ').toLowerCase());
+    if (command) return { command, nameLength };
   }
   return undefined;
 }
 
-function unknownCommand(words: readonly string[], registry: Registry, root: string): never {
+function failUnknownCommand(words: readonly string[], registry: Registry, root: string): never {
   const noun = words[0]?.toLowerCase() ?? '';
   const typed = words.slice(0, 2).join(' ').toLowerCase();
-  const verbs = [...registry.commands.keys()].filter((name) => name.startsWith(`${noun} `));
+  const allNames = [...registry.commands.keys()];
+  const namesOfNoun = allNames.filter((name) => name.startsWith(`${noun} `));
+  const isKnownNoun = namesOfNoun.length > 0;
   const what = typed ? `There is no command ${typed}` : 'No command was given';
-  // A noun alone is near its shortest command, which may well be one that changes something: nobody meant that.
-  const near = verbs.length > 0 && typed === noun ? undefined : nearest(typed, [...registry.commands.keys()]);
-  if (verbs.length > 0) {
-    const looking = verbs.find((name) => registry.commands.get(name)?.risk === 'read') ?? verbs[0];
-    const why =
-      words.length > 1
-        ? `${noun} has: ${verbs.map((v) => v.slice(noun.length + 1)).join(', ')}`
-        : `${noun} needs a verb: ${verbs.map((v) => v.slice(noun.length + 1)).join(', ')}`;
-    return fail('bad-input', {
-      what,
-      why,
-      next: near ? `did you mean ${root}${near}?` : `try ${root}${looking ?? 'help'}`,
-    });
+  let why = '';
+  let next = `${root}help lists what you may run`;
+  if (isKnownNoun) {
+    const verbs = namesOfNoun.map((name) => name.slice(noun.length + 1)).join(', ');
+    why = words.length > 1 ? `${noun} has: ${verbs}` : `${noun} needs a verb: ${verbs}`;
+    const example = namesOfNoun.find((name) => registry.commands.get(name)?.risk === 'read') ?? namesOfNoun[0];
+    next = `try ${root}${example ?? 'help'}`;
   }
-  return fail('bad-input', {
-    what,
-    why: '',
-    next: near ? `did you mean ${root}${near}?` : `${root}help lists what you may run`,
-  });
+  // A noun alone is nearest to its shortest command, which may well change something. Nobody meant that.
+  const isNounAlone = isKnownNoun && typed === noun;
+  const suggestion = isNounAlone ? undefined : nearest(typed, allNames);
+  if (suggestion) next = `did you mean ${root}${suggestion}?`;
+  return fail('bad-input', { what, why, next });
 }
 
-/** A command and options already taken apart (Discord, forms): the names are checked all the same. */
+/** Takes a command whose options are already separate, as Discord and forms send it. Their names are still checked. */
 export function parseStructured(
   name: string,
   options: Readonly<Record<string, string>>,
@@ -128,12 +130,12 @@ export function parseStructured(
   root: string,
 ): Parsed {
   const command = registry.commands.get(name);
-  if (!command) return unknownCommand(name.split(' '), registry, root);
+  if (!command) return failUnknownCommand(name.split(' '), registry, root);
   for (const option of Object.keys(options)) checkName(command, option, root);
   return { command, options: Object.fromEntries(Object.entries(options).filter(([, value]) => value !== '')) };
 }
 
-/** Runs every option through its schema; names all that is wrong at once. */
+/** Runs every option through its schema and returns the values. Throws Failed, which names all that is wrong at once. */
 export function checkOptions(parsed: Parsed, root: string): Readonly<Record<string, unknown>> {
   const { command, options } = parsed;
   const values: Record<string, unknown> = {};
@@ -144,28 +146,36 @@ export function checkOptions(parsed: Parsed, root: string): Readonly<Record<stri
     else if (options[name] === undefined) wrong[name] = 'is missing';
     else wrong[name] = result.error.issues.map((issue) => issue.message).join('; ');
   }
-  const names = Object.keys(wrong);
-  if (names.length === 0) return values;
-  const isMissing = (name: string) => options[name] === undefined;
+  const wrongNames = Object.keys(wrong);
+  const [firstWrong] = wrongNames;
+  if (firstWrong === undefined) return values;
+  let summary = `${firstWrong} cannot be read`;
+  if (wrongNames.length > 1) summary = `check ${wrongNames.join(', ')}`;
+  else if (options[firstWrong] === undefined) summary = `${firstWrong} is missing`;
+  const problems = Object.entries(wrong).map(([name, problem]) => `${name}: ${problem}`);
   return fail('bad-input', {
-    what: `${shownName(command)} was not run: ${names.length > 1 ? `check ${names.join(', ')}` : `${names[0]!} ${isMissing(names[0]!) ? 'is missing' : 'cannot be read'}`}`,
-    why: names.map((name) => `${name}: ${wrong[name]!}`).join('\n'),
-    next: typedAnew(parsed, names, root),
+    what: `${shownName(command)} was not run: ${summary}`,
+    why: problems.join('\n'),
+    next: suggestCorrectedLine(parsed, wrongNames, root),
     parameters: wrong,
   });
 }
 
-/** Their own words, with a right value for what was wrong, or a gap: an example's target might exist. */
-function typedAnew({ command, options }: Parsed, names: readonly string[], root: string): string {
-  const right = Object.fromEntries(Object.entries(options).filter(([name]) => !names.includes(name)));
-  const anew = names.map((name) => command.options[name]?.example ?? `${name}:…`);
-  const gaps = names.filter((_, n) => anew[n]!.endsWith('…'));
-  const says = gaps.map((name) => `${name}: ${command.options[name]?.summary ?? ''}`).join('; ');
-  const line = `${root}${typedAgain(shownName(command), right)} ${anew.join(' ')}`;
-  return gaps.length === 0 ? `for example ${line}` : `type ${line} (${says})`;
+/**
+ * What the person typed, with an example for each wrong option. An option that names a target gets a gap (`vmid:…`)
+ * instead, since the target of an example might really exist.
+ */
+function suggestCorrectedLine({ command, options }: Parsed, wrongNames: readonly string[], root: string): string {
+  const rightOptions = Object.fromEntries(Object.entries(options).filter(([name]) => !wrongNames.includes(name)));
+  const exampleFor = (name: string) => command.options[name]?.example ?? `${name}:…`;
+  const line = `${root}${typedAgain(shownName(command), rightOptions)} ${wrongNames.map(exampleFor).join(' ')}`;
+  const gaps = wrongNames.filter((name) => exampleFor(name).endsWith('…'));
+  if (gaps.length === 0) return `for example ${line}`;
+  const explanations = gaps.map((name) => `${name}: ${command.options[name]?.summary ?? ''}`);
+  return `type ${line} (${explanations.join('; ')})`;
 }
 
-/** Names of required options that are not there, so that a form can ask for them. */
+/** The names of required options that were not given, so that a form can ask for them. */
 export function missingOptions(parsed: Parsed): readonly string[] {
   return Object.entries(parsed.command.options)
     .filter(([name, option]) => parsed.options[name] === undefined && isRequired(option))

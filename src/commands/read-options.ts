@@ -1,49 +1,49 @@
 import { type Command, type Option, shownName } from '../core/command.ts';
-import { fail } from '../core/failure.ts';
+import { failExtraWord } from './extra-word.ts';
 import { checkName, nearest } from './names.ts';
+import { isFreeName, isGuestOption, isOneWordOption } from './option-kinds.ts';
 import { CLUSTER_OPTION, type Registry } from './registry.ts';
 import { checkClosed, cutTokens, givenTwice, type Token } from './tokens.ts';
-import { typedAgain } from './typed-again.ts';
 
 /**
- * Which words belong to which option. A word fills an option by its place only where nothing before it is left open: in
- * `hostname:web shop` nobody knows what `shop` is, so it is asked about and never used.
+ * Decides which words belong to which option. A bare word fills a positional option only if it cannot be part of the value
+ * before it. In `hostname:web shop` nobody knows what `shop` is, so the person is asked and the word is never used.
  */
 
 export interface Line {
   readonly command: Command;
   readonly text: string;
-  /** Bare words that name the command: two of `ct list`. */
+  /** How many bare words name the command: two for `ct list`. */
   readonly used: number;
 }
 
-interface Loose {
+/** A word that is neither part of the command's name nor of a `name:value`. */
+interface BareWord {
   readonly token: Token;
+  /** Its index among all tokens of the line. */
   readonly index: number;
-  /** The option before it, whose value it may belong to. */
-  readonly behind?: string;
+  /** The option before it, if the word might be part of that option's value. */
+  readonly mayBelongTo: string | undefined;
 }
 
-type Given = Record<string, string>;
+type OptionTexts = Record<string, string>;
 
-const ONE_WORD: ReadonlySet<string | undefined> = new Set(['cluster', 'node', 'guest', 'ct', 'vm']);
-const GUESTS: ReadonlySet<string | undefined> = new Set(['guest', 'ct', 'vm']);
-/** `CT 102`, as cards write it. */
-const isApart = (word: string, next = ''): boolean =>
+/** In `ssh grant oscar to 103` or `replication add 110 to ovh1`, these words add nothing to the order of the others. */
+const FILLER_WORDS: ReadonlySet<string> = new Set(['to', 'from', 'on', 'at', 'in', 'for', 'the', 'of', 'and', 'with']);
+const FLAG = /^--?[a-z][a-z-]*$/i;
+const FILE_VERSION = /^(?:current|live|now|[a-z][a-z0-9]*[\d_:-].*)$/i;
+/** A file of a guest in one word, as in `wiki:/etc/hosts`. */
+const GUEST_AND_PATH = /^([^:/]+):(\/.*)$/;
+/** No date, size or schedule has this many words. */
+const MAX_VALUE_WORDS = 5;
+
+const isFiller = (word: string): boolean => FILLER_WORDS.has(word.toLowerCase());
+
+/** People type `CT 102`, as cards write it. */
+const isTypeAndVmid = (word: string, next = ''): boolean =>
   /^(?:ct|vm|lxc|guest|container)$/i.test(word) && /^#?\d+[.,]?$/.test(next);
 
-/** `ssh grant oscar to 103`, `replication add 110 to ovh1`: they say nothing that the places do not. */
-const LITTLE: ReadonlySet<string> = new Set(['to', 'from', 'on', 'at', 'in', 'for', 'the', 'of', 'and', 'with']);
-const FLAG = /^--?[a-z][a-z-]*$/i;
-
-/** Nobody can complete what does not exist yet. */
-const isNewName = ({ choices, completes, takes }: Option): boolean => !choices && !completes && !takes;
-
-const VERSION = /^(?:current|live|now|[a-z][a-z0-9]*[\d_:-].*)$/i;
-/** More words than any date, size or schedule has. */
-const MOST_WORDS = 5;
-
-export function readOptions({ command, text, used }: Line, registry: Registry, root: string): Readonly<Given> {
+export function readOptions({ command, text, used }: Line, registry: Registry, root: string): Readonly<OptionTexts> {
   const reader = new LineReader(command, text, registry, root);
   return reader.read(used);
 }
@@ -54,221 +54,254 @@ class LineReader {
   readonly #registry: Registry;
   readonly #root: string;
   readonly #tokens: readonly Token[];
-  readonly #given: Given = Object.create(null);
+  readonly #given: OptionTexts = Object.create(null);
 
   constructor(command: Command, text: string, registry: Registry, root: string) {
     this.#command = command;
     this.#text = text;
     this.#registry = registry;
     this.#root = root;
-    this.#tokens = cutTokens(text, (name) => this.#has(name));
+    this.#tokens = cutTokens(text, (name) => this.#hasOption(name));
   }
 
-  read(used: number): Readonly<Given> {
-    const loose: Loose[] = [];
-    let heads = 0;
-    let behind: string | undefined;
-    for (let i = 0; i < this.#tokens.length; ) {
-      const token = this.#asWord(this.#tokens[i]!);
+  read(nameLength: number): Readonly<OptionTexts> {
+    const bareWords: BareWord[] = [];
+    let nameWordsSeen = 0;
+    let mayBelongTo: string | undefined;
+    let index = 0;
+    while (index < this.#tokens.length) {
+      const token = this.#asWordIfNoOption(this.#tokenAt(index));
       if (token.name !== undefined) {
-        const { next, isOpen } = this.#named(i, token.name, heads === used);
-        behind = isOpen ? token.name : undefined;
-        i = next;
+        const { nextIndex, mayContinue } = this.#readNamedOption(index, token.name, nameWordsSeen === nameLength);
+        mayBelongTo = mayContinue ? token.name : undefined;
+        index = nextIndex;
         continue;
       }
-      if (heads < used) {
-        heads += 1;
-        behind = undefined;
-      } else loose.push({ token, index: i, ...(behind === undefined ? {} : { behind }) });
-      i += 1;
+      if (nameWordsSeen < nameLength) {
+        nameWordsSeen += 1;
+        mayBelongTo = undefined;
+      } else {
+        bareWords.push({ token, index, mayBelongTo });
+      }
+      index += 1;
     }
-    this.#place(loose);
+    this.#fillPositionals(bareWords);
     return { ...this.#given };
   }
 
-  #has(name: string): boolean {
+  #hasOption(name: string): boolean {
     return Object.hasOwn(this.#command.options, name) || name === CLUSTER_OPTION;
   }
 
-  /** A version of a file (`ovh2:before-upgrade`) and a file of a guest (`wiki:/etc/hosts`) look like options. */
-  #asWord(token: Token): Token {
-    const { name, ...plain } = token;
-    if (name === undefined || plain.value === '' || this.#has(name)) return token;
-    const kinds = (this.#command.positional ?? []).map((slot) => this.#command.options[slot]?.completes);
-    const isWord = kinds.includes('version') || (kinds.includes('path') && plain.value.startsWith('/'));
-    return isWord && nearest(name, Object.keys(this.#command.options)) === undefined
-      ? { ...plain, value: this.#text.slice(token.from, token.to) }
-      : token;
+  #optionNamed(name: string | undefined): Option | undefined {
+    return name === undefined ? undefined : this.#command.options[name];
   }
 
-  #raw(from: number, to: number): string {
-    return this.#text.slice(this.#tokens[from]!.at, this.#tokens[to]!.to).trim();
+  #tokenAt(index: number): Token {
+    const token = this.#tokens[index];
+    if (!token) throw new Error(`the line has no token ${index}`);
+    return token;
   }
 
-  /** Reads `name:value` and what belongs to it; open: the next word may belong to it as well. */
-  #named(at: number, name: string, mayGrow: boolean): { readonly next: number; readonly isOpen: boolean } {
+  #isBareAt(index: number): boolean {
+    const token = this.#tokens[index];
+    return token !== undefined && token.name === undefined;
+  }
+
+  /** The text as it was typed, from the value of the first token to the end of the last. */
+  #textBetween(first: number, last: number): string {
+    return this.#text.slice(this.#tokenAt(first).at, this.#tokenAt(last).to).trim();
+  }
+
+  /** A version of a file (`ovh2:before-upgrade`) and a file of a guest (`wiki:/etc/hosts`) only look like options. */
+  #asWordIfNoOption(token: Token): Token {
+    const { name, ...unnamed } = token;
+    if (name === undefined || token.value === '' || this.#hasOption(name)) return token;
+    const sources = (this.#command.positional ?? []).map((slot) => this.#command.options[slot]?.completes);
+    const mayBeWord = sources.includes('version') || (sources.includes('path') && token.value.startsWith('/'));
+    if (!mayBeWord) return token;
+    const isMistypedOption = nearest(name, Object.keys(this.#command.options)) !== undefined;
+    if (isMistypedOption) return token;
+    return { ...unnamed, value: this.#text.slice(token.from, token.to) };
+  }
+
+  /**
+   * Reads `name:value`, and after the command's name also the following words that belong to the value. `mayContinue` says
+   * that the next word might belong to it as well.
+   */
+  #readNamedOption(
+    index: number,
+    name: string,
+    isAfterCommandName: boolean,
+  ): { readonly nextIndex: number; readonly mayContinue: boolean } {
     checkName(this.#command, name, this.#root);
     if (this.#given[name] !== undefined) givenTwice(name);
     const option = this.#command.options[name];
-    const follows = this.#tokens[at + 1];
-    // `vmid: 102`
-    const isSpaced = mayGrow && this.#tokens[at]!.to === this.#tokens[at]!.at && follows?.name === undefined;
-    const start = isSpaced && follows ? at + 1 : at;
-    const token = this.#tokens[start]!;
-    const last = mayGrow && !token.quoted ? this.#lastOf(option, start) : start;
-    for (let i = start; i <= last; i += 1) if (option?.takes !== 'line') checkClosed(this.#tokens[i]!, this.#text);
-    this.#given[name] = last === start ? token.value : this.#raw(start, last);
-    const isClosed = token.quoted || option?.choices !== undefined || name === CLUSTER_OPTION;
-    return { next: last + 1, isOpen: !isClosed && !ONE_WORD.has(option?.completes) };
+    const named = this.#tokenAt(index);
+    // In `vmid: 102` the value is the next token.
+    const isValueAfterBlank = isAfterCommandName && named.to === named.at && this.#isBareAt(index + 1);
+    const first = isValueAfterBlank ? index + 1 : index;
+    const token = this.#tokenAt(first);
+    let last = first;
+    if (isAfterCommandName && !token.quoted) last = this.#lastIndexOfValue(option, first);
+    if (option?.takes !== 'line') for (const part of this.#tokens.slice(first, last + 1)) checkClosed(part, this.#text);
+    this.#given[name] = last === first ? token.value : this.#textBetween(first, last);
+    const isComplete =
+      token.quoted || option?.choices !== undefined || name === CLUSTER_OPTION || isOneWordOption(option);
+    return { nextIndex: last + 1, mayContinue: !isComplete };
   }
 
-  /** The last token of an unquoted value that begins at `start`. */
-  #lastOf(option: Option | undefined, start: number): number {
-    const isWord = (i: number) => this.#tokens[i] !== undefined && this.#tokens[i]!.name === undefined;
-    let last = start;
-    if (option?.takes === 'line') {
-      // `reason:see ticket: 42` has no option of this command in it.
-      const isOption = ({ ends, name }: Token) => ends === true && name !== undefined && this.#has(name);
-      while (this.#tokens[last + 1] && !isOption(this.#tokens[last + 1]!)) last += 1;
-      return last;
+  /** The index of the last token of an unquoted value that begins at `first`. */
+  #lastIndexOfValue(option: Option | undefined, first: number): number {
+    if (option === undefined) return first;
+    if (option.takes === 'line') {
+      // In `reason:see ticket: 42`, `ticket:` is no option of this command, and so is part of the text.
+      const endsText = ({ ends, name }: Token) => ends === true && name !== undefined && this.#hasOption(name);
+      const nextOption = this.#tokens.findIndex((token, index) => index > first && endsText(token));
+      return nextOption < 0 ? this.#tokens.length - 1 : nextOption - 1;
     }
-    const [first, second] = [this.#tokens[start]!.value, this.#tokens[start + 1]?.value];
-    if (GUESTS.has(option?.completes) && isWord(start + 1) && isApart(first, second)) return start + 1;
-    if (option === undefined || (option.takes === undefined && option.completes !== 'command')) return start;
-    for (let i = start + 1; isWord(i) && i <= start + MOST_WORDS; i += 1) {
-      const whole = this.#raw(start, i);
-      const fits = option.completes === 'command' ? this.#isCommand(whole) : option.schema.safeParse(whole).success;
-      if (fits) last = i;
+    if (isGuestOption(option) && this.#isBareAt(first + 1)) {
+      if (isTypeAndVmid(this.#tokenAt(first).value, this.#tokenAt(first + 1).value)) return first + 1;
     }
+    if (option.takes === undefined && option.completes !== 'command') return first;
+    let last = first;
+    for (let index = first + 1; this.#isBareAt(index) && index <= first + MAX_VALUE_WORDS; index += 1)
+      if (this.#isValidValue(option, this.#textBetween(first, index))) last = index;
     return last;
   }
 
-  readonly #isCommand = (text: string): boolean => this.#registry.commands.has(text.toLowerCase().replace(/\s+/g, ' '));
-
-  /** Words by themselves, in the order of the command's places. */
-  #place(loose: readonly Loose[]): void {
-    const slots = (this.#command.positional ?? []).filter((name) => this.#given[name] === undefined);
-    const free = loose.filter(({ behind }) => behind === undefined).length;
-    let at = 0;
-    let filled: string | undefined;
-    for (const [n, slot] of slots.entries()) {
-      // Only where one word is too many anyway: a guest may be called `to`.
-      while (free - at > slots.length - n && this.#isLittle(loose[at], slot)) at += 1;
-      const word = loose[at];
-      if (word === undefined) return;
-      if (word.behind !== undefined) break;
-      if (GUESTS.has(this.#command.options[slot]!.completes) && /^<?@/.test(word.token.value)) break;
-      const option = this.#command.options[slot]!;
-      if (this.#given[slot] !== undefined) continue;
-      const file = /^([^:/]+):(\/.*)$/.exec(word.token.value);
-      if (file && slots[n + 1] !== undefined && this.#command.options[slots[n + 1]!]!.completes === 'path') {
-        [this.#given[slot], this.#given[slots[n + 1]!]] = [file[1]!, file[2]!];
-        at += 1;
-        continue;
-      }
-      if (option.takes !== 'line' && !word.token.quoted && FLAG.test(word.token.value))
-        checkName(this.#command, word.token.value.replace(/^-+/, ''), this.#root);
-      // `/srv/Shared Docs` is one path: a plain word behind one is taken for a version only where it looks like one.
-      if (option.completes === 'version' && filled && !word.token.quoted && !VERSION.test(word.token.value)) break;
-      // `102 before upgrade`: where a new name is next, `before` belongs to it and is not the guest's.
-      const next = slots[n + 1] === undefined ? undefined : this.#command.options[slots[n + 1]!];
-      const spare = next && isNewName(next) ? 0 : free - at - (slots.length - n);
-      // Up to the next option or line: what stands behind that belongs elsewhere.
-      const run = loose
-        .slice(at)
-        .filter(
-          ({ index, token }, i) =>
-            index === word.index + i && !this.#text.slice(word.token.to, token.from).includes('\n'),
-        );
-      const count = word.token.quoted && option.takes !== 'line' ? 1 : this.#wordsOf(option, run, spare);
-      const last = loose[at + count - 1]!.index;
-      if (option.takes !== 'line') checkClosed(word.token, this.#text);
-      this.#given[slot] = count === 1 ? word.token.value : this.#raw(word.index, last);
-      at += count;
-      filled = slot;
-    }
-    const left = loose.slice(at);
-    const [first] = left;
-    if (first && this.#isHalfRead(first)) return;
-    if (first) this.#tooMuch(left.find(({ token }) => !LITTLE.has(token.value.toLowerCase())) ?? first, filled);
+  #isValidValue(option: Option, text: string): boolean {
+    if (option.completes === 'command') return this.#registry.commands.has(text.toLowerCase().replace(/\s+/g, ' '));
+    return option.schema.safeParse(text).success;
   }
 
-  /** `until:tomorrow 8`: the words are one value that cannot be read, and its own message says why. */
-  #isHalfRead({ behind, index }: Loose): boolean {
-    const option = this.#command.options[behind ?? ''];
-    if (behind === undefined || option?.takes !== 'words') return false;
-    if (option.schema.safeParse(this.#given[behind]).success) return false;
-    let last = index;
-    while (this.#tokens[last + 1] !== undefined && this.#tokens[last + 1]!.name === undefined) last += 1;
-    this.#given[behind] = `${this.#given[behind] ?? ''} ${this.#raw(index, last)}`;
+  /** Gives the bare words to the positional options that have no value yet, in their order. */
+  #fillPositionals(words: readonly BareWord[]): void {
+    const slots = (this.#command.positional ?? []).filter((name) => this.#given[name] === undefined);
+    const freeWords = words.filter(({ mayBelongTo }) => mayBelongTo === undefined).length;
+    let usedWords = 0;
+    let lastFilled: string | undefined;
+    for (const [slotIndex, slot] of slots.entries()) {
+      const option = this.#command.options[slot];
+      if (!option) throw new Error(`${shownName(this.#command)} has no option for its positional ${slot}`);
+      const surplus = () => freeWords - usedWords - (slots.length - slotIndex);
+      // A filler word is skipped only if there are too many words anyway, since a guest may be called `to`.
+      while (surplus() > 0 && isFillerBefore(option, words[usedWords])) usedWords += 1;
+      const word = words[usedWords];
+      if (word === undefined) return;
+      const { token } = word;
+      if (word.mayBelongTo !== undefined) break;
+      const isMention = /^<?@/.test(token.value);
+      if (isGuestOption(option) && isMention) break;
+      if (this.#given[slot] !== undefined) continue;
+      const nextSlot = slots[slotIndex + 1];
+      if (this.#fillGuestAndPath(token, slot, nextSlot)) {
+        usedWords += 1;
+        continue;
+      }
+      if (option.takes !== 'line' && !token.quoted && FLAG.test(token.value))
+        checkName(this.#command, token.value.replace(/^-+/, ''), this.#root);
+      // `/srv/Shared Docs` is one path, so a plain word after a path is taken for a version only if it looks like one.
+      if (option.completes === 'version' && lastFilled && !token.quoted && !FILE_VERSION.test(token.value)) break;
+      // In `102 before upgrade`, if a new name comes next, `before` is part of that name and not the name of the guest.
+      const nextOption = this.#optionNamed(nextSlot);
+      const spareWords = nextOption && isFreeName(nextOption) ? 0 : surplus();
+      const following = this.#wordsDirectlyAfter(word, words.slice(usedWords + 1));
+      const count = this.#countWordsOfValue(option, word, following, spareWords);
+      if (option.takes !== 'line') checkClosed(token, this.#text);
+      this.#given[slot] = this.#textOfWords(words.slice(usedWords, usedWords + count));
+      usedWords += count;
+      lastFilled = slot;
+    }
+    this.#refuseLeftovers(words.slice(usedWords), lastFilled);
+  }
+
+  /** Fills two options from one word such as `wiki:/etc/hosts`. Returns whether it did. */
+  #fillGuestAndPath(token: Token, slot: string, nextSlot: string | undefined): boolean {
+    if (nextSlot === undefined || this.#optionNamed(nextSlot)?.completes !== 'path') return false;
+    const [, guest, path] = GUEST_AND_PATH.exec(token.value) ?? [];
+    if (guest === undefined || path === undefined) return false;
+    this.#given[slot] = guest;
+    this.#given[nextSlot] = path;
     return true;
   }
 
-  #isLittle(word: Loose | undefined, slot: string): boolean {
-    if (word === undefined || word.behind !== undefined || word.token.quoted) return false;
-    return ONE_WORD.has(this.#command.options[slot]!.completes) && LITTLE.has(word.token.value.toLowerCase());
+  /** The words up to the next option or line break. What stands after that belongs elsewhere. */
+  #wordsDirectlyAfter(word: BareWord, later: readonly BareWord[]): readonly Token[] {
+    const isOnSameLine = (token: Token) => !this.#text.slice(word.token.to, token.from).includes('\n');
+    const adjacent = later.filter(({ index }, offset) => index === word.index + offset + 1);
+    return adjacent.map(({ token }) => token).filter(isOnSameLine);
   }
 
-  /** How many words one place takes. `spare`: words for which there is no place. */
-  #wordsOf(option: Option, words: readonly Loose[], spare: number): number {
-    const [first, second, third] = words.map(({ token }) => token.value);
-    if (option.takes === 'line') return words.length;
-    if (GUESTS.has(option.completes)) {
-      // `102 off-query`, where the name has no other place to go.
-      const apart = isApart(first!, second) ? 1 : 0;
-      const [number, name] = apart ? [second, third] : [first, second];
-      const isName = /^\(?[a-z]/i.test(name ?? '') && !LITTLE.has(name!.toLowerCase());
-      const isNamed = spare > apart && /\d$/.test(number!) && isName;
-      return 1 + apart + (isNamed ? 1 : 0);
-    }
+  /** How many words a positional option takes, from `word` on. `spareWords` is how many no other option would take. */
+  #countWordsOfValue(option: Option, word: BareWord, following: readonly Token[], spareWords: number): number {
+    if (option.takes === 'line') return 1 + following.length;
+    if (word.token.quoted) return 1;
+    if (isGuestOption(option)) return countWordsOfGuest(word.token, following, spareWords);
     if (option.completes === 'path') {
-      // `/srv/My Documents/plan.txt`: no version of a file has a slash in its name.
-      const rest = words.slice(1).findLastIndex(({ token }) => !token.quoted && /^[^/]+\//.test(token.value));
-      return 2 + rest;
+      // In `/srv/My Documents/plan.txt` the second word is part of the path: no version of a file has a slash in its name.
+      const lastPart = following.findLastIndex((token) => !token.quoted && /^[^/]+\//.test(token.value));
+      return 2 + lastPart;
     }
-    const isListed = (n: number) => /[,;]$/.test(words[n]!.token.value) && words[n + 1] !== undefined;
+    // A list goes on for as long as its words end in a comma or semicolon.
     let count = 1;
-    while (!GUESTS.has(option.completes) && isListed(count - 1)) count += 1;
-    return count > 1 ? count : this.#lastOf(option, words[0]!.index) - words[0]!.index + 1;
+    let previous = word.token;
+    for (const token of following) {
+      if (!/[,;]$/.test(previous.value)) break;
+      count += 1;
+      previous = token;
+    }
+    if (count > 1) return count;
+    return this.#lastIndexOfValue(option, word.index) - word.index + 1;
   }
 
-  #tooMuch({ token, behind }: Loose, slot: string | undefined): never {
+  #textOfWords(words: readonly BareWord[]): string {
+    const [first] = words;
+    const last = words.at(-1);
+    if (!first || !last) throw new Error('a value has no words');
+    if (first === last) return first.token.value;
+    return this.#textBetween(first.index, last.index);
+  }
+
+  #refuseLeftovers(leftovers: readonly BareWord[], lastFilled: string | undefined): void {
+    const [first] = leftovers;
+    if (!first || this.#appendToUnreadableValue(first)) return;
+    const { token, mayBelongTo } = leftovers.find((word) => !isFiller(word.token.value)) ?? first;
     checkClosed(token, this.#text);
-    const name = shownName(this.#command);
-    const what = `${name} was not run: "${token.value.slice(0, 40)}" is one word too many`;
-    const before = behind ?? slot;
-    const option = before === undefined ? undefined : this.#command.options[before];
-    const value = before === undefined ? '' : this.#given[before]!;
-    if (before !== undefined && GUESTS.has(option?.completes) && /^#?\d{3,},?$/.test(token.value))
-      return fail('bad-input', {
-        what,
-        why: `${name} takes one guest at a time`,
-        next: `${this.#root}${typedAgain(name, { ...this.#given, [before]: value.split(/[\s,;]/)[0]! })}, then the others`,
-      });
-    if (before !== undefined && option && isNewName(option)) {
-      const joined = `${value}-${token.value}`;
-      if (option.schema.safeParse(joined).success)
-        return fail('bad-input', {
-          what,
-          why: `A name has no blanks (${before})`,
-          next: `for example ${this.#root}${typedAgain(name, { ...this.#given, [before]: joined })}; or ${this.#options()}`,
-        });
-    }
-    const whole = `${value} ${token.value}`;
-    const mayBeLong = option?.takes !== undefined || option?.completes === 'path';
-    if (before === undefined || !mayBeLong || !option?.schema.safeParse(whole).success)
-      return fail('bad-input', { what, why: 'Options are written name:value', next: this.#options() });
-    return fail('bad-input', {
-      what,
-      why: 'A value of several words needs quotes',
-      next: `if it belongs to ${before}: ${this.#root}${typedAgain(name, { ...this.#given, [before]: whole })}`,
+    failExtraWord(token.value, mayBelongTo ?? lastFilled, {
+      command: this.#command,
+      given: this.#given,
+      root: this.#root,
     });
   }
 
-  #options(): string {
-    const names = Object.keys(this.#command.options).filter((name) => this.#given[name] === undefined);
-    return names.length === 0
-      ? 'leave it out'
-      : `leave it out, or write what it is: ${names.map((one) => `${one}:`).join(' ')}`;
+  /**
+   * In `until:tomorrow 8` the words are one value that cannot be read. They are put together, so that the option's own
+   * message says why. Returns whether this was such a case.
+   */
+  #appendToUnreadableValue({ index, mayBelongTo: name }: BareWord): boolean {
+    const option = this.#optionNamed(name);
+    if (name === undefined || option?.takes !== 'words') return false;
+    if (option.schema.safeParse(this.#given[name]).success) return false;
+    let last = index;
+    while (this.#isBareAt(last + 1)) last += 1;
+    this.#given[name] = `${this.#given[name] ?? ''} ${this.#textBetween(index, last)}`;
+    return true;
   }
+}
+
+function isFillerBefore(option: Option, word: BareWord | undefined): boolean {
+  if (word === undefined || word.mayBelongTo !== undefined || word.token.quoted) return false;
+  return isOneWordOption(option) && isFiller(word.token.value);
+}
+
+/** A guest is `102` or `CT 102`. Its name may follow, as in `102 off-query`, if no other option would take that word. */
+function countWordsOfGuest(first: Token, following: readonly Token[], spareWords: number): number {
+  const words = [first, ...following].map(({ value }) => value);
+  const typeWords = isTypeAndVmid(first.value, words[1]) ? 1 : 0;
+  const [vmid, name] = words.slice(typeWords);
+  const count = typeWords + 1;
+  if (vmid === undefined || name === undefined || spareWords <= typeWords) return count;
+  const isFollowedByName = /\d$/.test(vmid) && /^\(?[a-z]/i.test(name) && !isFiller(name);
+  return isFollowedByName ? count + 1 : count;
 }

@@ -1,5 +1,5 @@
 import type { MenuEntry, MenuOption } from '../core/chat.ts';
-import { type Command, type Option, type Options, shownName } from '../core/command.ts';
+import { type Command, type Option, shownName } from '../core/command.ts';
 
 /** Every command takes `cluster:`; with one cluster, or a channel bound to one, nobody needs it. */
 export const CLUSTER_OPTION = 'cluster';
@@ -9,14 +9,14 @@ export interface Registry {
   readonly menu: readonly MenuEntry[];
 }
 
-/** Options that are not the commands' own. */
+/** Options that the registry adds to commands. */
 export interface SharedOptions {
   readonly cluster: Option;
-  /** Of everything that changes something: policy may ask for it, and whoever approves wants to know. */
+  /** Every command that changes something gets it: a policy may ask for a reason, and approvers want to know it. */
   readonly reason: Option;
 }
 
-/** Throws when two commands share a name or a read command would change something: programming errors. */
+/** Throws when two commands share a name, which is a programming error. */
 export function makeRegistry(
   commands: readonly Command[],
   clusters: readonly string[],
@@ -26,31 +26,30 @@ export function makeRegistry(
   for (const command of commands) {
     for (const name of new Set([command.name, shownName(command)]))
       if (byName.has(name)) throw new Error(`two commands are called ${name}`);
-    const declared = CLUSTER_OPTION in command.options || command.needsCluster === false;
-    const shares: Options = {
-      ...('plan' in command && !('reason' in command.options) ? { reason: shared.reason } : {}),
-      ...(declared || clusters.length < 2 ? {} : { [CLUSTER_OPTION]: shared.cluster }),
-    };
-    byName.add({ ...command, options: { ...command.options, ...shares } } as Command);
+    const options: Record<string, Option> = { ...command.options };
+    if ('plan' in command && !('reason' in options)) options['reason'] = shared.reason;
+    const needsClusterOption = clusters.length > 1 && command.needsCluster !== false;
+    if (needsClusterOption && !(CLUSTER_OPTION in options)) options[CLUSTER_OPTION] = shared.cluster;
+    byName.add({ ...command, options } as Command);
   }
   return { commands: byName, menu: [...byName.values()].map(menuEntry) };
 }
 
 /** Lists each command once, under the name that is shown, and finds it under its other name too. */
 class CommandTable extends Map<string, Command> {
-  readonly #shown = new Map<string, string>();
+  readonly #shownNames = new Map<string, string>();
 
   add(command: Command): void {
-    this.#shown.set(command.name, shownName(command));
+    this.#shownNames.set(command.name, shownName(command));
     this.set(shownName(command), command);
   }
 
   override get(name: string): Command | undefined {
-    return super.get(this.#shown.get(name) ?? name);
+    return super.get(this.#shownNames.get(name) ?? name);
   }
 
   override has(name: string): boolean {
-    return super.has(this.#shown.get(name) ?? name);
+    return super.has(this.#shownNames.get(name) ?? name);
   }
 }
 
@@ -58,12 +57,12 @@ export function menuEntry(command: Command): MenuEntry {
   const options = Object.entries(command.options).map(([name, option]) => menuOption(name, option));
   return {
     name: shownName(command),
-    ...(command.shownAs === undefined ? {} : { otherName: command.name }),
+    otherName: command.shownAs === undefined ? undefined : command.name,
     summary: command.summary,
     examples: command.examples,
     private: command.private === true,
     risk: command.risk,
-    options: [...options.filter((o) => o.required), ...options.filter((o) => !o.required)],
+    options: [...options.filter(({ required }) => required), ...options.filter(({ required }) => !required)],
   };
 }
 
@@ -72,7 +71,7 @@ function menuOption(name: string, option: Option): MenuOption {
     name,
     summary: option.summary,
     required: isRequired(option),
-    ...(option.choices ? { choices: option.choices } : {}),
+    choices: option.choices,
     completes: option.completes !== undefined,
   };
 }

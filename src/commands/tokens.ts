@@ -8,13 +8,13 @@ export interface Words {
 
 /** A word or `name:value`, and where it stands in the text. */
 export interface Token {
-  /** In lower case. */
+  /** The name of the option, in lower case. A bare word has none. */
   readonly name?: string;
-  /** Ends a text that began before: `name:` and `--name` do, `name=` may be part of it. */
+  /** Whether it ends free text that began before it. `name:` and `--name` do, while `name=` may be part of that text. */
   readonly ends?: boolean;
   readonly value: string;
   readonly quoted: boolean;
-  /** What closes the quote that never ends. */
+  /** If the value opens a quote and never closes it, this is the character that is missing. */
   readonly unclosed?: string;
   readonly from: number;
   /** Where the value begins. */
@@ -22,16 +22,16 @@ export interface Token {
   readonly to: number;
 }
 
-/** Underscores are in no name of ours, but a name with one must be told that and not pass for a value. */
-const NAME = /^([a-z_][a-z0-9_-]{0,31}):(?!\/\/)/i;
-const DRIVE = /^[a-z]:\\/i;
-/** `ct:102`, as HA writes a guest. */
-const GUEST = /^(?:ct|vm|lxc|qemu):\d{3,9}(?=[\s.,;!?]|$)/i;
-/** How else people write an option that exists: `vmid=102`, `vmid : 102`, `--vmid 102`, `—vmid`, as phones make of it. */
-const LOOSE = /^(--|[–—]-?)?([a-z][a-z0-9_-]{0,31})(\s?[:：]|=|(?=\s|$))/i;
+/** No option has an underscore, but a name with one must be refused as unknown and not pass for a value. */
+const OPTION_NAME = /^([a-z_][a-z0-9_-]{0,31}):(?!\/\/)/i;
+const WINDOWS_DRIVE = /^[a-z]:\\/i;
+/** HA writes a guest as `ct:102`. */
+const HA_GUEST_ID = /^(?:ct|vm|lxc|qemu):\d{3,9}(?=[\s.,;!?]|$)/i;
+/** People also write a known option as `vmid=102`, `vmid : 102` or `--vmid 102`, which phones turn into `—vmid 102`. */
+const OTHER_SPELLING = /^(--|[–—]-?)?([a-z][a-z0-9_-]{0,31})(\s?[:：]|=|(?=\s|$))/i;
 
-/** Phones, word processors and other languages write these: what opens, and all that may close it. */
-const QUOTES: Readonly<Record<string, string>> = {
+/** For each opening quote, all that may close it. Phones, word processors and other languages write these. */
+const CLOSING_QUOTES: Readonly<Record<string, string>> = {
   '"': '"',
   "'": "'",
   '“': '”“',
@@ -46,81 +46,95 @@ const QUOTES: Readonly<Record<string, string>> = {
   '‹': '›',
   '›': '‹›',
 };
-const DOUBLE = '"”“„«»';
-const SINGLE = "'’‘‹›";
-const LONGEST_TEXT = 4000;
+const DOUBLE_QUOTES = '"”“„«»';
+const SINGLE_QUOTES = "'’‘‹›";
+const MAX_LINE_LENGTH = 4000;
 
 /** Cuts a line into tokens. With `isOption`, names that it knows are also read in other people's spelling. */
 export function cutTokens(text: string, isOption: (name: string) => boolean = () => false): readonly Token[] {
-  if (text.length > LONGEST_TEXT) {
+  if (text.length > MAX_LINE_LENGTH) {
     fail('bad-input', {
       what: 'Not run: the command is too long',
-      why: `It has ${text.length} characters, at most ${LONGEST_TEXT} are read`,
+      why: `It has ${text.length} characters, at most ${MAX_LINE_LENGTH} are read`,
       next: 'shorten it',
     });
   }
   const tokens: Token[] = [];
-  for (let from = skipBlanks(text, 0); from < text.length; from = skipBlanks(text, tokens.at(-1)!.to)) {
-    const name = readName(text.slice(from), isOption);
-    const at = from + (name?.length ?? 0);
-    tokens.push({ ...(name ? { name: name.name, ends: name.ends } : {}), ...readValue(text, at), from, at });
+  let from = skipBlanks(text, 0);
+  while (from < text.length) {
+    const prefix = readOptionPrefix(text.slice(from), isOption);
+    const at = from + (prefix?.length ?? 0);
+    const token = { ...readValue(text, at), from, at };
+    if (prefix) tokens.push({ name: prefix.name, ends: prefix.ends, ...token });
+    else tokens.push(token);
+    from = skipBlanks(text, token.to);
   }
   return tokens;
 }
 
 const skipBlanks = (text: string, from: number): number => {
-  const next = text.slice(from).search(/\S/);
-  return next < 0 ? text.length : from + next;
+  const blanks = text.slice(from).search(/\S/);
+  return blanks < 0 ? text.length : from + blanks;
 };
 
-function readName(text: string, isOption: (name: string) => boolean) {
-  const plain = DRIVE.test(text) || GUEST.test(text) ? undefined : NAME.exec(text)?.[1];
-  if (plain !== undefined) return { name: plain.toLowerCase(), length: plain.length + 1, ends: true };
-  const [whole, dashes, loose = '', mark = ''] = LOOSE.exec(text) ?? [];
-  const name = loose.toLowerCase();
-  if (whole === undefined || !isOption(name) || (mark === '' && dashes === undefined)) return undefined;
-  return { name, length: whole.length, ends: dashes !== undefined };
+/** Reads the `name:` with which the text begins, if it does. */
+function readOptionPrefix(text: string, isOption: (name: string) => boolean) {
+  const onlyLooksLikeOption = WINDOWS_DRIVE.test(text) || HA_GUEST_ID.test(text);
+  const plainName = OPTION_NAME.exec(text)?.[1];
+  if (plainName !== undefined && !onlyLooksLikeOption)
+    return { name: plainName.toLowerCase(), length: plainName.length + 1, ends: true };
+  const [prefix, dashes, typedName = '', separator = ''] = OTHER_SPELLING.exec(text) ?? [];
+  const name = typedName.toLowerCase();
+  if (prefix === undefined || !isOption(name)) return undefined;
+  if (separator === '' && dashes === undefined) return undefined;
+  return { name, length: prefix.length, ends: dashes !== undefined };
 }
 
 type Value = Pick<Token, 'value' | 'quoted' | 'unclosed' | 'to'>;
 
 function readValue(text: string, at: number): Value {
-  const first = text.charAt(at);
-  const close = QUOTES[first];
-  const whole =
-    close === undefined
-      ? undefined
-      : (closed(text, at, close, first === '"') ??
-        closed(text, at, close, false) ??
-        // Opened on one keyboard, closed on another: `"like this”`.
-        closed(text, at, DOUBLE.includes(first) ? DOUBLE : SINGLE, false));
-  if (whole) return whole;
-  const length = text.slice(at).search(/\s/);
-  const to = length < 0 ? text.length : at + length;
-  return {
-    value: text.slice(at, to),
-    quoted: false,
-    to,
-    ...(close === undefined ? {} : { unclosed: close.charAt(0) }),
-  };
+  const opener = text.charAt(at);
+  const closers = CLOSING_QUOTES[opener];
+  if (closers === undefined) return readUpToBlank(text, at);
+  // A quote may be opened on one keyboard and closed on another: `"like this”`.
+  const similarClosers = DOUBLE_QUOTES.includes(opener) ? DOUBLE_QUOTES : SINGLE_QUOTES;
+  const quoted =
+    readQuoted(text, at, closers, opener === '"') ??
+    readQuoted(text, at, closers, false) ??
+    readQuoted(text, at, similarClosers, false);
+  return quoted ?? { ...readUpToBlank(text, at), unclosed: closers.charAt(0) };
 }
 
-/** In double quotes a backslash protects a quote and a backslash; before anything else it is one, as in `D:\backup`. */
-function closed(text: string, at: number, close: string, escapes: boolean): Value | undefined {
-  const isSingle = SINGLE.includes(close.charAt(0));
-  // `\\nas\backup` begins so in every language.
-  const isShare = escapes && /^\\\\[\p{L}\p{N}]/u.test(text.slice(at + 1, at + 5));
+function readUpToBlank(text: string, at: number): Value {
+  const length = text.slice(at).search(/\s/);
+  const to = length < 0 ? text.length : at + length;
+  return { value: text.slice(at, to), quoted: false, to };
+}
+
+/**
+ * Returns undefined if none of `closers` ends the quote. With `hasEscapes`, a backslash protects a quote or a backslash.
+ * Before anything else it is an ordinary character, as in `D:\backup`.
+ */
+function readQuoted(text: string, at: number, closers: string, hasEscapes: boolean): Value | undefined {
+  const isSingle = SINGLE_QUOTES.includes(closers.charAt(0));
+  // A Windows share such as `\\nas\backup` keeps both of its first backslashes.
+  const isShare = hasEscapes && /^\\\\[\p{L}\p{N}]/u.test(text.slice(at + 1, at + 5));
   let value = isShare ? '\\\\' : '';
   for (let i = at + 1 + value.length; i < text.length; i += 1) {
-    const c = text.charAt(i);
+    const character = text.charAt(i);
     const next = text.charAt(i + 1);
-    if (escapes && c === '\\' && next !== '' && '"”\\'.includes(next)) {
+    if (hasEscapes && character === '\\' && next !== '' && '"”\\'.includes(next)) {
       value += next;
       i += 1;
-      // The apostrophe of `'it's late'` closes nothing.
-    } else if (close.includes(c) && !(isSingle && /[\p{L}\p{N}]/u.test(next))) {
-      return { value: /[«»‹›]/.test(close) ? value.trim() : value, quoted: true, to: i + 1 };
-    } else value += c;
+      continue;
+    }
+    // The apostrophe of `'it's late'` closes nothing.
+    const isApostrophe = isSingle && /[\p{L}\p{N}]/u.test(next);
+    if (closers.includes(character) && !isApostrophe) {
+      if (/[«»‹›]/.test(closers)) value = value.trim();
+      return { value, quoted: true, to: i + 1 };
+    }
+    value += character;
   }
   return undefined;
 }
@@ -155,9 +169,11 @@ export function cutWords(text: string): Words {
   return { bare, named };
 }
 
-/** Puts a value back so that {@link cutTokens} reads the same. */
+/** Quotes a value where needed, so that {@link cutTokens} reads it back unchanged. */
 export function quoteWord(value: string): string {
   if (/^[^\s"'“”„‟‘’‚«»‹›\\]+$/.test(value)) return value;
   const escaped = value.replace(/["”\\]/g, '\\$&');
-  return `"${/^\\[\p{L}\p{N}]/u.test(value) ? escaped.slice(1) : escaped}"`;
+  // Two backslashes before the first letter would be read as a Windows share, so a single one there is not escaped.
+  if (/^\\[\p{L}\p{N}]/u.test(value)) return `"${escaped.slice(1)}"`;
+  return `"${escaped}"`;
 }
