@@ -1,41 +1,39 @@
 import type { Card, Prompt } from '../core/card.ts';
 import type { Click, FieldErrors, Press } from '../core/chat.ts';
 import { Failed, type Failure } from '../core/failure.ts';
-import type { Person } from '../core/person.ts';
 import { codeIn, confirmed, noteIn, promptFor, whyDenied } from '../requests/forms.ts';
-import { examine, type Objection, objections, type Pressed, UNKNOWN } from './objections.ts';
+import type { Cast } from '../requests/requests.ts';
+import { type Clicker, type ClickFacts, gatherClickFacts } from './click-facts.ts';
+import { type Objection, objections, UNKNOWN } from './objections.ts';
 import type { ButtonParts } from './parts.ts';
 import { refuse } from './refusals.ts';
 
+/** The buttons on the card of a request: their forms, and what a click does. */
+
 type Answers = NonNullable<Click['answers']>;
 
-/** Who presses, with the roles of this moment; `doubt`: why they are not known for sure. */
-export interface Presser {
-  readonly person: Person;
-  readonly doubt?: string | undefined;
-}
-
 /**
- * A click is judged for whoever clicks, at that moment: the first objection refuses it, else it counts. Resolves a card
- * for them alone when it was refused; otherwise the request's own card shows what became of it.
+ * Judges a click for the person who clicks, at that moment, and carries it out unless something speaks against it.
+ * A refusal resolves a card for that person alone. Otherwise the request's own card shows what became of the click.
  */
 export async function decideButton(
   click: Click,
-  who: Presser,
+  clicker: Clicker,
   parts: ButtonParts,
 ): Promise<{ readonly card: Card; readonly failure: Failure } | undefined> {
-  const pressed = await examine(click, who, parts);
-  const [against] = pressed ? objections(pressed, parts.people) : [UNKNOWN];
-  const refused = against ?? (pressed && (await carryOut(click, pressed, parts)));
-  return refused && { card: await refuse(click, who.person, pressed, refused, parts), failure: refused.failure };
+  const facts = await gatherClickFacts(click, clicker, parts);
+  let objection: Objection | undefined = UNKNOWN;
+  if (facts) objection = objections(facts, parts.people)[0] ?? (await carryOut(click, facts, parts));
+  if (!objection) return undefined;
+  return { card: await refuse(click, clicker.person, facts, objection, parts), failure: objection.failure };
 }
 
-/** What is wrong with a filled form of a button. A code is not looked at: each try counts. */
+/** What is wrong in the filled form of a button. The code of a second factor is not checked here, since each try counts. */
 export async function checkAnswers(press: Press, answers: Answers, parts: ButtonParts): Promise<FieldErrors> {
-  const pressed = await examine(press, await parts.people.identify(press.actor), parts);
-  if (!pressed || objections(pressed, parts.people).length > 0) return {};
+  const facts = await factsIfClickWouldCount(press, parts);
+  if (!facts) return {};
   try {
-    typedIn(pressed, answers);
+    readAnswers(facts, answers);
     return {};
   } catch (error) {
     if (error instanceof Failed) return error.failure.parameters ?? {};
@@ -43,22 +41,29 @@ export async function checkAnswers(press: Press, answers: Answers, parts: Button
   }
 }
 
-/** What was typed with a vote. Throws Failed, which names the field, when something is wrong. */
-function typedIn({ asks, button: { verb }, request }: Pressed, answers: Answers | undefined) {
-  if (verb === 'deny') return { reason: whyDenied(asks, answers) };
-  return verb === 'confirm' || verb === 'break-glass' ? confirmed(request, asks, answers) : {};
-}
-
-/** The form a button opens. Nobody is asked to type what would not count: their click is answered by why. */
+/** The form that a button opens. There is none if the click would not count: the answer to the click then says why. */
 export async function promptOf(press: Press, parts: ButtonParts): Promise<Prompt | undefined> {
-  const pressed = await examine(press, await parts.people.identify(press.actor), parts);
-  if (!pressed || objections(pressed, parts.people).length > 0) return undefined;
-  return promptFor(pressed.button.verb, pressed.request, pressed.asks, pressed.factor === 'needed');
+  const facts = await factsIfClickWouldCount(press, parts);
+  if (!facts) return undefined;
+  return promptFor(facts.button.verb, facts.request, facts.requiredInput, facts.secondFactor === 'needed');
 }
 
-/** Resolves why it could not be done after all: what was typed is wrong, or somebody was faster. */
-async function carryOut(click: Click, pressed: Pressed, parts: ButtonParts): Promise<Objection | undefined> {
-  const { button, person, request, verdict } = pressed;
+async function factsIfClickWouldCount(press: Press, parts: ButtonParts): Promise<ClickFacts | undefined> {
+  const facts = await gatherClickFacts(press, await parts.people.identify(press.actor), parts);
+  if (!facts || objections(facts, parts.people).length > 0) return undefined;
+  return facts;
+}
+
+/** Reads what was typed with a vote. Throws Failed, which names the field, when something is wrong. */
+function readAnswers({ button: { verb }, request, requiredInput }: ClickFacts, answers: Answers | undefined) {
+  if (verb === 'deny') return { reason: whyDenied(requiredInput, answers) };
+  if (verb === 'confirm' || verb === 'break-glass') return confirmed(request, requiredInput, answers);
+  return {};
+}
+
+/** Resolves an objection if it could not be done after all: what was typed is wrong, or somebody else was faster. */
+async function carryOut(click: Click, facts: ClickFacts, parts: ButtonParts): Promise<Objection | undefined> {
+  const { button, person, request, verdict } = facts;
   try {
     switch (button.verb) {
       case 'withdraw':
@@ -69,7 +74,7 @@ async function carryOut(click: Click, pressed: Pressed, parts: ButtonParts): Pro
         await parts.override.sign(request, person.id, noteIn(click.answers));
         return undefined;
       default:
-        return await vote(click, pressed, button.verb, parts);
+        return await castVote(click, facts, button.verb, parts);
     }
   } catch (error) {
     if (error instanceof Failed)
@@ -78,17 +83,20 @@ async function carryOut(click: Click, pressed: Pressed, parts: ButtonParts): Pro
   }
 }
 
-async function vote(
+async function castVote(
   { actor, answers, place }: Click,
-  pressed: Pressed,
+  facts: ClickFacts,
   kind: 'approve' | 'deny' | 'confirm' | 'break-glass',
   { requests, secondFactor }: ButtonParts,
 ): Promise<Objection | undefined> {
-  const { factor, person, request, verdict } = pressed;
-  const said = typedIn(pressed, answers);
-  const code = factor === 'needed' ? { code: await secondFactor.check(person, actor, request, codeIn(answers)) } : {};
+  const { person, request, verdict } = facts;
   // Nobody needs a policy to confirm what they asked for.
   const policies = kind === 'confirm' ? [] : verdict.policies;
-  const failure = await requests.vote(request, { person, actor, place, kind, policies, ...said, ...code });
+  let vote: Cast = { person, actor, place, kind, policies, ...readAnswers(facts, answers) };
+  if (facts.secondFactor === 'needed') {
+    const code = await secondFactor.check(person, actor, request, codeIn(answers));
+    vote = { ...vote, code };
+  }
+  const failure = await requests.vote(request, vote);
   return failure && { failure };
 }

@@ -13,15 +13,15 @@ export interface FilledCommand {
   readonly options: Readonly<Record<string, string>>;
 }
 
-/** Other values may help. */
-const FIXABLE: ReadonlySet<FailureKind> = new Set(['bad-input', 'not-found', 'conflict']);
+/** The kinds of failure that other values may fix. */
+const FIXABLE_KINDS: ReadonlySet<FailureKind> = new Set(['bad-input', 'not-found', 'conflict']);
 
-/** Beyond this an error at a field covers the form. */
-const LONGEST = 250;
+/** A longer error at a field would cover the form. */
+const MAX_ERROR_LENGTH = 250;
 
 /**
- * What is wrong with a command before it is sent, by option: what cannot be read, and why it could not be planned where that
- * is about a value. Looks only. What has nothing to do with a field is left for the answer.
+ * Finds what is wrong in a command's form before it is sent, by option: values that cannot be read, and values for which
+ * no plan can be made. It changes nothing. A failure that concerns no field is left for the answer to the command.
  */
 export async function checkCommand(
   { command, options }: FilledCommand,
@@ -34,7 +34,7 @@ export async function checkCommand(
   try {
     const values = checkOptions(parsed, root);
     const cluster = whichCluster(parsed, place, parts, () => contexts.clusters(person, place));
-    // Refusals are written down, so the command itself has to run into them.
+    // Refusals are audited, so the command itself has to run into them.
     if (!('plan' in parsed.command) || !cluster || !contexts.mayRun(parsed.command, person, place, cluster)) return {};
     await parts.planning.plan(parsed.command, values, { person, place, cluster });
     return {};
@@ -44,27 +44,30 @@ export async function checkCommand(
   }
 }
 
-/** The failure where its values were typed; nothing where it is about none of them. */
+/** Puts a failure at the fields whose values caused it. The result is empty if it concerns none of them. */
 export function atFields(
   { kind, next, parameters = {}, what, why }: Failure,
   { command, options }: Parsed,
 ): FieldErrors {
-  const named = Object.entries(parameters).filter(([name]) => Object.hasOwn(command.options, name));
-  if (named.length > 0) return Object.fromEntries(named.map(([name, text]) => [name, told(name, text)]));
-  if (!FIXABLE.has(kind)) return {};
-  const about = (text: string) => Object.keys(options).find((name) => isIn(options[name] ?? '', text));
-  const name = about(why) ?? about(what);
-  const says = [why, next && `Next: ${next}`].filter(Boolean).join('. ');
-  return name === undefined ? {} : { [name]: says.slice(0, LONGEST) };
+  const blamed = Object.entries(parameters).filter(([name]) => Object.hasOwn(command.options, name));
+  if (blamed.length > 0) return Object.fromEntries(blamed.map(([name, problem]) => [name, fieldError(name, problem)]));
+  if (!FIXABLE_KINDS.has(kind)) return {};
+  const optionQuotedIn = (text: string) => Object.entries(options).find(([, value]) => mentionsValue(text, value))?.[0];
+  const name = optionQuotedIn(why) ?? optionQuotedIn(what);
+  if (name === undefined) return {};
+  const message = [why, next && `Next: ${next}`].filter(Boolean).join('. ');
+  return { [name]: message.slice(0, MAX_ERROR_LENGTH) };
 }
 
-const told = (name: string, text: string): string =>
-  (text === 'is missing' ? `Fill in: ${name}` : text).slice(0, LONGEST);
+function fieldError(name: string, problem: string): string {
+  const message = problem === 'is missing' ? `Fill in: ${name}` : problem;
+  return message.slice(0, MAX_ERROR_LENGTH);
+}
 
-/** As a word of its own: `103` is not in `1033`. */
-function isIn(value: string, text: string): boolean {
+/** The value must be a word of its own: `1033` does not mention `103`. */
+function mentionsValue(text: string, value: string): boolean {
   const word = value.trim().toLowerCase().replace(/^@/, '');
   if (word.length < 2) return false;
-  const at = ` ${text.toLowerCase().replaceAll(/[^\p{L}\p{N}._/-]+/gu, ' ')} `;
-  return at.includes(` ${word} `) || at.includes(` ${word}. `);
+  const words = ` ${text.toLowerCase().replaceAll(/[^\p{L}\p{N}._/-]+/gu, ' ')} `;
+  return words.includes(` ${word} `) || words.includes(` ${word}. `);
 }

@@ -3,36 +3,37 @@ import type { Clock } from '../core/clock.ts';
 import type { Guest } from '../core/cluster.ts';
 import type { NodeReader } from '../core/nodes.ts';
 import { dateTimeWithZone } from '../core/text/format.ts';
+import { toMs } from '../core/time-units.ts';
 
-/** Keystrokes come fast; within this time they share one look into a folder, milliseconds. */
-const LOOK_LASTS = 5000;
-/** Folders remembered at most. */
-const KEPT = 50;
+/** Keystrokes come fast, so those within this time share one listing of a folder. */
+const CACHE_LIFETIME_MS = toMs(5);
+const MAX_CACHED_LISTINGS = 50;
 
-/** A container, and how to look into it. */
+/** A container, with the reader that can list its files. */
 export interface Inside {
   readonly cluster: string;
   readonly nodes: NodeReader;
   readonly guest: Guest;
 }
 
-/** Names in containers while they are typed. Whether the person may know them was asked before. */
+/** Suggests paths and versions of files in containers. The caller has checked that the person may see them. */
 export class FileNames {
   readonly #clock: Clock;
-  readonly #looks = new Map<string, { readonly at: number; readonly choices: Promise<readonly Choice[]> }>();
+  readonly #cache = new Map<string, { readonly at: number; readonly choices: Promise<readonly Choice[]> }>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** What is in the folder typed so far; folders end in a slash, so that one can go on typing. */
+  /** Lists the folder that was typed so far. Folders end in a slash, so that the person can go on typing. */
   names({ cluster, nodes, guest }: Inside, typed: string): Promise<readonly Choice[]> {
     const folder = /^\/(?:.*\/)?/s.exec(typed.trim())?.[0] ?? '/';
-    return this.#once(`${cluster}/${guest.node}/${guest.vmid}${folder}`, async () => {
+    return this.#cached(`${cluster}/${guest.node}/${guest.vmid}${folder}`, async () => {
       const path = folder === '/' ? folder : folder.slice(0, -1);
       const { names = [] } = await nodes.show(guest.node, guest.vmid, { path }, 'live');
       return names.map(({ name, type }) => {
-        const value = `${folder}${name}${type === 'directory' ? '/' : ''}`;
+        let value = folder + name;
+        if (type === 'directory') value += '/';
         return { label: value, value };
       });
     });
@@ -41,24 +42,24 @@ export class FileNames {
   versions({ cluster, nodes, guest }: Inside, { options }: CompletionQuery, zone: string): Promise<readonly Choice[]> {
     const path = options['path']?.trim();
     if (path === undefined || !path.startsWith('/')) return Promise.resolve([]);
-    return this.#once(`${cluster}/${guest.node}/${guest.vmid}${path}//versions`, async () => {
+    return this.#cached(`${cluster}/${guest.node}/${guest.vmid}${path}//versions`, async () => {
       const { versions } = await nodes.versions(guest.node, guest.vmid, { path });
       return versions
         .filter(({ from }) => from !== 'live')
         .map(({ from, taken }) => ({
-          label: `${from} (${dateTimeWithZone(taken * 1000, zone)})`,
+          label: `${from} (${dateTimeWithZone(toMs(taken), zone)})`,
           value: from,
         }));
     });
   }
 
-  #once(key: string, look: () => Promise<readonly Choice[]>): Promise<readonly Choice[]> {
+  #cached(key: string, list: () => Promise<readonly Choice[]>): Promise<readonly Choice[]> {
     const now = this.#clock.now();
-    const known = this.#looks.get(key);
-    if (known && now - known.at < LOOK_LASTS) return known.choices;
-    if (this.#looks.size >= KEPT) this.#looks.clear();
-    const choices = look();
-    this.#looks.set(key, { at: now, choices });
+    const cached = this.#cache.get(key);
+    if (cached && now - cached.at < CACHE_LIFETIME_MS) return cached.choices;
+    if (this.#cache.size >= MAX_CACHED_LISTINGS) this.#cache.clear();
+    const choices = list();
+    this.#cache.set(key, { at: now, choices });
     return choices;
   }
 }

@@ -2,70 +2,70 @@ import type { Chat, Platform, Receiver } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import { Failed } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
+import { toMs } from '../core/time-units.ts';
 
-/** Waits between tries, milliseconds; the last one repeats. */
-const TRIES = [1000, 2000, 5000, 15_000, 30_000] as const;
+/** Seconds to wait before each of the first retries, and before every later one. */
+const FIRST_RETRY_DELAYS = [1, 2, 5, 15];
+const LATER_RETRY_DELAY = 30;
 
 export interface ConnectingParts {
   readonly chats: readonly Chat[];
   readonly desk: Receiver;
   readonly clock: Clock;
   readonly log: Log;
-  /** Ends the tries. */
+  /** Aborting it ends the retries. */
   readonly signal: AbortSignal;
 }
 
-const refuses = (error: unknown): boolean => !(error instanceof Failed) || error.failure.kind !== 'unavailable';
-
 /**
- * Opens the chats; resolves, after one try of each, with those that are away. They are tried again until they are there,
- * and leave the set then: an outage of one platform must silence neither the other nor monitoring. Throws when one refuses
- * us, which no waiting mends.
+ * Tries to connect each chat once, and resolves the platforms that could not be reached. Those are retried in the
+ * background and leave the set when they connect: an outage of one platform must stop neither the other nor monitoring.
+ * Throws if a platform refuses the bot, since waiting does not fix that.
  */
-export async function connectChats({
-  chats,
-  desk,
-  clock,
-  log,
-  signal,
-}: ConnectingParts): Promise<ReadonlySet<Platform>> {
-  const away = new Set<Platform>();
-  const again = async (chat: Chat) => {
-    for (let tries = 0; ; tries += 1) {
-      await clock.wait(TRIES[Math.min(tries, TRIES.length - 1)]!, signal);
-      if (signal.aborted) return;
-      try {
-        await chat.start(desk);
-        away.delete(chat.platform);
-        log.info({ platform: chat.platform }, 'the chat platform is connected again');
-        return;
-      } catch (error) {
-        if (refuses(error)) {
-          const { platform } = chat;
-          const says = 'a chat platform refuses the bot and is not asked again; mend this and restart the bot';
-          log.error({ platform, error: error instanceof Failed ? error.failure : String(error) }, says);
-          return;
-        }
-        tell(chat, error);
-      }
-    }
-  };
-  const tell = ({ platform }: Chat, error: unknown) =>
-    log.warn(
-      { platform, error: error instanceof Failed ? error.failure : String(error) },
-      'a chat platform cannot be reached; the bot tries again and posts its messages later',
-    );
+export async function connectChats(parts: ConnectingParts): Promise<ReadonlySet<Platform>> {
+  const unreachable = new Set<Platform>();
   await Promise.all(
-    chats.map(async (chat) => {
+    parts.chats.map(async (chat) => {
       try {
-        await chat.start(desk);
+        await chat.start(parts.desk);
       } catch (error) {
-        if (refuses(error)) throw error;
-        tell(chat, error);
-        away.add(chat.platform);
-        void again(chat);
+        if (!isOutage(error)) throw error;
+        logOutage(chat, error, parts.log);
+        unreachable.add(chat.platform);
+        void retryUntilConnected(chat, parts, () => unreachable.delete(chat.platform));
       }
     }),
   );
-  return away;
+  return unreachable;
+}
+
+async function retryUntilConnected(chat: Chat, parts: ConnectingParts, onConnected: () => void): Promise<void> {
+  const { clock, log, signal } = parts;
+  const { platform } = chat;
+  for (let retries = 0; ; retries += 1) {
+    await clock.wait(toMs(FIRST_RETRY_DELAYS[retries] ?? LATER_RETRY_DELAY), signal);
+    if (signal.aborted) return;
+    try {
+      await chat.start(parts.desk);
+      onConnected();
+      log.info({ platform }, 'the chat platform is connected again');
+      return;
+    } catch (error) {
+      if (!isOutage(error)) {
+        const message = 'a chat platform refuses the bot and is not asked again; mend this and restart the bot';
+        log.error({ platform, error: forLog(error) }, message);
+        return;
+      }
+      logOutage(chat, error, log);
+    }
+  }
+}
+
+const isOutage = (error: unknown): boolean => error instanceof Failed && error.failure.kind === 'unavailable';
+
+const forLog = (error: unknown) => (error instanceof Failed ? error.failure : String(error));
+
+function logOutage({ platform }: Chat, error: unknown, log: Log): void {
+  const message = 'a chat platform cannot be reached; the bot tries again and posts its messages later';
+  log.warn({ platform, error: forLog(error) }, message);
 }

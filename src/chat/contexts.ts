@@ -22,12 +22,14 @@ import { rootOf } from '../requests/planning.ts';
 import { monitored } from './monitored.ts';
 import type { ChatParts } from './parts.ts';
 import { viewerOf } from './viewer.ts';
+import { clusterOrBot, howToNameCluster, onlyClusterName } from './which-cluster.ts';
 
-const COMMANDS_AT_ONCE = 5;
-/** All are dropped beyond: each is of use for one minute of the clock. */
-const MENUS_KEPT = 64;
+/** The policies are asked about this many commands before other work gets a turn. */
+const COMMANDS_PER_SLICE = 5;
+/** At this size the cache of menus is emptied. Little is lost, since each entry is valid for one minute of the clock only. */
+const MAX_CACHED_MENUS = 64;
 
-/** What a handler is given to work with: only what this person, in this place, may see. */
+/** Builds the contexts that handlers work with. They hold only what this person, in this channel, may see. */
 export class Contexts {
   readonly #parts: ChatParts;
   readonly #menus = new Map<string, readonly Command[]>();
@@ -38,21 +40,21 @@ export class Contexts {
 
   ask(person: Person, place: Place, cluster: string | undefined): AskContext {
     const { clock, config } = this.#parts;
-    const first = Object.values(config.clusters)[0];
+    const clusterConfig = cluster === undefined ? Object.values(config.clusters)[0] : config.clusters[cluster];
     return {
       asker: person,
       clock,
       root: rootOf(place, config),
-      zone: (cluster === undefined ? first : config.clusters[cluster])?.zone ?? 'UTC',
+      zone: clusterConfig?.zone ?? 'UTC',
     };
   }
 
-  /** Requests to act on: only those that change no guest that is hidden from this person. */
+  /** The requests that this person can act on: those that change no guest that is hidden from them. */
   requests(person: Person, place: Place): Records {
     return withoutHiddenRequests(this.#parts.planning.records(person, place), viewerOf(person, place, this.#parts));
   }
 
-  /** The same to be shown, and the audit: they name no such guest either. */
+  /** Requests and audit records to show to this person. They do not even name a guest that is hidden from them. */
   records(person: Person, place: Place): Records {
     const { planning, store } = this.#parts;
     return recordsToShow(planning.records(person, place), viewerOf(person, place, this.#parts), (id) =>
@@ -66,30 +68,33 @@ export class Contexts {
     return isAlsoOfOthers(incident, await viewerOf(person, place, this.#parts).sight(incident.cluster));
   }
 
-  /** Incidents of the clusters this person may see, without what they say of hidden guests. */
+  /** The incidents of the clusters that this person may see, without what they say of hidden guests. */
   alerts(person: Person, place: Place): Alerts {
     const { incidents } = this.#parts;
     const viewer = viewerOf(person, place, this.#parts);
-    const clusters = once(() => this.clusters(person, place));
-    const shown = async (incident: Incident) =>
-      clusters().includes(incident.cluster)
-        ? visibleIncident(incident, await viewer.sight(incident.cluster))
-        : undefined;
+    const clusterNames = lazy(() => this.clusters(person, place));
+    const redact = async (incident: Incident) => {
+      if (!clusterNames().includes(incident.cluster)) return undefined;
+      return visibleIncident(incident, await viewer.sight(incident.cluster));
+    };
     return {
       list: ({ limit = 500, ...filter }) =>
         firstVisible(
           limit,
-          (most) => incidents.list({ ...filter, limit: most }),
+          (rows) => incidents.list({ ...filter, limit: rows }),
           async (incident) => {
-            const seen = await shown(incident);
-            return seen && (filter.states?.includes(seen.state) ?? true) ? seen : undefined;
+            const redacted = await redact(incident);
+            if (!redacted) return undefined;
+            if (filter.states && !filter.states.includes(redacted.state)) return undefined;
+            return redacted;
           },
         ),
-      get: async (id) => (await shown(await incidents.get(id))) ?? incidents.unknown(id),
+      get: async (id) => (await redact(await incidents.get(id))) ?? incidents.unknown(id),
       card: (incident) => incidents.card(incident),
       async silences(cluster) {
-        const all = await incidents.silences(cluster);
-        return all.length === 0 ? all : jsonWithoutHidden(all, await viewer.sight(cluster));
+        const silences = await incidents.silences(cluster);
+        if (silences.length === 0) return silences;
+        return jsonWithoutHidden(silences, await viewer.sight(cluster));
       },
       async systems(cluster) {
         const sight = await viewer.sight(cluster);
@@ -105,60 +110,50 @@ export class Contexts {
     const { clusters, config, github, judge, people, planning, readOnly, registry, store } = this.#parts;
     const scene = planning.scene(person, place, cluster ?? '');
     const kept = recordsOf(store, people);
-    const name = cluster ?? (clusters.size === 1 ? [...clusters.keys()][0] : undefined);
-    const here: Resource = name === undefined ? { type: 'Bot' } : { type: 'Cluster', cluster: name };
+    const clusterName = cluster ?? onlyClusterName(clusters);
     const may = (action: string, guest?: Guest) => {
-      const about = guest && name !== undefined ? guestResource(name, guest) : here;
-      return judge.decide(question(scene, action, 'read', about, { early: guest === undefined })).answer !== 'denied';
+      let resource = clusterOrBot(clusterName);
+      if (guest && clusterName !== undefined) resource = guestResource(clusterName, guest);
+      return (
+        judge.decide(question(scene, action, 'read', resource, { early: guest === undefined })).answer !== 'denied'
+      );
     };
-    const seen = once(() => this.clusters(person, place));
+    const clusterNames = lazy(() => this.clusters(person, place));
     let reader: VisibleCluster | undefined;
-    const named = (): ClusterConnection =>
+    const requireCluster = (): ClusterConnection =>
       clusters.get(cluster ?? '') ??
       fail('bad-input', {
         what: `${command.name} was not run: which cluster?`,
         why: 'No cluster was named',
-        next: nameOne(seen()),
+        next: howToNameCluster(clusterNames()),
       });
     return {
       ...this.ask(person, place, cluster),
       get reader() {
-        reader ??= planning.viewFor(person, place, named().reader());
+        reader ??= planning.viewFor(person, place, requireCluster().reader());
         return reader;
       },
       get nodes() {
-        return planning.nodes(named().name);
+        return planning.nodes(requireCluster().name);
       },
       sites: sitesOf(config, cluster ?? ''),
       bot: botHome(config),
-      menu: async () => (await this.runnable(person, place, name)).map(menuEntry),
-      mayRun: (asked) => {
-        const found = registry.commands.get(asked);
-        return found !== undefined && this.mayRun(found, person, place, name);
+      menu: async () => (await this.runnable(person, place, clusterName)).map(menuEntry),
+      mayRun: (commandName) => {
+        const other = registry.commands.get(commandName);
+        return other !== undefined && this.mayRun(other, person, place, clusterName);
       },
       may,
-      could: async (asked, who, guest) => {
-        const found = registry.commands.get(asked);
-        if (!found)
-          return fail('not-found', {
-            what: `There is no command ${asked}`,
-            why: 'So the policies were not asked',
-            next: '{root}help lists all commands',
-          });
-        const { person: other, doubt } = who === person.id ? { person } : await people.lookUp(who, place.platform);
-        if (doubt)
-          return fail('unavailable', {
-            what: 'Not known right now: somebody’s roles',
-            why: doubt,
-            next: 'try again in a minute',
-          });
-        const on = named().name;
-        const about = guest ? guestResource(on, guest) : anyGuest(on);
-        return verdictFor(judge, found, planning.scene(other, place, on), about);
+      could: async (commandName, personId, guest) => {
+        const other = this.#requireCommand(commandName);
+        const subject = personId === person.id ? person : await this.#lookUpPerson(personId, place);
+        const { name } = requireCluster();
+        const resource = guest ? guestResource(name, guest) : anyGuest(name);
+        return verdictFor(judge, other, planning.scene(subject, place, name), resource);
       },
       records: this.records(person, place),
       get clusters() {
-        return seen();
+        return clusterNames();
       },
       github: { keys: (login, options) => github.keys(login, options) },
       factor: this.#parts.factor,
@@ -166,7 +161,7 @@ export class Contexts {
       alerts: this.alerts(person, place),
       monitoring: monitored(config.clusters[cluster ?? '']),
       get holds() {
-        return readOnly.holds.filter(({ cluster }) => cluster === undefined || seen().includes(cluster));
+        return readOnly.holds.filter(({ cluster }) => cluster === undefined || clusterNames().includes(cluster));
       },
       findPerson: finder(people, kept, place.platform),
       people: () => everybody(people, kept),
@@ -174,21 +169,42 @@ export class Contexts {
     };
   }
 
-  /** Names of the clusters this person may know of. */
+  #requireCommand(name: string): Command {
+    const command = this.#parts.registry.commands.get(name);
+    if (command) return command;
+    return fail('not-found', {
+      what: `There is no command ${name}`,
+      why: 'So the policies were not asked',
+      next: '{root}help lists all commands',
+    });
+  }
+
+  /** Throws Failed if the person's roles cannot be looked up now. */
+  async #lookUpPerson(id: string, place: Place): Promise<Person> {
+    const { person, doubt } = await this.#parts.people.lookUp(id, place.platform);
+    if (!doubt) return person;
+    return fail('unavailable', {
+      what: 'Not known right now: somebody’s roles',
+      why: doubt,
+      next: 'try again in a minute',
+    });
+  }
+
+  /** The names of the clusters that this person may know of. */
   clusters(person: Person, place: Place): readonly string[] {
     return this.#parts.planning.clusters(person, place);
   }
 
-  /** One question to the policies per command, so the answer is kept under all that they are told. */
+  /** The commands that this person may run. Each costs a question to the policies, so the list is cached by all their inputs. */
   async runnable(person: Person, place: Place, cluster: string | undefined): Promise<readonly Command[]> {
     const { planning, registry } = this.#parts;
     const scene = planning.scene(person, place, cluster ?? '');
     const key = JSON.stringify([reading(scene), cluster]);
-    const known = this.#menus.get(key);
-    if (known) return known;
-    const allowed = (some: readonly Command[]) => some.filter((command) => this.#mayRun(command, scene, cluster));
-    const commands = await inSlices([...registry.commands.values()], allowed, COMMANDS_AT_ONCE);
-    if (this.#menus.size >= MENUS_KEPT) this.#menus.clear();
+    const cached = this.#menus.get(key);
+    if (cached) return cached;
+    const allowed = (slice: readonly Command[]) => slice.filter((command) => this.#mayRun(command, scene, cluster));
+    const commands = await inSlices([...registry.commands.values()], allowed, COMMANDS_PER_SLICE);
+    if (this.#menus.size >= MAX_CACHED_MENUS) this.#menus.clear();
     this.#menus.set(key, commands);
     return commands;
   }
@@ -199,37 +215,26 @@ export class Contexts {
 
   #mayRun(command: Command, scene: Scene, cluster: string | undefined): boolean {
     const { judge } = this.#parts;
-    const { person } = scene;
-    const resource =
-      (command.needsCluster === false && !('turn' in command)) || cluster === undefined
-        ? ({ type: 'Bot' } as const)
-        : ({ type: 'Cluster', cluster } as const);
-    if ('turn' in command)
-      return judge.decide(question(scene, command.action, command.risk, resource)).answer !== 'denied';
-    if ('tell' in command) {
-      const where = { type: 'Cluster', cluster: cluster ?? '' } as const;
-      return judge.decide(question(scene, command.action, command.risk, where)).answer !== 'denied';
-    }
-    // Judged per request: who might do it to a request of their own is told that there is such a command.
+    const isNotDenied = (resource: Resource) =>
+      judge.decide(question(scene, command.action, command.risk, resource)).answer !== 'denied';
+    if ('turn' in command) return isNotDenied(clusterOrBot(cluster));
+    if ('tell' in command) return isNotDenied({ type: 'Cluster', cluster: cluster ?? '' });
     if (command.risk === 'control') {
-      const own = { cluster: cluster ?? '', id: '', requester: person.id, command: '', action: '', risk: 'routine' };
-      return judge.decide(question(scene, command.action, command.risk, requestResource(own))).answer !== 'denied';
+      // Such a command is judged for each request. It is listed for a person who could use it on a request of their own.
+      const requester = scene.person.id;
+      const ownRequest = { cluster: cluster ?? '', id: '', requester, command: '', action: '', risk: 'routine' };
+      return isNotDenied(requestResource(ownRequest));
     }
+    const resource = clusterOrBot(command.needsCluster === false ? undefined : cluster);
     return judge.allows(question(scene, command.action, command.risk, resource, { early: true }));
   }
 }
 
-function once<T>(work: () => T): () => T {
-  let done: { readonly value: T } | undefined;
+/** Computes the value when it is first asked for, and keeps it. */
+function lazy<T>(compute: () => T): () => T {
+  let computed: { readonly value: T } | undefined;
   return () => {
-    done ??= { value: work() };
-    return done.value;
+    computed ??= { value: compute() };
+    return computed.value;
   };
-}
-
-/** What to do when the cluster is not clear; names none that is not seen anyway. */
-export function nameOne(seen: readonly string[]): string {
-  return seen.length > 0
-    ? `add cluster:${seen.join(' or cluster:')}`
-    : 'ask an admin for a role; {root}whoami shows yours';
 }

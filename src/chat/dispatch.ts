@@ -14,6 +14,7 @@ import {
   shownName,
 } from '../core/command.ts';
 import { Failed, fail } from '../core/failure.ts';
+import type { Incident } from '../core/incident.ts';
 import { asText } from '../core/json.ts';
 import { heededCard, heededFailure, NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
 import type { Person } from '../core/person.ts';
@@ -21,27 +22,37 @@ import type { Verdict } from '../core/policy.ts';
 import type { NewAudit } from '../core/store.ts';
 import { ANSWER, storedOffer, withButtons } from '../messages/notices.ts';
 import { decidedBy, failureCard, notAllowed } from '../requests/failures.ts';
+import {
+  assertIsJudgedRequest,
+  assertRolesKnownUnlessStopping,
+  failAlertCoversHiddenGuests,
+  failIncidentMissing,
+  failReasonMissing,
+  failRolesUnknown,
+} from './command-guards.ts';
 import type { Contexts } from './contexts.ts';
 import { askEvery } from './every-cluster.ts';
 import type { ChatParts } from './parts.ts';
 import type { RateLimits } from './rate-limits.ts';
-import { refusalRecord } from './refusals.ts';
+import { deliveryId, refusalRecord } from './refusals.ts';
+import { clusterOrBot } from './which-cluster.ts';
 import { withWholeOutput } from './whole-output.ts';
 
-/** Who asked, where, and about which cluster. */
+/** A command that has been parsed, with who asked, where, and about which cluster. */
 export interface Asked {
   readonly ask: Ask;
   readonly person: Person;
+  /** Why the person's roles could not be looked up, if they could not. */
   readonly doubt?: string;
   readonly parsed: Parsed;
   readonly cluster: string | undefined;
-  /** By a button of a notice: what is answered is for them alone, and a request's card is posted by itself. */
+  /** It came from a button, so only that person sees the answer, and a request's card is posted as a message of its own. */
   readonly pressed?: true;
 }
 
-/** What becomes of a command once it is read: judged, and then answered, planned or done. */
+/** Asks the policies about a parsed command, and then answers it, plans it or carries it out, as its kind demands. */
 export class Dispatch {
-  /** How often each was asked for since the start. */
+  /** How often each command was asked for since the start, by its name. */
   readonly counts = new Map<string, number>();
   readonly #parts: ChatParts;
   readonly #contexts: Contexts;
@@ -57,153 +68,160 @@ export class Dispatch {
     const { command } = asked.parsed;
     this.counts.set(command.name, (this.counts.get(command.name) ?? 0) + 1);
     try {
-      if ('plan' in command) return await this.#change(command, asked, root);
-      if ('act' in command) return await this.#control(command, asked, root);
-      if ('tell' in command) return await this.#alert(command, asked, root);
-      if ('turn' in command) return await this.#switch(command, asked, root);
-      return await this.#read(command, asked, root);
+      if ('plan' in command) return await this.#runChange(command, asked, root);
+      if ('act' in command) return await this.#runControl(command, asked, root);
+      if ('tell' in command) return await this.#runAlert(command, asked, root);
+      if ('turn' in command) return await this.#runSwitch(command, asked, root);
+      return await this.#runRead(command, asked, root);
     } catch (error) {
-      const kind = 'plan' in command ? 'not-planned' : command.risk === 'read' ? 'read' : 'refused';
       if (!(error instanceof Failed)) throw error;
-      await this.#turnAway(asked, kind, { failure: { ...error.failure } });
-      const failure = heededFailure(error.failure, await this.#orders(asked));
-      throw failure === error.failure ? error : new Failed(failure);
+      await this.#auditNotRun(asked, auditKindOfFailure(command), { failure: { ...error.failure } });
+      const failure = heededFailure(error.failure, await this.#nodeOrders(asked));
+      if (failure === error.failure) throw error;
+      throw new Failed(failure);
     }
   }
 
   /** No answer and no refusal may send people to a node that an alert says must stay off. */
-  async #orders({ cluster }: Asked): Promise<NodeOrders> {
-    return cluster === undefined ? NO_ORDERS : this.#parts.incidents.orders(cluster);
+  async #nodeOrders({ cluster }: Asked): Promise<NodeOrders> {
+    if (cluster === undefined) return NO_ORDERS;
+    return this.#parts.incidents.orders(cluster);
   }
 
-  #early(command: Command, asked: Asked): Verdict | undefined {
+  /** The policies' no, if they give one before the cluster has been read or a plan made. */
+  #earlyDenial(command: Command, asked: Asked): Verdict | undefined {
     const { judge, planning } = this.#parts;
     const scene = planning.scene(asked.person, asked.ask.place, asked.cluster ?? '');
-    const resource =
-      asked.cluster === undefined || command.needsCluster === false
-        ? ({ type: 'Bot' } as const)
-        : ({ type: 'Cluster', cluster: asked.cluster } as const);
-    const wish = question(scene, command.action, command.risk, resource, { early: command.risk !== 'read' });
-    // A yes is cheap, and needs no reasons.
-    if (judge.allows(wish)) return undefined;
-    const verdict = judge.decide(wish);
+    const resource = clusterOrBot(command.needsCluster === false ? undefined : asked.cluster);
+    const mayRun = question(scene, command.action, command.risk, resource, { early: command.risk !== 'read' });
+    // `allows` is cheaper than `decide`, and a yes needs no reasons.
+    if (judge.allows(mayRun)) return undefined;
+    const verdict = judge.decide(mayRun);
     return verdict.answer === 'denied' ? verdict : undefined;
   }
 
   async #refuse(asked: Asked, verdict: Verdict): Promise<void> {
     const by = verdict.policies.length > 0 ? `decided by ${verdict.policies.join(', ')}` : '';
-    await this.#turnAway(asked, 'refused', { why: verdict.why, by });
-    await this.#sayNo(asked, verdict);
+    await this.#auditNotRun(asked, 'refused', { why: verdict.why, by });
+    await this.#replyNotAllowed(asked, verdict);
   }
 
-  /** `ct stop NOT ALLOWED: 110`, with whom to ask. */
-  async #sayNo({ ask, doubt, parsed: { command, options }, person }: Asked, verdict: Verdict): Promise<void> {
+  /** Replies `ct stop NOT ALLOWED: 110`, with whom to ask. */
+  async #replyNotAllowed({ ask, doubt, parsed: { command, options }, person }: Asked, verdict: Verdict): Promise<void> {
     const target = options[command.positional?.[0] ?? ''];
-    const what = `${command.name} NOT ALLOWED${target === undefined ? '' : `: ${target}`}`;
+    let what = `${command.name} NOT ALLOWED`;
+    if (target !== undefined) what += `: ${target}`;
     const next = this.#parts.people.whomToAsk(person, verdict);
     await ask.reply(failureCard(notAllowed(what, verdict, person, next, doubt), decidedBy(verdict)));
   }
 
-  async #turnAway(asked: Asked, kind: string, why: NewAudit['body']): Promise<void> {
+  async #auditNotRun(asked: Asked, kind: string, reasons: NewAudit['body']): Promise<void> {
     const at = this.#parts.clock.now();
-    const body = { ...bodyOf(asked), ...why };
-    await this.#parts.store.audit([refusalRecord({ ...entryOf(asked, kind), at, body })]);
+    const body = { ...auditBody(asked), ...reasons };
+    await this.#parts.store.audit([refusalRecord({ ...auditHeader(asked, kind), at, body })]);
   }
 
-  async #read(command: ReadCommand, asked: Asked, root: string): Promise<void> {
-    if (command.everyCluster && asked.cluster === undefined) return this.#readEvery(command, asked, root);
-    const refusal = this.#early(command, asked);
-    if (refusal) return this.#refuse(asked, refusal);
-    await this.#answer(command, asked, await this.#look(command, asked, root));
+  async #runRead(command: ReadCommand, asked: Asked, root: string): Promise<void> {
+    if (command.everyCluster && asked.cluster === undefined) return this.#runReadOnEveryCluster(command, asked, root);
+    const denial = this.#earlyDenial(command, asked);
+    if (denial) return this.#refuse(asked, denial);
+    await this.#sendAnswer(command, asked, await this.#getAnswer(command, asked, root));
   }
 
-  /** Each cluster that the asker may ask this about; where that is only one, as if they had named it. */
-  async #readEvery(command: ReadCommand, asked: Asked, root: string): Promise<void> {
-    const seen = this.#contexts.clusters(asked.person, asked.ask.place);
-    const refusals = seen.map((cluster) => this.#early(command, { ...asked, cluster }));
-    const open = seen.filter((_, n) => refusals[n] === undefined);
-    const [only] = open;
-    if (only === undefined) return this.#refuse(asked, refusals[0]!);
-    if (open.length === 1) return this.#read(command, { ...asked, cluster: only }, root);
-    const ask = (cluster: string) => this.#look(command, { ...asked, cluster }, root);
-    await this.#answer(command, asked, await askEvery(command, open, ask, root));
+  /** Asks each cluster that the person may ask this about. If that is only one, it answers as if they had named it. */
+  async #runReadOnEveryCluster(command: ReadCommand, asked: Asked, root: string): Promise<void> {
+    const allowedClusters: string[] = [];
+    let firstDenial: Verdict | undefined;
+    for (const cluster of this.#contexts.clusters(asked.person, asked.ask.place)) {
+      const denial = this.#earlyDenial(command, { ...asked, cluster });
+      if (denial) firstDenial ??= denial;
+      else allowedClusters.push(cluster);
+    }
+    const [first] = allowedClusters;
+    if (first === undefined) {
+      if (!firstDenial) throw new Error(`${command.name} is for every cluster, but the person sees none`);
+      return this.#refuse(asked, firstDenial);
+    }
+    if (allowedClusters.length === 1) return this.#runRead(command, { ...asked, cluster: first }, root);
+    const answerFor = (cluster: string) => this.#getAnswer(command, { ...asked, cluster }, root);
+    await this.#sendAnswer(command, asked, await askEvery(command, allowedClusters, answerFor, root));
   }
 
-  async #look(command: ReadCommand, asked: Asked, root: string): Promise<Answered> {
+  async #getAnswer(command: ReadCommand, asked: Asked, root: string): Promise<Answered> {
     const { ask, cluster, parsed, person } = asked;
     const values = checkOptions(parsed, root);
     const answered = await command.answer(values as never, this.#contexts.read(command, person, ask.place, cluster));
-    // The card of an alert has heeded the orders already, and may be the one that gives them.
-    return command.needsCluster === false ? answered : heededCard(answered, await this.#orders(asked));
+    // The card of an alert already respects the orders to keep a node off, and may be the one that gives them.
+    if (command.needsCluster === false) return answered;
+    return heededCard(answered, await this.#nodeOrders(asked));
   }
 
-  async #answer(command: ReadCommand, asked: Asked, answered: Answered): Promise<void> {
-    const card = await this.#withOffers(answered, asked);
-    // Answered first: a look changes nothing, so nobody waits for its audit line.
-    const isPrivate = command.private || asked.pressed;
-    await asked.ask.reply(isPrivate ? { ...card, private: true } : withWholeOutput(card, shownName(command)));
-    await this.#parts.store.audit([{ ...entryOf(asked, 'read'), at: this.#parts.clock.now(), body: bodyOf(asked) }]);
+  async #sendAnswer(command: ReadCommand, asked: Asked, answered: Answered): Promise<void> {
+    const card = await this.#withOfferButtons(answered, asked);
+    // The reply comes before the audit: reading changes nothing, so nobody should wait for its record.
+    if (command.private || asked.pressed) await asked.ask.reply({ ...card, private: true });
+    else await asked.ask.reply(withWholeOutput(card, shownName(command)));
+    const at = this.#parts.clock.now();
+    await this.#parts.store.audit([{ ...auditHeader(asked, 'read'), at, body: auditBody(asked) }]);
   }
 
-  async #withOffers({ offers = [], ...card }: Answered, { ask, cluster }: Asked): Promise<Card> {
+  /** Stores what an answer offers and adds the buttons. If one offer is for no known cluster, there are no buttons. */
+  async #withOfferButtons({ offers = [], ...card }: Answered, { ask, cluster }: Asked): Promise<Card> {
     const { clock, clusters, store } = this.#parts;
     const at = clock.now();
     const stored = offers.flatMap((offer) => {
-      const about = offer.options[CLUSTER_OPTION] ?? cluster;
-      if (about === undefined || !clusters.has(about)) return [];
-      return [{ ...storedOffer(about, `${ANSWER}${ask.delivery}`, offer), at }];
+      const offerCluster = offer.options[CLUSTER_OPTION] ?? cluster;
+      if (offerCluster === undefined || !clusters.has(offerCluster)) return [];
+      return [{ ...storedOffer(offerCluster, `${ANSWER}${ask.delivery}`, offer), at }];
     });
     if (stored.length < offers.length) return card;
     await store.saveOffers(stored);
     return withButtons(card, stored, offers);
   }
 
-  async #change(command: ChangeCommand, asked: Asked, root: string): Promise<void> {
-    sure(command, asked.doubt);
-    const refusal = this.#early(command, asked);
-    if (refusal) return this.#refuse(asked, refusal);
-    const { planning, requests } = this.#parts;
-    const values = checkOptions(asked.parsed, root);
+  async #runChange(command: ChangeCommand, asked: Asked, root: string): Promise<void> {
+    assertRolesKnownUnlessStopping(command, asked.doubt);
+    const denial = this.#earlyDenial(command, asked);
+    if (denial) return this.#refuse(asked, denial);
+    const { clusters, planning, requests } = this.#parts;
     const { ask, person } = asked;
-    const options =
-      asked.cluster === undefined || this.#parts.clusters.size < 2
-        ? asked.parsed.options
-        : { ...asked.parsed.options, [CLUSTER_OPTION]: asked.cluster };
-    await this.#notTooMany(person);
+    const values = checkOptions(asked.parsed, root);
+    const options = { ...asked.parsed.options };
+    if (asked.cluster !== undefined && clusters.size > 1) options[CLUSTER_OPTION] = asked.cluster;
+    await this.#assertBelowWaitingLimit(person);
     const plan = await planning.plan(command, values, { person, place: ask.place, cluster: asked.cluster ?? '' });
-    const { cluster, target } = plan;
-    const tooMuch = target.vmid === undefined ? undefined : this.#limits.changes(person.id, cluster, target.vmid);
-    if (tooMuch) throw new Failed(tooMuch.failure);
-    const made = await requests.submit(command, options, plan, {
-      person,
-      actor: ask.actor,
-      place: ask.place,
-      ...(asked.pressed ? {} : { reply: ask.reply }),
-    });
-    if (made.refused) await this.#sayNo(asked, made.refused);
+    if (plan.target.vmid !== undefined) {
+      const exceeded = this.#limits.changes(person.id, plan.cluster, plan.target.vmid);
+      if (exceeded) throw new Failed(exceeded.failure);
+    }
+    const reply = asked.pressed ? undefined : ask.reply;
+    const submitter = { person, actor: ask.actor, place: ask.place, reply };
+    const submitted = await requests.submit(command, options, plan, submitter);
+    if (submitted.refused) await this.#replyNotAllowed(asked, submitted.refused);
   }
 
-  /** What waits holds numbers and addresses that others want. */
-  async #notTooMany({ id }: Person): Promise<void> {
+  /** Waiting requests reserve vmids and addresses that others may want. */
+  async #assertBelowWaitingLimit({ id }: Person): Promise<void> {
     const { config, store } = this.#parts;
-    const most = config.limits.waiting;
-    const waiting = await store.requests({ states: ['waiting'], requester: id, limit: most });
-    if (waiting.length >= most)
+    const limit = config.limits.waiting;
+    const waiting = await store.requests({ states: ['waiting'], requester: id, limit });
+    if (waiting.length >= limit)
       fail('conflict', {
-        what: `Not planned: ${most} of your requests are still waiting`,
+        what: `Not planned: ${limit} of your requests are still waiting`,
         why: 'What waits keeps its numbers and addresses from others',
         next: 'cancel some of them: {root}approval list',
       });
   }
 
-  async #control(command: ControlCommand, asked: Asked, root: string): Promise<void> {
-    sure(command, asked.doubt);
+  /** A control command acts on one request, and the policies are asked about that request. */
+  async #runControl(command: ControlCommand, asked: Asked, root: string): Promise<void> {
+    assertRolesKnownUnlessStopping(command, asked.doubt);
     const { github, planning, requests, store, judge } = this.#parts;
     const values = checkOptions(asked.parsed, root);
     const { ask } = asked;
     const id = asText(values[command.request]).trim();
     const requester = asked.doubt ? (await store.request(id.toLowerCase()))?.requester : undefined;
-    const person = this.#whoStops(command, asked, requester);
+    const person = this.#personToJudge(command, asked, requester);
     const records = this.#contexts.requests(person, ask.place);
     const request = await records.request(id);
     const scene = planning.scene(person, ask.place, request.cluster);
@@ -217,85 +235,98 @@ export class Dispatch {
       body: { command: command.name, actor: { ...ask.actor }, policies: verdict.policies },
     };
     await store.audit([entry]);
-    if (verdict.answer === 'needs' && verdict.needs.every(({ kind }) => kind === 'reason')) noReason(command);
-    if (verdict.answer !== 'allowed') return this.#sayNo(asked, verdict);
-    await ask.reply(
-      await command.act(values as never, {
-        ...this.#contexts.ask(person, ask.place, asked.cluster),
-        records,
-        cancel: async (target) => requests.cancel(judgedOnly(request.id, target), person.id),
-        deny: async (target, why = '') => {
-          judgedOnly(request.id, target);
-          const { actor, place } = ask;
-          const vote = { person, actor, place, kind: 'deny', reason: why, policies: verdict.policies } as const;
-          const failure = await requests.vote(request, vote);
-          if (failure) throw new Failed(failure);
-        },
-        prove: async (target) => requests.prove(judgedOnly(request.id, target), person, ask),
-        github,
-      }),
-    );
+    const lacksOnlyReason = verdict.answer === 'needs' && verdict.needs.every(({ kind }) => kind === 'reason');
+    if (lacksOnlyReason) failReasonMissing(command);
+    if (verdict.answer !== 'allowed') return this.#replyNotAllowed(asked, verdict);
+    const card = await command.act(values as never, {
+      ...this.#contexts.ask(person, ask.place, asked.cluster),
+      records,
+      cancel: async (targetId) => {
+        assertIsJudgedRequest(targetId, request.id);
+        return requests.cancel(request.id, person.id);
+      },
+      deny: async (targetId, why = '') => {
+        assertIsJudgedRequest(targetId, request.id);
+        const { actor, place } = ask;
+        const vote = { person, actor, place, kind: 'deny', reason: why, policies: verdict.policies } as const;
+        const failure = await requests.vote(request, vote);
+        if (failure) throw new Failed(failure);
+      },
+      prove: async (targetId) => {
+        assertIsJudgedRequest(targetId, request.id);
+        return requests.prove(request.id, person, ask);
+      },
+      github,
+    });
+    await ask.reply(card);
   }
 
-  /** In doubt only brakes come this far (see `sure`). */
-  #whoStops(command: Command, { ask, doubt, person }: Asked, requester?: string): Person {
+  /**
+   * While a person's roles cannot be looked up, only commands that stop something get here. For those, the roles that
+   * the person had last count.
+   */
+  #personToJudge(command: Command, { ask, doubt, person }: Asked, requester?: string): Person {
     if (!doubt) return person;
-    const known = this.#parts.people.whoStops(person, ask.actor, requester);
-    return known.roles.length > 0 ? known : unsure(command, doubt);
+    const lastKnown = this.#parts.people.whoStops(person, ask.actor, requester);
+    if (lastKnown.roles.length === 0) failRolesUnknown(command, doubt);
+    return lastKnown;
   }
 
-  /** One click: it changes only our own incident. Judged on the cluster the incident is of. */
-  async #alert(command: AlertCommand, asked: Asked, root: string): Promise<void> {
-    sure(command, asked.doubt);
+  /** An alert command needs no plan, since it changes only our own incident. It is judged on the incident's cluster. */
+  async #runAlert(command: AlertCommand, asked: Asked, root: string): Promise<void> {
+    assertRolesKnownUnlessStopping(command, asked.doubt);
     const { clock, incidents, judge, planning, store } = this.#parts;
     const { ask, person } = asked;
     const values = checkOptions(asked.parsed, root);
-    const named = command.incident === undefined ? undefined : asText(values[command.incident]);
-    const incident = named === undefined ? undefined : await this.#contexts.alerts(person, ask.place).get(named);
+    let incident: Incident | undefined;
+    if (command.incident !== undefined) {
+      const incidentId = asText(values[command.incident]);
+      incident = await this.#contexts.alerts(person, ask.place).get(incidentId);
+    }
     const cluster = incident?.cluster ?? asked.cluster ?? '';
     const scene = planning.scene(person, ask.place, cluster);
     const verdict = judge.decide(question(scene, command.action, command.risk, { type: 'Cluster', cluster }));
     const body = { command: command.name, options: asked.parsed.options, cluster, actor: { ...ask.actor } };
     const entry: NewAudit = {
       at: clock.now(),
-      id: incident?.id ?? `${ask.actor.platform}:${ask.delivery}`,
+      id: incident?.id ?? deliveryId(ask),
       kind: verdict.answer === 'allowed' ? 'control' : 'refused',
       who: person.id,
       body: { ...body, policies: verdict.policies },
     };
     await store.audit([entry]);
-    if (verdict.answer !== 'allowed') return this.#sayNo(asked, verdict);
-    if (incident && (await this.#contexts.isAlsoOfOthers(incident.id, person, ask.place))) notTheirsAlone(command);
-    const one = () => incident ?? noIncident(command.name);
+    if (verdict.answer !== 'allowed') return this.#replyNotAllowed(asked, verdict);
+    if (incident && (await this.#contexts.isAlsoOfOthers(incident.id, person, ask.place)))
+      failAlertCoversHiddenGuests(command);
+    const requireIncident = () => incident ?? failIncidentMissing(command);
     const card = await command.tell(values as never, {
       ...this.#contexts.ask(person, ask.place, cluster),
       cluster,
       get incident() {
-        return one();
+        return requireIncident();
       },
       writer: {
-        acknowledge: async () => incidents.acknowledge(one().id, person.id),
-        snooze: async (until, reason) => incidents.snooze(one().id, person.id, until, reason),
+        acknowledge: async () => incidents.acknowledge(requireIncident().id, person.id),
+        snooze: async (until, reason) => incidents.snooze(requireIncident().id, person.id, until, reason),
       },
       test: (severity) => incidents.test(cluster, severity, person.id),
     });
-    // Whoever pressed is told; the incident's own card tells everybody else.
+    // Only the person who pressed gets a reply. Everybody else sees the change on the incident's own card.
     await ask.reply(asked.pressed ? { ...card, private: true } : card);
   }
 
-  /** Judged on the cluster it is about, or on the bot where it is about all of them. */
-  async #switch(command: SwitchCommand, asked: Asked, root: string): Promise<void> {
-    sure(command, asked.doubt);
+  /** A switch of read-only mode is judged on its cluster, or on the bot if it is for all clusters. */
+  async #runSwitch(command: SwitchCommand, asked: Asked, root: string): Promise<void> {
+    assertRolesKnownUnlessStopping(command, asked.doubt);
     const { clock, judge, planning, readOnly, store, messages } = this.#parts;
     const { ask, cluster } = asked;
-    const person = this.#whoStops(command, asked);
+    const person = this.#personToJudge(command, asked);
     const values = checkOptions(asked.parsed, root);
     const scene = planning.scene(person, ask.place, cluster ?? '');
-    const about = cluster === undefined ? ({ type: 'Bot' } as const) : ({ type: 'Cluster', cluster } as const);
-    const verdict = judge.decide(question(scene, command.action, command.risk, about));
+    const verdict = judge.decide(question(scene, command.action, command.risk, clusterOrBot(cluster)));
     if (verdict.answer !== 'allowed') return this.#refuse(asked, verdict);
-    const where = cluster === undefined ? {} : { cluster };
-    const running = await store.requests({ states: ['running', 'undoing'], ...where });
+    const scope = cluster === undefined ? {} : { cluster };
+    const running = await store.requests({ states: ['running', 'undoing'], ...scope });
     const card = await command.turn(values as never, {
       ...this.#contexts.ask(person, ask.place, cluster),
       cluster,
@@ -303,75 +334,31 @@ export class Dispatch {
         get hold() {
           return readOnly.of(cluster);
         },
-        on: (reason, until) =>
-          readOnly.on({ ...where, by: person.id, reason, at: clock.now(), ...(until === undefined ? {} : { until }) }),
+        on: (reason, until) => {
+          const hold = { ...scope, by: person.id, reason, at: clock.now() };
+          return readOnly.on(until === undefined ? hold : { ...hold, until });
+        },
         off: (reason) => readOnly.off(cluster, person.id, reason),
       },
       running: running.length,
     });
     await ask.reply(card);
-    // What waits says so, or no longer.
+    // The cards of waiting requests say whether read-only mode holds them back.
     await messages.redraw();
   }
 }
 
-const entryOf = ({ ask, person }: Asked, kind: string) => ({
-  id: `${ask.actor.platform}:${ask.delivery}`,
-  kind,
-  who: person.id,
-});
+function auditKindOfFailure(command: Command): string {
+  if ('plan' in command) return 'not-planned';
+  return command.risk === 'read' ? 'read' : 'refused';
+}
 
-const bodyOf = ({ ask, cluster, parsed }: Asked): NewAudit['body'] => ({
+const auditHeader = ({ ask, person }: Asked, kind: string) => ({ id: deliveryId(ask), kind, who: person.id });
+
+const auditBody = ({ ask, cluster, parsed }: Asked): NewAudit['body'] => ({
   command: parsed.command.name,
   options: parsed.options,
   cluster: cluster ?? null,
   actor: { ...ask.actor },
   place: { ...ask.place },
 });
-
-function noReason(command: Command): never {
-  return fail('bad-input', {
-    what: `${shownName(command)} was not run: it needs a reason`,
-    why: 'A policy asks for one',
-    next: 'add reason:"…"',
-    parameters: { reason: 'A policy asks for a reason' },
-  });
-}
-
-function notTheirsAlone(command: Command): never {
-  return fail('forbidden', {
-    what: `${shownName(command)} was not run: this alert is not only about your guests`,
-    why: 'It would also stop the reminders for what you may not see',
-    next: 'ask somebody who sees all of it; or silence your own guest: {root}alert silence vmid:…',
-  });
-}
-
-function noIncident(what: string): never {
-  return fail('internal', { what: `${what} was not run`, why: 'it names no incident', next: 'please report this' });
-}
-
-/** A control command was judged for one request and can reach no other. */
-function judgedOnly(judged: string, target: string): string {
-  if (judged === target) return judged;
-  return fail('internal', {
-    what: `Nothing was done to ${target}`,
-    why: `the policies were asked about ${judged}`,
-    next: 'please report this',
-  });
-}
-
-/** What only ever stops something: it has to work while a platform does not. */
-const BRAKES: ReadonlySet<string> = new Set(['deny', 'run.cancel', 'readonly.on']);
-
-/** A rule that forbids by role cannot fire for a role nobody could look up: while in doubt, nothing is changed. */
-function sure(command: Command, doubt: string | undefined): void {
-  if (doubt && !BRAKES.has(command.action)) unsure(command, doubt);
-}
-
-function unsure({ name }: Command, doubt: string): never {
-  return fail('unavailable', {
-    what: `${name} was not run: your roles are unknown`,
-    why: doubt,
-    next: 'try again in a minute; if it stays, ask an admin to check the groups of these roles in the config',
-  });
-}

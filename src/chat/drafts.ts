@@ -1,6 +1,7 @@
 import type { Action, Prompt, PromptField } from '../core/card.ts';
 import type { Actor, FieldErrors, MenuEntry } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
+import { HOUR, toMs } from '../core/time-units.ts';
 import { newId } from '../requests/draft.ts';
 import type { FilledCommand } from './check-form.ts';
 
@@ -10,84 +11,86 @@ export type Draft = { readonly errors: FieldErrors } & (
   | { readonly ref: string; readonly answers: Readonly<Record<string, string>> }
 );
 
-interface Kept {
+interface SavedDraft {
   readonly draft: Draft;
   readonly account: string;
-  readonly at: number;
+  readonly savedAt: number;
 }
 
-const LASTS = 3_600_000;
-const MOST = 1_000;
-const PREFIX = 'again.';
+const DRAFT_LIFETIME_MS = toMs(HOUR);
+const MAX_DRAFTS = 1_000;
+const REF_PREFIX = 'again.';
 
-/** Discord takes no more fields. */
-const FIELDS = 5;
-/** What is longer stays as it was typed. */
-const LONGEST = 1_000;
+/** Discord takes no more fields in a form. */
+const MAX_FIELDS = 5;
+/** A longer value gets no field, and stays as it was typed. */
+const MAX_VALUE_LENGTH = 1_000;
 
 /**
- * What was refused, to be corrected by a button instead of typed anew on a phone. In memory alone: it may hold a secret that
- * somebody typed into the wrong place.
+ * Keeps refused input, so that a person can correct it with a button instead of typing it again on a phone. It stays in
+ * memory only, since it may hold a secret that somebody typed into the wrong place.
  */
 export class Drafts {
   readonly #clock: Pick<Clock, 'now'>;
-  readonly #kept = new Map<string, Kept>();
+  readonly #byRef = new Map<string, SavedDraft>();
 
   constructor(clock: Pick<Clock, 'now'>) {
     this.#clock = clock;
   }
 
-  /** The button that opens the form again, for whoever typed it. */
+  /** Saves the draft, and returns the button that opens its form again for the person who typed it. */
   button(draft: Draft, actor: Actor): Action {
-    const at = this.#clock.now();
-    for (const [ref, one] of this.#kept) {
-      if (this.#kept.size < MOST && at - one.at < LASTS) break;
-      this.#kept.delete(ref);
+    const now = this.#clock.now();
+    for (const [ref, { savedAt }] of this.#byRef) {
+      if (this.#byRef.size < MAX_DRAFTS && now - savedAt < DRAFT_LIFETIME_MS) break;
+      this.#byRef.delete(ref);
     }
-    const ref = `${PREFIX}${newId()}`;
-    this.#kept.set(ref, { draft, account: accountOf(actor), at });
+    const ref = `${REF_PREFIX}${newId()}`;
+    this.#byRef.set(ref, { draft, account: accountOf(actor), savedAt: now });
     const typed = 'command' in draft ? draft.options : draft.answers;
-    const isWrong = Object.keys(draft.errors).some((name) => typed[name] !== undefined);
-    return { ref, label: isWrong ? 'Correct it…' : 'Fill in…', style: 'primary' };
+    const hasWrongValue = Object.keys(draft.errors).some((name) => typed[name] !== undefined);
+    return { ref, label: hasWrongValue ? 'Correct it…' : 'Fill in…', style: 'primary' };
   }
 
   of(ref: string, actor: Actor): Draft | undefined {
-    const found = this.#kept.get(ref);
-    if (!found || found.account !== accountOf(actor) || this.#clock.now() - found.at >= LASTS) return undefined;
-    return found.draft;
+    const saved = this.#byRef.get(ref);
+    if (!saved || saved.account !== accountOf(actor)) return undefined;
+    if (this.#clock.now() - saved.savedAt >= DRAFT_LIFETIME_MS) return undefined;
+    return saved.draft;
   }
 }
 
 const accountOf = ({ id, platform }: Actor): string => `${platform}:${id}`;
 
-/** The command with what stands in the form now; what was emptied there is gone. */
+/** The command with the values that are in the form now. An option whose field was emptied is dropped. */
 export function corrected(
   { command, options }: FilledCommand,
   fields: Prompt['fields'],
   answers: Readonly<Record<string, string>>,
 ): FilledCommand {
   const shown = new Set(fields.map(({ name }) => name));
-  const others = Object.entries(options).filter(([name]) => !shown.has(name));
-  return { command, options: { ...Object.fromEntries(others), ...answers } };
+  const optionsWithoutField = Object.entries(options).filter(([name]) => !shown.has(name));
+  return { command, options: { ...Object.fromEntries(optionsWithoutField), ...answers } };
 }
 
-/** What is wrong comes first, then whatever else was typed. */
+/** The form in which a command is corrected. Wrong options come first, then the others that were typed. */
 export function commandAgain(
   { command, errors, options }: FilledCommand & Draft,
   entry: MenuEntry,
-  known: Readonly<Record<string, string>>,
+  prefill: Readonly<Record<string, string>>,
 ): Prompt {
   const isWrong = ({ name }: { readonly name: string }) => errors[name] !== undefined;
-  const typed = entry.options.filter((one) => !isWrong(one) && options[one.name] !== undefined);
+  const typed = entry.options.filter((option) => !isWrong(option) && options[option.name] !== undefined);
   const fields = [...entry.options.filter(isWrong), ...typed].map(
     ({ name, required, summary }): PromptField => ({
       name,
       label: name,
       hint: (errors[name] ?? summary).slice(0, 100),
-      // A wrong value that nobody needs may be taken out again.
+      // A wrong value of an option that is not required may be removed.
       optional: !required && (!errors[name] || options[name] !== undefined),
-      value: options[name] ?? known[name] ?? '',
+      value: options[name] ?? prefill[name] ?? '',
     }),
   );
-  return { title: command, fields: fields.filter(({ value = '' }) => value.length <= LONGEST).slice(0, FIELDS) };
+  const editable = fields.filter(({ value = '' }) => value.length <= MAX_VALUE_LENGTH);
+  return { title: command, fields: editable.slice(0, MAX_FIELDS) };
 }

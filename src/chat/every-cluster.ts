@@ -3,41 +3,42 @@ import { type Clock, systemClock } from '../core/clock.ts';
 import { type Answered, type ReadCommand, shownName } from '../core/command.ts';
 import { Failed } from '../core/failure.ts';
 import { count } from '../core/text/format.ts';
+import { toMs } from '../core/time-units.ts';
 
-/** Milliseconds that one cluster may keep the answer of the others waiting. */
-const LIMIT = 6000;
-/** Buttons of one card; the footer says how to see any other. */
-const MOST_BUTTONS = 5;
+/** One cluster may keep the answers of the others waiting for this many seconds. */
+const TIMEOUT = 6;
+/** The card has buttons for this many clusters. Its footer says how to see any other. */
+const MAX_BUTTONS = 5;
 
-/** What one cluster says: the title and the tone of its own answer. */
-interface Line {
+/** The title and tone of one cluster's own answer. */
+interface ClusterSummary {
   readonly cluster: string;
   readonly tone: Card['tone'];
-  readonly says: string;
+  readonly text: string;
 }
 
-/** One question to several clusters at once: a line for each, the worst first, and a button for the whole answer. */
+/** Asks several clusters at once. The card has a line for each, the worst first, and buttons for their whole answers. */
 export async function askEvery(
   command: ReadCommand,
   clusters: readonly string[],
   answer: (cluster: string) => Promise<Answered>,
   root: string,
-  // What a network may take is real time.
+  // The timeout is for the network, so it runs in real time.
   clock: Clock = systemClock,
 ): Promise<Answered> {
-  const lines = await Promise.all(clusters.map((cluster) => lineOf(cluster, () => answer(cluster), clock)));
-  const sorted = lines.toSorted((a, b) => rank(b) - rank(a) || a.cluster.localeCompare(b.cluster, 'en'));
-  const bad = sorted.filter((line) => rank(line) > 0).map(({ cluster }) => cluster);
+  const summaries = await Promise.all(clusters.map((cluster) => summarize(cluster, () => answer(cluster), clock)));
+  const sorted = summaries.toSorted((a, b) => rank(b) - rank(a) || a.cluster.localeCompare(b.cluster, 'en'));
+  const troubled = sorted.filter((summary) => rank(summary) > 0).map(({ cluster }) => cluster);
   const name = shownName(command);
+  const total = count(summaries.length, 'cluster');
+  let title = `No problem on ${total}: ${name}`;
+  if (troubled.length > 0) title = `Problems on ${troubled.length} of ${total}: ${troubled.join(', ')}`;
   return {
-    title:
-      bad.length === 0
-        ? `No problem on ${count(lines.length, 'cluster')}: ${name}`
-        : `Problems on ${bad.length} of ${count(lines.length, 'cluster')}: ${bad.join(', ')}`,
+    title,
     tone: sorted[0]?.tone ?? 'plain',
-    lines: sorted.map(({ cluster, says }) => `Cluster ${cluster}: ${says}`),
+    lines: sorted.map(({ cluster, text }) => `Cluster ${cluster}: ${text}`),
     footer: `One cluster in full: ${root}${name} cluster:${sorted[0]?.cluster ?? 'NAME'}`,
-    offers: sorted.slice(0, MOST_BUTTONS).map(({ cluster }) => ({
+    offers: sorted.slice(0, MAX_BUTTONS).map(({ cluster }) => ({
       label: `Cluster ${cluster}`,
       command: command.name,
       options: { cluster },
@@ -45,25 +46,23 @@ export async function askEvery(
   };
 }
 
-const RANKS: Readonly<Record<Card['tone'], number>> = { bad: 2, warning: 1, busy: 0, plain: 0, good: 0 };
-const rank = ({ tone }: Line): number => RANKS[tone];
+const RANK_OF_TONE: Readonly<Record<Card['tone'], number>> = { bad: 2, warning: 1, busy: 0, plain: 0, good: 0 };
+const rank = ({ tone }: ClusterSummary): number => RANK_OF_TONE[tone];
 
-async function lineOf(cluster: string, answer: () => Promise<Answered>, clock: Clock): Promise<Line> {
-  const silent = (why: string): Line => ({ cluster, tone: 'bad', says: `NO answer. ${why}` });
-  const answered = new AbortController();
-  const late = clock.wait(LIMIT, answered.signal).then(() => silent(`It took longer than ${LIMIT / 1000} s`));
+async function summarize(cluster: string, answer: () => Promise<Answered>, clock: Clock): Promise<ClusterSummary> {
+  const noAnswer = (why: string): ClusterSummary => ({ cluster, tone: 'bad', text: `NO answer. ${why}` });
+  const timer = new AbortController();
+  const timedOut = clock.wait(toMs(TIMEOUT), timer.signal).then(() => noAnswer(`It took longer than ${TIMEOUT} s`));
   try {
-    return await Promise.race([
-      late,
-      answer().then(({ title, tone }) => ({ cluster, tone, says: bare(title, cluster) })),
-    ]);
+    const answered = answer().then(({ title, tone }) => ({ cluster, tone, text: withoutClusterName(title, cluster) }));
+    return await Promise.race([timedOut, answered]);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return silent(error.failure.why);
+    return noAnswer(error.failure.why);
   } finally {
-    answered.abort();
+    timer.abort();
   }
 }
 
-/** Titles name their cluster, and here it stands in front. */
-const bare = (title: string, cluster: string): string => title.replace(`: cluster ${cluster}`, '');
+/** Titles name their cluster, but here the line already begins with it. */
+const withoutClusterName = (title: string, cluster: string): string => title.replace(`: cluster ${cluster}`, '');

@@ -1,8 +1,8 @@
+import { isGuestOption } from '../commands/option-kinds.ts';
 import { missingOptions, parseText } from '../commands/parse.ts';
 import { CLUSTER_OPTION, menuEntry } from '../commands/registry.ts';
 import type { Action, Prompt } from '../core/card.ts';
 import type { Actor, Ask, Click, FieldErrors, Filled, Form, Press } from '../core/chat.ts';
-import type { Option } from '../core/command.ts';
 import { Failed, type Failure } from '../core/failure.ts';
 import type { StoredOffer } from '../core/store.ts';
 import { withoutCode } from '../requests/forms.ts';
@@ -13,11 +13,11 @@ import { commandAgain, corrected, Drafts } from './drafts.ts';
 import type { ChatParts } from './parts.ts';
 import { prefilled } from './prefill.ts';
 
-/** What a button stands for once its form is filled: a command, or something said to a request. */
+/** What a button stands for once its form is filled: a command, or a click on a request's button with its answers. */
 export type Meant = MeantCommand | { readonly ref: string; readonly answers?: Readonly<Record<string, string>> };
 export type MeantCommand = FilledCommand & { readonly offer?: StoredOffer };
 
-/** Forms of commands and buttons: opened with what is known, checked before they are sent, and opened again to correct them. */
+/** Opens the forms of commands and buttons, checks them before they are sent, and opens them again for corrections. */
 export class Forms {
   readonly #parts: ChatParts;
   readonly #contexts: Contexts;
@@ -29,94 +29,110 @@ export class Forms {
     this.#drafts = new Drafts(parts.clock);
   }
 
-  async open(text: string, who: Pick<Ask, 'actor' | 'place'>): Promise<Form | undefined> {
+  /** The form for a typed command that lacks required options. */
+  async open(text: string, origin: Pick<Ask, 'actor' | 'place'>): Promise<Form | undefined> {
     const { aliases, registry } = this.#parts;
     try {
       const parsed = parseText(text, registry, aliases, '');
       if (missingOptions(parsed).length === 0) return undefined;
       const entry = menuEntry(parsed.command);
-      const values = { ...(await prefilled(parsed.command, who, this.#parts)), ...parsed.options };
+      const values = { ...(await prefilled(parsed.command, origin, this.#parts)), ...parsed.options };
       const fields = entry.options.map((option) => {
         const value = values[option.name];
-        return { ...option, ...(value === undefined ? {} : { value }) };
+        return value === undefined ? option : { ...option, value };
       });
       return { command: entry.name, title: entry.name, fields };
     } catch (error) {
-      // What cannot be read at all is answered by `command`, which says why.
+      // Text that cannot be parsed gets no form. The receiver's `command` answers it and says why.
       if (error instanceof Failed) return undefined;
       throw error;
     }
   }
 
+  /** The form that a button opens, if it has one. */
   async prompt(press: Press): Promise<Prompt | undefined> {
     const draft = this.#drafts.of(press.ref, press.actor);
-    if (draft && 'command' in draft) return this.#again(draft, press);
+    if (draft && 'command' in draft) return this.#correctionPrompt(draft, press);
     if (draft) {
       const prompt = await promptOf({ ...press, ref: draft.ref }, this.#parts);
-      const filled = (name: string) => (draft.answers[name] ? { value: draft.answers[name] } : {});
-      return prompt && { ...prompt, fields: prompt.fields.map((field) => ({ ...field, ...filled(field.name) })) };
+      return prompt && withEarlierAnswers(prompt, draft.answers);
     }
     const offer = await this.#parts.store.offer(press.ref);
-    return offer ? this.#asked(offer) : promptOf(press, this.#parts);
+    if (offer) return this.#offerPrompt(offer);
+    return promptOf(press, this.#parts);
   }
 
-  async #again(
+  async #correctionPrompt(
     draft: FilledCommand & { readonly errors: FieldErrors },
-    who: Pick<Ask, 'actor' | 'place'>,
+    origin: Pick<Ask, 'actor' | 'place'>,
   ): Promise<Prompt | undefined> {
     const command = this.#parts.registry.commands.get(draft.command);
-    return command && commandAgain(draft, menuEntry(command), await prefilled(command, who, this.#parts));
+    return command && commandAgain(draft, menuEntry(command), await prefilled(command, origin, this.#parts));
   }
 
-  /** The form for what the offer leaves open. */
-  #asked({ command, options }: StoredOffer): Prompt | undefined {
-    const found = this.#parts.registry.commands.get(command);
-    const fields = (found ? menuEntry(found).options : [])
-      .filter(({ name }) => options[name] === '')
-      .map(({ name, summary, required }) => ({ name, label: summary.slice(0, 45), optional: !required }));
-    return fields.length === 0 ? undefined : { title: command.slice(0, 24), fields };
+  /** The form for the options that an offer leaves empty. */
+  #offerPrompt(offer: StoredOffer): Prompt | undefined {
+    const command = this.#parts.registry.commands.get(offer.command);
+    if (!command) return undefined;
+    const emptyOptions = menuEntry(command).options.filter(({ name }) => offer.options[name] === '');
+    if (emptyOptions.length === 0) return undefined;
+    return {
+      title: offer.command.slice(0, 24),
+      fields: emptyOptions.map(({ name, summary, required }) => ({
+        name,
+        label: summary.slice(0, 45),
+        optional: !required,
+      })),
+    };
   }
 
   /** What a click on a button means, with all that was typed for it. */
   async meant({ actor, answers, place, ref }: Pick<Click, 'actor' | 'answers' | 'place' | 'ref'>): Promise<Meant> {
     const draft = this.#drafts.of(ref, actor);
     if (draft && 'command' in draft) {
-      const prompt = await this.#again(draft, { actor, place });
+      const prompt = await this.#correctionPrompt(draft, { actor, place });
       return corrected(draft, prompt?.fields ?? [], answers ?? {});
     }
     if (draft) return { ref: draft.ref, answers: { ...draft.answers, ...answers } };
     const offer = await this.#parts.store.offer(ref);
-    if (!offer) return { ref, ...(answers ? { answers } : {}) };
-    const told = Object.entries(offer.options).map(([name, value]) => [name, value || answers?.[name]?.trim()]);
-    const options: Record<string, string> = Object.fromEntries(told.filter(([, value]) => value));
+    if (!offer) return answers ? { ref, answers } : { ref };
+    const options: Record<string, string> = {};
+    for (const [name, offered] of Object.entries(offer.options)) {
+      const value = offered || answers?.[name]?.trim();
+      if (value) options[name] = value;
+    }
     if (this.#parts.clusters.size > 1) options[CLUSTER_OPTION] = offer.cluster;
     return { command: offer.command, options, offer };
   }
 
   async check(filled: Filled): Promise<FieldErrors> {
     const { actor, place } = filled;
-    const meant = 'command' in filled ? filled : await this.meant(filled);
-    if (!('command' in meant)) return checkAnswers({ actor, place, ref: meant.ref }, meant.answers ?? {}, this.#parts);
+    const meaning = 'command' in filled ? filled : await this.meant(filled);
+    if (!('command' in meaning))
+      return checkAnswers({ actor, place, ref: meaning.ref }, meaning.answers ?? {}, this.#parts);
     const { person, doubt } = await this.#parts.people.identify(actor);
-    return doubt ? {} : checkCommand(meant, { person, place }, this.#parts, this.#contexts);
+    if (doubt) return {};
+    return checkCommand(meaning, { person, place }, this.#parts, this.#contexts);
   }
 
-  /** A button to correct what was typed, where the failure is about that. */
+  /** A button to correct what was typed, if that caused the failure. */
   retry(failure: Failure, actor: Actor, typed: Ask['input'] | Meant): readonly Action[] {
     if ('ref' in typed) {
       const { answers, ref } = typed;
       if (!answers || !failure.parameters) return [];
       return [this.#drafts.button({ ref, answers: withoutCode(answers), errors: failure.parameters }, actor)];
     }
-    const read = this.#read(typed);
-    const errors = read ? atFields(failure, read) : {};
-    const [first] = Object.keys(errors);
-    // A guest that is locked or runs already is not another one by a correction.
-    if (!read || !first || (failure.kind === 'conflict' && isGuest(read.command.options[first]))) return [];
-    return [this.#drafts.button({ command: read.command.name, options: read.options, errors }, actor)];
+    const parsed = this.#tryParse(typed);
+    if (!parsed) return [];
+    const errors = atFields(failure, parsed);
+    const [firstField] = Object.keys(errors);
+    if (!firstField) return [];
+    // If a guest is locked or already runs, the person still meant that guest: there is nothing to correct.
+    if (failure.kind === 'conflict' && isGuestOption(parsed.command.options[firstField])) return [];
+    return [this.#drafts.button({ command: parsed.command.name, options: parsed.options, errors }, actor)];
   }
 
-  #read(typed: Ask['input'] | FilledCommand) {
+  #tryParse(typed: Ask['input'] | FilledCommand) {
     const { aliases, registry } = this.#parts;
     try {
       if ('text' in typed) return parseText(typed.text, registry, aliases, '');
@@ -130,4 +146,10 @@ export class Forms {
   }
 }
 
-const isGuest = (option: Option | undefined): boolean => ['ct', 'guest', 'vm'].includes(option?.completes ?? '');
+function withEarlierAnswers(prompt: Prompt, answers: Readonly<Record<string, string>>): Prompt {
+  const fields = prompt.fields.map((field) => {
+    const value = answers[field.name];
+    return value ? { ...field, value } : field;
+  });
+  return { ...prompt, fields };
+}

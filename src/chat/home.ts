@@ -2,23 +2,23 @@ import type { Card } from '../core/card.ts';
 import type { Place, Press } from '../core/chat.ts';
 import type { Records } from '../core/command.ts';
 import type { RequestRecord } from '../core/request.ts';
-import type { Presser } from './buttons.ts';
-import { examine, objections } from './objections.ts';
+import { type Clicker, gatherClickFacts } from './click-facts.ts';
+import { objections } from './objections.ts';
 import type { ChatParts } from './parts.ts';
 
-/** Whole cards; what else waits is in the list. */
-const MOST = 5;
+/** The home tab shows this many requests as whole cards. The others appear in the list below them. */
+const MAX_CARDS = 5;
 
 export interface Waiting {
   readonly cards: readonly Card[];
-  /** Requests that are open and have no card here. */
+  /** How many requests are open and have no card here. */
   readonly others: number;
 }
 
 /** The requests that wait for this person, each with the buttons that would count if they pressed them now. */
 export async function waitingCards(
   actor: Press['actor'],
-  who: Presser,
+  clicker: Clicker,
   place: Place,
   records: Records,
   parts: ChatParts,
@@ -26,28 +26,29 @@ export async function waitingCards(
   const open = await records.requests({ states: ['waiting', 'approved', 'running', 'undoing', 'in-doubt'], limit: 50 });
   const cards: Card[] = [];
   for (const request of open) {
-    if (cards.length === MOST) break;
+    if (cards.length === MAX_CARDS) break;
     if (request.state !== 'waiting') continue;
-    const card = await cardFor(request, { actor, place }, who, parts);
+    const card = await cardWithUsableButtons(request, { actor, place }, clicker, parts);
     if (card) cards.push(card);
   }
   return { cards, others: open.length - cards.length };
 }
 
-async function cardFor(
+/** Resolves undefined if none of the request's buttons would count for this person. */
+async function cardWithUsableButtons(
   request: RequestRecord,
   reader: Pick<Press, 'actor' | 'place'>,
-  who: Presser,
+  clicker: Clicker,
   parts: ChatParts,
 ): Promise<Card | undefined> {
   const card = await parts.messages.cardFor(request, reader.place);
-  const counts = await Promise.all(
+  const wouldCount = await Promise.all(
     (card.actions ?? []).map(async ({ ref }) => {
-      const pressed = await examine({ ...reader, ref }, who, parts);
-      return pressed !== undefined && objections(pressed, parts.people).length === 0;
+      const facts = await gatherClickFacts({ ...reader, ref }, clicker, parts);
+      return facts !== undefined && objections(facts, parts.people).length === 0;
     }),
   );
-  const actions = card.actions?.filter((_, n) => counts[n]);
+  const actions = card.actions?.filter((_, index) => wouldCount[index]);
   if (!actions?.length) return undefined;
   return {
     ...card,

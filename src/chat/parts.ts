@@ -8,7 +8,7 @@ import type { Override } from '../requests/override.ts';
 import type { Planning, PlanningParts } from '../requests/planning.ts';
 import type { Requests } from '../requests/requests.ts';
 
-/** What those who take in commands and clicks share. */
+/** The rest of the bot, as the code that handles commands and clicks needs it. */
 export interface ChatParts extends PlanningParts {
   readonly registry: Registry;
   readonly log: Log;
@@ -21,6 +21,7 @@ export interface ChatParts extends PlanningParts {
   readonly override: Override;
 }
 
+/** What is needed to judge and carry out a click on the button of a request. */
 export type ButtonParts = Pick<
   ChatParts,
   | 'clock'

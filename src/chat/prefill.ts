@@ -6,53 +6,58 @@ import type { ChatParts } from './parts.ts';
 import { viewerOf } from './viewer.ts';
 import { clusterOf } from './which-cluster.ts';
 
-/** Cards further back than this are not what anybody talks about. */
-const CARDS = 100;
+/** Only this many recent cards are searched for a thread, since nobody talks about older ones. */
+const RECENT_CARDS = 100;
 
 /**
- * What nobody has to type into a form: who asks, where people mostly ask for themselves, the guest of the card in whose
- * thread it is, and the channel's cluster. It is only filled in: people see it before they send it.
+ * The values that nobody has to type into a form: the person themselves where people mostly ask for themselves, the
+ * guest of the card in whose thread the form opens, and the channel's cluster. People see them before they send the form.
  */
 export async function prefilled(
   { options }: Command,
   { actor, place }: { readonly actor: Actor; readonly place: Place },
   parts: ChatParts,
 ): Promise<Readonly<Record<string, string>>> {
-  const own = Object.entries(options).filter(([, option]) => option.own);
-  const me = parts.people.currentId(`${actor.platform}:${actor.id}`);
-  const about = 'vmid' in options ? await guestOfThread(place, parts) : undefined;
-  const guest = about && (await ifSeen(about, actor, place, parts));
-  const cluster = CLUSTER_OPTION in options ? clusterOf(place, parts) : undefined;
-  return {
-    ...Object.fromEntries(own.map(([name]) => [name, me])),
-    ...(guest === undefined ? {} : { vmid: String(guest) }),
-    ...(cluster === undefined ? {} : { [CLUSTER_OPTION]: cluster }),
-  };
+  const values: Record<string, string> = {};
+  const personId = parts.people.currentId(`${actor.platform}:${actor.id}`);
+  for (const [name, option] of Object.entries(options)) if (option.own) values[name] = personId;
+  if ('vmid' in options) {
+    const vmid = await visibleVmidOfThread(actor, place, parts);
+    if (vmid !== undefined) values['vmid'] = String(vmid);
+  }
+  if (CLUSTER_OPTION in options) {
+    const cluster = clusterOf(place, parts);
+    if (cluster !== undefined) values[CLUSTER_OPTION] = cluster;
+  }
+  return values;
 }
 
-interface Named {
+interface ThreadGuest {
   readonly cluster: string;
   readonly vmid: number | undefined;
 }
 
-async function ifSeen({ cluster, vmid }: Named, actor: Actor, place: Place, parts: ChatParts) {
-  if (vmid === undefined) return undefined;
+async function visibleVmidOfThread(actor: Actor, place: Place, parts: ChatParts): Promise<number | undefined> {
+  const guest = await guestOfThread(place, parts);
+  if (guest?.vmid === undefined) return undefined;
   const { person } = await parts.people.identify(actor);
-  return (await viewerOf(person, place, parts).sight(cluster)).hides(vmid) ? undefined : vmid;
+  const sight = await viewerOf(person, place, parts).sight(guest.cluster);
+  return sight.hides(guest.vmid) ? undefined : guest.vmid;
 }
 
-/** Of a request's card, or of an alert that is about one guest. */
-async function guestOfThread(place: Place, { incidents, store }: ChatParts): Promise<Named | undefined> {
+/** The guest of the card that began the thread, if that is a request or an alert about one guest. */
+async function guestOfThread(place: Place, { incidents, store }: ChatParts): Promise<ThreadGuest | undefined> {
   const { channel, platform, thread } = place;
   if (thread === undefined) return undefined;
-  const requests = await store.requests({ limit: CARDS });
+  const requests = await store.requests({ limit: RECENT_CARDS });
   const request = requests.find(({ posted }) => posted?.message === thread && posted.channel === channel);
   if (request) return { cluster: request.cluster, vmid: request.plan.target.vmid };
-  for (const incident of await incidents.list({ limit: CARDS })) {
+  for (const incident of await incidents.list({ limit: RECENT_CARDS })) {
     const message = await store.message(messageKey(incident.id, { platform, channel }));
     if (message?.posted?.message !== thread) continue;
     const guests = incidents.guestsOf(incident);
-    return guests.length === 1 ? { cluster: incident.cluster, vmid: guests[0] } : undefined;
+    if (guests.length !== 1) return undefined;
+    return { cluster: incident.cluster, vmid: guests[0] };
   }
   return undefined;
 }

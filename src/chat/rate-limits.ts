@@ -2,33 +2,39 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Config } from '../config/schema.ts';
 import type { Clock } from '../core/clock.ts';
 import { type Failure, failure } from '../core/failure.ts';
+import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 
 export type Takes = 'commands' | 'clicks' | 'completions';
 
-const MINUTE = 60_000;
-/** Within this time changes to one guest are counted, milliseconds. */
-const GUEST_WINDOW = 10 * MINUTE;
-/** Buckets kept; those that are full again say nothing and go first. */
-const KEPT = 5000;
+/** Changes to one guest are counted within this time. */
+const GUEST_WINDOW_MS = toMs(10 * MINUTE);
+/** Beyond this number the oldest buckets are dropped. Those that are full again hold no information and go first. */
+const MAX_BUCKETS = 5000;
 
+/** A token bucket, which refills evenly over its window. */
 interface Bucket {
-  left: number;
-  at: number;
-  /** Refused since `since`. Counted by windows: of a flood that goes on one gets in now and then, and that is no news. */
-  refused: number;
-  since: number;
+  readonly tokens: number;
+  readonly updatedAt: number;
+  /**
+   * Refusals since `windowStartedAt`. A success does not reset them: in a lasting flood one gets through now and then,
+   * and the next refusal is no news.
+   */
+  readonly refusals: number;
+  readonly windowStartedAt: number;
 }
 
-/** Too much at once. Only the first is worth a line in log and audit, and after a while nobody is told any more. */
+/** A refusal because a limit is exceeded. */
 export interface TooMuch {
   readonly failure: Failure;
+  /** Only the first refusal of a window is worth a line in the log and the audit. */
   readonly first: boolean;
+  /** Whether the person gets a reply. After as many refusals as the limit allows uses, they get none. */
   readonly told: boolean;
 }
 
 /**
- * How much one person may ask for: a chat account that was taken over must not slow down those who would stop it. Each
- * person has buckets of their own, one per kind, so that clicks (deny, withdraw) still count where commands have run out.
+ * Limits how much one person may ask for: a stolen chat account must not slow down those who would stop it. Each person
+ * has one bucket for each kind, so that clicks (deny, cancel) still count when their commands have run out.
  */
 export class RateLimits {
   readonly #limits: Config['limits'];
@@ -40,59 +46,69 @@ export class RateLimits {
     this.#clock = clock;
   }
 
-  /** Counts one; says why not when it is one too many. */
+  /** Counts one command, click or completion. Returns the refusal if it is one too many. */
   takes(person: string, kind: Takes): TooMuch | undefined {
-    const most = this.#limits[kind];
-    return this.#take(`${kind} ${person}`, most, MINUTE, (wait) => ({
+    const limit = this.#limits[kind];
+    return this.#take(`${kind} ${person}`, limit, toMs(MINUTE), (wait) => ({
       what: `Too many ${kind} from your account: wait ${wait}`,
-      why: `At most ${most} a minute are taken. This one was not`,
+      why: `At most ${limit} a minute are taken. This one was not`,
       next: 'if it was not you, call an admin now: somebody else uses your account',
     }));
   }
 
-  /** Counts one change that a person asks of a guest. Others may ask the same of it all the while. */
+  /** Counts one change that a person asks of a guest. It does not limit what others ask of that guest. */
   changes(person: string, cluster: string, vmid: number): TooMuch | undefined {
-    const most = this.#limits.changesPerGuest;
-    return this.#take(`guest ${cluster} ${vmid} ${person}`, most, GUEST_WINDOW, (wait) => ({
+    const limit = this.#limits.changesPerGuest;
+    return this.#take(`guest ${cluster} ${vmid} ${person}`, limit, GUEST_WINDOW_MS, (wait) => ({
       what: `Not planned: too many changes to guest ${vmid}, wait ${wait}`,
-      why: `You asked for more than ${most} within ten minutes`,
+      why: `You asked for more than ${limit} within ten minutes`,
       next: 'ask somebody else to check this guest',
     }));
   }
 
   #take(
     key: string,
-    most: number,
-    window: number,
-    says: (wait: string) => Pick<Failure, 'what' | 'why' | 'next'>,
+    limit: number,
+    windowMs: number,
+    describeRefusal: (wait: string) => Pick<Failure, 'what' | 'why' | 'next'>,
   ): TooMuch | undefined {
     const now = this.#clock.now();
-    const old = this.#buckets.get(key) ?? { left: most, at: now, refused: 0, since: now };
-    const left = Math.min(most, old.left + (Math.max(0, now - old.at) * most) / window);
-    const isIn = left >= 1;
-    const isNew = Math.abs(now - old.since) >= window;
-    const refused = (isNew ? 0 : old.refused) + (isIn ? 0 : 1);
-    // Put last, so that the oldest come first.
+    const previous = this.#buckets.get(key) ?? { tokens: limit, updatedAt: now, refusals: 0, windowStartedAt: now };
+    const refill = (Math.max(0, now - previous.updatedAt) * limit) / windowMs;
+    let tokens = Math.min(limit, previous.tokens + refill);
+    let { refusals, windowStartedAt } = previous;
+    if (Math.abs(now - windowStartedAt) >= windowMs) {
+      refusals = 0;
+      windowStartedAt = now;
+    }
+    const isAllowed = tokens >= 1;
+    if (isAllowed) tokens -= 1;
+    else refusals += 1;
+    // Deleting moves the key to the end of the map, so that the oldest buckets come first.
     this.#buckets.delete(key);
-    this.#buckets.set(key, { left: isIn ? left - 1 : left, at: now, refused, since: isNew ? now : old.since });
-    this.#forget(now);
-    if (isIn) return undefined;
-    const seconds = Math.ceil(((1 - left) * window) / most / 1000);
-    return { failure: failure('conflict', says(`${seconds} s`)), first: refused === 1, told: refused <= most };
+    this.#buckets.set(key, { tokens, updatedAt: now, refusals, windowStartedAt });
+    this.#dropOldBuckets(now);
+    if (isAllowed) return undefined;
+    const waitSeconds = Math.ceil(toSeconds(((1 - tokens) * windowMs) / limit));
+    return {
+      failure: failure('conflict', describeRefusal(`${waitSeconds} s`)),
+      first: refusals === 1,
+      told: refusals <= limit,
+    };
   }
 
-  #forget(now: number): void {
-    for (const [key, { at }] of this.#buckets) {
-      if (this.#buckets.size <= KEPT && now - at < GUEST_WINDOW) return;
+  #dropOldBuckets(now: number): void {
+    for (const [key, { updatedAt }] of this.#buckets) {
+      if (this.#buckets.size <= MAX_BUCKETS && now - updatedAt < GUEST_WINDOW_MS) return;
       this.#buckets.delete(key);
     }
   }
 }
 
 /**
- * Lets in one at a time, each in a turn of the event loop of its own. When thirty people press enter at once, all
- * that has arrived is acknowledged before the next command gets to work; without this the last of them would wait
- * for the journal writes of all others, and platforms give an acknowledgement three seconds.
+ * Lets in one caller for each turn of the event loop. When thirty people press enter at once, all that has arrived is
+ * acknowledged before the next command gets to work. Without this, the last of them would wait for the journal writes
+ * of all others, and platforms allow three seconds for an acknowledgement.
  */
 export class Queue {
   #last: Promise<unknown> = Promise.resolve();

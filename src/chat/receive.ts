@@ -31,26 +31,26 @@ import { Forms, type Meant, type MeantCommand } from './forms.ts';
 import { waitingCards } from './home.ts';
 import type { ChatParts } from './parts.ts';
 import { Queue, RateLimits, type Takes } from './rate-limits.ts';
-import { refusalRecord } from './refusals.ts';
+import { deliveryId, refusalRecord } from './refusals.ts';
 import { whichCluster } from './which-cluster.ts';
 
 export interface ChatReceiverParts extends ChatParts {
   readonly notices: Pick<Notices, 'stands'>;
-  /** The button of a selftest stands for no command: who presses it agrees to a row of requests. */
+  /** The button of a selftest stands for no command: the person who presses it agrees to a series of requests. */
   readonly selftests: {
     owns(offer: StoredOffer): boolean;
     pressed(offer: StoredOffer, click: Click, person: Person, doubt: string | undefined): Promise<void>;
   };
 }
 
-/** The one door: every command and every click of every platform comes in here. */
+/** Every command, click and form of every chat platform arrives here. */
 export class ChatReceiver implements Receiver {
   readonly menu: readonly MenuEntry[];
   readonly #parts: ChatReceiverParts;
   readonly #completer: Completer;
   readonly #contexts: Contexts;
   readonly #dispatch: Dispatch;
-  readonly #door = new Queue();
+  readonly #entryQueue = new Queue();
   readonly #limits: RateLimits;
   readonly #forms: Forms;
 
@@ -64,43 +64,52 @@ export class ChatReceiver implements Receiver {
     this.#completer = makeCompleter(parts, this.#contexts);
   }
 
-  /** How often each was asked for since the start, looks included. */
+  /** How often each command was asked for since the start, including those that only read. */
   get commands(): ReadonlyMap<string, number> {
     return this.#dispatch.counts;
   }
 
   async command(ask: Ask): Promise<void> {
     const work = async () => {
-      if (!(await this.#enters('commands', ask))) return;
+      if (!(await this.#admit('commands', ask))) return;
       const root = rootOf(ask.place, this.#parts.config);
       const { person, doubt } = await this.#parts.people.identify(ask.actor);
-      const { parsed, cluster } = await this.#understood(ask, person, root);
-      await this.#dispatch.run({ ask, person, ...(doubt ? { doubt } : {}), parsed, cluster }, root);
+      const { parsed, cluster } = await this.#parseOrAudit(ask, person, root);
+      await this.#dispatch.run({ ask, person, doubt, parsed, cluster }, root);
     };
-    await this.#guarded(ask.reply, work, (failure) => this.#forms.retry(failure, ask.actor, ask.input));
+    await this.#replyToErrors(ask.reply, work, (failure) => this.#forms.retry(failure, ask.actor, ask.input));
   }
 
   async click(click: Click): Promise<void> {
-    let meant: Meant | undefined;
+    let meaning: Meant | undefined;
     const work = async () => {
-      if (!(await this.#enters('clicks', click))) return;
+      if (!(await this.#admit('clicks', click))) return;
       const { person, doubt } = await this.#parts.people.identify(click.actor);
-      meant = await this.#forms.meant(click);
-      if ('command' in meant) return this.#offered(click, meant, person, doubt);
-      const refused = await decideButton({ ...click, ...meant }, { person, doubt }, this.#parts);
+      meaning = await this.#forms.meant(click);
+      if ('command' in meaning) return this.#runButtonCommand(click, meaning, person, doubt);
+      const refused = await decideButton({ ...click, ...meaning }, { person, doubt }, this.#parts);
       if (!refused) return;
-      const actions = this.#forms.retry(refused.failure, click.actor, meant);
-      await click.reply({ ...refused.card, ...(actions.length > 0 ? { actions } : {}), private: true });
+      const actions = this.#forms.retry(refused.failure, click.actor, meaning);
+      await click.reply({ ...withActions(refused.card, actions), private: true });
     };
-    await this.#guarded(click.reply, work, (failure) => (meant ? this.#forms.retry(failure, click.actor, meant) : []));
+    const retryButtons = (failure: Failure) => {
+      if (!meaning) return [];
+      return this.#forms.retry(failure, click.actor, meaning);
+    };
+    await this.#replyToErrors(click.reply, work, retryButtons);
   }
 
-  /** As if the person who pressed had typed the command there: judged for them, and planned for them. */
-  async #offered(click: Click, meant: MeantCommand, person: Person, doubt: string | undefined): Promise<void> {
-    const { clock, clusters, config, notices, registry, selftests } = this.#parts;
+  /** Runs the command of a button as if the person who pressed it had typed it there: it is judged and planned for them. */
+  async #runButtonCommand(
+    click: Click,
+    meaning: MeantCommand,
+    person: Person,
+    doubt: string | undefined,
+  ): Promise<void> {
+    const { config, registry, selftests } = this.#parts;
     const { actor, delivery, place, reply } = click;
-    const { command, offer, options } = meant;
-    if (offer && !(clusters.has(offer.cluster) && (isFreshAnswer(offer, clock.now()) || (await notices.stands(offer)))))
+    const { command, offer, options } = meaning;
+    if (offer && !(await this.#isStillOffered(offer)))
       fail('changed', {
         what: 'Nothing done: this button is outdated',
         why: 'Its message has changed since',
@@ -110,11 +119,14 @@ export class ChatReceiver implements Receiver {
     const root = rootOf(place, config);
     const parsed = parseStructured(command, options, registry, root);
     const ask: Ask = { delivery, actor, place, input: { command, options }, reply };
-    const chosen = this.#cluster(parsed, person, place);
-    await this.#dispatch.run(
-      { ask, person, ...(doubt ? { doubt } : {}), parsed, cluster: chosen, pressed: true },
-      root,
-    );
+    const cluster = this.#chooseCluster(parsed, person, place);
+    await this.#dispatch.run({ ask, person, doubt, parsed, cluster, pressed: true }, root);
+  }
+
+  async #isStillOffered(offer: StoredOffer): Promise<boolean> {
+    const { clock, clusters, notices } = this.#parts;
+    if (!clusters.has(offer.cluster)) return false;
+    return isFreshAnswer(offer, clock.now()) || notices.stands(offer);
   }
 
   prompt(press: Press): Promise<Prompt | undefined> {
@@ -127,10 +139,10 @@ export class ChatReceiver implements Receiver {
 
   async check(filled: Filled): Promise<FieldErrors> {
     try {
-      if (this.#limits.takes(this.#account(filled.actor), 'completions')) return {};
+      if (this.#limits.takes(this.#personIdOf(filled.actor), 'completions')) return {};
       return await this.#forms.check(filled);
     } catch (error) {
-      // Sent as it is, it is answered with what is wrong.
+      // The form is then sent unchecked, and the answer to it says what is wrong.
       if (!(error instanceof Failed)) this.#parts.log.warn({ error: String(error) }, 'a form could not be checked');
       return {};
     }
@@ -138,37 +150,38 @@ export class ChatReceiver implements Receiver {
 
   async complete(query: CompletionQuery): Promise<readonly Choice[]> {
     try {
-      if (this.#limits.takes(this.#account(query.actor), 'completions')) return [];
+      if (this.#limits.takes(this.#personIdOf(query.actor), 'completions')) return [];
       return await this.#completer(query);
     } catch (error) {
-      this.#parts.log.warn(
-        { error: error instanceof Failed ? error.failure : String(error), option: query.option },
-        'suggestions failed',
-      );
+      const cause = error instanceof Failed ? error.failure : String(error);
+      this.#parts.log.warn({ error: cause, option: query.option }, 'suggestions failed');
       return [];
     }
   }
 
+  /** The cards of a person's home tab: the requests that wait for them, their roles, and the help. */
   async home(actor: Actor): Promise<readonly Card[]> {
     if (actor.platform === 'bot') return [];
-    const tooMuch = this.#limits.takes(this.#account(actor), 'completions');
-    if (tooMuch) return [failureCard(tooMuch.failure)];
+    const exceeded = this.#limits.takes(this.#personIdOf(actor), 'completions');
+    if (exceeded) return [failureCard(exceeded.failure)];
     const place: Place = { platform: actor.platform, channel: 'home' };
-    const who = await this.#parts.people.identify(actor);
-    const { person } = who;
+    const identity = await this.#parts.people.identify(actor);
+    const { person } = identity;
     const cards: Card[] = [];
-    const show = async (card: Card) => void cards.push(card);
-    let others = 1;
-    await this.#guarded(show, async () => {
-      const waiting = await waitingCards(actor, who, place, this.#contexts.records(person, place), this.#parts);
+    const addCard = async (card: Card) => void cards.push(card);
+    // If the waiting requests cannot be read, the list is shown in their place.
+    let needsList = true;
+    await this.#replyToErrors(addCard, async () => {
+      const waiting = await waitingCards(actor, identity, place, this.#contexts.records(person, place), this.#parts);
       cards.push(...waiting.cards);
-      others = waiting.others;
+      needsList = waiting.others > 0;
     });
-    const list = others > 0 || cards.length === 0 ? ['approval list'] : [];
-    for (const name of [...list, 'whoami', 'help']) {
+    const commandNames = ['whoami', 'help'];
+    if (needsList || cards.length === 0) commandNames.unshift('approval list');
+    for (const name of commandNames) {
       const command = this.#parts.registry.commands.get(name);
       if (!command || !('answer' in command)) continue;
-      await this.#guarded(show, async () => {
+      await this.#replyToErrors(addCard, async () => {
         const values = checkOptions({ command, options: {} }, '');
         cards.push(await command.answer(values as never, this.#contexts.read(command, person, place, undefined)));
       });
@@ -176,69 +189,67 @@ export class ChatReceiver implements Receiver {
     return cards;
   }
 
-  /** Not too much of one person, and nothing twice: platforms retry and replay. */
-  async #enters(kind: Takes, { actor, delivery, place, reply }: Ask | Click): Promise<boolean> {
+  /** False if the person is over their rate limit, or if this delivery came before: platforms retry and replay. */
+  async #admit(kind: Takes, { actor, delivery, place, reply }: Ask | Click): Promise<boolean> {
     const { clock, log, store } = this.#parts;
-    const account = this.#account(actor);
-    const tooMuch = this.#limits.takes(account, kind);
-    if (!tooMuch) {
-      await this.#door.enter();
-      return store.firstSeen(`${actor.platform}:${delivery}`, clock.now());
+    const account = this.#personIdOf(actor);
+    const id = deliveryId({ actor, delivery });
+    const exceeded = this.#limits.takes(account, kind);
+    if (!exceeded) {
+      await this.#entryQueue.enter();
+      return store.firstSeen(id, clock.now());
     }
-    if (tooMuch.first) {
+    if (exceeded.first) {
       log.warn({ account, kind }, 'one account sends too much; the rest is refused for a moment');
-      const body = { why: tooMuch.failure.why, actor: { ...actor }, place: { ...place } };
-      await store.audit([
-        { at: clock.now(), id: `${actor.platform}:${delivery}`, kind: 'too-much', who: account, body },
-      ]);
+      const body = { why: exceeded.failure.why, actor: { ...actor }, place: { ...place } };
+      await store.audit([{ at: clock.now(), id, kind: 'too-much', who: account, body }]);
     }
-    if (tooMuch.told) await reply(failureCard(tooMuch.failure));
+    if (exceeded.told) await reply(failureCard(exceeded.failure));
     return false;
   }
 
-  /** One person with accounts on several platforms is one; no platform has to be asked for it. */
-  #account(actor: Actor): string {
+  /** A person's accounts on several platforms share one id. Finding it asks no platform. */
+  #personIdOf(actor: Actor): string {
     return this.#parts.people.currentId(`${platformOf(actor)}:${actor.id}`);
   }
 
-  /** Whatever goes wrong ends as a card; what is not an expected failure also goes to the log under a reference. */
-  async #guarded(
+  /** Does the work, and replies with a card to whatever goes wrong in it. */
+  async #replyToErrors(
     reply: Ask['reply'],
     work: () => Promise<void>,
-    retry: (failure: Failure) => readonly Action[] = () => [],
+    retryButtons: (failure: Failure) => readonly Action[] = () => [],
   ): Promise<void> {
     try {
       await work();
     } catch (error) {
       let card: Card;
-      if (error instanceof Failed) {
-        const actions = retry(error.failure);
-        card = { ...failureCard(error.failure), ...(actions.length > 0 ? { actions } : {}) };
-      } else {
-        const reference = newId();
-        this.#parts.log.error(
-          { reference, error: String((error as Error)?.stack ?? error) },
-          'an error in Bascule: a request failed',
-        );
-        card = brokenCard(reference);
-      }
-      await reply(card).catch((failed: unknown) =>
-        this.#parts.log.warn({ error: String(failed) }, 'an answer could not be delivered'),
+      if (error instanceof Failed) card = withActions(failureCard(error.failure), retryButtons(error.failure));
+      else card = brokenCard(this.#logUnexpected(error));
+      await reply(card).catch((replyError: unknown) =>
+        this.#parts.log.warn({ error: String(replyError) }, 'an answer could not be delivered'),
       );
     }
   }
 
-  /** What cannot be read, or is about no cluster, is written down as it was typed. */
-  async #understood(ask: Ask, person: Person, root: string) {
+  /** Returns the reference under which a maintainer finds the error in the log. */
+  #logUnexpected(error: unknown): string {
+    const reference = newId();
+    const stack = String((error as Error)?.stack ?? error);
+    this.#parts.log.error({ reference, error: stack }, 'an error in Bascule: a request failed');
+    return reference;
+  }
+
+  /** A command that cannot be parsed, or whose cluster is not clear, is audited as it was typed. */
+  async #parseOrAudit(ask: Ask, person: Person, root: string) {
     try {
       const parsed = this.#parse(ask, root);
-      return { parsed, cluster: this.#cluster(parsed, person, ask.place) };
+      return { parsed, cluster: this.#chooseCluster(parsed, person, ask.place) };
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       const { clock, store } = this.#parts;
-      const { actor, delivery, input, place } = ask;
+      const { actor, input, place } = ask;
       const body = { typed: { ...input }, actor: { ...actor }, place: { ...place }, failure: { ...error.failure } };
-      const id = `${actor.platform}:${delivery}`;
+      const id = deliveryId(ask);
       await store.audit([refusalRecord({ at: clock.now(), id, kind: 'not-understood', who: person.id, body })]);
       throw error;
     }
@@ -246,17 +257,21 @@ export class ChatReceiver implements Receiver {
 
   #parse(ask: Ask, root: string): Parsed {
     const { registry, aliases } = this.#parts;
-    return 'text' in ask.input
-      ? parseText(ask.input.text, registry, aliases, root)
-      : parseStructured(ask.input.command, ask.input.options, registry, root);
+    if ('text' in ask.input) return parseText(ask.input.text, registry, aliases, root);
+    return parseStructured(ask.input.command, ask.input.options, registry, root);
   }
 
-  #cluster(parsed: Parsed, person: Person, place: Place): string | undefined {
+  #chooseCluster(parsed: Parsed, person: Person, place: Place): string | undefined {
     return whichCluster(parsed, place, this.#parts, () => this.#contexts.clusters(person, place));
   }
 }
 
-/** No schedule comes in by the door, and nobody who comes in is one: an adapter that says so is wrong. */
+function withActions(card: Card, actions: readonly Action[]): Card {
+  if (actions.length === 0) return card;
+  return { ...card, actions };
+}
+
+/** The platform `bot` stands for the bot's own schedules, which never come through a chat. An adapter that claims so is wrong. */
 function platformOf({ platform }: Actor): Platform {
   if (platform !== 'bot') return platform;
   return fail('forbidden', {

@@ -1,46 +1,58 @@
 import type { Card } from '../core/card.ts';
-import type { Click } from '../core/chat.ts';
+import type { Ask, Click } from '../core/chat.ts';
 import type { Person } from '../core/person.ts';
 import type { NewAudit } from '../core/store.ts';
 import { Masker } from '../core/text/mask-secrets.ts';
 import { cut } from '../core/text/untrusted.ts';
 import { failureCard } from '../requests/failures.ts';
-import type { Objection, Pressed } from './objections.ts';
+import type { ClickFacts } from './click-facts.ts';
+import type { Objection } from './objections.ts';
 import type { ButtonParts } from './parts.ts';
 
-/** Characters of each text: what is refused may be anything. */
-const LONGEST = 300;
-const MOST = 50;
+/** What is refused may be anything, so a record keeps only this much of each text, name and list. */
+const MAX_TEXT_LENGTH = 300;
+const MAX_NAME_LENGTH = 80;
+const MAX_ENTRIES = 50;
+
+/** Names one delivery of a command or click among those of all platforms. */
+export const deliveryId = ({ actor, delivery }: Pick<Ask, 'actor' | 'delivery'>): string =>
+  `${actor.platform}:${delivery}`;
 
 /**
- * The record of what was asked and not done: refused, not understood, or impossible. It is bounded, and holds no secret that
- * somebody typed into the wrong place; how many there can be in a minute is up to `limits:` (rate-limits.ts).
+ * The audit record of what was asked and not done: refused, not understood, or impossible. Its size is bounded, and it
+ * holds no secret that somebody typed into the wrong place. `limits:` bounds how many there are a minute (rate-limits.ts).
  */
 export function refusalRecord(entry: NewAudit): NewAudit {
-  return { ...entry, body: bounded(entry.body) as NewAudit['body'] };
+  return { ...entry, body: maskAndShorten(entry.body) as NewAudit['body'] };
 }
 
-function bounded(value: unknown): unknown {
-  if (typeof value === 'string') return cut(new Masker().mask(value.slice(0, 4 * LONGEST)), LONGEST);
-  if (Array.isArray(value)) return value.slice(0, MOST).map(bounded);
+function maskAndShorten(value: unknown): unknown {
+  if (typeof value === 'string') {
+    const masked = new Masker().mask(value.slice(0, 4 * MAX_TEXT_LENGTH));
+    return cut(masked, MAX_TEXT_LENGTH);
+  }
+  if (Array.isArray(value)) return value.slice(0, MAX_ENTRIES).map(maskAndShorten);
   if (value === null || typeof value !== 'object') return value;
-  const entries = Object.entries(value).slice(0, MOST);
-  return Object.fromEntries(entries.map(([name, one]) => [name.slice(0, 80), named(name, one)]));
+  const fields = Object.entries(value).slice(0, MAX_ENTRIES);
+  return Object.fromEntries(
+    fields.map(([name, field]) => [name.slice(0, MAX_NAME_LENGTH), maskAndShortenField(name, field)]),
+  );
 }
 
-/** A name may tell what its value is: `password`. */
-function named(name: string, value: unknown): unknown {
-  if (typeof value !== 'string') return bounded(value);
-  const told = `${name}: ${value}`;
-  const masked = new Masker().mask(told);
-  return bounded(masked === told ? value : masked.slice(name.length + 2));
+/** The masker is shown the name too, since a name such as `password` reveals that its value is a secret. */
+function maskAndShortenField(name: string, value: unknown): unknown {
+  if (typeof value !== 'string') return maskAndShorten(value);
+  const label = `${name}: `;
+  const masked = new Masker().mask(label + value);
+  if (masked === label + value) return maskAndShorten(value);
+  return maskAndShorten(masked.slice(label.length));
 }
 
-/** The one place where clicks are refused: written down where somebody tried what they may not, and shown to them alone. */
+/** Every refused click ends here. It is audited if the person tried what they may not, and the card is for them alone. */
 export async function refuse(
   { actor, delivery, ref }: Click,
   person: Person,
-  pressed: Pressed | undefined,
+  facts: ClickFacts | undefined,
   { details, failure, policies = [], record }: Objection,
   { clock, store }: Pick<ButtonParts, 'clock' | 'store'>,
 ): Promise<Card> {
@@ -48,10 +60,10 @@ export async function refuse(
     await store.audit([
       refusalRecord({
         at: clock.now(),
-        id: pressed?.request.id ?? `${actor.platform}:${delivery}`,
+        id: facts?.request.id ?? deliveryId({ actor, delivery }),
         kind: 'refused',
         who: person.id,
-        body: { button: pressed?.button.verb ?? ref, why: record, policies, actor: { ...actor } },
+        body: { button: facts?.button.verb ?? ref, why: record, policies, actor: { ...actor } },
       }),
     ]);
   return failureCard(failure, details);

@@ -8,46 +8,52 @@ import { inSlices } from '../core/slices.ts';
 import type { KnownGuest } from '../incidents/incidents.ts';
 import type { ChatParts } from './parts.ts';
 
-type Parts = Pick<ChatParts, 'clusters' | 'incidents' | 'judge' | 'planning'>;
+type ViewerParts = Pick<ChatParts, 'clusters' | 'incidents' | 'judge' | 'planning'>;
 
-/** Which guests this person may see here and now. It is for one answer: what it has found out, it keeps. */
-export function viewerOf(person: Person, place: Place, parts: Parts): Viewer {
+/** Says which guests this person may see here and now. It caches what it finds out, so it serves one answer only. */
+export function viewerOf(person: Person, place: Place, parts: ViewerParts): Viewer {
   const { clusters, judge, planning } = parts;
-  const scenes = once((cluster) => planning.scene(person, place, cluster));
-  const sees = (guest: GuestResource) => judge.allows(question(scenes(guest.cluster), 'guest.see', 'read', guest));
-  const guestsOf = once((cluster) => knownGuests(cluster, parts));
-  const byVmid = once(async (cluster) => new Map((await guestsOf(cluster)).map((guest) => [guest.vmid, guest])));
-  const sight = once(async (cluster): Promise<Sight> => {
-    const isSeen = (guest: KnownGuest) => sees(resourceOf(cluster, guest));
-    if (judge.isBlind('guest.see') && isSeen(unknown(0))) return SEES_ALL;
-    const known = await guestsOf(cluster);
-    const others = await inSlices(known, (some) => some.filter((guest) => !isSeen(guest)));
-    const hidden = new Map(others.map(({ vmid, name = '' }) => [vmid, name]));
-    const numbers = await byVmid(cluster);
+  const sceneOf = cachedByCluster((cluster) => planning.scene(person, place, cluster));
+  const maySee = (guest: GuestResource) => judge.allows(question(sceneOf(guest.cluster), 'guest.see', 'read', guest));
+  const guestsOf = cachedByCluster((cluster) => knownGuests(cluster, parts));
+  const guestsByVmid = cachedByCluster(async (cluster) => {
+    const guests = await guestsOf(cluster);
+    return new Map(guests.map((guest) => [guest.vmid, guest]));
+  });
+  const sight = cachedByCluster(async (cluster): Promise<Sight> => {
+    const isVisible = (guest: KnownGuest) => maySee(resourceOf(cluster, guest));
+    if (judge.isBlind('guest.see') && isVisible(unknownGuest(0))) return SEES_ALL;
+    const guests = await guestsOf(cluster);
+    const hiddenGuests = await inSlices(guests, (slice) => slice.filter((guest) => !isVisible(guest)));
+    const hidden = new Map(hiddenGuests.map(({ vmid, name = '' }) => [vmid, name]));
+    const existing = await guestsByVmid(cluster);
     return {
-      isLimited: hidden.size > 0 || !isSeen(unknown(0)),
+      isLimited: hidden.size > 0 || !isVisible(unknownGuest(0)),
       hidden,
-      hides: (vmid) => (numbers.has(vmid) ? hidden.has(vmid) : !isSeen(unknown(vmid))),
+      hides(vmid) {
+        if (existing.has(vmid)) return hidden.has(vmid);
+        return !isVisible(unknownGuest(vmid));
+      },
     };
   });
-  const names = [...clusters.keys()];
+  const clusterNames = [...clusters.keys()];
   return {
     id: person.id,
     get seesAll() {
-      return judge.isBlind('guest.see') && sees(resourceOf(names[0] ?? '', unknown(0)));
+      return judge.isBlind('guest.see') && maySee(resourceOf(clusterNames[0] ?? '', unknownGuest(0)));
     },
     async sees(guest) {
-      if (!sees(guest)) return false;
-      const now = (await byVmid(guest.cluster)).get(guest.vmid);
-      return !now || sees({ ...resourceOf(guest.cluster, now), protected: guest.protected });
+      if (!maySee(guest)) return false;
+      const current = (await guestsByVmid(guest.cluster)).get(guest.vmid);
+      return !current || maySee({ ...resourceOf(guest.cluster, current), protected: guest.protected });
     },
     sight,
-    sights: () => Promise.all(names.map(sight)),
+    sights: () => Promise.all(clusterNames.map(sight)),
   };
 }
 
 /** What monitoring remembers comes first, since alerts must be listed while a cluster does not answer. */
-async function knownGuests(cluster: string, { clusters, incidents }: Parts): Promise<readonly KnownGuest[]> {
+async function knownGuests(cluster: string, { clusters, incidents }: ViewerParts): Promise<readonly KnownGuest[]> {
   const remembered = incidents.knownGuests(cluster);
   if (remembered.length > 0) return remembered;
   try {
@@ -59,16 +65,17 @@ async function knownGuests(cluster: string, { clusters, incidents }: Parts): Pro
 }
 
 /** A guest that is gone is in no pool and has no tag. */
-const unknown = (vmid: number): KnownGuest => ({ vmid, tags: [] });
+const unknownGuest = (vmid: number): KnownGuest => ({ vmid, tags: [] });
 
 function resourceOf(cluster: string, { vmid, name = '', node = '', tags, pool }: KnownGuest): GuestResource {
-  return { type: 'Guest', cluster, vmid, name, node, tags, ...(pool ? { pool } : {}), protected: 'unknown' };
+  const resource: GuestResource = { type: 'Guest', cluster, vmid, name, node, tags, protected: 'unknown' };
+  return pool ? { ...resource, pool } : resource;
 }
 
-function once<T>(make: (cluster: string) => T): (cluster: string) => T {
-  const made = new Map<string, T>();
+function cachedByCluster<T>(compute: (cluster: string) => T): (cluster: string) => T {
+  const cache = new Map<string, T>();
   return (cluster) => {
-    if (!made.has(cluster)) made.set(cluster, make(cluster));
-    return made.get(cluster) as T;
+    if (!cache.has(cluster)) cache.set(cluster, compute(cluster));
+    return cache.get(cluster) as T;
   };
 }

@@ -2,53 +2,74 @@ import type { Parsed } from '../commands/parse.ts';
 import { CLUSTER_OPTION } from '../commands/registry.ts';
 import type { Place } from '../core/chat.ts';
 import { fail } from '../core/failure.ts';
-import { nameOne } from './contexts.ts';
+import type { Resource } from '../core/policy.ts';
 import type { ChatParts } from './parts.ts';
 
-type Clusters = Pick<ChatParts, 'clusters' | 'config'>;
+type ClusterParts = Pick<ChatParts, 'clusters' | 'config'>;
 
 /** The cluster that a channel belongs to. */
-export const clusterOf = ({ channel }: Place, { config }: Pick<Clusters, 'config'>): string | undefined =>
+export const clusterOf = ({ channel }: Place, { config }: Pick<ClusterParts, 'config'>): string | undefined =>
   Object.entries(config.clusters).find(([, entry]) => entry.channels.includes(channel))?.[0];
 
-/** The named cluster, else the channel's, else the only one they see; `seen`: those the asker may know of. */
+/** The name of the bot's cluster, if it has exactly one. */
+export function onlyClusterName(clusters: ChatParts['clusters']): string | undefined {
+  if (clusters.size !== 1) return undefined;
+  return [...clusters.keys()][0];
+}
+
+/** What the policies are asked about: the cluster, or the bot itself for a command that has none. */
+export function clusterOrBot(cluster: string | undefined): Resource {
+  if (cluster === undefined) return { type: 'Bot' };
+  return { type: 'Cluster', cluster };
+}
+
+/** The advice when the cluster is not clear. It names only clusters that the person may see anyway. */
+export function howToNameCluster(visible: readonly string[]): string {
+  if (visible.length === 0) return 'ask an admin for a role; {root}whoami shows yours';
+  return `add cluster:${visible.join(' or cluster:')}`;
+}
+
+/**
+ * The cluster that a command is for: the named one, else the channel's, else the only one that the person may see.
+ * Returns undefined for a command that is for all clusters or needs none, and throws Failed if it is not clear.
+ */
 export function whichCluster(
   parsed: Parsed,
   place: Place,
-  { clusters, config }: Clusters,
-  seen: () => readonly string[],
+  { clusters, config }: ClusterParts,
+  listVisible: () => readonly string[],
 ): string | undefined {
-  const bound = clusterOf(place, { config });
+  const ofChannel = clusterOf(place, { config });
   const named = parsed.options[CLUSTER_OPTION]?.toLowerCase();
   if (named === 'all' && 'turn' in parsed.command) return undefined;
   if (named !== undefined && !clusters.has(named)) {
     fail('not-found', {
       what: `${parsed.command.name} was not run: no cluster ${named}`,
       why: 'The config names no such cluster',
-      next: nameOne(seen()),
+      next: howToNameCluster(listVisible()),
     });
   }
-  if (named !== undefined && bound !== undefined && named !== bound && 'plan' in parsed.command) {
+  if (named !== undefined && ofChannel !== undefined && named !== ofChannel && 'plan' in parsed.command) {
     fail('bad-input', {
       what: `${parsed.command.name} was not run: wrong channel`,
-      why: `This channel belongs to cluster ${bound}, the command names ${named}`,
+      why: `This channel belongs to cluster ${ofChannel}, the command names ${named}`,
       next: `ask in a channel of ${named}`,
     });
   }
-  const chosen = named ?? bound ?? (clusters.size === 1 ? [...clusters.keys()][0] : undefined);
+  const chosen = named ?? ofChannel ?? onlyClusterName(clusters);
   if (chosen !== undefined || parsed.command.needsCluster === false) return chosen;
-  const known = seen();
-  if (isForEvery(parsed) && known.length > 0) return undefined;
-  // Whoever sees one cluster can mean no other.
-  if (known.length === 1) return known[0];
+  const visible = listVisible();
+  if (isForEveryCluster(parsed) && visible.length > 0) return undefined;
+  // A person who sees one cluster can mean no other.
+  if (visible.length === 1) return visible[0];
   return fail('bad-input', {
     what: `${parsed.command.name} was not run: which cluster?`,
     why: 'There are several clusters',
-    next: nameOne(known),
+    next: howToNameCluster(visible),
     parameters: { [CLUSTER_OPTION]: 'Which one? There are several clusters' },
   });
 }
 
-/** With an option it is about one guest, or about more than a line can say. */
-const isForEvery = ({ command, options }: Parsed): boolean =>
+/** A command with an option is about one guest, or asks for more than one line for each cluster can say. */
+const isForEveryCluster = ({ command, options }: Parsed): boolean =>
   'everyCluster' in command && command.everyCluster === true && Object.keys(options).length === 0;

@@ -1,52 +1,65 @@
 import type { Card, CardFile, Table } from '../core/card.ts';
 import { columnsOf, isPlain, visible, visibleBlock } from '../core/text/untrusted.ts';
 
-/** About what Discord shows of one message; Slack takes twice as much. */
-const SHOWN = 3_500;
+/** Discord shows about this many characters of one message, and Slack twice as many. */
+const MAX_SHOWN_LENGTH = 3_500;
 
-/** Long output also comes whole, as a file. Not where only one person may see it: files are for the whole channel. */
+/** Attaches long output as a file too. A private card gets none, since the whole channel can see files. */
 export function withWholeOutput(card: Card, command: string): Card {
   if (card.private || card.files) return card;
   const { code = [], table } = card;
-  const text = [...(table ? [asText(table)] : []), ...code.map(visibleBlock)].join('\n\n');
-  if (text.length <= SHOWN) return card;
+  const blocks = code.map(visibleBlock);
+  if (table) blocks.unshift(tableAsText(table));
+  const text = blocks.join('\n\n');
+  if (text.length <= MAX_SHOWN_LENGTH) return card;
   const file: CardFile = { name: `${command.replaceAll(' ', '-')}.txt`, type: 'text/plain', text: `${text}\n` };
   return { ...card, files: [file] };
 }
 
-const GAP = 2;
+const COLUMN_GAP = 2;
 
 type Row = readonly string[];
 
-/** Columns beside each other, however wide: a file can be scrolled. */
-function asText({ columns, rows }: Table): string {
-  const lines = [columns, ...rows];
-  const writers = columns.map((_, at) => padder(lines, at));
-  const cells = [...columns];
+/** Columns stand beside each other however wide they are, since a file can be scrolled. */
+function tableAsText({ columns, rows }: Table): string {
+  const allRows = [columns, ...rows];
+  const padders = columns.map((_, column) => cellPadder(allRows, column));
   const lineOf = (row: Row) => {
-    for (let at = 0; at < cells.length; at++) cells[at] = writers[at]!(row[at] ?? '');
+    const cells = padders.map((pad, column) => pad(row[column] ?? ''));
     return cells.join('').trimEnd();
   };
-  return lines.map(lineOf).join('\n');
+  return allRows.map(lineOf).join('\n');
 }
 
-/** Gives a cell with blanks up to where the next column begins. Most cells of a long list repeat the one above. */
-function padder(rows: readonly Row[], at: number): (cell: string) => string {
-  let [widest, plain, above] = [0, true, ''];
+/**
+ * Returns a function that pads a cell of this column up to where the next column begins. Most cells of a long list repeat
+ * the one above, and those are neither measured nor padded again.
+ */
+function cellPadder(rows: readonly Row[], column: number): (cell: string) => string {
+  let width = 0;
+  let isAllPlain = true;
+  let cellAbove = '';
   for (const row of rows) {
-    const cell = row[at] ?? '';
-    if (cell === above) continue;
-    above = cell;
-    plain &&= isPlain(cell);
-    widest = Math.max(widest, plain ? cell.length : columnsOf(visible(cell)));
+    const cell = row[column] ?? '';
+    if (cell === cellAbove) continue;
+    cellAbove = cell;
+    isAllPlain &&= isPlain(cell);
+    const cellWidth = isAllPlain ? cell.length : columnsOf(visible(cell));
+    width = Math.max(width, cellWidth);
   }
-  const blanks = ' '.repeat(widest + GAP);
-  let [last, padded] = ['', blanks];
+  const blanks = ' '.repeat(width + COLUMN_GAP);
+  const pad = (cell: string) => {
+    if (isAllPlain) return cell + blanks.slice(cell.length);
+    const shown = visible(cell);
+    return shown + blanks.slice(columnsOf(shown));
+  };
+  let lastCell = '';
+  let lastPadded = blanks;
   return (cell) => {
-    if (cell === last) return padded;
-    last = cell;
-    const shown = plain ? cell : visible(cell);
-    padded = shown + blanks.slice(plain ? shown.length : columnsOf(shown));
-    return padded;
+    if (cell !== lastCell) {
+      lastCell = cell;
+      lastPadded = pad(cell);
+    }
+    return lastPadded;
   };
 }
