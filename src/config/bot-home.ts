@@ -2,17 +2,18 @@ import { hostname, networkInterfaces } from 'node:os';
 import type { BotHome } from '../core/command.ts';
 import type { Config } from './schema.ts';
 
-/** Nothing of the login to its database. */
+/** Says on which machine the bot runs and where it keeps its data. The login to its database is left out. */
 export function botHome({ store, keys }: Pick<Config, 'store' | 'keys'>): BotHome {
-  const places = 'file' in store ? { file: store.file } : { database: databaseOf(store.url) };
-  return { host: hostname(), macs: ownMacs(), keys, ...places };
+  const home = { host: hostname(), macs: ownMacs(), keys };
+  if ('file' in store) return { ...home, file: store.file };
+  return { ...home, database: databaseOf(store.url) };
 }
 
-/** A sandbox may forbid the question, as systemd's RestrictAddressFamilies does. The name is then all there is. */
+/** A sandbox may forbid listing the interfaces, as systemd's RestrictAddressFamilies does. Only the host name is known then. */
 function ownMacs(): readonly string[] {
   try {
-    const cards = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
-    return cards.filter(({ internal }) => !internal).map(({ mac }) => mac.toUpperCase());
+    const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+    return interfaces.filter(({ internal }) => !internal).map(({ mac }) => mac.toUpperCase());
   } catch {
     return [];
   }
@@ -20,5 +21,7 @@ function ownMacs(): readonly string[] {
 
 function databaseOf(url: string): string {
   const parsed = URL.parse(url);
-  return parsed ? `${parsed.searchParams.get('host') ?? parsed.host}${parsed.pathname}` : 'PostgreSQL';
+  if (!parsed) return 'PostgreSQL';
+  const host = parsed.searchParams.get('host') ?? parsed.host;
+  return host + parsed.pathname;
 }

@@ -2,18 +2,18 @@ import { z } from 'zod';
 import { NEWS_KINDS } from '../core/news.ts';
 import { nearest } from '../core/text/nearest.ts';
 
-/** Ids, names and times as people copy or type them, each read into the one form that the bot compares. */
+/** Schemas for ids, names and times as people paste or type them. Each yields the one form that the bot compares. */
 
-/** An id, or the mention or link that holds it. */
-const idIn = (text: string, form: RegExp): string => {
-  const [, mention, link] = form.exec(text.trim()) ?? [];
+/** Takes the id out of a mention or link. Any other text is taken for the id itself. */
+const extractId = (text: string, pattern: RegExp): string => {
+  const [, mention, link] = pattern.exec(text.trim()) ?? [];
   return mention ?? link ?? text.trim();
 };
 
 export const slackMember = z
   .string()
-  .overwrite((text) => idIn(text, /^(?:<@(\w+)(?:\|[^>]*)?>|https:\/\/[^/]+\/team\/(\w+))$/))
-  // Ids begin with U0, names hardly ever go on so.
+  .overwrite((text) => extractId(text, /^(?:<@(\w+)(?:\|[^>]*)?>|https:\/\/[^/]+\/team\/(\w+))$/))
+  // An id in lower case is recognised by its beginning, u0 or w0, which hardly any name has.
   .overwrite((text) => (/^[uw]0[a-z0-9]{8,}$/.test(text) ? text.toUpperCase() : text))
   .regex(
     /^[UW][A-Z0-9]+$/,
@@ -22,13 +22,13 @@ export const slackMember = z
 
 export const discordUser = z
   .string()
-  .overwrite((text) => idIn(text, /^<@!?(\d+)>$/))
+  .overwrite((text) => extractId(text, /^<@!?(\d+)>$/))
   .regex(
     /^\d+$/,
     'must be a user id of 17 to 20 digits, not a name: in Discord, turn on Developer Mode, then Copy User ID',
   );
 
-/** With an @, or the address of the profile or of its keys. */
+/** People may also paste the login with an @, or the address of the profile or of its keys. */
 export const githubLogin = z
   .string()
   .overwrite((text) =>
@@ -41,7 +41,7 @@ export const githubLogin = z
   )
   .regex(/^[A-Za-z0-9][A-Za-z0-9_-]{0,38}$/, 'must be a GitHub login, such as octocat in https://github.com/octocat');
 
-/** What openssl, pvenode and the web interface of Proxmox print; only the pairs count. */
+/** Takes a certificate's fingerprint as openssl, pvenode or Proxmox's web interface print it, and keeps only the pairs. */
 export const fingerprint = z
   .string()
   .overwrite((text) => text.replace(/^.*?(?:fingerprint|sha-?256)"?\s*[=:]\s*/i, '').replaceAll(/[\s"-]/g, ''))
@@ -50,18 +50,18 @@ export const fingerprint = z
     'must be a SHA-256 fingerprint: 32 pairs such as AA:BB:…, without what stands before them',
   );
 
-/** The whole line of ssh-keygen is fine, too. */
+/** People may also paste the whole line that ssh-keygen prints. */
 export const hostKey = z
   .string()
   .overwrite((text) => /SHA256:[A-Za-z0-9+/]{43}(?![A-Za-z0-9+/])/.exec(text)?.[0] ?? text)
   .regex(/^SHA256:[A-Za-z0-9+/]{43}$/, 'must be a fingerprint as ssh-keygen -lf prints it, SHA256:…');
 
-const TIME = "must be a time of day such as 22:00, with a colon and in quotes: '22:00'";
+const TIME_OF_DAY_MESSAGE = "must be a time of day such as 22:00, with a colon and in quotes: '22:00'";
 
 export const timeOfDay = z
-  .string({ error: ({ input }) => (input === undefined ? undefined : TIME) })
+  .string({ error: ({ input }) => (input === undefined ? undefined : TIME_OF_DAY_MESSAGE) })
   .overwrite((text) => text.trim().replace(/^(\d:)/, '0$1'))
-  .regex(/^([01]?\d|2[0-3]):[0-5]\d$/, TIME);
+  .regex(/^([01]?\d|2[0-3]):[0-5]\d$/, TIME_OF_DAY_MESSAGE);
 
 /** Proxmox knows no difference between `Prod` and `prod`. */
 export const tags = z.array(
@@ -71,29 +71,33 @@ export const tags = z.array(
     .overwrite((tag) => tag.trim().toLowerCase()),
 );
 
-const isKind = (text: string): boolean =>
-  NEWS_KINDS.some((kind) => (text.endsWith('*') ? kind.startsWith(text.slice(0, -1)) : kind === text));
-
-/** `backup` stands for all kinds that begin so. */
-export function wholeKind(text: string): string {
-  const small = text.trim().toLowerCase();
-  return !isKind(small) && isKind(`${small}-*`) ? `${small}-*` : small;
+function isKind(text: string): boolean {
+  if (text.endsWith('*')) return NEWS_KINDS.some((kind) => kind.startsWith(text.slice(0, -1)));
+  return NEWS_KINDS.some((kind) => kind === text);
 }
 
-const FAMILIES = [...new Set(NEWS_KINDS.map((kind) => kind.split('-', 1)[0]!))];
+/** Expands a prefix such as `backup` to `backup-*`, which stands for all kinds that begin with it. */
+export function wholeKind(text: string): string {
+  const lowerCase = text.trim().toLowerCase();
+  const asPrefix = `${lowerCase}-*`;
+  if (!isKind(lowerCase) && isKind(asPrefix)) return asPrefix;
+  return lowerCase;
+}
 
-/** Names the kind that was probably meant, without a word of what was typed. */
-function noSuchKind(text: string): string {
-  const small = text.toLowerCase().replace(/[-*]+$/, '');
-  const near = nearest(small, NEWS_KINDS) ?? nearest(small, FAMILIES);
-  const meant = near && (isKind(near) ? near : `${near}-*`);
-  return meant
-    ? `there is no such kind of alert, did you mean ${meant}?`
-    : 'there is no such kind of alert: write for example backup-failed, or backup-* for all about backups';
+const KIND_PREFIXES = [...new Set(NEWS_KINDS.map((kind) => kind.replace(/-.*/, '')))];
+
+/** Names the kind that was probably meant, without repeating what was typed. */
+function describeUnknownKind(text: string): string {
+  const lowerCase = text.toLowerCase().replace(/[-*]+$/, '');
+  const near = nearest(lowerCase, NEWS_KINDS) ?? nearest(lowerCase, KIND_PREFIXES);
+  if (!near)
+    return 'there is no such kind of alert: write for example backup-failed, or backup-* for all about backups';
+  const suggestion = isKind(near) ? near : `${near}-*`;
+  return `there is no such kind of alert, did you mean ${suggestion}?`;
 }
 
 export const alertKind = z
   .string()
   .overwrite(wholeKind)
   .regex(/^[a-z][a-z-]*\*?$/, { error: 'must be a kind such as backup-failed, or backup-*', abort: true })
-  .refine(isKind, { error: ({ input }) => noSuchKind(String(input)) });
+  .refine(isKind, { error: ({ input }) => describeUnknownKind(String(input)) });

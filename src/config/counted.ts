@@ -8,33 +8,40 @@ import { issueText } from './issues.ts';
 
 type Unit = 'GiB' | 'MiB' | '%' | 'h';
 
-/** For editors, which know no more of it than this. */
-const FORM = String.raw`^\s*\d+([.]\d+)?\s*[A-Za-z%]*\s*$`;
+/** The JSON Schema gives editors this pattern, which is all that they can check. */
+const EDITOR_PATTERN = String.raw`^\s*\d+([.]\d+)?\s*[A-Za-z%]*\s*$`;
 
 const EXAMPLES: Readonly<Record<Unit, string>> = { GiB: '8 or 8G', MiB: '2048 or 2G', '%': '90', h: '1 or 90min' };
 
-/** The number in this unit, or what is wrong with the text. */
-function read(text: string, unit: Unit): number | string {
-  const bare = /^\s*\d+(?:\.\d+)?\s*$/.test(unit === '%' ? text.replace('%', '') : text);
-  if (bare) return Number.parseFloat(text);
+/** Returns the number in this unit, or a text that says what is wrong. */
+function readInUnit(text: string, unit: Unit): number | string {
+  const digits = unit === '%' ? text.replace('%', '') : text;
+  const isPlainNumber = /^\s*\d+(?:\.\d+)?\s*$/.test(digits);
+  if (isPlainNumber) return Number.parseFloat(text);
   if (unit === '%') return 'is not a percentage';
-  if (unit === 'h') return (readConfigDuration(text, 'minutes') ?? Number.NaN) / HOUR || 'is not a number of hours';
+  if (unit === 'h') {
+    const seconds = readConfigDuration(text, 'minutes');
+    return seconds ? seconds / HOUR : 'is not a number of hours';
+  }
   const size = readSize(text, unit);
   return 'value' in size ? size.value : size.problem;
 }
 
-/** `rule`: what the number must be. */
+/** A setting that is a number in `unit`, or a text with a unit of its own. Either must satisfy `rule`. */
 export function counted(unit: Unit, rule: z.ZodNumber) {
-  const written = z
+  const withUnit = z
     .string()
-    .meta({ pattern: FORM })
+    .meta({ pattern: EDITOR_PATTERN })
     .transform((text, context) => {
-      const value = read(text, unit);
-      const checked = typeof value === 'number' ? rule.safeParse(value, { error: issueText }) : undefined;
-      if (checked?.success) return checked.data;
-      const problems = checked ? checked.error.issues : [{ message: `${value}: write for example ${EXAMPLES[unit]}` }];
-      for (const { message } of problems) context.addIssue({ code: 'custom', message, input: text });
-      return z.NEVER;
+      const refuse = (messages: readonly string[]) => {
+        for (const message of messages) context.addIssue({ code: 'custom', message, input: text });
+        return z.NEVER;
+      };
+      const value = readInUnit(text, unit);
+      if (typeof value === 'string') return refuse([`${value}: write for example ${EXAMPLES[unit]}`]);
+      const checked = rule.safeParse(value, { error: issueText });
+      if (!checked.success) return refuse(checked.error.issues.map(({ message }) => message));
+      return checked.data;
     });
-  return z.union([rule.meta({ 'x-unit': unit }), written]);
+  return z.union([rule.meta({ 'x-unit': unit }), withUnit]);
 }

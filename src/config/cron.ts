@@ -1,24 +1,27 @@
 import { Cron } from 'croner';
 import { DateTime } from 'luxon';
 
-/** Every hour, whatever the day. */
+/** Matches a pattern that is due in every hour of every day. */
 const HOURLY = /^\S+ \* \* \* \*$/;
 
 /**
- * When a cron pattern of five fields is due next, in a zone, epoch milliseconds. Croner only counts here; its timers are
- * never started, since deadlines are rows. A time of day that the clocks skip in spring comes right after the gap, and
- * one that comes twice in autumn comes once. What is due every hour counts hours and not clocks: croner would leave out
- * the second 2:15 of autumn, and with it an hour (measured with croner 10.0.1).
+ * Returns when a cron pattern of five fields is due next in a zone, in epoch milliseconds. Croner only calculates here:
+ * its timers are never started, since deadlines are rows in the store.
+ *
+ * A time of day that the clocks skip in spring is due right after the gap, and one that comes twice in autumn is due
+ * once. An hourly pattern uses a fixed offset instead of the zone: croner would leave out the second 2:15 in autumn, and
+ * with it an hour (measured with croner 10.0.1).
  */
 export function nextDue(pattern: string, zone: string, now: number): number {
   const { offset } = DateTime.fromMillis(now, { zone });
-  const where = zone === 'UTC' || HOURLY.test(pattern.trim()) ? { utcOffset: offset } : { timezone: zone };
-  const next = new Cron(pattern, { mode: '5-part', ...where }).nextRun(new Date(now));
+  const usesFixedOffset = zone === 'UTC' || HOURLY.test(pattern.trim());
+  const zoneOption = usesFixedOffset ? { utcOffset: offset } : { timezone: zone };
+  const next = new Cron(pattern, { mode: '5-part', ...zoneOption }).nextRun(new Date(now));
   if (!next) throw new Error('it is never due');
   return next.getTime();
 }
 
-/** Why a pattern cannot be used; undefined for a good one. */
+/** Says why a pattern cannot be used, or returns undefined if it can. */
 export function badPattern(pattern: string, zone: string): string | undefined {
   try {
     nextDue(pattern, zone, Date.UTC(2026, 0, 1));

@@ -2,34 +2,38 @@ import { accessSync, constants, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileProblem } from '../core/text/file-problem.ts';
 import { decodeText } from './decode.ts';
+import { UNAVAILABLE_SECRET_PREFIX } from './schema-secret.ts';
 import { openSecret, REFERENCE } from './secret-files.ts';
 
-/** Stands for a secret that is not at hand; long enough for each. */
-const ELSEWHERE = 'not-at-hand-at-this-terminal';
+/** It stands in for a secret that cannot be read here, and is long enough for every setting's minimum. */
+const UNAVAILABLE_SECRET = `${UNAVAILABLE_SECRET_PREFIX}-at-this-terminal`;
 
-/** How shells, Compose and GitHub write a variable; the bot would take it for the value itself. */
-const FOREIGN = /\$\{(?!\s*(?:env|file)\s*:)([^}]*)\}|^\$([A-Z][A-Z0-9_]{2,})$/i;
+/** Shells, Compose and GitHub write a variable like this. The bot would take it for the value itself. */
+const SHELL_VARIABLE = /\$\{(?!\s*(?:env|file)\s*:)([^}]*)\}|^\$([A-Z][A-Z0-9_]{2,})$/i;
 
 /**
- * Puts the values behind `${env:NAME}` and `${file:/path}` into a text, and adds each to `secrets`. What it puts in is not
- * read again. Throws Error with the reason in words.
+ * Replaces `${env:NAME}` and `${file:/path}` in a text by their values, and adds each value to `secrets`. References
+ * inside those values are not replaced. Throws an Error whose message is meant for people.
  */
 export function fillSecrets(
   text: string,
   folder: string,
   env: NodeJS.ProcessEnv,
   secrets: string[],
-  mayLack: boolean,
+  mayBeUnavailable: boolean,
 ): string {
-  const [whole, braced, bare] = FOREIGN.exec(text) ?? [];
+  const [whole, braced, bare] = SHELL_VARIABLE.exec(text) ?? [];
   if (whole !== undefined) {
-    // Whatever else stands there may be the secret itself.
-    const name = [braced, bare].find((one) => /^[A-Z][A-Z0-9_]*$/.test(one ?? '')) ?? 'NAME';
+    // Only what looks like a variable's name is repeated, since anything else may be the secret itself.
+    const name = [braced, bare].find((candidate) => /^[A-Z][A-Z0-9_]*$/.test(candidate ?? '')) ?? 'NAME';
     throw new Error(`this is the text itself, not a variable: write \${env:${name}}, in quotes inside { } or [ ]`);
   }
   return text.replace(REFERENCE, (_all, kind: string, name: string) => {
     const isVariable = kind.toLowerCase() === 'env';
-    if (mayLack && !(isVariable ? env[name] : canRead(resolve(folder, name)))) return ELSEWHERE;
+    if (mayBeUnavailable) {
+      const isAvailable = isVariable ? Boolean(env[name]) : canRead(resolve(folder, name));
+      if (!isAvailable) return UNAVAILABLE_SECRET;
+    }
     const value = isVariable ? fromEnvironment(name, env) : fromFile(name, folder);
     if (value !== '') secrets.push(value);
     return value;
@@ -46,7 +50,7 @@ function canRead(path: string): boolean {
 }
 
 function fromEnvironment(name: string, env: NodeJS.ProcessEnv): string {
-  // A file written on Windows leaves a carriage return at the end of each, `docker run --env-file` the quotes.
+  // A file written on Windows leaves a carriage return at the end of each value, and `docker run --env-file` leaves the quotes.
   const value = env[name]?.trim().replace(/^(["'])(.*)\1$/s, '$2');
   if (!value) throw new Error(`the environment has no ${name}`);
   return value;
@@ -58,11 +62,11 @@ function fromFile(name: string, folder: string): string {
   try {
     text = decodeText(readFileSync(path)).trim();
   } catch (error) {
-    throw (error as NodeJS.ErrnoException).code?.startsWith('E')
-      ? new Error(fileProblem(name, error))
-      : new Error(`${name} ${(error as Error).message}`);
+    const isSystemError = (error as NodeJS.ErrnoException).code?.startsWith('E');
+    if (isSystemError) throw new Error(fileProblem(name, error));
+    throw new Error(`${name} ${(error as Error).message}`);
   }
-  const open = openSecret(path);
-  if (open) throw new Error(open);
+  const problem = openSecret(path);
+  if (problem) throw new Error(problem);
   return text;
 }

@@ -1,10 +1,12 @@
 import type { z } from 'zod';
 
-/** Zod's own words for it; a schema may have better ones. */
-const NO_FORM = 'Invalid input';
+/** Turns zod's issues into words for the person who wrote the config. */
+
+/** Zod says this when no form of a union fits, unless the schema has a better message. */
+const DEFAULT_UNION_MESSAGE = 'Invalid input';
 
 /** What a setting must be, by the type that zod expects. */
-const KINDS: Readonly<Record<string, string>> = {
+const TYPE_NAMES: Readonly<Record<string, string>> = {
   string: 'text',
   number: 'a number',
   int: 'a whole number',
@@ -15,41 +17,47 @@ const KINDS: Readonly<Record<string, string>> = {
   record: 'a block of settings',
 };
 
-/** What is counted where a setting is too short or too long; a number is compared itself. */
-const UNITS: Readonly<Record<string, string>> = { string: 'characters', array: 'entries' };
+/** What is counted when a setting is too short or too long. A number has no entry, since its value is compared. */
+const LENGTH_UNITS: Readonly<Record<string, string>> = { string: 'characters', array: 'entries' };
 
-/** A key with nothing behind its colon. */
-const noValue = (input: unknown): string => (input === null ? 'has no value: remove the line, or write one. It ' : '');
+/** YAML reads a key with nothing after its colon as null. */
+function emptyValueHint(input: unknown): string {
+  return input === null ? 'has no value: remove the line, or write one. It ' : '';
+}
 
-/** Says what is wrong with a setting; undefined where zod's own words or those of the schema serve. */
+/** Says what is wrong with a setting. Returns undefined where the message of zod or of the schema is good enough. */
 export function issueText(issue: z.core.$ZodRawIssue): string | undefined {
   if (issue.code === 'invalid_type') {
     if (issue.input === undefined) return 'is missing';
-    return `${noValue(issue.input)}must be ${KINDS[issue.expected] ?? issue.expected}`;
+    return `${emptyValueHint(issue.input)}must be ${TYPE_NAMES[issue.expected] ?? issue.expected}`;
   }
   if (issue.code === 'invalid_value')
-    return `${noValue(issue.input)}must be one of ${issue.values.map(String).join(', ')}`;
-  const counted = UNITS[String((issue as { origin?: unknown }).origin)];
+    return `${emptyValueHint(issue.input)}must be one of ${issue.values.map(String).join(', ')}`;
+  const unit = LENGTH_UNITS[String((issue as { origin?: unknown }).origin)];
   if (issue.code === 'too_small') {
-    if (counted && issue.minimum === 1) return 'must not be empty';
-    return counted ? `must have at least ${issue.minimum} ${counted}` : `must be ${issue.minimum} or more`;
+    if (!unit) return `must be ${issue.minimum} or more`;
+    if (issue.minimum === 1) return 'must not be empty';
+    return `must have at least ${issue.minimum} ${unit}`;
   }
-  if (issue.code === 'too_big')
-    return counted ? `must have at most ${issue.maximum} ${counted}` : `must be ${issue.maximum} or less`;
+  if (issue.code === 'too_big') {
+    if (!unit) return `must be ${issue.maximum} or less`;
+    return `must have at most ${issue.maximum} ${unit}`;
+  }
   if (issue.code === 'invalid_format' && issue.format === 'url')
     return 'must be an address such as https://example.org';
   return undefined;
 }
 
-/** Of a setting that may have one of several forms: what is wrong with the form that comes closest. */
+/** For a setting that may have one of several forms, returns the issues of the form that comes closest. */
 export function closestForm(issue: z.core.$ZodIssue): readonly z.core.$ZodIssue[] {
-  if (issue.code !== 'invalid_union' || issue.message !== NO_FORM) return [issue];
+  if (issue.code !== 'invalid_union' || issue.message !== DEFAULT_UNION_MESSAGE) return [issue];
   const [closest] = [...issue.errors].sort(
-    (one, other) => Number(isOtherType(one)) - Number(isOtherType(other)) || one.length - other.length,
+    (a, b) => Number(hasWrongType(a)) - Number(hasWrongType(b)) || a.length - b.length,
   );
-  return closest?.flatMap((one) => closestForm({ ...one, path: [...issue.path, ...one.path] })) ?? [issue];
+  if (!closest) return [issue];
+  return closest.flatMap((inner) => closestForm({ ...inner, path: [...issue.path, ...inner.path] }));
 }
 
-/** A text where this form is a number, for example. */
-const isOtherType = ([first]: readonly z.core.$ZodIssue[]): boolean =>
+/** The value is of another type altogether, for example a text where this form is a number. */
+const hasWrongType = ([first]: readonly z.core.$ZodIssue[]): boolean =>
   first?.code === 'invalid_type' && first.path.length === 0;

@@ -1,44 +1,39 @@
 import { resolve } from 'node:path';
 import type { ClusterConfig, Config } from './schema.ts';
 
-/** Relative paths start at the folder of the config. */
+/** Makes every path in the config absolute. Relative ones start at the folder of the config. */
 export function withPaths(config: Config, folder: string): Config {
-  const path = (p: string) => resolve(folder, p);
-  const { anchor } = config.audit;
   return {
     ...config,
-    github: { ...config.github, ...(config.github.ca ? { ca: path(config.github.ca) } : {}) },
-    policy: { ...config.policy, ...(config.policy.directory ? { directory: path(config.policy.directory) } : {}) },
-    store: 'file' in config.store ? { file: path(config.store.file) } : config.store,
-    keys: path(config.keys),
-    audit: { anchor: { ...anchor, ...(anchor.file ? { file: path(anchor.file) } : {}) } },
-    pbs: Object.fromEntries(
-      Object.entries(config.pbs).map(([name, entry]) => [
-        name,
-        { ...entry, ...(entry.ca ? { ca: path(entry.ca) } : {}) },
-      ]),
-    ),
-    clusters: Object.fromEntries(
-      Object.entries(config.clusters).map(([name, entry]) => [
-        name,
-        {
-          ...entry,
-          ...(entry.ca ? { ca: path(entry.ca) } : {}),
-          systems: withAuthority(entry.systems, folder),
-          house: {
-            ...entry.house,
-            ...(entry.house.proxy
-              ? { proxy: { ...entry.house.proxy, template: path(entry.house.proxy.template) } }
-              : {}),
-            scripts: Object.fromEntries(Object.entries(entry.house.scripts).map(([key, file]) => [key, path(file)])),
-          },
-        },
-      ]),
-    ),
+    github: resolveSetting(config.github, 'ca', folder),
+    policy: resolveSetting(config.policy, 'directory', folder),
+    store: 'file' in config.store ? { file: resolve(folder, config.store.file) } : config.store,
+    keys: resolve(folder, config.keys),
+    audit: { anchor: resolveSetting(config.audit.anchor, 'file', folder) },
+    pbs: mapValues(config.pbs, (server) => resolveSetting(server, 'ca', folder)),
+    clusters: mapValues(config.clusters, (cluster) => resolveClusterPaths(cluster, folder)),
   };
 }
 
-function withAuthority(systems: ClusterConfig['systems'], folder: string): ClusterConfig['systems'] {
-  const { kubernetes } = systems;
-  return kubernetes?.ca ? { ...systems, kubernetes: { ...kubernetes, ca: resolve(folder, kubernetes.ca) } } : systems;
+function resolveClusterPaths(cluster: ClusterConfig, folder: string): ClusterConfig {
+  const systems = { ...cluster.systems };
+  if (systems.kubernetes) systems.kubernetes = resolveSetting(systems.kubernetes, 'ca', folder);
+  const house = { ...cluster.house, scripts: mapValues(cluster.house.scripts, (path) => resolve(folder, path)) };
+  if (house.proxy) house.proxy = { ...house.proxy, template: resolve(folder, house.proxy.template) };
+  return { ...resolveSetting(cluster, 'ca', folder), systems, house };
+}
+
+/** An optional path that is not set stays as it is. */
+function resolveSetting<Key extends string, Block extends Partial<Record<Key, string>>>(
+  block: Block,
+  key: Key,
+  folder: string,
+): Block {
+  const path = block[key];
+  if (!path) return block;
+  return { ...block, [key]: resolve(folder, path) };
+}
+
+function mapValues<T>(record: Readonly<Record<string, T>>, change: (value: T) => T): Record<string, T> {
+  return Object.fromEntries(Object.entries(record).map(([name, value]) => [name, change(value)]));
 }

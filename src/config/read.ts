@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Document, isMap, isPair, LineCounter, parseDocument, visit } from 'yaml';
-import { Failed, failure } from '../core/failure.ts';
+import { fail } from '../core/failure.ts';
 import { fileProblem } from '../core/text/file-problem.ts';
 import { crossCheck } from './cross-check.ts';
 import { decodeText } from './decode.ts';
@@ -17,37 +17,35 @@ import { refuseOpen, refuseOpenParts } from './secret-files.ts';
 import { yamlProblems } from './yaml-problems.ts';
 
 /**
- * Which secrets must be at hand. At a terminal those of a service are not: systemd reads them from files of root, and
- * takes them away again when it stops.
+ * Which secrets must be readable. At a terminal those of a service are not: systemd reads them from files that only root
+ * can read, and removes them again when the service stops.
  */
 export type Needed = 'all' | 'of the store' | 'none';
 
 export interface ConfigRead {
   readonly config: Config;
-  /** The file as it was written, its secrets not filled in. */
+  /** The file as it was written, before its secrets were filled in. */
   readonly written: unknown;
-  /** What is valid and probably not meant so, each with its line. */
+  /** Settings that are valid but probably not what was meant, each with its position. */
   readonly remarks: readonly string[];
 }
 
-/** Reads the file. Throws Failed with the line and column of everything wrong. */
+/** Reads the file. Throws Failed with the line and column of everything problems. */
 export function readConfig(file: string, env: NodeJS.ProcessEnv = process.env, needed: Needed = 'all'): Config {
   return examineConfig(file, env, needed).config;
 }
 
-/** The same for whoever shows the remarks, too. */
+/** Like {@link readConfig}, for callers that also show the remarks. */
 export function examineConfig(file: string, env: NodeJS.ProcessEnv = process.env, needed: Needed = 'all'): ConfigRead {
-  const text = textOf(file);
+  const text = readConfigText(file);
   const read = examineText(text, file, withEnvFile(file, text, env), needed);
   refuseOpen(file, text, env);
   refuseOpenParts(read.config, env);
   return read;
 }
 
-function textOf(file: string): string {
-  const refuse = (why: string, next: string): never => {
-    throw new Failed(failure('bad-input', { what: 'The config was not read', why, next }));
-  };
+function readConfigText(file: string): string {
+  const refuse = (why: string, next: string) => fail('bad-input', { what: 'The config was not read', why, next });
   let bytes: Buffer;
   try {
     bytes = readFileSync(file);
@@ -73,60 +71,73 @@ export function examineText(source: string, file: string, env: NodeJS.ProcessEnv
   const text = withPlainLines(source);
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, uniqueKeys: true, logLevel: 'error' });
-  const at = (offset: number | undefined) => {
+  const positionOf = (offset: number | undefined) => {
     const { line, col } = lines.linePos(offset ?? 0);
     return `${file}:${line}:${col}`;
   };
-  const wrong = yamlProblems(document, text).map(({ offset, says }) => `${at(offset)}: ${says}`);
+  const problems = yamlProblems(document, text).map(({ offset, says }) => `${positionOf(offset)}: ${says}`);
   if (env['NODE_TLS_REJECT_UNAUTHORIZED'] === '0')
-    wrong.push(
+    problems.push(
       'the environment: NODE_TLS_REJECT_UNAUTHORIZED=0 turns off the check of every certificate; remove it, and name self-signed ones with fingerprints: or ca:',
     );
-  const written = wrong.length > 0 ? undefined : plain(document, file);
+  const written = problems.length > 0 ? undefined : toPlainValue(document, file);
   if (needed === 'none' && isMap(document.contents)) document.delete('store');
-  const secrets = fillIn(document, (says, offset) => wrong.push(`${at(offset)}: ${says}`), { file, env, needed });
-  if (wrong.length > 0) throw badConfig(wrong, secrets);
+  const secrets = fillDocumentSecrets(
+    document,
+    (problem, offset) => problems.push(`${positionOf(offset)}: ${problem}`),
+    { file, env, needed },
+  );
+  if (problems.length > 0) throw badConfig(problems, secrets);
   if (written === null) throw badConfig([`${file}: is empty; bascule.example.yaml shows what stands in it`], []);
-  const result = configSchema.safeParse(withSmallLetters(plain(document, file)), { error: issueText, jitless: true });
-  if (!result.success)
+  const result = configSchema.safeParse(withSmallLetters(toPlainValue(document, file)), {
+    error: issueText,
+    jitless: true,
+  });
+  if (!result.success) {
+    const issues = result.error.issues.flatMap(closestForm);
     throw badConfig(
-      result.error.issues.flatMap(closestForm).flatMap((issue) => explain(issue, document, at)),
+      issues.flatMap((issue) => explain(issue, document, positionOf)),
       secrets,
     );
+  }
   const config = withPaths(result.data, dirname(file));
-  // Each begins with the path of what it is about.
-  const placed = (line: string) => `${at(offsetOf(document.contents, line.split(':', 1)[0]!.split('.')))}: ${line}`;
-  const semantic = crossCheck(config);
-  if (semantic.length > 0) throw badConfig(semantic.map(placed), secrets);
-  return { config, written, remarks: remarksOn(written, config).map(placed) };
+  const withPosition = (line: string) => {
+    // Conflicts and remarks begin with the path of their setting, up to the first colon.
+    const path = line.replace(/:.*/s, '').split('.');
+    return `${positionOf(offsetOf(document.contents, path))}: ${line}`;
+  };
+  const conflicts = crossCheck(config);
+  if (conflicts.length > 0) throw badConfig(conflicts.map(withPosition), secrets);
+  return { config, written, remarks: remarksOn(written, config).map(withPosition) };
 }
 
-/** Phones and web pages put blanks that do not break, and some editors end lines with a carriage return alone. */
+/** Phones and web pages insert non-breaking spaces, and some editors end lines with a carriage return alone. */
 export const withPlainLines = (text: string): string =>
   text.replaceAll(/[\u00a0\u2007\u202f]/g, ' ').replaceAll(/\r(?!\n)/g, '\n');
 
-interface Surroundings {
+interface SecretSources {
   readonly file: string;
   readonly env: NodeJS.ProcessEnv;
   readonly needed: Needed;
 }
 
 /** Fills in the secrets of a document, and returns their values. */
-function fillIn(
+function fillDocumentSecrets(
   document: Document,
-  refuse: (says: string, offset: number | undefined) => void,
-  { file, env, needed }: Surroundings,
+  report: (problem: string, offset: number | undefined) => void,
+  { file, env, needed }: SecretSources,
 ): readonly string[] {
   const secrets: string[] = [];
   visit(document, {
     Scalar(key, node, path) {
-      // A secret as a key would be named by whoever finds the key unknown.
+      // Keys are not filled in, since the error about an unknown key would print the secret.
       if (key === 'key' || typeof node.value !== 'string') return;
       try {
-        const mayLack = needed !== 'all' && !path.some((above) => isPair(above) && String(above.key) === 'store');
-        node.value = fillSecrets(node.value, dirname(file), env, secrets, mayLack);
+        const isOfStore = path.some((parent) => isPair(parent) && String(parent.key) === 'store');
+        const mayBeUnavailable = needed !== 'all' && !isOfStore;
+        node.value = fillSecrets(node.value, dirname(file), env, secrets, mayBeUnavailable);
       } catch (error) {
-        refuse((error as Error).message, node.range?.[0]);
+        report((error as Error).message, node.range?.[0]);
       }
     },
   });
@@ -134,7 +145,7 @@ function fillIn(
 }
 
 /** Throws Failed for aliases of aliases that would fill the memory. */
-function plain(document: Document, file: string): unknown {
+function toPlainValue(document: Document, file: string): unknown {
   try {
     return document.toJS();
   } catch (error) {

@@ -1,16 +1,18 @@
 import { IANAZone } from 'luxon';
 import { z } from 'zod';
 import type { Platform } from '../core/platforms.ts';
+import { DAY, HOUR, MINUTE, WEEK } from '../core/time-units.ts';
 import { alertKind, fingerprint, hostKey, tags, timeOfDay } from './copied.ts';
 import { counted } from './counted.ts';
 import { duration, longDuration, period } from './durations.ts';
 import { secret } from './schema-secret.ts';
 import { systems } from './schema-systems.ts';
 
-/** What the config says of one cluster (`clusters:`), and the kinds of values that other settings share. */
+/** The settings of one entry of `clusters:`, and the kinds of values that other settings share with them. */
+
 export const names = z.array(z.string().min(1));
 
-const ctRules = z
+const containerDefaults = z
   .strictObject({
     range: z
       .tuple([z.int().min(100), z.int().min(100)])
@@ -59,7 +61,7 @@ const hostKeys = z
 const port = z.int().min(1).max(65535).default(22).describe('SSH port.');
 const account = z.string().regex(/^[a-z_][a-z0-9_-]{0,31}$/, 'must be an account name');
 
-const machine = z.strictObject({ host: z.string().describe('Name or address.'), port, hostKeys });
+const sshHost = z.strictObject({ host: z.string().describe('Name or address.'), port, hostKeys });
 
 const shell = z
   .strictObject({
@@ -67,10 +69,10 @@ const shell = z
     key: secret('Private key, for example ${file:id_ed25519}.').optional(),
     agent: z.string().optional().describe('Socket of an SSH agent, instead of key.'),
     nodes: z
-      .record(z.string(), machine)
+      .record(z.string(), sshHost)
       .describe('The nodes, by their names in Proxmox. The bot connects only to these, and to copyHosts.'),
     copyHosts: z
-      .record(z.string().regex(/^[A-Za-z0-9][\w.-]*$/, 'must be letters, digits, dots and dashes'), machine)
+      .record(z.string().regex(/^[A-Za-z0-9][\w.-]*$/, 'must be letters, digits, dots and dashes'), sshHost)
       .optional()
       .describe(
         'Machines outside the cluster that hold ZFS copies of its guests, by name. They need the node program.',
@@ -85,7 +87,7 @@ const shell = z
     'SSH access to the nodes, for what the API cannot do: access for people, files from snapshots. Everything else works without it.',
   );
 
-const access = z
+const sshAccess = z
   .strictObject({
     lease: duration('How long SSH access lasts if nobody says otherwise.').prefault('8h'),
     longest: longDuration('The longest time that anybody may ask for.').prefault('90d'),
@@ -139,9 +141,9 @@ const proxy = z
   .describe('The reverse proxy for web sites. Without it, none can be published.');
 
 /** Platform ids of people to mention, as {@link Card.mentions} has them. */
-const mentioned = z.array(z.string().regex(/^([UWS][A-Z0-9]{4,}|here|(role:)?\d{17,20})$/, 'must be a platform id'));
+const mentionIds = z.array(z.string().regex(/^([UWS][A-Z0-9]{4,}|here|(role:)?\d{17,20})$/, 'must be a platform id'));
 
-/** A channel is written as `PLATFORM: ID`. A new platform also joins the unions of these, and the pattern of `mentioned`. */
+/** A channel is written as `PLATFORM: ID`. A new platform must also be added to each union of these, and to the pattern of `mentionIds`. */
 export const channelOn = {
   slack: { slack: z.string().describe('Slack channel id (C…).') },
   discord: { discord: z.string().describe('Discord channel id.') },
@@ -162,7 +164,7 @@ const approvals = z
     escalate: duration('After this long without an answer, the request is also shown where alerts go.').prefault(
       '30min',
     ),
-    escalateTo: mentioned
+    escalateTo: mentionIds
       .default([])
       .describe('Who is mentioned then. Slack: U…, S… (group) or here. Discord: a user id or role:ID.'),
   })
@@ -181,7 +183,7 @@ const alertRule = {
     .describe('Only these kinds of alerts, for example backup-*. Empty: all.'),
   tags: tags.meta({ 'x-empty': 'all' }).default([]).describe('Only guests with one of these tags.'),
   pools: names.meta({ 'x-empty': 'all' }).default([]).describe('Only guests of these pools.'),
-  mentions: mentioned
+  mentions: mentionIds
     .default([])
     .describe('Who is mentioned. Slack: U…, S… (group) or here. Discord: a user id or role:ID.'),
   quiet: z
@@ -207,18 +209,16 @@ const monitoringRules = z
       'How often HA, nodes and tasks are checked. At most 20s: otherwise a failover looks like a planned move.',
       20,
     ).prefault('10s'),
-    resources: period('How often guests and storages are checked.', 600).prefault('30s'),
+    resources: period('How often guests and storages are checked.', 10 * MINUTE).prefault('30s'),
     replication: period(
       'How often replication jobs are checked on each node. The more often, the better the bot knows what a failover lost.',
-      600,
+      10 * MINUTE,
     ).prefault('1min'),
-    health: period('How often ZFS pools and services are checked.', 86_400).prefault('15min'),
-    systems: period('How often Ceph, SAN, network, VPN, shares and Kubernetes are checked.', 3600).prefault('1min'),
-    links: period('How often Corosync links are checked. This needs shell:.', 86_400).prefault('5min'),
-    backups: period('How often backup jobs and backups are checked.', 86_400).prefault('1h'),
-    slow: period('How often certificates, updates and the SMART values of drives are checked.', 7 * 86_400).prefault(
-      '1d',
-    ),
+    health: period('How often ZFS pools and services are checked.', DAY).prefault('15min'),
+    systems: period('How often Ceph, SAN, network, VPN, shares and Kubernetes are checked.', HOUR).prefault('1min'),
+    links: period('How often Corosync links are checked. This needs shell:.', DAY).prefault('5min'),
+    backups: period('How often backup jobs and backups are checked.', DAY).prefault('1h'),
+    slow: period('How often certificates, updates and the SMART values of drives are checked.', WEEK).prefault('1d'),
     storageFull: counted('%', z.int().min(50).max(99))
       .prefault(90)
       .describe('From this percentage on, a storage counts as full.'),
@@ -238,7 +238,7 @@ const monitoringRules = z
     replicationFailing: duration('The bot posts when a replication has failed for this long.').prefault('15min'),
     systemsFailing: period(
       'The bot posts when a bond leg, a tunnel, a share or the like has failed for this long. At most 5min.',
-      300,
+      5 * MINUTE,
     ).prefault('5min'),
     blind: duration('The bot posts when the cluster has not answered for this long.').prefault('2min'),
     hookSecret: secret('Password for webhooks of this cluster, at least 16 characters. Without it, they are refused.')
@@ -247,18 +247,18 @@ const monitoringRules = z
   })
   .describe('What is monitored how often, and when the bot posts.');
 
-const rule = (about: string) => z.boolean().default(true).describe(about);
+const houseRule = (description: string) => z.boolean().default(true).describe(description);
 
 const houseRules = z
   .strictObject({
-    onboot: rule('Running guests start when their node boots, or HA starts them.'),
-    protection: rule('Guests are protected against removal.'),
-    swap: rule('Containers have the swap of house.ct.swap.'),
-    address: rule('Containers have the address of house.ct.address.'),
-    replication: rule('Guests with disks on ZFS are replicated, where house.ct.replicateTo names nodes.'),
-    backup: rule('Guests are in a backup job.'),
-    rootLogin: rule('Only the other nodes can log in to a node as root. The bot needs SSH access to see it.'),
-    sudo: rule('People who may use sudo on a node log in with a key, not with a password.'),
+    onboot: houseRule('Running guests start when their node boots, or HA starts them.'),
+    protection: houseRule('Guests are protected against removal.'),
+    swap: houseRule('Containers have the swap of house.ct.swap.'),
+    address: houseRule('Containers have the address of house.ct.address.'),
+    replication: houseRule('Guests with disks on ZFS are replicated, where house.ct.replicateTo names nodes.'),
+    backup: houseRule('Guests are in a backup job.'),
+    rootLogin: houseRule('Only the other nodes can log in to a node as root. The bot needs SSH access to see it.'),
+    sudo: houseRule('People who may use sudo on a node log in with a key, not with a password.'),
   })
   .describe('Which house rules are checked.');
 
@@ -317,9 +317,9 @@ export const cluster = z
     shell: shell.optional(),
     house: z
       .strictObject({
-        ct: ctRules.prefault({}),
+        ct: containerDefaults.prefault({}),
         rules: houseRules.prefault({}),
-        ssh: access.prefault({}),
+        ssh: sshAccess.prefault({}),
         scripts: z
           .record(
             z.string().regex(/^[a-z0-9][a-z0-9._-]{0,31}$/, 'must be small letters, digits, dots and dashes'),

@@ -7,7 +7,7 @@ import { counted } from './counted.ts';
 import { longDuration } from './durations.ts';
 import { secret } from './schema-secret.ts';
 
-const word = z.string().trim().min(1);
+const nonEmptyText = z.string().trim().min(1);
 
 const kubernetes = z
   .strictObject({
@@ -19,7 +19,7 @@ const kubernetes = z
       (token) => /^[\x21-\x7e]{16,}$/.test(token),
       'must have at least 16 characters, and no blanks or line breaks',
     ),
-    ca: word.optional().describe('Path of the certificate of its CA. Without it: the CAs of this machine.'),
+    ca: nonEmptyText.optional().describe('Path of the certificate of its CA. Without it: the CAs of this machine.'),
     namespaces: z
       .array(z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'must be lower-case letters, digits and dashes'))
       .min(1)
@@ -39,7 +39,7 @@ const backups = z
             /^(etc|etc-pve|etcd|store|(ceph|key)(\/.+)?)$/,
             'must be etc, etc-pve, etcd, store, ceph, ceph/POOL, key or key/STORAGE',
           ),
-        word.max(200),
+        nonEmptyText.max(200),
       )
       .default({})
       .describe(
@@ -56,10 +56,10 @@ const backups = z
 const serviceRule = z
   .strictObject({
     guests: z
-      .array(z.union([z.int().min(100), word]))
+      .array(z.union([z.int().min(100), nonEmptyText]))
       .default([])
       .describe('Containers by number or name.'),
-    tags: z.array(word.toLowerCase()).default([]).describe('All containers with one of these tags.'),
+    tags: z.array(nonEmptyText.toLowerCase()).default([]).describe('All containers with one of these tags.'),
     units: z
       .array(z.string().regex(UNIT_NAME, 'must be the name of one unit, such as nginx or postgresql@15-main'))
       .min(1)
@@ -76,7 +76,7 @@ const tagSettings = z.strictObject({
   ).optional(),
 });
 
-const webAddress = word
+const webAddress = nonEmptyText
   .refine((address) => !/[@?#]/.test(address), {
     error: 'must be without a user, a password, ? and #: a site that asks for a login counts as up',
     abort: true,
@@ -95,14 +95,14 @@ const web = z
       }),
     ]),
   )
-  .refine((all) => Object.keys(all).length <= 200, 'must not name more than 200 addresses')
+  .refine((addresses) => Object.keys(addresses).length <= 200, 'must not name more than 200 addresses')
   .describe('Sites and ports that the bot asks itself, by name. Those of house.proxy are found without this.');
 
-/** `systems:` of a cluster: only what the bot cannot find by itself. */
+/** The block `systems:` of a cluster. It holds only what the bot cannot find by itself. */
 export const systems = z
   .strictObject({
     ignore: z
-      .array(word)
+      .array(nonEmptyText)
       .default([])
       .describe(
         'What is gone or wanted so: a system such as vpn, or a key that its card names, such as network/ovh1/bond0.',
@@ -112,15 +112,15 @@ export const systems = z
       .default({})
       .describe('Exceptions for guests, by tag. A tag such as ignore-space needs no entry.'),
     peers: z
-      .record(word, word)
+      .record(nonEmptyText, nonEmptyText)
       .default({})
       .describe('Names of VPN peers, by their WireGuard public key or OpenVPN common name.'),
     mustAnswer: z
       .record(
-        word,
-        word.refine((address) => isIP(address) !== 0, 'must be an IP address, without a name or a /mask'),
+        nonEmptyText,
+        nonEmptyText.refine((address) => isIP(address) !== 0, 'must be an IP address, without a name or a /mask'),
       )
-      .refine((all) => Object.keys(all).length <= 16, 'must not name more than 16 addresses')
+      .refine((addresses) => Object.keys(addresses).length <= 16, 'must not name more than 16 addresses')
       .default({})
       .describe('Addresses that every node must reach by ping, by name: a switch, the SAN, another site.'),
     web: web.default({}),

@@ -1,15 +1,17 @@
 import { z } from 'zod';
 import type { ChatService, GroupsSetting, Platform } from '../core/platforms.ts';
+import { HOUR, WEEK } from '../core/time-units.ts';
 import { discordUser, fingerprint, githubLogin, slackMember } from './copied.ts';
 import { counted } from './counted.ts';
 import { duration, period } from './durations.ts';
 import { channelOn, cluster, names } from './schema-cluster.ts';
-import { secret } from './schema-secret.ts';
+import { secret, UNAVAILABLE_SECRET_PREFIX } from './schema-secret.ts';
 
 /**
- * One YAML file, read once at start. This schema is the single source of the defaults, the settings reference
- * (docs/settings.md) and the JSON Schema for editors. Unknown keys are errors.
+ * The config is one YAML file, which is read once at the start. This schema is the single source of the defaults, the
+ * settings reference (docs/settings.md) and the JSON Schema for editors. Unknown keys are errors.
  */
+
 const pbs = z
   .strictObject({
     cluster: z.string().describe('The cluster whose backups it stores. Its alerts go where those of the cluster go.'),
@@ -20,7 +22,7 @@ const pbs = z
       .optional()
       .describe('SHA-256 fingerprint of its certificate, as its dashboard shows it.'),
     ca: z.string().optional().describe('Path of the certificate of a private CA, instead of fingerprints.'),
-    every: period('How often its tasks and datastores are checked.', 3600).prefault('1min'),
+    every: period('How often its tasks and datastores are checked.', HOUR).prefault('1min'),
     hookSecret: secret('Password for its webhooks, at least 16 characters. Without it, they are refused.')
       .refine((value) => value.length >= 16, 'must have at least 16 characters')
       .optional(),
@@ -29,22 +31,25 @@ const pbs = z
 
 const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|\[?::1\]?)$/;
 
-/** Where secrets or people's keys go: nobody may be in between. */
-const api = z
+/** Secrets or people's keys go to this address, so nobody may be able to listen in. */
+const secureUrl = z
   .url({ protocol: /^https?$/ })
   .refine((text) => text.startsWith('https:') || !URL.canParse(text) || LOOPBACK.test(new URL(text).hostname), {
     message: 'must be https://, since keys and tokens go there',
   });
 
-/** As the driver reads it: what stands behind the ? wins over what stands before, and the last of two. */
-function isItself(postgres: string): boolean {
-  const text = postgres.replace('@/', '@localhost/');
+/**
+ * Whether no other server can pass for this database: it is on this machine, or its certificate is verified. The URL is
+ * read as the driver reads it: parameters override what stands before the ?, and the last of two equal ones counts.
+ */
+function isVerifiedOrLocalDatabase(url: string): boolean {
+  const text = url.replace('@/', '@localhost/');
   if (!URL.canParse(text)) return false;
   const { hostname, pathname, protocol, searchParams } = new URL(text);
-  // It never takes TLS there.
+  // The driver never uses TLS on a socket.
   if (protocol === 'socket:') return pathname.startsWith('/');
-  const asked = Object.fromEntries(searchParams) as Record<string, string | undefined>;
-  const { host = hostname.replace(/^%2f/i, '/'), ssl, sslmode } = asked;
+  const parameters = Object.fromEntries(searchParams) as Record<string, string | undefined>;
+  const { host = hostname.replace(/^%2f/i, '/'), ssl, sslmode } = parameters;
   if (sslmode === 'verify-full') return true;
   return (LOOPBACK.test(host) || host.startsWith('/')) && sslmode !== 'no-verify' && ssl !== 'no-verify';
 }
@@ -67,13 +72,13 @@ const slack = z
       .regex(/^\/[a-z0-9_-]{1,31}$/)
       .default('/pve')
       .describe('Slash command that people type before every command.'),
-    apiUrl: api.default('https://slack.com/api/').describe('Address of the Slack API, if you use a proxy.'),
+    apiUrl: secureUrl.default('https://slack.com/api/').describe('Address of the Slack API, if you use a proxy.'),
   })
   .refine(
-    ({ appToken, signingSecret, listen }) =>
-      appToken === undefined
-        ? signingSecret !== undefined && listen !== undefined
-        : signingSecret === undefined && listen === undefined,
+    ({ appToken, signingSecret, listen }) => {
+      if (appToken === undefined) return signingSecret !== undefined && listen !== undefined;
+      return signingSecret === undefined && listen === undefined;
+    },
     { message: 'give appToken (Socket Mode), or signingSecret and listen (HTTP), not both' },
   );
 
@@ -83,19 +88,20 @@ const discord = z.strictObject({
     .string()
     .regex(/^\d{17,20}$/, 'must be a server id of 17 to 20 digits')
     .describe('Id of your Discord server, in quotes.'),
-  apiUrl: api.default('https://discord.com/api').describe('Address of the Discord API, if you use a proxy.'),
+  apiUrl: secureUrl.default('https://discord.com/api').describe('Address of the Discord API, if you use a proxy.'),
 });
 
-/** What is not at hand at this terminal is not judged. */
-const isPrivate = (url: string): boolean =>
-  url.startsWith('not-at-hand') ||
-  (URL.canParse(url) &&
-    (url.startsWith('https:') || (url.startsWith('http:') && LOOPBACK.test(new URL(url).hostname))));
+function isHttpsOrLoopback(url: string): boolean {
+  // A secret that this terminal cannot read is not judged.
+  if (url.startsWith(UNAVAILABLE_SECRET_PREFIX)) return true;
+  if (!URL.canParse(url)) return false;
+  return url.startsWith('https:') || (url.startsWith('http:') && LOOPBACK.test(new URL(url).hostname));
+}
 
 const pager = z
   .strictObject({
     url: secret('Address of the service, https://…. It gets a POST with JSON for each alert.').refine(
-      isPrivate,
+      isHttpsOrLoopback,
       'must be an address that begins with https://',
     ),
     severity: z
@@ -131,7 +137,7 @@ const anchor = z
       .describe('A channel in which anchors are posted.'),
     every: period(
       'How often anchors are written while there are new records. Also when the bot stops, and in the file after each decision.',
-      7 * 86_400,
+      WEEK,
     ).prefault('1h'),
   })
   .describe(
@@ -179,10 +185,10 @@ export const configSchema = z.strictObject({
     ),
   github: z
     .strictObject({
-      apiUrl: api
+      apiUrl: secureUrl
         .default('https://api.github.com')
         .describe('Address of the GitHub API. GitHub Enterprise: https://HOST/api/v3'),
-      webUrl: api.optional().describe('Address that serves LOGIN.keys. Default: the one that belongs to apiUrl.'),
+      webUrl: secureUrl.optional().describe('Address that serves LOGIN.keys. Default: the one that belongs to apiUrl.'),
       token: secret('Any GitHub token. It needs no rights, but with one GitHub allows more requests.').optional(),
       ca: z.string().optional().describe('Path of the certificate of a private CA, for GitHub Enterprise.'),
     })
@@ -265,10 +271,13 @@ export const configSchema = z.strictObject({
       [
         z.strictObject({ file: z.string() }),
         z.strictObject({
-          url: secret('PostgreSQL URL, with ?sslmode=verify-full unless it is on this machine.').refine(isItself, {
-            message:
-              'must end in ?sslmode=verify-full (and &sslrootcert=FILE for a CA of your own) unless it is on this machine; in another container of this machine: share the folder of its socket and end in ?host=/var/run/postgresql',
-          }),
+          url: secret('PostgreSQL URL, with ?sslmode=verify-full unless it is on this machine.').refine(
+            isVerifiedOrLocalDatabase,
+            {
+              message:
+                'must end in ?sslmode=verify-full (and &sslrootcert=FILE for a CA of your own) unless it is on this machine; in another container of this machine: share the folder of its socket and end in ?host=/var/run/postgresql',
+            },
+          ),
         }),
       ],
       {

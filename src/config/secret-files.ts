@@ -6,15 +6,18 @@ import { fileProblem } from '../core/text/file-problem.ts';
 import { valuesIn } from './outline.ts';
 import type { Config } from './schema.ts';
 
-/** Where Docker, Podman and Kubernetes put secrets, readable for all: "all" is one container there. */
-const FOR_ONE_CONTAINER = /^(?:\/var)?\/run\/secrets\//;
+/** Refuses a config, and the files that it names, if other accounts of this machine could read or change too much. */
 
-/** What Podman sets for every container, and our image for the others. */
-const CONTAINERS: readonly (string | undefined)[] = ['docker', 'oci', 'podman'];
+/** Docker, Podman and Kubernetes put secrets here and make them readable for all, but "all" is one container there. */
+const CONTAINER_SECRETS_FOLDER = /^(?:\/var)?\/run\/secrets\//;
 
-/** What stands for a secret in the config: where it comes from, and its name there. */
+/** Values of the variable `container`. Podman sets it in every container, and our image sets it for the other runtimes. */
+const CONTAINER_RUNTIMES: readonly (string | undefined)[] = ['docker', 'oci', 'podman'];
+
+/** Matches `${env:NAME}` and `${file:/path}` in the config, and captures the source of the secret and its name there. */
 export const REFERENCE = /\$\{\s*(env|file)\s*:\s*([^}]+?)\s*\}/gi;
 
+// These are the permission bits for other accounts.
 const READ = 0o4;
 const WRITE = 0o2;
 const ENTER = 0o1;
@@ -22,29 +25,35 @@ const ENTER = 0o1;
 const STICKY = 0o1000;
 
 /**
- * Where every account of this machine may do that to a file: the file itself, or a folder where they could put another
- * in its place. Undefined too when they cannot get there through the folders above.
+ * The path that lets every account of this machine read or write a file: the file itself, or a folder in which they could
+ * replace it. Returns undefined if there is none, or if they cannot get there through the folders above.
  */
-function openAt(path: string, to: typeof READ | typeof WRITE, env: NodeJS.ProcessEnv = {}): string | undefined {
-  // Windows has no such bits.
-  if (process.getuid === undefined || FOR_ONE_CONTAINER.test(path)) return undefined;
+function pathOpenToAll(
+  path: string,
+  access: typeof READ | typeof WRITE,
+  env: NodeJS.ProcessEnv = {},
+): string | undefined {
+  // Windows has no permission bits.
+  if (process.getuid === undefined || CONTAINER_SECRETS_FOLDER.test(path)) return undefined;
   const file = realpathSync(path);
-  let open = (statSync(file).mode & to) === 0 || isClosed(file, env) ? undefined : file;
+  let openPath: string | undefined;
+  if ((statSync(file).mode & access) !== 0 && !onlyLooksOpen(file, env)) openPath = file;
   for (let folder = dirname(file); ; folder = dirname(folder)) {
     const { mode } = statSync(folder);
-    if ((mode & ENTER) === 0) open = undefined;
-    else if (to === WRITE && (mode & (WRITE | STICKY)) === WRITE && !isClosed(folder, env)) open ??= folder;
-    if (folder === dirname(folder)) return open;
+    const allowsReplacing = (mode & (WRITE | STICKY)) === WRITE;
+    if ((mode & ENTER) === 0) openPath = undefined;
+    else if (access === WRITE && allowsReplacing && !onlyLooksOpen(folder, env)) openPath ??= folder;
+    if (folder === dirname(folder)) return openPath;
   }
 }
 
 /**
- * A folder that only looks open to all: a volume in a container, where there is nobody else, or a read-only mount such as
+ * Some folders only look open to all: a volume in a container, where there is nobody else, or a read-only mount such as
  * a ConfigMap of Kubernetes.
  */
-function isClosed(path: string, env: NodeJS.ProcessEnv): boolean {
+function onlyLooksOpen(path: string, env: NodeJS.ProcessEnv): boolean {
   if (!statSync(path).isDirectory()) return false;
-  if (CONTAINERS.includes(env['container'])) return true;
+  if (CONTAINER_RUNTIMES.includes(env['container'])) return true;
   try {
     accessSync(path, constants.W_OK);
     return false;
@@ -55,10 +64,11 @@ function isClosed(path: string, env: NodeJS.ProcessEnv): boolean {
 
 /** Why a file must not be used for a secret, or undefined. */
 export function openSecret(path: string): string | undefined {
-  return openAt(path, READ) ? `every account of this machine can read ${path}: chmod 600 it` : undefined;
+  if (!pathOpenToAll(path, READ)) return undefined;
+  return `every account of this machine can read ${path}: chmod 600 it`;
 }
 
-/** A certificate authority of the config. Throws Failed for what is none. */
+/** Reads the certificate of a CA that the config names. Throws Failed if the file holds none. */
 export function readAuthority(path: string): string {
   const refuse = (why: string) =>
     fail('bad-input', {
@@ -68,7 +78,8 @@ export function readAuthority(path: string): string {
     });
   try {
     const text = readFileSync(path, 'utf8');
-    return text.includes('-----BEGIN CERTIFICATE-----') ? text : refuse(`${path} holds no certificate`);
+    if (!text.includes('-----BEGIN CERTIFICATE-----')) return refuse(`${path} holds no certificate`);
+    return text;
   } catch (error) {
     if (error instanceof Failed) throw error;
     return refuse(fileProblem(path, error));
@@ -79,27 +90,24 @@ export function readAuthority(path: string): string {
 export function refuseOpen(file: string, text: string, env: NodeJS.ProcessEnv): void {
   const refuse = (why: string, remedy = `chmod 600 ${file}`) =>
     fail('bad-input', { what: 'The config was refused', why, next: remedy });
-  const open = openAt(file, WRITE, env);
-  if (open) refuse(`every account of this machine can write ${open}, and so become admin`, `chmod o-w ${open}`);
-  if (!openAt(file, READ)) return;
-  const [first] = written(parse(text, { logLevel: 'silent' }));
-  if (first) refuse(`every account of this machine can read ${file}, and ${first} is written in it`);
+  const writable = pathOpenToAll(file, WRITE, env);
+  if (writable)
+    refuse(`every account of this machine can write ${writable}, and so become admin`, `chmod o-w ${writable}`);
+  if (!pathOpenToAll(file, READ)) return;
+  const [setting] = settingsWithInlineSecrets(parse(text, { logLevel: 'silent' }));
+  if (setting) refuse(`every account of this machine can read ${file}, and ${setting} is written in it`);
 }
 
-/** The same for the files it names: what runs in containers, what permits, and whom the bot takes for a node. */
-export function refuseOpenParts({ clusters, github, pbs, policy }: Config, env: NodeJS.ProcessEnv): void {
-  const { directory } = policy;
-  const rules = directory !== undefined && existsSync(directory) ? readdirSync(directory) : [];
-  const parts = [
-    ...Object.values(clusters).flatMap(({ ca, house }) => [ca, house.proxy?.template, ...Object.values(house.scripts)]),
-    ...Object.values(clusters).map(({ systems }) => systems.kubernetes?.ca),
-    ...[...Object.values(pbs), github].map(({ ca }) => ca),
-    directory,
-    ...rules.filter((name) => name.endsWith('.cedar')).map((name) => join(directory ?? '', name)),
-  ];
-  const open = parts.flatMap((path) => (path !== undefined && existsSync(path) && openAt(path, WRITE, env)) || []);
-  if (open.length === 0) return;
-  const paths = [...new Set(open)];
+/** Throws Failed when others on this machine could change the scripts, templates, policies or CAs that the config names. */
+export function refuseOpenParts(config: Config, env: NodeJS.ProcessEnv): void {
+  const writable = new Set<string>();
+  for (const path of pathsNamedIn(config)) {
+    if (!existsSync(path)) continue;
+    const openPath = pathOpenToAll(path, WRITE, env);
+    if (openPath) writable.add(openPath);
+  }
+  if (writable.size === 0) return;
+  const paths = [...writable];
   fail('bad-input', {
     what: 'The config was refused',
     why: paths.map((path) => `every account of this machine can write ${path}`).join('\n'),
@@ -107,8 +115,23 @@ export function refuseOpenParts({ clusters, github, pbs, policy }: Config, env: 
   });
 }
 
-/** Names of the secrets that stand in the file itself instead of `${env:…}` or `${file:…}`. */
-const written = (config: unknown): string[] =>
+function pathsNamedIn({ clusters, github, pbs, policy }: Config): readonly string[] {
+  const { directory } = policy;
+  const paths = [
+    ...Object.values(clusters).flatMap(({ ca, house }) => [ca, house.proxy?.template, ...Object.values(house.scripts)]),
+    ...Object.values(clusters).map(({ systems }) => systems.kubernetes?.ca),
+    ...[...Object.values(pbs), github].map(({ ca }) => ca),
+    directory,
+  ];
+  if (directory !== undefined && existsSync(directory)) {
+    const policyFiles = readdirSync(directory).filter((name) => name.endsWith('.cedar'));
+    paths.push(...policyFiles.map((name) => join(directory, name)));
+  }
+  return paths.filter((path) => path !== undefined);
+}
+
+/** The settings whose secret stands in the file itself, instead of `${env:…}` or `${file:…}`. */
+const settingsWithInlineSecrets = (config: unknown): string[] =>
   valuesIn(config)
     .filter(({ value, setting }) => setting.writeOnly && typeof value === 'string')
     .filter(({ value }) => String(value).replace(REFERENCE, '') !== '')

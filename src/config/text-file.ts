@@ -8,16 +8,17 @@ export interface TextFile {
   readonly sha256: string;
 }
 
-/** A text file that a program on a node gets. Throws Error with the reason in words. */
-export function readTextFile(path: string, kind: string, largest: number): TextFile {
+/** Reads a script or template that is sent to the node program. Throws an Error whose message is meant for people. */
+export function readTextFile(path: string, kind: string, maxBytes: number): TextFile {
   let bytes: Buffer;
   try {
     if (!statSync(path).isFile()) throw new Error(`${path} is not a file`);
     bytes = readFileSync(path);
   } catch (error) {
-    throw (error as NodeJS.ErrnoException).code ? new Error(fileProblem(path, error)) : error;
+    if ((error as NodeJS.ErrnoException).code) throw new Error(fileProblem(path, error));
+    throw error;
   }
-  if (bytes.length > largest) throw new Error(`${path} has ${bytes.length} bytes; a ${kind} may have ${largest}`);
+  if (bytes.length > maxBytes) throw new Error(`${path} has ${bytes.length} bytes; a ${kind} may have ${maxBytes}`);
   if (bytes.length === 0) throw new Error(`${path} is empty`);
   let text: string;
   try {
@@ -29,5 +30,8 @@ export function readTextFile(path: string, kind: string, largest: number): TextF
   return { text, sha256: createHash('sha256').update(text).digest('hex') };
 }
 
-/** No container runs what Windows saves: it looks for a program called `sh` and a carriage return. */
-const withLinuxLineEnds = (text: string): string => (/^[^\n]*\r\n/.test(text) ? text.replaceAll('\r\n', '\n') : text);
+/** A script with Windows line ends does not run: Linux looks for a program whose name is `sh` and a carriage return. */
+function withLinuxLineEnds(text: string): string {
+  const isFromWindows = /^[^\n]*\r\n/.test(text);
+  return isFromWindows ? text.replaceAll('\r\n', '\n') : text;
+}
