@@ -31,14 +31,14 @@ import type { Judge } from './core/policy.ts';
 import type { Schedule } from './core/schedule.ts';
 import type { Store } from './core/store.ts';
 
-/** Builds the bot out of config, adapters, handlers and policies; starts nothing. */
+/** Builds the bot out of config, adapters, handlers and policies. Nothing is started here. */
 
 // The bot writes English. To find the language of the machine, luxon would load megabytes of calendars.
 Settings.defaultLocale = 'en-US';
-// HTTP/1.1, as with Node's own dispatcher. Where that one came first it stays: it may know a proxy.
+// Requests use HTTP/1.1, as with Node's own dispatcher. If that one was installed first it stays, since it may know a proxy.
 if (getGlobalDispatcher() instanceof Agent) setGlobalDispatcher(new Agent({ allowH2: false }));
 
-/** Policies for the registry's actions; throws Failed when one does not validate. */
+/** Loads the policies for the actions of all commands. Throws Failed when one does not validate. */
 export function judgeFor(config: Pick<Config, 'policy' | 'roles'>): Judge {
   return loadPolicies(policyOptions(config));
 }
@@ -48,11 +48,11 @@ export function policyOptions(config: Pick<Config, 'policy' | 'roles'>): PolicyO
     preset: config.policy.preset,
     roles: roleTable(config as Config),
     actions: commands.map(({ action, risk }) => ({ action, risk })),
-    ...(config.policy.directory ? { siteDir: config.policy.directory } : {}),
+    siteDir: config.policy.directory || undefined,
   };
 }
 
-/** For remarks about names in policies that nothing has. */
+/** The names that exist, so that a policy that mentions another one gets a remark. */
 export const knownNames = ({ clusters, people }: Pick<Config, 'clusters' | 'people'>): Known => ({
   Cluster: Object.keys(clusters),
   Person: Object.keys(people),
@@ -65,10 +65,7 @@ export function connectClusters(config: Config, clock: Clock, log: Log): Cluster
       name,
       urls: entry.urls,
       token: entry.token,
-      tls: {
-        ...(entry.fingerprints ? { fingerprints: entry.fingerprints } : {}),
-        ...(entry.ca ? { ca: readAuthority(entry.ca) } : {}),
-      },
+      tls: tlsOptions(entry),
       clock,
       onEvent: (event) => log.debug({ cluster: name, ...event }, 'proxmox'),
     }),
@@ -76,18 +73,19 @@ export function connectClusters(config: Config, clock: Clock, log: Log): Cluster
 }
 
 export function connectBackupServers(config: Config, clock: Clock): PbsConnection[] {
-  return Object.entries(config.pbs).map(([name, { url, token, fingerprints, ca }]) =>
-    connectPbs({
-      name,
-      url,
-      token,
-      tls: { ...(fingerprints ? { fingerprints } : {}), ...(ca ? { ca: readAuthority(ca) } : {}) },
-      clock,
-    }),
+  return Object.entries(config.pbs).map(([name, entry]) =>
+    connectPbs({ name, url: entry.url, token: entry.token, tls: tlsOptions(entry), clock }),
   );
 }
 
-/** Its adapter is loaded at the first question; a CA that cannot be read throws Failed at once. */
+function tlsOptions({ ca, fingerprints }: Pick<ClusterConfig, 'ca' | 'fingerprints'>) {
+  const tls: { fingerprints?: string[]; ca?: string } = {};
+  if (fingerprints) tls.fingerprints = fingerprints;
+  if (ca) tls.ca = readAuthority(ca);
+  return tls;
+}
+
+/** The adapter is loaded at the first read. A CA that cannot be read throws Failed at once. */
 export function kubernetesOf(entry: NonNullable<ClusterConfig['systems']['kubernetes']>): KubernetesConnection {
   const options = { ...entry, ca: entry.ca && readAuthority(entry.ca) };
   let opened: Promise<KubernetesConnection> | undefined;
@@ -100,19 +98,23 @@ export function kubernetesOf(entry: NonNullable<ClusterConfig['systems']['kubern
   };
 }
 
-/** Opens nothing yet; the bot and a terminal may both have it. */
+/** Opens no file or database yet. The bot and a terminal may both use the second factors at once. */
 export function openFactors({ keys, store }: Pick<Config, 'keys' | 'store'>): SecondFactors {
-  const lost =
+  const adviceIfLost =
     'if it is lost: run bascule enrol PERSON --remove for everybody in bascule enrol --list, then enrol them again';
-  return new SecondFactors({ enrolments: openEnrolments(store), key: (used) => openKey(keys, 'factor', used, lost) });
+  return new SecondFactors({
+    enrolments: openEnrolments(store),
+    key: (used) => openKey(keys, 'factor', used, adviceIfLost),
+  });
 }
 
-/** With the key in that folder, made there at the first start. */
+/** Seals the audit with the key in the folder `keys`, which is created there at the first start. */
 export function auditSealer(keys: string): SealerOf {
-  const lost = 'if it is lost: bascule audit rotate makes a new one, but nobody can check the old seals any more';
+  const adviceIfLost =
+    'if it is lost: bascule audit rotate makes a new one, but nobody can check the old seals any more';
   return (used) => {
     const fresh = !hasKey(keys, 'audit');
-    return { ...sealer(openKey(keys, 'audit', used, lost)), fresh };
+    return { ...sealer(openKey(keys, 'audit', used, adviceIfLost)), fresh };
   };
 }
 
@@ -121,49 +123,57 @@ export interface OpenParts {
   readonly chats: readonly Chat[];
   readonly store: Store;
   readonly clusters: readonly ClusterConnection[];
-  /** None: nothing is asked of any node over SSH. */
+  /** Without it, no node is asked anything over SSH. */
   readonly ssh?: readonly SshConnection[];
-  /** All there are, unless told (tests). */
+  /** By default all schedules run. Tests pass their own. */
   readonly automations?: readonly Schedule[];
   readonly clock: Clock;
   readonly pbs?: readonly PbsConnection[];
   readonly polls?: 'always' | 'by hand';
-  /** Rules how long GitHub may take; `clock` unless told (tests, whose clocks hurry). */
+  /** The clock for GitHub's timeouts, by default `clock`. Tests pass one, since their own clocks run fast. */
   readonly wires?: Clock;
   readonly log: Log;
   readonly onBroken: (error: unknown) => void;
 }
 
-/** The bot with all its commands and policies, not started yet. */
-export function assemble(parts: OpenParts): Bot {
-  const { config, store, clock, log, wires = clock } = parts;
-  const github = openGithub({
+function connectGithub({ config, store, clock, log, wires }: OpenParts) {
+  const timeoutClock = wires ?? clock;
+  return openGithub({
     ...config.github,
-    ...(config.github.ca ? { ca: readAuthority(config.github.ca) } : {}),
-    clock: { now: () => clock.now(), wait: (ms, signal) => wires.wait(ms, signal) },
+    ca: config.github.ca && readAuthority(config.github.ca),
+    clock: { now: () => clock.now(), wait: (ms, signal) => timeoutClock.wait(ms, signal) },
     remember: {
       async read(login) {
-        const kept = await store.setting(`github/${login}`);
-        return kept === undefined ? undefined : JSON.parse(kept);
+        const stored = await store.setting(`github/${login}`);
+        return stored === undefined ? undefined : JSON.parse(stored);
       },
-      write: (login, what) => store.saveSetting(`github/${login}`, JSON.stringify(what)),
+      write: (login, entry) => store.saveSetting(`github/${login}`, JSON.stringify(entry)),
     },
     log: (event) => log[event.level]({ github: event }, event.says),
   });
+}
+
+function kubernetesByCluster({ clusters }: Config): ReadonlyMap<string, KubernetesConnection> {
+  const connections = new Map<string, KubernetesConnection>();
+  for (const [name, { systems }] of Object.entries(clusters))
+    if (systems.kubernetes) connections.set(name, kubernetesOf(systems.kubernetes));
+  return connections;
+}
+
+/** Builds the bot with all its commands and policies. It is not started yet. */
+export function assemble(parts: OpenParts): Bot {
+  const { config, store } = parts;
+  const github = connectGithub(parts);
   return new Bot({
     ...parts,
     ssh: parts.ssh ?? [],
-    kubernetes: new Map(
-      Object.entries(config.clusters).flatMap(([name, { systems }]) =>
-        systems.kubernetes ? [[name, kubernetesOf(systems.kubernetes)]] : [],
-      ),
-    ),
+    kubernetes: kubernetesByCluster(config),
     askAddress,
     wished: lineOver(config.store, store).wished,
     github,
     factors: openFactors(config),
     defaults: readDefaults(config),
-    judge: judgeFor(parts.config),
+    judge: judgeFor(config),
     commands,
     checks,
     automations: parts.automations ?? automations,

@@ -30,7 +30,7 @@ import { Planning, type PlanningParts } from './requests/planning.ts';
 import { Requests } from './requests/requests.ts';
 import { guardingOldPrograms } from './runs/old-programs.ts';
 
-/** What a bot is given. */
+/** What a bot is built from. When it stops, it closes the chats, the connections, the second factors and the store. */
 export interface BotParts {
   readonly config: Config;
   readonly chats: readonly Chat[];
@@ -45,35 +45,35 @@ export interface BotParts {
   readonly clock: Clock;
   readonly log: Log;
   readonly github: Github;
-  /** SSH to the nodes, of the clusters that have it (`connectNodes` of adapters/ssh). Closed with the bot. */
+  /** SSH to the nodes of the clusters that have it, from `connectNodes` in adapters/ssh. */
   readonly ssh: readonly SshConnection[];
   readonly defaults: ReadonlyMap<string, Defaults>;
-  /** Closed with the bot. */
   readonly factors: Factors;
-  /** Closed with the bot. */
   readonly pbs?: readonly PbsConnection[];
-  /** By cluster. Closed with the bot. */
+  /** The key is the name of the Proxmox cluster. */
   readonly kubernetes?: ReadonlyMap<string, KubernetesConnection>;
   readonly askAddress?: AskAddress;
-  /** What a terminal that wants a selftest has written last. */
+  /** Reads the latest request for a selftest, which `bascule selftest` writes into the store. */
   readonly wished: () => Promise<string | undefined>;
-  /** by hand: nothing is looked at until `poller.poll` is called (tests). */
+  /** With `by hand`, which tests use, no cluster is polled until `poller.poll` is called. */
   readonly polls?: 'always' | 'by hand';
-  /** The journal is out of reach or another process leads: the process must end and be started again. */
+  /** Is called when the journal is out of reach or another process leads. This process must then end and start again. */
   readonly onBroken: (error: unknown) => void;
 }
 
 export type RequestSide = ReturnType<typeof requestSide>;
 
-/** From who somebody is and may do, to their request and its card. */
+/** Builds all that a request passes through before it runs: people and their roles, planning, votes and cards. */
 export function requestSide(parts: BotParts, outbox: Outbox, systems: PlanningParts['systems']) {
   const { config, chats, store, clock, log, defaults, github } = parts;
   const clusters = new Map(parts.clusters.map((connection) => [connection.name, connection]));
   const ssh = new Map(
-    parts.ssh.map((connection) => [
-      connection.cluster,
-      guardingOldPrograms(connection, clusters.get(connection.cluster)!),
-    ]),
+    parts.ssh.map((connection) => {
+      const cluster = clusters.get(connection.cluster);
+      if (!cluster)
+        throw new Error(`there is SSH access to cluster ${connection.cluster}, but no connection to its API`);
+      return [connection.cluster, guardingOldPrograms(connection, cluster)];
+    }),
   );
   const registry = makeRegistry(parts.commands, [...clusters.keys()], parts.sharedOptions);
   const names = new SeenNames({ store, log });
@@ -85,10 +85,23 @@ export function requestSide(parts: BotParts, outbox: Outbox, systems: PlanningPa
   const secondFactor = new SecondFactor({ config, factors: parts.factors, store, notices, clock, log });
   const factor = (person: string) => secondFactor.enrolled(person);
   const { checks } = parts;
-  const looking = { readOnly, config, store, judge, checks, clusters, ssh, defaults, github, people, clock, factor };
-  const planning = new Planning({ ...looking, systems, orders });
+  const planningParts = {
+    readOnly,
+    config,
+    store,
+    judge,
+    checks,
+    clusters,
+    ssh,
+    defaults,
+    github,
+    people,
+    clock,
+    factor,
+  };
+  const planning = new Planning({ ...planningParts, systems, orders });
   const override = new Override({ config, store, people, planning, outbox, clock });
   const messages = new RequestMessages({ config, store, people, registry, planning, override, outbox, clock, log });
   const requests = new Requests({ override, config, store, people, planning, messages, clock });
-  return { ...looking, orders, names, registry, notices, secondFactor, planning, messages, override, requests };
+  return { ...planningParts, orders, names, registry, notices, secondFactor, planning, messages, override, requests };
 }

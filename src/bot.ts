@@ -8,6 +8,7 @@ import { ChatReceiver } from './chat/receive.ts';
 import type { Platform } from './core/chat.ts';
 import type { Observation } from './core/news.ts';
 import type { StoredOffer } from './core/store.ts';
+import { DAY, HOUR, toMs } from './core/time-units.ts';
 import { AuditAnchors } from './health/audit-anchors.ts';
 import { Heartbeat } from './health/heartbeat.ts';
 import { metricsText } from './health/metrics.ts';
@@ -37,21 +38,25 @@ import { Selftests } from './selftest/selftests.ts';
 import { type LeaderSide, readLeftLetters } from './spread/leader.ts';
 import { Spread } from './spread/spread.ts';
 
-/** How often deadlines are looked at, and how often a standby tries to lead, milliseconds. */
-const TICK = 5000;
-const STANDBY_TRY = 1000;
-/** No platform repeats a delivery for longer than hours; how long they are remembered, and how often the old ones go. */
-const DELIVERIES_KEPT = 7 * 24 * 3_600_000;
-const FORGETS = 3_600_000;
+/** How often deadlines are checked. */
+const TICK_MS = toMs(5);
+/** How often a standby tries to become the leader. */
+const STANDBY_RETRY_MS = toMs(1);
+/** How often old records are deleted from the store. */
+const CLEANUP_INTERVAL_MS = toMs(HOUR);
+/** How long deliveries are remembered, so that repeats are ignored. No platform repeats one for longer than some hours. */
+const DELIVERIES_KEPT_MS = toMs(7 * DAY);
 /** How long resolved incidents are listed. */
-const INCIDENTS_KEPT = 90 * 24 * 3_600_000;
-
-/** How long requests that are over can be looked at, with their plans and steps: whoever asks what was done a year ago. The audit stays for good. */
-const REQUESTS_KEPT = 400 * 24 * 3_600_000;
+const INCIDENTS_KEPT_MS = toMs(90 * DAY);
+/** Finished requests are kept with their plans and steps for those who ask what was done a year ago. The audit is never deleted. */
+const REQUESTS_KEPT_MS = toMs(400 * DAY);
 
 export type { BotParts };
 
-/** The whole bot: waits until it leads, resumes what was under way, then opens the chats. With `spread` it has clusters while it waits. */
+/**
+ * The whole bot. It waits until it is the leader, resumes what was under way, and opens the chats. With `spread` it owns
+ * clusters even while it waits.
+ */
 export class Bot {
   readonly receiver: ChatReceiver;
   readonly requests: Requests;
@@ -74,14 +79,14 @@ export class Bot {
   readonly #heartbeat: Heartbeat | undefined;
   readonly pagers: Pagers;
   readonly #leader: LeaderSide;
-  /** With it, each cluster has a poller and a runner at its owner, and `poller` rests. */
+  /** With `spread`, the owner of each cluster has a poller and a runner for it, and `poller` is not started. */
   readonly #spread: Spread | undefined;
   #webhooks: Webhooks | undefined;
-  /** Platforms that could not be reached yet; undefined before the first try. */
-  #away: ReadonlySet<Platform> | undefined;
-  readonly #stop = new AbortController();
-  #ticking: Promise<void> = Promise.resolve();
-  readonly #alive: Alive;
+  /** The platforms that could not be reached yet. It is undefined before the first try. */
+  #unreachablePlatforms: ReadonlySet<Platform> | undefined;
+  readonly #stopping = new AbortController();
+  #tickLoop: Promise<void> = Promise.resolve();
+  readonly #downtime: Alive;
   readonly #notices: Notices;
   #leading = false;
 
@@ -97,7 +102,7 @@ export class Bot {
       chats,
       clock,
       log,
-      limit: config.undelivered * 1000,
+      limit: toMs(config.undelivered),
       elsewhere: elsewhere(config),
     });
     const side = requestSide(parts, outbox, (cluster) => this.incidents.systems(cluster));
@@ -110,26 +115,33 @@ export class Bot {
     this.#names = side.names;
     this.#secondFactor = side.secondFactor;
     this.#override = side.override;
-    this.#alive = new Alive(store, clock);
+    this.#downtime = new Alive(store, clock);
     this.#reminders = new Reminders({ config, store, people, planning, messages, clock });
     this.#lapses = new Lapses({ ...side, config, store, outbox, clock, log, onBroken });
     this.recheck = new LastCheck({ ...side, store, clock, log });
-    const runs = this.#runnerSide(people, planning);
-    const leader = this.#leaderSide(runs, notices);
+    const runnerHooks = this.#runnerSide(people, planning);
+    const leader = this.#leaderSide(runnerHooks, notices);
     this.#leader = leader;
-    const watching = {
+    const monitoringParts = {
       ...parts,
       clusters: side.clusters,
       pbs: new Map((parts.pbs ?? []).map((connection) => [connection.name, connection])),
       nodes: new Map(parts.ssh.map(({ cluster, reader }) => [cluster, reader])),
     };
-    this.poller = new Poller({ ...watching, onNews: leader.news });
-    const owning = { ...watching, notices, ssh: side.ssh, side: runs, leader, loadNames: () => side.names.load() };
-    const spread = config.spread && 'url' in config.store ? new Spread({ ...owning, ...config.store }) : undefined;
+    this.poller = new Poller({ ...monitoringParts, onNews: leader.news });
+    const ownerParts = {
+      ...monitoringParts,
+      notices,
+      ssh: side.ssh,
+      side: runnerHooks,
+      leader,
+      loadNames: () => side.names.load(),
+    };
+    const spread = config.spread && 'url' in config.store ? new Spread({ ...ownerParts, ...config.store }) : undefined;
     this.#spread = spread;
-    // Runs of a cluster that nobody has any more are the leader's to end.
-    const leaves = (cluster: string) => spread !== undefined && !spread.isGone(cluster);
-    this.runner = new Runner({ ...side, store, clock, log, side: runs, leaves, onBroken });
+    // The leader leaves runs to the owner of their cluster. It ends only those of a cluster that nobody has any more.
+    const isLeftToOwner = (cluster: string) => spread !== undefined && !spread.isGone(cluster);
+    this.runner = new Runner({ ...side, store, clock, log, side: runnerHooks, leaves: isLeftToOwner, onBroken });
     requests.onApproved = () => void (spread ?? this.runner).wake();
     this.#anchors = new AuditAnchors({ config, store, outbox, notices, clock, log });
     messages.onChanged = () => this.#anchors.soon();
@@ -149,18 +161,23 @@ export class Bot {
     });
     incidents.pagers = this.pagers;
     const leading = () => this.connected && !spread?.stalled.length;
-    const looks = () => this.#looks();
+    const looks = () => this.#totalPolls();
     this.#heartbeat = config.deadMan && new Heartbeat({ ...config.deadMan, clock, log, leading, looks });
-    const working = { ...side, incidents, log };
-    const stands = async (offer: StoredOffer) =>
+    const chatParts = { ...side, incidents, log };
+    const isStillOffered = async (offer: StoredOffer) =>
       (await incidents.stands(offer)) || (await this.#messages.stands(offer)) || notices.stands(offer);
     const selftests = new Selftests({ ...side, log, wished: parts.wished, onBroken });
     this.selftests = selftests;
-    this.receiver = new ChatReceiver({ ...working, notices: { stands }, selftests, aliases: parts.aliases });
-    this.automations = new Schedules({ ...working, automations: parts.automations, onBroken });
+    this.receiver = new ChatReceiver({
+      ...chatParts,
+      notices: { stands: isStillOffered },
+      selftests,
+      aliases: parts.aliases,
+    });
+    this.automations = new Schedules({ ...chatParts, automations: parts.automations, onBroken });
   }
 
-  /** What the runner asks of the rest. */
+  /** What the runner needs from the rest of the bot. */
   #runnerSide(people: People, planning: Planning): RunnerSide {
     const messages = this.#messages;
     return {
@@ -176,9 +193,9 @@ export class Bot {
     };
   }
 
-  #leaderSide(runs: RunnerSide, notices: Notices): LeaderSide {
+  #leaderSide(runnerHooks: RunnerSide, notices: Notices): LeaderSide {
     return {
-      ...runs,
+      ...runnerHooks,
       news: (cluster, news) => this.incidents.take(cluster, news),
       hostKey: (cluster, changed) => notices.post(cluster, changedKeyNotice(changed)),
       redraw: (cluster) => this.#messages.redraw(cluster),
@@ -203,26 +220,29 @@ export class Bot {
     return this.#leading;
   }
 
-  /** It leads, and every platform is there. */
+  /** This process is the leader, and every chat platform is connected. */
   get connected(): boolean {
-    return this.#leading && this.#away?.size === 0 && this.#parts.chats.every((chat) => !chat.ended?.());
+    return (
+      this.#leading && this.#unreachablePlatforms?.size === 0 && this.#parts.chats.every((chat) => !chat.ended?.())
+    );
   }
 
-  /** For `/healthz`: what waits, and each platform from which nothing arrives. */
+  /** The lines of `/healthz`: each platform from which nothing arrives, and what waits to be posted. */
   async status(): Promise<readonly string[]> {
-    const ended = this.#parts.chats.flatMap((chat) => {
+    const disconnected = this.#parts.chats.flatMap((chat) => {
       const failure = chat.ended?.();
-      return failure ? [`${chat.platform} is disconnected: ${failure.why}. Next: ${failure.next}`] : [];
+      if (!failure) return [];
+      return [`${chat.platform} is disconnected: ${failure.why}. Next: ${failure.next}`];
     });
-    return [...ended, ...(this.#spread?.status() ?? []), ...(await this.outbox.status())];
+    return [...disconnected, ...(this.#spread?.status() ?? []), ...(await this.outbox.status())];
   }
 
-  /** Where it takes webhooks, with `hooks:` in the config. */
+  /** The address at which the bot takes webhooks, if the config has `hooks:`. */
   get webhooksUrl(): string | undefined {
     return this.#webhooks?.url;
   }
 
-  /** For `/metrics`. */
+  /** The text of `/metrics`. */
   metrics(): Promise<string> {
     const { store, clock } = this.#parts;
     return metricsText({
@@ -232,13 +252,15 @@ export class Bot {
       leading: () => this.#leading,
       watch: this.#spread ?? this.poller,
       commands: this.receiver.commands,
-      ...(this.#webhooks ? { hooks: this.#webhooks.counts } : {}),
+      hooks: this.#webhooks?.counts,
     });
   }
 
-  #looks(): number | undefined {
+  /** Returns undefined if no cluster is monitored here. */
+  #totalPolls(): number | undefined {
     const counts = [...(this.#spread ?? this.poller).counts().values()];
-    return counts.length === 0 ? undefined : counts.reduce((sum, { looks }) => sum + looks, 0);
+    if (counts.length === 0) return undefined;
+    return counts.reduce((sum, { looks }) => sum + looks, 0);
   }
 
   /** Resolves once this process leads and every chat that can be reached is connected. A standby waits here. */
@@ -246,50 +268,57 @@ export class Bot {
     const { store, clock, log, chats, factors } = this.#parts;
     await factors.ready();
     await this.#openWebhooks();
-    while (!(await this.#lead())) {
+    while (!(await this.#tryToLead())) {
       log.debug({}, 'another process leads; standing by');
-      await clock.wait(STANDBY_TRY, this.#stop.signal);
-      if (this.#stop.signal.aborted) return;
+      await clock.wait(STANDBY_RETRY_MS, this.#stopping.signal);
+      if (this.#stopping.signal.aborted) return;
     }
     this.#leading = true;
-    this.runner.absence = await this.#alive.absence();
-    const gap = await this.#alive.gapBeforeStart();
-    await this.#alive.sign();
+    this.runner.absence = await this.#downtime.absence();
+    const gap = await this.#downtime.gapBeforeStart();
+    await this.#downtime.sign();
     await store.beginSealing(clock.now());
     await this.#readOnly.load();
     await this.#names.load();
     await this.#spread?.refresh();
-    this.#away = await connectChats({ chats, desk: this.receiver, clock, log, signal: this.#stop.signal });
+    this.#unreachablePlatforms = await connectChats({
+      chats,
+      desk: this.receiver,
+      clock,
+      log,
+      signal: this.#stopping.signal,
+    });
     await this.#messages.redraw();
     await this.outbox.resume();
-    await this.#postGap(gap);
+    await this.#postMonitoringGap(gap);
     await this.incidents.resume();
     await this.requests.expire();
     await this.requests.recount();
     if (this.#spread) await this.#spread.lead();
-    else await readLeftLetters({ ...this.#parts, leader: this.#leader }, (heard) => this.poller.hear(heard));
+    else
+      await readLeftLetters({ ...this.#parts, leader: this.#leader }, (observation) => this.poller.hear(observation));
     await this.runner.wake();
-    await this.#alive.started();
-    this.#ticking = this.#tick();
+    await this.#downtime.started();
+    this.#tickLoop = this.#tickUntilStopped();
     this.pagers.start();
     if (!this.#spread && this.#parts.polls !== 'by hand') this.poller.start();
     this.#heartbeat?.start();
     this.#anchors.start();
   }
 
-  async #postGap(gap: Gap | undefined): Promise<void> {
+  async #postMonitoringGap(gap: Gap | undefined): Promise<void> {
     if (!gap) return;
     for (const [name, { zone, watch }] of Object.entries(this.#parts.config.clusters))
       if (watch.enabled) await this.#notices.post(name, gapNotice(name, gap, zone));
   }
 
-  async #lead(): Promise<boolean> {
+  async #tryToLead(): Promise<boolean> {
     const { store, onBroken } = this.#parts;
     if (this.#spread && !(await this.#spread.join())) return false;
     return store.lead((why) => onBroken(new Error(`this process no longer leads: ${why}`)));
   }
 
-  /** Also of a standby: a node sends to whatever address it was given, and only once. */
+  /** A standby takes webhooks too, since a node sends each one only once, to whatever address it was given. */
   async #openWebhooks(): Promise<void> {
     const { config, store, clock, log } = this.#parts;
     if (!config.hooks) return;
@@ -306,13 +335,13 @@ export class Bot {
     log.info({ url: this.#webhooks.url }, 'listens for webhooks');
   }
 
-  async #tick(): Promise<void> {
+  async #tickUntilStopped(): Promise<void> {
     const { clock, onBroken, store } = this.#parts;
-    let forgot = Number.NEGATIVE_INFINITY;
-    while (!this.#stop.signal.aborted) {
+    let cleanedUpAt = Number.NEGATIVE_INFINITY;
+    while (!this.#stopping.signal.aborted) {
       try {
-        await this.#postGap(this.#alive.standstill());
-        await this.#alive.sign();
+        await this.#postMonitoringGap(this.#downtime.standstill());
+        await this.#downtime.sign();
         if (await this.#readOnly.tick()) await this.#messages.redraw();
         await this.requests.expire();
         await this.requests.recount();
@@ -326,24 +355,24 @@ export class Bot {
         await this.#spread?.refresh();
         await this.incidents.tick();
         await this.#secondFactor.tick();
-        if (clock.now() - forgot >= FORGETS) {
-          forgot = clock.now();
-          await store.forgetDeliveries(forgot - DELIVERIES_KEPT);
-          await store.forgetIncidents(forgot - INCIDENTS_KEPT);
-          await store.forgetRequests(forgot - REQUESTS_KEPT);
+        if (clock.now() - cleanedUpAt >= CLEANUP_INTERVAL_MS) {
+          cleanedUpAt = clock.now();
+          await store.forgetDeliveries(cleanedUpAt - DELIVERIES_KEPT_MS);
+          await store.forgetIncidents(cleanedUpAt - INCIDENTS_KEPT_MS);
+          await store.forgetRequests(cleanedUpAt - REQUESTS_KEPT_MS);
         }
       } catch (error) {
         onBroken(error);
         return;
       }
-      await clock.wait(TICK, this.#stop.signal);
+      await clock.wait(TICK_MS, this.#stopping.signal);
     }
   }
 
-  /** No new requests; runs stop between looks and resume at the next start. */
+  /** Takes no new requests. Runs stop between two polls of the cluster, and resume at the next start. */
   async stop(): Promise<void> {
     const { chats, clusters, ssh, pbs = [], kubernetes, store } = this.#parts;
-    this.#stop.abort();
+    this.#stopping.abort();
     await this.#webhooks?.stop();
     await this.#heartbeat?.stop();
     await this.pagers.stop();
@@ -352,7 +381,7 @@ export class Bot {
     await this.automations.stop();
     await this.selftests.stop();
     await this.runner.stop();
-    await this.#ticking;
+    await this.#tickLoop;
     await this.#lapses.settled();
     await this.incidents.settled();
     await this.#anchors.stop();
@@ -362,7 +391,7 @@ export class Bot {
     const connections = [...clusters, ...ssh, ...pbs, ...(kubernetes?.values() ?? [])];
     await Promise.allSettled(connections.map((connection) => connection.close()));
     await this.#parts.factors.close();
-    if (this.#leading) await this.#alive.signOff().catch(() => undefined);
+    if (this.#leading) await this.#downtime.signOff().catch(() => undefined);
     await store.close();
     this.#leading = false;
   }
