@@ -7,6 +7,7 @@ import { giveWay } from '../../src/core/give-way.ts';
 import type { Guest } from '../../src/core/guests.ts';
 import { covers } from '../../src/core/pve/backup-jobs.ts';
 import { count } from '../../src/core/text/format.ts';
+import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import { isGood } from '../parts/backups.ts';
 import { readOutside } from '../parts/outside.ts';
 import { seeBackups } from '../parts/privileges.ts';
@@ -23,74 +24,91 @@ export const backupCalendar = defineCommand({
   everyCluster: true,
   async answer(_, context) {
     const { alerts, reader, root, zone } = context;
-    const [all, look, seen] = await Promise.all([reader.guests(), lookAt(context), alerts.backupNights(reader.name)]);
-    if (all.length === 0) return { title: `No guest that you may see: cluster ${reader.name}`, tone: 'plain' };
-    // Archives also tell of nights before the bot was there.
-    const nights = withResults(seen, archived(look.backups, zone));
+    const [visible, inventory, recorded] = await Promise.all([
+      reader.guests(),
+      lookAt(context),
+      alerts.backupNights(reader.name),
+    ]);
+    if (visible.length === 0) return { title: `No guest that you may see: cluster ${reader.name}`, tone: 'plain' };
+    // The archives also show the nights before the bot was installed.
+    const nights = withResults(recorded, nightsOfArchives(inventory.backups, zone));
     // With thousands of guests each half takes long enough to hold up other commands.
     await giveWay();
-    const { last, guests } = lastNights(nights, all);
-    const { says, tone } = lastNight(guests);
-    const outside = await readOutside(all, 'backup', reader);
+    const { last, guests } = lastNights(nights, visible);
+    const { says, tone } = summarizeLastNight(guests);
+    const outside = await readOutside(visible, 'backup', reader);
+    const lines: string[] = [];
+    if (inventory.blind) lines.push(LACKING);
+    lines.push(...outside);
+    if (tone !== 'good') lines.push(`Next: ${root}backup list`);
     return {
       title: `${says}: cluster ${reader.name}`,
       tone,
-      lines: [...(look.blind ? [LACKING] : []), ...outside, ...(tone === 'good' ? [] : [`Next: ${root}backup list`])],
+      lines,
       picture: calendarPicture({ last, guests }),
-      offers: offersFor(guests, uncovered(all, look.jobs)).filter(({ command }) => context.mayRun(command)),
+      offers: offersFor(guests, withoutJob(visible, inventory.jobs)).filter(({ command }) => context.mayRun(command)),
     };
   },
 });
 
-const QUARTER = 900_000;
+const QUARTER_HOUR = 15 * MINUTE;
 
-/** Thousands of guests have their backups at the same few times. */
-function archived(backups: readonly Backup[], zone: string) {
+/** Thousands of guests have their backups at the same few times, so the night is worked out once per quarter of an hour. */
+function nightsOfArchives(backups: readonly Backup[], zone: string) {
   const nights = new Map<number, string>();
   return backups.filter(isGood).map(({ vmid, at }) => {
-    const quarter = Math.floor((at * 1000) / QUARTER);
-    const night = nights.get(quarter) ?? nightOf(quarter * QUARTER, zone);
+    const quarter = Math.floor(at / QUARTER_HOUR);
+    const night = nights.get(quarter) ?? nightOf(toMs(quarter * QUARTER_HOUR), zone);
     nights.set(quarter, night);
     return { vmid, night, result: 'f' as const };
   });
 }
 
-/** Undefined jobs: nobody may see them, so nobody knows. */
-const uncovered = (guests: readonly Guest[], jobs: readonly BackupJob[] | undefined): readonly Guest[] =>
-  jobs ? guests.filter((guest) => !jobs.some((job) => job.enabled && covers(job, guest))) : [];
-
-const BUTTONS = 3;
-
-/** What failed last night once more; and a job for who has none, without which nothing gets better by itself. */
-function offersFor(guests: readonly GuestNights[], jobless: readonly Guest[]): readonly Offer[] {
-  const failed = guests.filter(({ nights }) => nights.endsWith('x')).slice(0, BUTTONS);
-  const all = jobless.length === 1 ? `${jobless[0]!.vmid}` : `all ${jobless.length}`;
-  return [
-    ...failed.map(({ vmid }) => ({
-      label: `Retry ${vmid}`,
-      style: 'primary' as const,
-      command: 'backup run',
-      options: { vmid: `${vmid}` },
-    })),
-    ...(jobless.length > 0 ? [{ label: `Add ${all} to a backup job`, command: 'backup cover', options: {} }] : []),
-  ];
+/** Where the bot may not see the jobs, no guest is said to lack one. */
+function withoutJob(guests: readonly Guest[], jobs: readonly BackupJob[] | undefined): readonly Guest[] {
+  if (!jobs) return [];
+  return guests.filter((guest) => !jobs.some((job) => job.enabled && covers(job, guest)));
 }
 
-const NAMED = 2;
+const MAX_RETRY_BUTTONS = 3;
 
-/** The worst of it. */
-function lastNight(guests: readonly GuestNights[]): {
+/** The buttons retry what failed last night, and give a job to guests without one, which would never get better by itself. */
+function offersFor(guests: readonly GuestNights[], jobless: readonly Guest[]): readonly Offer[] {
+  const failed = guests.filter(({ nights }) => nights.endsWith('x')).slice(0, MAX_RETRY_BUTTONS);
+  const offers = failed.map(
+    ({ vmid }): Offer => ({
+      label: `Retry ${vmid}`,
+      style: 'primary',
+      command: 'backup run',
+      options: { vmid: `${vmid}` },
+    }),
+  );
+  const [first] = jobless;
+  if (first) {
+    const which = jobless.length === 1 ? `${first.vmid}` : `all ${jobless.length}`;
+    offers.push({ label: `Add ${which} to a backup job`, command: 'backup cover', options: {} });
+  }
+  return offers;
+}
+
+const MAX_NAMED = 2;
+
+/** The title names only the worst result. */
+function summarizeLastNight(guests: readonly GuestNights[]): {
   readonly says: string;
   readonly tone: 'warning' | 'plain' | 'good';
 } {
-  const those = (night: string) => guests.filter(({ nights }) => nights.endsWith(night));
-  const whom = (some: readonly GuestNights[]) =>
-    some.length > NAMED
-      ? `${some.length} of ${count(guests.length, 'guest')}`
-      : some.map(({ name }) => name).join(', ');
-  const [failed, none, unknown] = ['x', '-', ' '].map(those) as [GuestNights[], GuestNights[], GuestNights[]];
-  if (failed.length > 0) return { says: `Backup FAILED last night, ${whom(failed)}`, tone: 'warning' };
-  if (none.length > 0) return { says: `NO backup last night, ${whom(none)}`, tone: 'warning' };
-  if (unknown.length > 0) return { says: `Last night’s backup is not known yet for ${whom(unknown)}`, tone: 'plain' };
+  const withResult = (result: string) => guests.filter(({ nights }) => nights.endsWith(result));
+  const nameGuests = (affected: readonly GuestNights[]) => {
+    if (affected.length > MAX_NAMED) return `${affected.length} of ${count(guests.length, 'guest')}`;
+    return affected.map(({ name }) => name).join(', ');
+  };
+  const failed = withResult('x');
+  const none = withResult('-');
+  const unknown = withResult(' ');
+  if (failed.length > 0) return { says: `Backup FAILED last night, ${nameGuests(failed)}`, tone: 'warning' };
+  if (none.length > 0) return { says: `NO backup last night, ${nameGuests(none)}`, tone: 'warning' };
+  if (unknown.length > 0)
+    return { says: `Last night’s backup is not known yet for ${nameGuests(unknown)}`, tone: 'plain' };
   return { says: `Backups OK last night, ${count(guests.length, 'guest')}`, tone: 'good' };
 }

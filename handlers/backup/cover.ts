@@ -23,12 +23,15 @@ export const backupCover = defineCommand({
       `First backup: ${plan.intent.schedule}, to ${plan.intent.storage}. Kept of each: ${plan.intent.keep}.`,
       'The other guests of the job stay in it.',
     ]),
-  result: (plan, run) =>
-    resultCard(`Backup job ${plan.intent.job} now takes ${namesIn(plan)}`, run, [
-      `It runs ${plan.intent.schedule}. Until then there is no new backup.`,
-      ...(plan.target.vmid === undefined ? [] : [`Next, for a backup now: {root}backup run vmid:${plan.target.vmid}`]),
-    ]),
+  result(plan, run) {
+    const lines = [`It runs ${plan.intent.schedule}. Until then there is no new backup.`];
+    const { vmid } = plan.target;
+    if (vmid !== undefined) lines.push(`Next, for a backup now: {root}backup run vmid:${vmid}`);
+    return resultCard(`Backup job ${plan.intent.job} now takes ${nameAddedGuests(plan)}`, run, lines);
+  },
 });
 
-const namesIn = ({ intent: { guests } }: Plan<CoverIntent>): string =>
-  guests.length > 3 ? count(guests.length, 'more guest') : guests.join(', ');
+function nameAddedGuests({ intent: { guests } }: Plan<CoverIntent>): string {
+  if (guests.length > 3) return count(guests.length, 'more guest');
+  return guests.join(', ');
+}

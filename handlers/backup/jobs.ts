@@ -1,9 +1,11 @@
+import type { Table } from '../../src/core/card.ts';
 import type { BackupJob, Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { covers } from '../../src/core/pve/backup-jobs.ts';
 import { scheduleText } from '../../src/core/pve/calendar-event.ts';
 import { keepText } from '../../src/core/pve/retention.ts';
 import { count, dayNear } from '../../src/core/text/format.ts';
+import { toMs } from '../../src/core/time-units.ts';
 import { readOutside } from '../parts/outside.ts';
 
 export const backupJobs = defineCommand({
@@ -17,62 +19,56 @@ export const backupJobs = defineCommand({
   async answer(_options, context) {
     const { reader, root } = context;
     const [jobs, guests] = await Promise.all([reader.backupJobs(), reader.guests()]);
-    const without = guests.filter((guest) => !jobs.some((job) => job.enabled && covers(job, guest)));
+    const jobless = guests.filter((guest) => !jobs.some((job) => job.enabled && covers(job, guest)));
     const outside = await readOutside(guests, 'backup', reader);
-    const of = `of ${count(guests.length, 'guest')}`;
-    return {
-      title:
-        without.length > 0
-          ? `${without.length} ${of} ${without.length === 1 ? 'has' : 'have'} NO backup job: cluster ${reader.name}`
-          : `${jobs.length === 0 ? 'There is no backup job' : `${count(jobs.length, 'backup job')}, every guest is in one`}: cluster ${reader.name}`,
-      tone: without.length > 0 ? 'warning' : jobs.length === 0 ? 'plain' : 'good',
-      lines:
-        without.length > 0
-          ? [
-              `Nothing backs up ${named(without)}.`,
-              ...outside,
-              ...(jobs.some(({ enabled }) => enabled) ? [`Next: ${root}backup cover`] : []),
-            ]
-          : outside,
-      ...(jobs.length > 0
-        ? {
-            table: {
-              columns: ['Job', 'Next run', 'Guests', 'Storage', 'Keeps of each'],
-              rows: jobs.map((job) => [
-                job.comment ? `${job.id} (${job.comment})` : job.id,
-                nextText(job, context),
-                guestsText(job, guests),
-                job.storage ?? 'local',
-                job.keep ? keepText(job.keep) : 'as its storage says',
-              ]),
-            },
-          }
-        : {}),
-    };
+    const table = jobsTable(jobs, guests, context);
+    if (jobless.length > 0) {
+      const verb = jobless.length === 1 ? 'has' : 'have';
+      const title = `${jobless.length} of ${count(guests.length, 'guest')} ${verb} NO backup job: cluster ${reader.name}`;
+      const lines = [`Nothing backs up ${nameGuests(jobless)}.`, ...outside];
+      if (jobs.some(({ enabled }) => enabled)) lines.push(`Next: ${root}backup cover`);
+      return { title, tone: 'warning', lines, table };
+    }
+    if (jobs.length === 0)
+      return { title: `There is no backup job: cluster ${reader.name}`, tone: 'plain', lines: outside };
+    const title = `${count(jobs.length, 'backup job')}, every guest is in one: cluster ${reader.name}`;
+    return { title, tone: 'good', lines: outside, table };
   },
 });
 
-const SHOWN = 12;
+function jobsTable(jobs: readonly BackupJob[], guests: readonly Guest[], context: ReadContext): Table | undefined {
+  if (jobs.length === 0) return undefined;
+  const rows = jobs.map((job) => {
+    const name = job.comment ? `${job.id} (${job.comment})` : job.id;
+    const keeps = job.keep ? keepText(job.keep) : 'as its storage says';
+    return [name, describeNextRun(job, context), describeJobGuests(job, guests), job.storage ?? 'local', keeps];
+  });
+  return { columns: ['Job', 'Next run', 'Guests', 'Storage', 'Keeps of each'], rows };
+}
 
-const named = (guests: readonly Guest[]): string =>
-  [
-    ...guests.slice(0, SHOWN).map(({ vmid, name }) => `${vmid} ${name}`),
-    ...(guests.length > SHOWN ? [`${guests.length - SHOWN} more`] : []),
-  ].join(', ');
+const MAX_NAMED = 12;
 
-/** Of a list only guests that the asker may see, and numbers that no guest has: the job fails over those. */
-function guestsText(job: BackupJob, guests: readonly Guest[]): string {
+function nameGuests(guests: readonly Guest[]): string {
+  const names = guests.slice(0, MAX_NAMED).map(({ vmid, name }) => `${vmid} ${name}`);
+  if (guests.length > MAX_NAMED) names.push(`${guests.length - MAX_NAMED} more`);
+  return names.join(', ');
+}
+
+/** Only guests that the asker may see are named. */
+function describeJobGuests(job: BackupJob, guests: readonly Guest[]): string {
   const taken = guests.filter((guest) => covers(job, guest));
   const where = job.node ? ` on ${job.node}` : '';
   if (job.all) {
-    const left = guests.filter(({ vmid }) => job.exclude.includes(vmid));
-    return `all${where}${left.length > 0 ? ` but ${named(left)}` : ''}`;
+    const excluded = guests.filter(({ vmid }) => job.exclude.includes(vmid));
+    if (excluded.length === 0) return `all${where}`;
+    return `all${where} but ${nameGuests(excluded)}`;
   }
-  if (job.pool) return `pool ${job.pool}${where}: ${named(taken) || 'nobody'}`;
-  return `${named(taken) || 'none that you may see'}${where}`;
+  if (job.pool) return `pool ${job.pool}${where}: ${nameGuests(taken) || 'nobody'}`;
+  return `${nameGuests(taken) || 'none that you may see'}${where}`;
 }
 
-function nextText({ enabled, nextRun, schedule }: BackupJob, { clock, zone }: ReadContext): string {
+function describeNextRun({ enabled, nextRun, schedule }: BackupJob, { clock, zone }: ReadContext): string {
   if (!enabled) return 'DISABLED';
-  return nextRun === undefined ? scheduleText(schedule) : dayNear(nextRun * 1000, clock.now(), zone);
+  if (nextRun === undefined) return scheduleText(schedule);
+  return dayNear(toMs(nextRun), clock.now(), zone);
 }

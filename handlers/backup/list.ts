@@ -1,4 +1,4 @@
-import type { Card, Fact } from '../../src/core/card.ts';
+import type { Card, Fact, Table } from '../../src/core/card.ts';
 import type { Backup, BackupJob, ClusterReader, Guest, GuestDetail } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { perObject } from '../../src/core/per-object.ts';
@@ -6,8 +6,10 @@ import { covers } from '../../src/core/pve/backup-jobs.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { fewAtOnce, inSlices } from '../../src/core/slices.ts';
 import { count, dateTime, sentence, size, span } from '../../src/core/text/format.ts';
+import { toMs, toSeconds } from '../../src/core/time-units.ts';
+import { answerOf, attempt } from '../parts/attempt.ts';
 import { disksNotBackedUp, isFirstDue, isGood, newestGood, notBackedUp, tooOld } from '../parts/backups.ts';
-import { attempt, findOrGone } from '../parts/guests.ts';
+import { findOrGone } from '../parts/guests.ts';
 import { guest, optional } from '../parts/options.ts';
 import { outsideOf, outsideOfAll } from '../parts/outside.ts';
 import { seeBackups } from '../parts/privileges.ts';
@@ -24,212 +26,244 @@ export const backupList = defineCommand({
   risk: 'read',
   everyCluster: true,
   async answer({ vmid }, context) {
-    if (vmid === undefined) return everyGuest(await lookAt(context), context);
+    if (vmid === undefined) return overviewCard(await lookAt(context), context);
     const { guest, gone } = await findOrGone(context, vmid);
-    return (gone ? goneGuest : oneGuest)(guest, await lookAt(context), context);
+    const inventory = await lookAt(context);
+    if (gone) return destroyedGuestCard(guest, inventory, context);
+    return guestCard(guest, inventory, context);
   },
 });
 
-interface Row {
+interface GuestBackupState {
   readonly guest: Guest;
+  /** Its last successful backup. */
   readonly last: Backup | undefined;
+  /** Its jobs, in words. */
   readonly job: string;
   readonly overdue: boolean;
+  /** No enabled job backs it up. */
   readonly uncovered: boolean;
-  /** It has no backup, and none was due since it was made. */
+  /** It has no backup, and none has been due since it was created. */
   readonly isNew: boolean;
 }
 
 const byGuest = perObject((backups: readonly Backup[]) => Map.groupBy(backups, ({ vmid }) => vmid));
 
-function rowOf(guest: Guest, { backups, jobs }: Look, now: number, isNew: boolean): Row {
+function backupStateOf(guest: Guest, { backups, jobs }: Look, now: number, isNew: boolean): GuestBackupState {
   const last = newestGood(byGuest(backups).get(guest.vmid) ?? []);
-  const mine = jobs?.filter((job) => covers(job, guest)) ?? [];
-  return {
-    guest,
-    last,
-    job: jobs ? jobText(mine) : 'unknown',
-    overdue: last ? now - last.at > tooOld(mine) : !isNew,
-    isNew,
-    uncovered: jobs !== undefined && !mine.some((job) => job.enabled),
-  };
+  const ownJobs = jobs?.filter((job) => covers(job, guest)) ?? [];
+  const job = jobs ? describeJobs(ownJobs) : 'unknown';
+  const overdue = last ? now - last.at > tooOld(ownJobs) : !isNew;
+  const uncovered = jobs !== undefined && !ownJobs.some(({ enabled }) => enabled);
+  return { guest, last, job, overdue, isNew, uncovered };
 }
 
-/** Each costs a question. Of more guests without a backup, those with the highest numbers are likely the new ones. */
-const MOST_ASKED = 30;
+/** Each guest costs a request. Of more guests without a backup, those with the highest vmids are likely the new ones. */
+const MAX_ASKED = 30;
 
-/** The numbers of those whose first backup was not due yet. Where the node does not tell, a guest is not new. */
-async function newAmong(guests: readonly Guest[], look: Look, context: ReadContext): Promise<ReadonlySet<number>> {
-  if (look.blind) return new Set();
-  const now = context.clock.now() / 1000;
-  const without = guests.filter(({ vmid, status }) => status !== 'unknown' && !byGuest(look.backups).has(vmid));
-  const found = await fewAtOnce(without.slice(-MOST_ASKED), async (guest) => {
-    const jobs = look.jobs?.filter((job) => covers(job, guest)) ?? [];
-    const made = await attempt(() => context.reader.madeAt(guest, now - tooOld(jobs)));
-    const isNew = 'value' in made && made.value !== undefined && !isFirstDue(made.value, jobs, now, context.zone);
-    return isNew ? [guest.vmid] : [];
+/** Returns the vmids of guests whose first backup was not due yet. A guest whose node does not say so is not new. */
+async function findNewGuests(
+  guests: readonly Guest[],
+  inventory: Look,
+  context: ReadContext,
+): Promise<ReadonlySet<number>> {
+  if (inventory.blind) return new Set();
+  const now = toSeconds(context.clock.now());
+  const withoutBackup = guests.filter(
+    ({ vmid, status }) => status !== 'unknown' && !byGuest(inventory.backups).has(vmid),
+  );
+  const vmids = await fewAtOnce(withoutBackup.slice(-MAX_ASKED), async (guest) => {
+    const jobs = inventory.jobs?.filter((job) => covers(job, guest)) ?? [];
+    const createdAt = answerOf(await attempt(() => context.reader.madeAt(guest, now - tooOld(jobs))));
+    if (createdAt === undefined || isFirstDue(createdAt, jobs, now, context.zone)) return [];
+    return [guest.vmid];
   });
-  return new Set(found.flat());
+  return new Set(vmids.flat());
 }
 
-function jobText(jobs: readonly BackupJob[]): string {
+function describeJobs(jobs: readonly BackupJob[]): string {
   if (jobs.length === 0) return 'NO backup job';
   const enabled = jobs.filter((job) => job.enabled);
-  return enabled.length > 0
-    ? enabled.map((job) => job.id).join(', ')
-    : `ONLY DISABLED: ${jobs.map((job) => job.id).join(', ')}`;
+  if (enabled.length > 0) return enabled.map((job) => job.id).join(', ');
+  return `ONLY DISABLED: ${jobs.map((job) => job.id).join(', ')}`;
 }
 
 const NOT_DUE = 'new, no backup due yet';
 
-const SHOWN = 5;
-const named = (rows: readonly Row[]): string =>
-  [
-    ...rows.slice(0, SHOWN).map(({ guest }) => `${guest.vmid} ${guest.name}`),
-    ...(rows.length > SHOWN ? [`${rows.length - SHOWN} more`] : []),
-  ].join(', ');
+const MAX_NAMED = 5;
 
-async function everyGuest(look: Look, context: ReadContext): Promise<Card> {
+function nameGuests(rows: readonly GuestBackupState[]): string {
+  const names = rows.slice(0, MAX_NAMED).map(({ guest }) => `${guest.vmid} ${guest.name}`);
+  if (rows.length > MAX_NAMED) names.push(`${rows.length - MAX_NAMED} more`);
+  return names.join(', ');
+}
+
+async function overviewCard(inventory: Look, context: ReadContext): Promise<Card> {
   const { reader, clock, root } = context;
-  const now = clock.now() / 1000;
+  const now = toSeconds(clock.now());
   const guests = await reader.guests();
-  const [configured, fresh] = await Promise.all([
-    fewAtOnce(guests, (guest) => configurationOf(guest, reader)),
-    newAmong(guests, look, context),
+  const [configured, newGuests] = await Promise.all([
+    fewAtOnce(guests, (guest) => readConfiguration(guest, reader)),
+    findNewGuests(guests, inventory, context),
   ]);
-  const details = configured.flatMap((one) => one ?? []);
-  const lacking = new Map(details.map((detail) => [detail.vmid, notBackedUp(detail.volumes)]));
-  const rows = (
-    await inSlices(guests, (some) => some.map((guest) => rowOf(guest, look, now, fresh.has(guest.vmid))))
-  ).sort((a, b) => Number(b.overdue) - Number(a.overdue) || (a.last?.at ?? 0) - (b.last?.at ?? 0));
+  const details = configured.filter((detail) => detail !== undefined);
+  const leftOutDisks = new Map(details.map((detail) => [detail.vmid, notBackedUp(detail.volumes)]));
+  const rows = await inSlices(guests, (slice) =>
+    slice.map((guest) => backupStateOf(guest, inventory, now, newGuests.has(guest.vmid))),
+  );
+  rows.sort((a, b) => Number(b.overdue) - Number(a.overdue) || (a.last?.at ?? 0) - (b.last?.at ?? 0));
   if (rows.length === 0) return { title: `No guest that you may see: cluster ${reader.name}`, tone: 'plain' };
-  const uncovered = rows.filter((row) => row.uncovered);
-  const none = rows.filter(({ last, overdue }) => !last && overdue);
-  const late = rows.filter(({ last, overdue }) => last && overdue);
-  const first = rows.find(({ overdue }) => overdue);
-  const isBad = uncovered.length + none.length + late.length + look.unread.length > 0;
+  const isBad = rows.some(({ uncovered, overdue }) => uncovered || overdue) || inventory.unread.length > 0;
   return {
-    title: `${titleOf(rows, look)}: cluster ${reader.name}`,
+    title: `${overviewTitle(rows, inventory)}: cluster ${reader.name}`,
     tone: isBad ? 'warning' : 'good',
-    lines: look.blind
-      ? [LACKING]
-      : [
-          ...(none.length > 0 ? [`No backup found: ${named(none)}`] : []),
-          ...(late.length > 0 ? [`Last successful backup too old: ${named(late)}`] : []),
-          ...outsideOfAll(details, 'backup'),
-          ...(first ? [`Next: ${runOf(first.guest, look, root)}`] : []),
-        ],
-    facts: unreadFacts(look),
+    lines: overviewLines(rows, details, inventory, root),
+    facts: unreadFacts(inventory),
     table: {
       columns: ['Guest', 'Last successful', 'Note', 'Storage', 'Size', 'Job'],
-      rows: rows.map(({ guest, last, job, overdue, isNew }) => [
-        `${guest.vmid} ${guest.name}`,
-        last ? `${span(now - last.at)} ago` : look.blind ? 'unknown' : 'none found',
-        [
-          ...(overdue && !look.blind ? ['OVERDUE'] : []),
-          ...(isNew ? [NOT_DUE] : []),
-          ...(last?.protected ? ['protected'] : []),
-          ...(lacking.get(guest.vmid) ?? []).map((disk) => `without ${disk}`),
-        ].join(', '),
-        last?.storage ?? '',
-        last ? size(last.size) : '',
-        job,
-      ]),
+      rows: rows.map((row) => overviewCells(row, leftOutDisks.get(row.guest.vmid) ?? [], inventory, now)),
     },
   };
 }
 
-/** It says which disks no backup holds. There is none where its node does not answer. */
-async function configurationOf(guest: Guest, reader: ClusterReader): Promise<GuestDetail | undefined> {
-  if (guest.status === 'unknown') return undefined;
-  const detail = await attempt(() => reader.guestConfigured(guest));
-  return 'value' in detail ? detail.value : undefined;
+function overviewLines(
+  rows: readonly GuestBackupState[],
+  details: readonly GuestDetail[],
+  inventory: Look,
+  root: string,
+): string[] {
+  if (inventory.blind) return [LACKING];
+  const overdue = rows.filter((row) => row.overdue);
+  const missing = overdue.filter(({ last }) => !last);
+  const late = overdue.filter(({ last }) => last);
+  const lines: string[] = [];
+  if (missing.length > 0) lines.push(`No backup found: ${nameGuests(missing)}`);
+  if (late.length > 0) lines.push(`Last successful backup too old: ${nameGuests(late)}`);
+  lines.push(...outsideOfAll(details, 'backup'));
+  const [worst] = overdue;
+  if (worst) lines.push(`Next: ${backupRunCommand(worst.guest, inventory, root)}`);
+  return lines;
 }
 
-/** The worst of it; without a job, nothing will get better by itself. */
-function titleOf(rows: readonly Row[], { blind, unread }: Look): string {
+function overviewCells(row: GuestBackupState, leftOutDisks: readonly string[], inventory: Look, now: number): string[] {
+  const { guest, last, job, overdue, isNew } = row;
+  const notes: string[] = [];
+  if (overdue && !inventory.blind) notes.push('OVERDUE');
+  if (isNew) notes.push(NOT_DUE);
+  if (last?.protected) notes.push('protected');
+  for (const disk of leftOutDisks) notes.push(`without ${disk}`);
+  const name = `${guest.vmid} ${guest.name}`;
+  const note = notes.join(', ');
+  if (last) return [name, `${span(now - last.at)} ago`, note, last.storage, size(last.size), job];
+  return [name, inventory.blind ? 'unknown' : 'none found', note, '', '', job];
+}
+
+/** The configuration says which disks no backup holds. It is undefined where the node does not answer. */
+async function readConfiguration(guest: Guest, reader: ClusterReader): Promise<GuestDetail | undefined> {
+  if (guest.status === 'unknown') return undefined;
+  return answerOf(await attempt(() => reader.guestConfigured(guest)));
+}
+
+/** The title names the worst finding. A missing job comes first, since that never gets better by itself. */
+function overviewTitle(rows: readonly GuestBackupState[], { blind, unread }: Look): string {
   const uncovered = rows.filter((row) => row.uncovered).length;
   const overdue = rows.filter((row) => row.overdue).length;
-  const of = `of ${count(rows.length, 'guest')}`;
-  if (uncovered > 0) return `${uncovered} ${of} ${uncovered === 1 ? 'has' : 'have'} NO backup job`;
+  const ofAll = `of ${count(rows.length, 'guest')}`;
+  if (uncovered > 0) return `${uncovered} ${ofAll} ${uncovered === 1 ? 'has' : 'have'} NO backup job`;
   if (blind) return 'Backups cannot be read';
-  if (overdue > 0) return `Backup OVERDUE for ${overdue} ${of}`;
+  if (overdue > 0) return `Backup OVERDUE for ${overdue} ${ofAll}`;
   if (unread.length > 0) return `Backups OK, but ${count(unread.length, 'storage')} could not be read`;
-  const fresh = rows.filter(({ isNew }) => isNew).length;
-  if (fresh > 0) return `No backup is overdue, ${fresh} ${of} ${fresh === 1 ? 'is' : 'are'} new`;
+  const newGuests = rows.filter(({ isNew }) => isNew).length;
+  if (newGuests > 0) return `No backup is overdue, ${newGuests} ${ofAll} ${newGuests === 1 ? 'is' : 'are'} new`;
   return `Backups OK, ${count(rows.length, 'guest')}`;
 }
 
 const backupsOf = ({ vmid }: Guest, { backups }: Look): readonly Backup[] =>
   backups.filter((backup) => backup.vmid === vmid).toSorted((a, b) => b.at - a.at);
 
-/** One that was destroyed: what is left of it, and how to get it back. */
-function goneGuest(guest: Guest, look: Look, context: ReadContext): Card {
-  const mine = backupsOf(guest, look);
+/** The card lists what is left of a destroyed guest, and says how to get it back. */
+function destroyedGuestCard(guest: Guest, inventory: Look, context: ReadContext): Card {
+  const backups = backupsOf(guest, inventory);
+  const noun = guest.type === 'lxc' ? 'ct' : 'vm';
   return {
-    title: `${count(mine.length, 'backup')} of ${guestLabel(guest)}, which this cluster no longer has`,
+    title: `${count(backups.length, 'backup')} of ${guestLabel(guest)}, which this cluster no longer has`,
     tone: 'plain',
-    lines: [`Next, to restore it: ${context.root}${guest.type === 'lxc' ? 'ct' : 'vm'} restore vmid:${guest.vmid}`],
-    facts: unreadFacts(look),
-    table: tableOf(mine, context),
+    lines: [`Next, to restore it: ${context.root}${noun} restore vmid:${guest.vmid}`],
+    facts: unreadFacts(inventory),
+    table: backupsTable(backups, context),
   };
 }
 
-async function oneGuest(guest: Guest, look: Look, context: ReadContext): Promise<Card> {
+async function guestCard(guest: Guest, inventory: Look, context: ReadContext): Promise<Card> {
   const { clock, root } = context;
-  const now = clock.now() / 1000;
-  const mine = backupsOf(guest, look);
-  const [detail, fresh] = await Promise.all([configurationOf(guest, context.reader), newAmong([guest], look, context)]);
-  const row = rowOf(guest, look, now, fresh.has(guest.vmid));
+  const now = toSeconds(clock.now());
+  const backups = backupsOf(guest, inventory);
+  const [detail, newGuests] = await Promise.all([
+    readConfiguration(guest, context.reader),
+    findNewGuests([guest], inventory, context),
+  ]);
+  const row = backupStateOf(guest, inventory, now, newGuests.has(guest.vmid));
   const { last, job, overdue, uncovered } = row;
-  const lacking = detail ? disksNotBackedUp(detail) : [];
-  const next = overdue || uncovered ? [`Next: ${runOf(guest, look, root)}`] : [];
-  const state = look.blind ? 'Backups cannot be read' : stateOf(row, mine.length);
+
+  const lines: string[] = [];
+  if (detail) lines.push(...outsideOf(detail, 'backup'));
+  if (inventory.blind) lines.push(LACKING);
+  else if (overdue || uncovered) lines.push(`Next: ${backupRunCommand(guest, inventory, root)}`);
+
+  const facts: Fact[] = [];
+  if (last) facts.push({ label: 'Last successful', value: `${span(now - last.at)} ago on ${last.storage}` });
+  facts.push({ label: 'Job', value: job });
+  const leftOutDisks = detail ? disksNotBackedUp(detail) : [];
+  if (leftOutDisks.length > 0) facts.push({ label: 'NOT backed up', value: leftOutDisks.join(', ') });
+  facts.push(...unreadFacts(inventory));
+
+  const isBad = overdue || uncovered || inventory.unread.length > 0;
   return {
-    title: `${state}: ${guestLabel(guest)}`,
-    tone: overdue || uncovered || look.unread.length > 0 ? 'warning' : 'good',
-    lines: [...(detail ? outsideOf(detail, 'backup') : []), ...(look.blind ? [LACKING] : next)],
-    facts: [
-      ...(last ? [{ label: 'Last successful', value: `${span(now - last.at)} ago on ${last.storage}` }] : []),
-      { label: 'Job', value: job },
-      ...(lacking.length > 0 ? [{ label: 'NOT backed up', value: lacking.join(', ') }] : []),
-      ...unreadFacts(look),
-    ],
-    ...(mine.length === 0 ? {} : { table: tableOf(mine, context) }),
+    title: `${guestTitle(row, backups.length, inventory)}: ${guestLabel(guest)}`,
+    tone: isBad ? 'warning' : 'good',
+    lines,
+    facts,
+    table: backups.length > 0 ? backupsTable(backups, context) : undefined,
   };
 }
 
-function stateOf({ isNew, overdue }: Row, backups: number): string {
+function guestTitle({ isNew, overdue }: GuestBackupState, backups: number, { blind }: Look): string {
+  if (blind) return 'Backups cannot be read';
   if (backups === 0) return isNew ? sentence(NOT_DUE) : 'NO backup found';
-  return `${count(backups, 'backup')}${overdue ? ', the last successful one is too old' : ''}`;
+  if (overdue) return `${count(backups, 'backup')}, the last successful one is too old`;
+  return count(backups, 'backup');
 }
 
-const tableOf = (backups: readonly Backup[], { clock, zone }: ReadContext): NonNullable<Card['table']> => ({
-  columns: ['When', 'Storage', 'Note', 'Size', 'Age'],
-  rows: backups.map((backup) => [
-    dateTime(backup.at * 1000, zone).slice(0, 16),
+function backupsTable(backups: readonly Backup[], { clock, zone }: ReadContext): Table {
+  const rows = backups.map((backup) => [
+    dateTime(toMs(backup.at), zone).slice(0, 16),
     backup.storage,
-    noteOf(backup),
+    backupNote(backup),
     size(backup.size),
-    span(clock.now() / 1000 - backup.at),
-  ]),
-});
-
-/** Where no job names a storage and there are several, it has to be said. */
-function runOf(guest: Guest, { jobs, places }: Look, root: string): string {
-  const named = jobs?.some((job) => covers(job, guest) && job.storage !== undefined) ?? true;
-  const reached = [...places.values()].filter(({ node, storage }) => storage.shared || node === guest.node);
-  const [first] = reached.toSorted((a, b) => Number(b.storage.shared) - Number(a.storage.shared));
-  const storage = !named && first && reached.length > 1 ? ` storage:${first.storage.id}` : '';
-  return `${root}backup run vmid:${guest.vmid}${storage}`;
+    span(toSeconds(clock.now()) - backup.at),
+  ]);
+  return { columns: ['When', 'Storage', 'Note', 'Size', 'Age'], rows };
 }
 
-const noteOf = (backup: Backup): string =>
-  [
-    ...(isGood(backup) ? [] : ['DAMAGED: its verification failed']),
-    ...(backup.verified === 'ok' ? ['verified'] : []),
-    ...(backup.protected ? ['protected'] : []),
-  ].join(', ');
+/** The command has to name a storage where no job does and the guest's node has several. */
+function backupRunCommand(guest: Guest, { jobs, places }: Look, root: string): string {
+  const command = `${root}backup run vmid:${guest.vmid}`;
+  const jobNamesStorage = jobs?.some((job) => covers(job, guest) && job.storage !== undefined) ?? true;
+  const reachable = [...places.values()].filter(({ node, storage }) => storage.shared || node === guest.node);
+  const [preferred] = reachable.toSorted((a, b) => Number(b.storage.shared) - Number(a.storage.shared));
+  if (jobNamesStorage || !preferred || reachable.length === 1) return command;
+  return `${command} storage:${preferred.storage.id}`;
+}
 
-const unreadFacts = ({ unread }: Look): readonly Fact[] =>
-  unread.length > 0 ? [{ label: 'Not read', value: unread.join('; ') }] : [];
+function backupNote(backup: Backup): string {
+  const notes: string[] = [];
+  if (!isGood(backup)) notes.push('DAMAGED: its verification failed');
+  if (backup.verified === 'ok') notes.push('verified');
+  if (backup.protected) notes.push('protected');
+  return notes.join(', ');
+}
+
+function unreadFacts({ unread }: Look): readonly Fact[] {
+  if (unread.length === 0) return [];
+  return [{ label: 'Not read', value: unread.join('; ') }];
+}

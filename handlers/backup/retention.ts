@@ -32,28 +32,28 @@ export const backupRetention = defineCommand({
   risk: 'destructive',
   version: 1,
   plan,
-  preview: (plan) =>
-    previewCard(plan, [
+  preview(plan) {
+    let effect = 'No backup is deleted by this change.';
+    if (deletesBackups(plan))
+      effect = 'Backups are deleted after the next backup of each guest, and cannot be brought back.';
+    return previewCard(plan, [
       `Now it keeps ${plan.intent.before} of each guest. Protected backups always stay.`,
-      deletes(plan)
-        ? 'Backups are deleted after the next backup of each guest, and cannot be brought back.'
-        : 'No backup is deleted by this change.',
-    ]),
+      effect,
+    ]);
+  },
   result(plan, run) {
     const { job, after, schedule, was } = plan.intent;
-    return resultCard(`Backup job ${job} now keeps ${after} of each guest`, run, [
-      ...plan.risks.filter(({ code }) => code.startsWith('other-job-prunes:')).map(({ says }) => says),
-      ...(deletes(plan)
-        ? [
-            `It deletes backups from its next run on (${schedule}).`,
-            `If that is a mistake, before then: {root}backup retention job:${job} keep:${was}`,
-          ]
-        : []),
-    ]);
+    const lines = plan.risks.filter(({ code }) => code.startsWith('other-job-prunes:')).map(({ says }) => says);
+    if (deletesBackups(plan)) {
+      lines.push(`It deletes backups from its next run on (${schedule}).`);
+      lines.push(`If that is a mistake, before then: {root}backup retention job:${job} keep:${was}`);
+    }
+    return resultCard(`Backup job ${job} now keeps ${after} of each guest`, run, lines);
   },
 });
 
-const deletes = ({ risks }: Plan<RetentionIntent>): boolean => risks.some(({ code }) => code === 'deletes-backups');
+const deletesBackups = ({ risks }: Plan<RetentionIntent>): boolean =>
+  risks.some(({ code }) => code === 'deletes-backups');
 
 async function plan(
   { job: wanted, keep }: { readonly job: string; readonly keep: Keep },
@@ -63,22 +63,23 @@ async function plan(
   const what = `Backup job ${wanted} was not changed`;
   const job = findBackupJob(await everything.backupJobs(), wanted, what);
   const guests = (await withTemplates(everything)).filter((guest) => covers(job, guest));
-  const seen = new Set((await withTemplates(reader)).map(({ vmid }) => vmid));
-  if (guests.some(({ vmid }) => !seen.has(vmid)))
+  const visible = new Set((await withTemplates(reader)).map(({ vmid }) => vmid));
+  if (guests.some(({ vmid }) => !visible.has(vmid)))
     fail('forbidden', { what, why: 'It also takes guests that you may not see', next: 'ask an admin' });
-  const before = job.keep ?? (await storageRule(job, context));
+  const before = job.keep ?? (await readStorageRule(job, context));
   const was = keepParameter(before);
   if (job.keep !== undefined && was === keepParameter(keep))
     fail('conflict', { what, why: `It already keeps ${keepText(keep)} of each guest`, next: 'nothing to do' });
   const [{ known }, step] = await Promise.all([
-    withNewRule(job, keep, context).then((all) => lostBackups(all, context)),
-    stepOf(job, keep, context, what),
+    withNewRule(job, keep, context).then((changes) => lostBackups(changes, context)),
+    retentionStep(job, keep, context, what),
   ]);
-  const atOnce = known.reduce((sum, { first }) => sum + first.length, 0);
+  const deletedAtOnce = known.reduce((sum, { first }) => sum + first.length, 0);
+  const verb = deletedAtOnce > 0 ? `DELETE ${count(deletedAtOnce, 'backup')}: keep` : 'Keep';
   return {
     refusal: what,
     target: { kind: 'cluster', id: reader.name, name: reader.name },
-    title: `${atOnce > 0 ? `DELETE ${count(atOnce, 'backup')}: keep` : 'Keep'} ${keepText(keep)} in job ${job.id}`,
+    title: `${verb} ${keepText(keep)} in job ${job.id}`,
     intent: {
       job: job.id,
       was,
@@ -101,12 +102,13 @@ const withTemplates = async (reader: PlanContext['everything']): Promise<readonl
   ...(await reader.guestTemplates()),
 ];
 
-async function storageRule({ storage = 'local' }: BackupJob, { everything }: PlanContext): Promise<Keep> {
+async function readStorageRule({ storage = 'local' }: BackupJob, { everything }: PlanContext): Promise<Keep> {
   const node = (await everything.nodes()).find(({ online }) => online);
-  return node ? everything.backupRule(node.name, storage) : 'all';
+  if (!node) return 'all';
+  return everything.backupRule(node.name, storage);
 }
 
-async function stepOf(
+async function retentionStep(
   job: BackupJob,
   keep: Keep,
   context: PlanContext<ThroughIntent>,
@@ -114,10 +116,12 @@ async function stepOf(
 ): Promise<PlannedStep> {
   const rule = keepParameter(keep);
   const byHand = `pvesh set ${jobPath(job)} --prune-backups ${rule}`;
-  const args = { job: job.id, keep: rule, ...(job.keep ? { was: keepParameter(job.keep) } : {}) };
-  const call = (await mayChange(context, job))
-    ? ({ method: 'PUT', path: jobPath(job), params: { 'prune-backups': rule } } as const)
-    : await nodeFor({ verb: 'backup.retention', args }, context, what, byHand);
+  let call: PlannedStep['call'] = { method: 'PUT', path: jobPath(job), params: { 'prune-backups': rule } };
+  if (!(await mayChange(context, job))) {
+    const args: Record<string, string> = { job: job.id, keep: rule };
+    if (job.keep) args['was'] = keepParameter(job.keep);
+    call = await nodeFor({ verb: 'backup.retention', args }, context, what, byHand);
+  }
   const probe = { kind: 'backup-job-keeps', job: job.id, keep: rule } as const;
   return {
     name: 'retention',

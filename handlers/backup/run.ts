@@ -5,10 +5,11 @@ import { covers } from '../../src/core/pve/backup-jobs.ts';
 import { scheduleText } from '../../src/core/pve/calendar-event.ts';
 import { backupStep, guestLabel } from '../../src/core/pve/operations.ts';
 import { size, span } from '../../src/core/text/format.ts';
+import { toSeconds } from '../../src/core/time-units.ts';
+import { attempt } from '../parts/attempt.ts';
 import { disksNotBackedUp, jobsIfSeen, newestGood } from '../parts/backups.ts';
 import { guestTarget, previewCard, resultCard, STAYS_AS_IT_IS } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
-import { attempt } from '../parts/guests.ts';
 import { guest, optional, storage } from '../parts/options.ts';
 import { seeBackups } from '../parts/privileges.ts';
 import { idle, mayAddOne, pickStorage, previous, roomFor } from './parts/place.ts';
@@ -51,13 +52,16 @@ export const backupRun = defineCommand({
       // A VM that is off is started paused for it and ended after; its system does not boot (qemu-server 9.2, source).
       `${STAYS_AS_IT_IS} Other changes to it wait until the backup is done.`,
       'Older backups are kept.',
-      ...lacks(plan),
+      ...leftOutLines(plan),
     ]),
-  result: (plan, run) => resultCard(`${plan.intent.guest} is backed up to ${plan.intent.storage}`, run, lacks(plan)),
+  result: (plan, run) =>
+    resultCard(`${plan.intent.guest} is backed up to ${plan.intent.storage}`, run, leftOutLines(plan)),
 });
 
-const lacks = ({ intent: { leftOut } }: Plan<RunIntent>): readonly string[] =>
-  leftOut ? [`NOT backed up: ${leftOut.join(', ')}`] : [];
+function leftOutLines({ intent: { leftOut } }: Plan<RunIntent>): readonly string[] {
+  if (!leftOut) return [];
+  return [`NOT backed up: ${leftOut.join(', ')}`];
+}
 
 async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<PlanBody<RunIntent>> {
   const { reader, everything } = context;
@@ -65,71 +69,74 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
   const label = guestLabel(found);
   const what = `${label} was not backed up`;
   await reachable(found, context, what);
-  const [detail, storages, able, all] = await Promise.all([
+  const [detail, storages, canSnapshot, allJobs] = await Promise.all([
     reader.guestDetail(found),
     everything.storages(found.node),
     reader.canSnapshot(found),
     jobsIfSeen(() => everything.backupJobs()),
   ]);
-  const jobs = (all ?? []).filter((job) => covers(job, found));
-  const store = pickStorage(wanted.storage ?? context.previous?.intent.storage, jobs, storages, found.node, what);
-  const [guard, stored] = await Promise.all([
+  const jobs = (allJobs ?? []).filter((job) => covers(job, found));
+  const chosen = pickStorage(wanted.storage ?? context.previous?.intent.storage, jobs, storages, found.node, what);
+  const [idleGuard, stored] = await Promise.all([
     idle(found.node, context, what),
-    previous(found.vmid, found.node, store, context),
-    // It is needed below, and asked for here so that nobody waits for it.
-    attempt(() => everything.backupLimit(found.node, store.id)),
+    previous(found.vmid, found.node, chosen, context),
+    // The limit is needed below. Asking for it here saves a round trip.
+    attempt(() => everything.backupLimit(found.node, chosen.id)),
   ]);
   const last = newestGood(stored);
-  await mayAddOne(stored, found.node, store, context, what);
-  const guards = [guard, ...roomFor(store, last, found.node, what)];
+  await mayAddOne(stored, found.node, chosen, context, what);
+  const guards = [idleGuard, ...roomFor(chosen, last, found.node, what)];
   const leftOut = disksNotBackedUp(detail);
+  let intent: RunIntent = { guest: label, node: found.node, storage: chosen.id };
+  if (leftOut.length > 0) intent = { ...intent, leftOut };
+  const free = chosen.free === undefined ? 'unknown' : `${size(chosen.free)} on ${chosen.id}`;
   return {
     refusal: what,
     target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
-    title: `Back up ${label} on ${found.node} to ${store.id}`,
-    intent: { guest: label, node: found.node, storage: store.id, ...(leftOut.length > 0 ? { leftOut } : {}) },
+    title: `Back up ${label} on ${found.node} to ${chosen.id}`,
+    intent,
     guards,
     observations: [
       { label: 'State', value: found.status },
-      { label: 'Last backup', value: lastText(last, store, context) },
-      { label: 'Free', value: store.free === undefined ? 'unknown' : `${size(store.free)} on ${store.id}` },
-      {
-        label: 'Job',
-        value:
-          jobs.length > 0 ? jobs.map(jobText).join(', ') : all ? 'no backup job' : 'unknown: the bot may not read them',
-      },
+      { label: 'Last backup', value: describeLastBackup(last, chosen, context) },
+      { label: 'Free', value: free },
+      { label: 'Job', value: describeJobs(jobs, allJobs !== undefined) },
     ],
-    risks: [...suspended(detail, able, storages)],
-    steps: [backupStep(found, store.id, jobs.find((job) => job.storage === store.id)?.compress ?? 'zstd')],
+    risks: suspensionRisks(detail, canSnapshot, storages),
+    steps: [backupStep(found, chosen.id, jobs.find((job) => job.storage === chosen.id)?.compress ?? 'zstd')],
     reserves: [],
     locks: [`guest/${reader.name}/${found.vmid}`, `backup/${reader.name}/${found.node}`],
   };
 }
 
-const jobText = (job: BackupJob): string => `${job.id} (${job.enabled ? scheduleText(job.schedule) : 'DISABLED'})`;
+function describeJobs(jobs: readonly BackupJob[], canReadJobs: boolean): string {
+  if (!canReadJobs) return 'unknown: the bot may not read them';
+  if (jobs.length === 0) return 'no backup job';
+  return jobs.map((job) => `${job.id} (${job.enabled ? scheduleText(job.schedule) : 'DISABLED'})`).join(', ');
+}
 
-function lastText(last: Backup | undefined, store: Storage, { clock }: PlanContext): string {
-  if (!last) return `none found on ${store.id}`;
-  return `${span(clock.now() / 1000 - last.at)} ago on ${store.id}, ${size(last.size)}`;
+function describeLastBackup(last: Backup | undefined, chosen: Storage, { clock }: PlanContext): string {
+  if (!last) return `none found on ${chosen.id}`;
+  return `${span(toSeconds(clock.now()) - last.at)} ago on ${chosen.id}, ${size(last.size)}`;
 }
 
 /** Storages on which a container's disks can be snapshotted. */
-const SNAPSHOTS: ReadonlySet<string> = new Set(['zfspool', 'btrfs', 'rbd', 'lvmthin']);
+const TYPES_WITH_SNAPSHOTS: ReadonlySet<string> = new Set(['zfspool', 'btrfs', 'rbd', 'lvmthin']);
 
 /**
- * Without snapshots vzdump copies first and then suspends the container for the rest. A VM needs none. `able` is about
- * all disks, but vzdump asks only about those it takes (PVE 9.2, source).
+ * Without snapshots vzdump copies first and then suspends the container for the rest. A VM needs none. `canSnapshot` is
+ * about all disks, but vzdump asks only about those that it takes (PVE 9.2, source).
  */
-function suspended(
+function suspensionRisks(
   { type, status, volumes }: GuestDetail,
-  able: boolean,
+  canSnapshot: boolean,
   storages: readonly Storage[],
 ): readonly Risk[] {
-  if (type !== 'lxc' || able || status !== 'running') return [];
+  if (type !== 'lxc' || canSnapshot || status !== 'running') return [];
   const taken = volumes.filter((volume) => !volume.notBackedUp && volume.storage !== undefined);
-  const typeOf = (id: string | undefined) => storages.find((each) => each.id === id)?.type ?? '';
-  if (taken.length > 0 && taken.length < volumes.length && taken.every(({ storage }) => SNAPSHOTS.has(typeOf(storage))))
-    return [];
+  const typeOf = (id: string | undefined) => storages.find((candidate) => candidate.id === id)?.type ?? '';
+  const takesOnlySome = taken.length > 0 && taken.length < volumes.length;
+  if (takesOnlySome && taken.every(({ storage }) => TYPES_WITH_SNAPSHOTS.has(typeOf(storage)))) return [];
   return [
     {
       code: 'suspends',

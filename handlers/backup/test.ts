@@ -1,12 +1,13 @@
-import type { Card } from '../../src/core/card.ts';
+import type { Card, Fact } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { MARKER, type NodeCall, type Plan } from '../../src/core/plan.ts';
+import { MARKER, type NodeCall, type Plan, type PlannedStep } from '../../src/core/plan.ts';
 import { nodeStep } from '../../src/core/pve/node-operations.ts';
 import { destroyStep, type GuestRef, guestLabel, startStep, stopStep } from '../../src/core/pve/operations.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { dayNear, span } from '../../src/core/text/format.ts';
+import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { backup as from, guest, optional } from '../parts/options.ts';
 import { restoreCopy } from '../parts/privileges.ts';
@@ -23,7 +24,7 @@ import { lacks, linesBlock, restoredType } from '../parts/restore/cards.ts';
 import type { CopyIntent } from '../parts/restore/intent.ts';
 import { keysOf } from '../parts/restore/left-out.ts';
 import { type Doable, refusalOf } from '../parts/restore/on-node.ts';
-import { comparePorts } from './parts/ports.ts';
+import { comparePorts, type Ports } from './parts/ports.ts';
 
 type TestIntent = CopyIntent & {
   /** When the backup was made, in words. */
@@ -32,7 +33,7 @@ type TestIntent = CopyIntent & {
   readonly services: boolean;
   /** Whether the bot can reach the node of the copy at all. */
   readonly hasSsh?: boolean;
-  /** Those of the original, on which the copy must listen too. */
+  /** The open ports of the original, on which the copy must listen too. */
   readonly ports?: readonly number[];
 };
 
@@ -62,35 +63,39 @@ async function plan(
   const what = `The backup of ${label} was not tested`;
   const chosen = await chooseCopy(guest, wanted, context, what);
   const { archived, backup, copy, detail, room } = chosen;
-  // Proxmox tells only of running containers how much is in their disks. A test must not fill the storage of others.
+  // Proxmox says how full the disks are only for running containers. A test must not fill the storage of others.
   const full = detail?.disk ? undefined : room.risks[0];
   if (full) fail('conflict', { what, why: full.says.replace(/\.$/, ''), next: 'free space there, then ask again' });
-  notDuringBackups(chosen, context, what);
-  const services = await checkStep(copy, context);
+  assertNoJobStartsMeanwhile(chosen, context, what);
+  const services = await serviceCheckStep(copy, context);
   const isNewest = from === undefined || from === 'latest';
-  const compared = 'step' in services ? await comparePorts(guest, copy, isNewest, context) : { ports: [], steps: [] };
+  const facts: Fact[] = [];
+  const checks: PlannedStep[] = [];
+  let compared: Ports = { ports: [], steps: [] };
+  if ('step' in services) {
+    compared = await comparePorts(guest, copy, isNewest, context);
+    checks.push(services.step, ...compared.steps);
+  } else {
+    facts.push({ label: 'Services NOT checked', value: services.why });
+  }
+  if (compared.why) facts.push({ label: 'Ports NOT compared', value: compared.why });
   return {
     refusal: what,
     target: guestTarget(guest, { identity: detail?.mac ?? archived.mac ?? '' }),
     title: `Test the backup of ${label} on ${copy.node}`,
     intent: {
       ...intentOf(label, chosen),
-      made: dayNear(backup.at * 1000, context.clock.now(), context.zone),
+      made: dayNear(toMs(backup.at), context.clock.now(), context.zone),
       services: 'step' in services,
       hasSsh: context.nodes.has(copy.node),
       ports: [...compared.ports],
     },
-    observations: [
-      ...observations(chosen, context),
-      ...('why' in services ? [{ label: 'Services NOT checked', value: services.why }] : []),
-      ...(compared.why ? [{ label: 'Ports NOT compared', value: compared.why }] : []),
-    ],
+    observations: [...observations(chosen, context), ...facts],
     risks: [...room.risks, ...damaged(backup)],
     steps: [
       ...copySteps(guest, chosen, context),
       startStep(copy, { undo: true, seconds: 180 }),
-      ...('step' in services ? [services.step] : []),
-      ...compared.steps,
+      ...checks,
       { ...stopStep(copy), own: true },
       { ...destroyStep(copy, MARKER), says: `Removing the copy ${copy.vmid} again`, byHand: [], own: true },
     ],
@@ -98,24 +103,25 @@ async function plan(
   };
 }
 
-/** A test takes at least so long, seconds; unpacking, so many bytes each second. */
-const TEST = 900;
-const UNPACKED = 50 * 1024 ** 2;
+/** A test takes at least this long, besides unpacking. */
+const SHORTEST_TEST = 15 * MINUTE;
+const UNPACKED_BYTES_PER_SECOND = 50 * 1024 ** 2;
 
 /** A job that begins while the copy is there would back it up, and lock it meanwhile. */
-function notDuringBackups({ backup, jobs }: Chosen, { clock }: PlanContext, what: string): void {
-  const now = clock.now() / 1000;
-  const ends = now + TEST + backup.size / UNPACKED;
-  const next = jobs.find(({ nextRun = 0 }) => nextRun > now && nextRun < ends);
-  if (!next) return;
-  fail('conflict', {
-    what,
-    why: `Backup job ${next.id} begins in ${span(next.nextRun! - now)} and would back up the copy as well`,
-    next: 'ask again when that job has ended',
-  });
+function assertNoJobStartsMeanwhile({ backup, jobs }: Chosen, { clock }: PlanContext, what: string): void {
+  const now = toSeconds(clock.now());
+  const endsAt = now + SHORTEST_TEST + backup.size / UNPACKED_BYTES_PER_SECOND;
+  for (const { id, nextRun } of jobs) {
+    if (nextRun !== undefined && nextRun > now && nextRun < endsAt)
+      fail('conflict', {
+        what,
+        why: `Backup job ${id} begins in ${span(nextRun - now)} and would back up the copy as well`,
+        next: 'ask again when that job has ended',
+      });
+  }
 }
 
-/** A program of the guest's own: only its people know when their application is well. */
+/** A guest may bring its own check: only its owners know when their application works. */
 const OWN_CHECK = '/etc/bascule/backup-check';
 
 /**
@@ -145,8 +151,8 @@ fi
 
 const IN_A_VM = 'the bot cannot look into a VM';
 
-/** Looks into a container, where its node lets us; `why` it does not. */
-async function checkStep({ node, type, vmid }: GuestRef, context: PlanContext): Promise<Doable> {
+/** Returns the step that checks the services in a container, or why its node cannot do that. */
+async function serviceCheckStep({ node, type, vmid }: GuestRef, context: PlanContext): Promise<Doable> {
   if (type === 'qemu') return { why: IN_A_VM };
   const args = { vmid, run: '{run}', script: CHECK, minutes: 10 };
   const call: NodeCall = {
@@ -165,9 +171,10 @@ async function checkStep({ node, type, vmid }: GuestRef, context: PlanContext): 
 
 function preview(plan: Plan<TestIntent>): Card {
   const { guest, rawLines, services, vmid } = plan.intent;
+  const checking = services ? 'checks its services, ' : '';
   return {
     ...previewCard(plan, [
-      `Restores it as ${vmid}, starts that copy without network, ${services ? 'checks its services, ' : ''}and removes it again.`,
+      `Restores it as ${vmid}, starts that copy without network, ${checking}and removes it again.`,
       `${guest} itself is not touched.`,
       ...lacks(plan),
     ]),
@@ -177,26 +184,24 @@ function preview(plan: Plan<TestIntent>): Card {
 
 function result(plan: Plan<TestIntent>, run: RunRecord): Card {
   const { backup, guest, made, ports = [], rawLines = [], services } = plan.intent;
+  const lines: string[] = [];
+  if (services) lines.push('The copy started, and no service or database in it failed.');
+  else lines.push(`The copy started. Its services were NOT checked: ${whyServicesUnchecked(plan)}.`);
+  if (ports.length > 0)
+    lines.push(`Its programs listen on the same ports as those of the original: ${ports.join(', ')}.`);
+  lines.push(...lacks(plan));
+  if (rawLines.length > 0)
+    lines.push(`It was tested WITHOUT ${keysOf(rawLines)}: only a restore by root brings these back.`);
+  lines.push('The copy was removed again.');
   return {
-    ...resultCard(`Backup test PASSED: ${guest}, backup of ${made}`, run, [
-      services
-        ? 'The copy started, and no service or database in it failed.'
-        : `The copy started. Its services were NOT checked: ${whyUnchecked(plan)}.`,
-      ...(ports.length > 0
-        ? [`Its programs listen on the same ports as those of the original: ${ports.join(', ')}.`]
-        : []),
-      ...lacks(plan),
-      ...(rawLines.length > 0
-        ? [`It was tested WITHOUT ${keysOf(rawLines)}: only a restore by root brings these back.`]
-        : []),
-      'The copy was removed again.',
-    ]),
+    ...resultCard(`Backup test PASSED: ${guest}, backup of ${made}`, run, lines),
     details: [`Backup ${backup}`],
   };
 }
 
-function whyUnchecked(plan: Plan<TestIntent>): string {
+function whyServicesUnchecked(plan: Plan<TestIntent>): string {
   const { hasSsh, node } = plan.intent;
   if (restoredType(plan) === 'qemu') return IN_A_VM;
-  return hasSsh === false ? `the bot has no SSH access to ${node}` : `the program on ${node} could not look into it`;
+  if (hasSsh === false) return `the bot has no SSH access to ${node}`;
+  return `the program on ${node} could not look into it`;
 }

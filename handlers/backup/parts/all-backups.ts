@@ -1,39 +1,39 @@
 import type { Backup, BackupJob, ClusterReader, Storage } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import { allInSlices } from '../../../src/core/slices.ts';
+import { type Attempt, attempt } from '../../parts/attempt.ts';
 import { jobsIfSeen, takesBackups } from '../../parts/backups.ts';
-import { attempt } from '../../parts/guests.ts';
 import { lacksRight } from './rights.ts';
 
-/** All backups and backup jobs of a cluster, as far as the bot may see them. */
+/** This file reads all backups and backup jobs of a cluster, as far as the bot may see them. */
 
 export const LACKING =
   'The bot may not read backups: its token lacks VM.Backup or Datastore.AllocateSpace. Next: an admin runs bascule setup pve';
 
 export interface Look {
   readonly backups: readonly Backup[];
-  /** Undefined: we may not see the jobs. */
+  /** They are undefined where the bot may not see them. */
   readonly jobs: readonly BackupJob[] | undefined;
-  readonly places: ReadonlyMap<string, Place>;
+  /** The storages that take backups, by the name that cards give them. */
+  readonly places: ReadonlyMap<string, StorageOnNode>;
   /** Storages that could not be read, with the reason. */
   readonly unread: readonly string[];
   /** Proxmox shows no backup to the bot's token, whether there is one or not. */
   readonly blind: boolean;
 }
 
-interface Place {
+interface StorageOnNode {
   readonly node: string;
   readonly storage: Storage;
 }
 
 export async function lookAt({ reader }: Pick<ReadContext, 'reader'>): Promise<Look> {
   const unread: string[] = [];
-  const [places, jobs] = await Promise.all([placesOf(reader, unread), jobsIfSeen(() => reader.backupJobs())]);
+  const [places, jobs] = await Promise.all([findBackupStorages(reader, unread), jobsIfSeen(() => reader.backupJobs())]);
   const lists = await Promise.all(
     [...places].map(async ([name, { node, storage }]) => {
-      const list = storage.active
-        ? await attempt(() => reader.storedBackups(node, storage.id))
-        : { failed: 'it does not answer' };
+      let list: Attempt<readonly Backup[]> = { failed: 'it does not answer' };
+      if (storage.active) list = await attempt(() => reader.storedBackups(node, storage.id));
       if ('value' in list) return list.value;
       unread.push(`${name}: ${list.failed}`);
       return [];
@@ -44,18 +44,24 @@ export async function lookAt({ reader }: Pick<ReadContext, 'reader'>): Promise<L
 }
 
 /** A shared storage is asked once, through a node where it is active. */
-async function placesOf(reader: ClusterReader, unread: string[]): Promise<ReadonlyMap<string, Place>> {
-  const up = (await reader.nodes()).filter((node) => node.online);
-  const stores = await allInSlices(up, (node) => attempt(() => reader.storages(node.name)));
-  const places = new Map<string, Place>();
-  for (const [index, store] of stores.entries()) {
-    const node = up[index]!.name;
-    if ('failed' in store) unread.push(`storages of ${node}: ${store.failed}`);
-    else {
-      for (const storage of store.value.filter(takesBackups)) {
-        const name = storage.shared ? storage.id : `${storage.id} of ${node}`;
-        if (!places.get(name)?.storage.active) places.set(name, { node, storage });
-      }
+async function findBackupStorages(
+  reader: ClusterReader,
+  unread: string[],
+): Promise<ReadonlyMap<string, StorageOnNode>> {
+  const onlineNodes = (await reader.nodes()).filter((node) => node.online);
+  const answers = await allInSlices(onlineNodes, async ({ name }) => ({
+    node: name,
+    answer: await attempt(() => reader.storages(name)),
+  }));
+  const places = new Map<string, StorageOnNode>();
+  for (const { node, answer } of answers) {
+    if ('failed' in answer) {
+      unread.push(`storages of ${node}: ${answer.failed}`);
+      continue;
+    }
+    for (const storage of answer.value.filter(takesBackups)) {
+      const name = storage.shared ? storage.id : `${storage.id} of ${node}`;
+      if (!places.get(name)?.storage.active) places.set(name, { node, storage });
     }
   }
   return places;

@@ -1,7 +1,8 @@
+import type { Fact } from '../../../src/core/card.ts';
 import type { BackupJob, Guest } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { isNodeCall, type Plan, type PlannedStep, type Risk, type Target } from '../../../src/core/plan.ts';
+import { isNodeCall, type PlannedStep, type Risk, type Target } from '../../../src/core/plan.ts';
 import { covers } from '../../../src/core/pve/backup-jobs.ts';
 import { scheduleText } from '../../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
@@ -21,30 +22,34 @@ export type JobChoice = ThroughIntent & { readonly job?: string | null };
 
 export type CoverIntent = ThroughIntent & {
   readonly job: string;
-  /** `110 metabase` */
+  /** Each is written as `110 metabase`. */
   readonly guests: readonly string[];
   readonly schedule: string;
   readonly storage: string;
   readonly keep: string;
 };
 
-/** Guests join one backup job. */
+/** Plans that guests join one backup job. */
 export async function coverPlan(wanted: WantedCover, context: PlanContext<JobChoice>): Promise<PlanBody<CoverIntent>> {
   const { reader, everything } = context;
   const what = wanted.vmid ? `${wanted.vmid.join(', ')}: no backup job was changed` : 'No backup job was changed';
   const jobs = await everything.backupJobs();
-  const asked = wanted.vmid
-    ? await Promise.all(wanted.vmid.map((each) => reader.findGuest(each)))
-    : (await reader.guests()).filter((guest) => !jobs.some((job) => job.enabled && covers(job, guest)));
+  const asked = await findWantedGuests(wanted, jobs, context);
   if (asked.length === 0)
     fail('conflict', { what, why: 'Every guest that you may see has a backup job', next: 'nothing to do' });
-  const job = wanted.job === undefined ? usualJob(jobs, context, what) : findBackupJob(jobs, wanted.job, what);
-  const joining = joiningOf(asked, job, what);
-  const [only, ...others] = joining;
-  const step = await stepOf(job, joining, context, what);
-  const target: Target =
-    only && others.length === 0 ? guestTarget(only) : { kind: 'cluster', id: reader.name, name: reader.name };
-  const who = others.length === 0 ? guestLabel(only!) : count(joining.length, 'guest');
+  const job = wanted.job === undefined ? defaultJob(jobs, context, what) : findBackupJob(jobs, wanted.job, what);
+  const joining = guestsToAdd(asked, job, what);
+  const step = await addToJobStep(job, joining, context, what);
+  const only = joining.length === 1 ? joining[0] : undefined;
+  let target: Target = { kind: 'cluster', id: reader.name, name: reader.name };
+  let who = count(joining.length, 'guest');
+  let forSome: string | undefined;
+  if (only) {
+    target = guestTarget(only);
+    who = guestLabel(only);
+  } else {
+    forSome = `{root}backup cover job:${job.id} vmid:`;
+  }
   return {
     refusal: what,
     target,
@@ -58,80 +63,84 @@ export async function coverPlan(wanted: WantedCover, context: PlanContext<JobCho
       through: isNodeCall(step.call) ? step.call.node : null,
     },
     guards: [{ code: `backup-job:${job.id}`, says: `backup job ${job.id} is enabled` }],
-    observations: [
-      { label: 'Guests', value: joining.map(({ vmid, name }) => `${vmid} ${name}`).join(', ') },
-      ...(job.comment ? [{ label: 'The job says', value: job.comment }] : []),
-      ...otherJobs(jobs, job),
-    ],
-    risks: risksOf(job, joining),
-    ...(others.length > 0 ? { forSome: `{root}backup cover job:${job.id} vmid:` } : {}),
+    observations: describeChoice(job, jobs, joining),
+    risks: joiningRisks(job, joining),
+    forSome,
     steps: [step],
     reserves: [],
     locks: [`backup-job/${reader.name}/${job.id}`],
   };
 }
 
-const otherJobs = (jobs: readonly BackupJob[], job: BackupJob): Plan['observations'] => {
-  const rest = jobs.filter(({ id, enabled }) => enabled && id !== job.id).map(({ id }) => id);
-  return rest.length > 0 ? [{ label: 'Could join instead', value: rest.join(', ') }] : [];
-};
+/** Where no guest is named, all guests without an enabled job are meant. */
+async function findWantedGuests(
+  wanted: WantedCover,
+  jobs: readonly BackupJob[],
+  { reader }: PlanContext<JobChoice>,
+): Promise<readonly Guest[]> {
+  if (wanted.vmid) return Promise.all(wanted.vmid.map((vmid) => reader.findGuest(vmid)));
+  const guests = await reader.guests();
+  return guests.filter((guest) => !jobs.some((job) => job.enabled && covers(job, guest)));
+}
+
+function describeChoice(job: BackupJob, jobs: readonly BackupJob[], joining: readonly Guest[]): readonly Fact[] {
+  const facts = [{ label: 'Guests', value: joining.map(({ vmid, name }) => `${vmid} ${name}`).join(', ') }];
+  if (job.comment) facts.push({ label: 'The job says', value: job.comment });
+  const otherJobs = jobs.filter(({ id, enabled }) => enabled && id !== job.id).map(({ id }) => id);
+  if (otherJobs.length > 0) facts.push({ label: 'Could join instead', value: otherJobs.join(', ') });
+  return facts;
+}
 
 /** Any guest can join such a job, wherever it runs and whichever pool it is in. */
 export const isOpenToAll = ({ enabled, node, pool }: BackupJob): boolean => enabled && !node && !pool;
 
-/** The one of the approved plan, or that with most guests, which people mean when they say “the backup”. */
-function usualJob(jobs: readonly BackupJob[], { previous }: PlanContext<JobChoice>, what: string): BackupJob {
+/** The default is the job of the approved plan, or else the one with most guests, which people mean by “the backup”. */
+function defaultJob(jobs: readonly BackupJob[], { previous }: PlanContext<JobChoice>, what: string): BackupJob {
   const enabled = jobs.filter(isOpenToAll);
   const size = (job: BackupJob) => (job.all ? Number.POSITIVE_INFINITY : job.vmids.length);
-  const [usual] = enabled.toSorted((a, b) => size(b) - size(a) || a.id.localeCompare(b.id, 'en'));
-  const before = enabled.find(({ id }) => id === previous?.intent.job);
-  const chosen = before ?? usual;
+  const [largest] = enabled.toSorted((a, b) => size(b) - size(a) || a.id.localeCompare(b.id, 'en'));
+  const approved = enabled.find(({ id }) => id === previous?.intent.job);
+  const chosen = approved ?? largest;
   if (chosen) return chosen;
+  if (jobs.length === 0)
+    fail('not-found', { what, why: 'There is no backup job', next: 'make one in Proxmox, Datacenter → Backup' });
   return fail('not-found', {
     what,
-    why: jobs.length > 0 ? 'No enabled backup job takes guests of every node' : 'There is no backup job',
-    next:
-      jobs.length > 0
-        ? `name one: ${jobs.map(({ id }) => `job:${id}`).join(', ')}`
-        : 'make one in Proxmox, Datacenter → Backup',
+    why: 'No enabled backup job takes guests of every node',
+    next: `name one: ${jobs.map(({ id }) => `job:${id}`).join(', ')}`,
   });
 }
 
-/** Those that the job does not take yet, if it can back them up at all. */
-function joiningOf(asked: readonly Guest[], job: BackupJob, what: string): readonly Guest[] {
+/** Returns the guests that the job does not take yet. It refuses if the job could not back one of them up. */
+function guestsToAdd(asked: readonly Guest[], job: BackupJob, what: string): readonly Guest[] {
   if (!job.enabled) {
     const next = 'enable it in Proxmox, Datacenter → Backup, or choose another job';
     fail('conflict', { what, why: `Backup job ${job.id} is disabled: it backs up nobody`, next });
   }
-  const away = asked.find(({ node }) => job.node !== undefined && node !== job.node);
-  if (away) {
-    const why = `Backup job ${job.id} only takes guests on ${job.node ?? 'its own node'}, and ${guestLabel(away)} is on ${away.node}`;
+  const onOtherNode = asked.find(({ node }) => job.node !== undefined && node !== job.node);
+  if (onOtherNode) {
+    const why = `Backup job ${job.id} only takes guests on ${job.node ?? 'its own node'}, and ${guestLabel(onOtherNode)} is on ${onOtherNode.node}`;
     fail('conflict', { what, why, next: 'choose another job: {root}backup jobs' });
   }
-  const joining = [...new Map(asked.map((guest) => [guest.vmid, guest])).values()]
-    .filter((guest) => !covers(job, guest))
-    .toSorted((a, b) => a.vmid - b.vmid);
+  const distinct = [...new Map(asked.map((guest) => [guest.vmid, guest])).values()];
+  const joining = distinct.filter((guest) => !covers(job, guest)).toSorted((a, b) => a.vmid - b.vmid);
   if (joining.length === 0)
     fail('conflict', { what, why: `Backup job ${job.id} takes them already`, next: 'nothing to do' });
   return joining;
 }
 
-const stepOf = (
+function addToJobStep(
   job: BackupJob,
   joining: readonly Guest[],
   context: PlanContext<JobChoice>,
   what: string,
-): Promise<PlannedStep> | PlannedStep =>
-  job.pool === undefined
-    ? joinStep(
-        job,
-        joining.map(({ vmid }) => vmid),
-        context,
-        what,
-      )
-    : joinPoolStep(job, job.pool, joining, context, what);
+): Promise<PlannedStep> {
+  if (job.pool !== undefined) return joinPoolStep(job, job.pool, joining, context, what);
+  const vmids = joining.map(({ vmid }) => vmid);
+  return joinStep(job, vmids, context, what);
+}
 
-function risksOf(job: BackupJob, joining: readonly Guest[]): readonly Risk[] {
+function joiningRisks(job: BackupJob, joining: readonly Guest[]): readonly Risk[] {
   if (job.pool !== undefined)
     return [
       { code: 'joins-pool', says: `They join pool ${job.pool}: whoever has rights on it then has them here too.` },

@@ -1,27 +1,27 @@
 import type { Backup } from '../../../src/core/cluster.ts';
 import { runsWithin } from '../../../src/core/pve/calendar-event.ts';
 import { type Keep, keepParameter, type Periods, periodsIn, pruned } from '../../../src/core/pve/retention.ts';
+import { DAY } from '../../../src/core/time-units.ts';
 
-/** A job as far as it matters here: each run adds a backup, and then prunes by this rule. */
+/** This is what matters of a job here: each run adds a backup, and then prunes by this rule. */
 export interface Pruner {
   readonly schedule: string;
   readonly keep: Keep;
 }
 
-const DAY = 86_400;
 const DAYS_AHEAD = 400;
-/** It goes some day, but not within the days that are looked at. */
+/** The backup is deleted some day, but not within the days that are simulated. */
 export const FAR_OFF = Number.MAX_SAFE_INTEGER;
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** Plays the coming runs of backup jobs through, to tell when each backup that exists is deleted. */
+/** This class simulates the coming runs of backup jobs, to say when each existing backup is deleted. */
 export class Expiry {
   readonly #now: number;
   readonly #zone: string;
   readonly #periods: Periods;
   readonly #runs = new Map<string, readonly number[]>();
-  /** Most guests of a job have their backups on the same days, and thousands are then played through once. */
-  readonly #played = new Map<string, readonly number[]>();
+  /** Most guests of a job have their backups on the same days, so one simulation serves thousands. */
+  readonly #simulated = new Map<string, readonly number[]>();
 
   constructor(now: number, zone: string) {
     this.#now = now;
@@ -29,57 +29,59 @@ export class Expiry {
     this.#periods = periodsIn(zone);
   }
 
-  /** Epoch seconds. */
+  /** The result is in epoch seconds. */
   nextRun(schedule: string): number {
     return this.#runsOf(schedule)[0] ?? FAR_OFF;
   }
 
-  /** For each of these, in epoch seconds. They are the unprotected backups of one guest on one storage, oldest first. */
+  /** Says when each backup is deleted, in epoch seconds. They are the unprotected ones of one guest on one storage, oldest first. */
   of(backups: readonly Backup[], pruners: readonly Pruner[]): readonly number[] {
     if (pruners.every(({ keep }) => keep === 'all')) return backups.map(() => NEVER);
-    const finest = pruners.some(({ keep }) => keep !== 'all' && keep.hourly) ? 'hourly' : 'daily';
+    const finestPeriod = pruners.some(({ keep }) => keep !== 'all' && keep.hourly) ? 'hourly' : 'daily';
     const key = [
       ...pruners.map(({ schedule, keep }) => `${schedule} ${keepParameter(keep)}`),
-      ...backups.map(({ at }) => this.#periods(at, finest)),
+      ...backups.map(({ at }) => this.#periods(at, finestPeriod)),
     ].join('|');
-    if (!this.#played.has(key)) this.#played.set(key, this.#play(backups, pruners));
-    return this.#played.get(key)!;
+    const times = this.#simulated.get(key) ?? this.#simulate(backups, pruners);
+    this.#simulated.set(key, times);
+    return times;
   }
 
-  /** Whether these jobs would still have all of them, had each been their own backup of that day. The oldest comes first. */
+  /** Says whether these jobs would still have all the backups, had each been their own of that day. The oldest comes first. */
   wouldKeep(backups: readonly Backup[], pruners: readonly Pruner[]): boolean {
     const since = backups[0]?.at ?? this.#now;
     const days = Math.ceil((this.#now - since) / DAY);
     if (days > DAYS_AHEAD) return false;
     const runs = pruners.flatMap(({ schedule }) => runsWithin(schedule, since - DAY, days + 1, this.#zone));
-    const past = new Set(runs.filter((at) => at <= this.#now).map((at) => ({ at, protected: false })));
+    const pastRuns = new Set(runs.filter((at) => at <= this.#now).map((at) => ({ at, protected: false })));
     for (const { at } of backups) {
-      const sameDay = [...past].filter((run) => this.#periods(run.at, 'daily') === this.#periods(at, 'daily'));
+      const sameDay = [...pastRuns].filter((run) => this.#periods(run.at, 'daily') === this.#periods(at, 'daily'));
       const [nearest] = sameDay.sort((a, b) => Math.abs(a.at - at) - Math.abs(b.at - at));
-      if (nearest) past.delete(nearest);
+      if (nearest) pastRuns.delete(nearest);
     }
     return pruners.every(({ keep }) =>
-      pruned([...past, ...backups], keep, this.#periods).every((gone) => past.has(gone)),
+      pruned([...pastRuns, ...backups], keep, this.#periods).every((deleted) => pastRuns.has(deleted)),
     );
   }
 
-  #play(backups: readonly Backup[], pruners: readonly Pruner[]): readonly number[] {
+  #simulate(backups: readonly Backup[], pruners: readonly Pruner[]): readonly number[] {
     const runs = pruners.flatMap(({ schedule, keep }) => this.#runsOf(schedule).map((at) => ({ at, keep })));
     const stored = new Set<Pick<Backup, 'at' | 'protected'>>(backups);
-    const ends = new Map<object, number>();
+    const deletedAt = new Map<object, number>();
     for (const { at, keep } of runs.sort((a, b) => a.at - b.at)) {
       stored.add({ at, protected: false });
-      for (const gone of pruned([...stored], keep, this.#periods)) {
-        stored.delete(gone);
-        ends.set(gone, at);
+      for (const deleted of pruned([...stored], keep, this.#periods)) {
+        stored.delete(deleted);
+        deletedAt.set(deleted, at);
       }
-      if (backups.every((backup) => ends.has(backup))) break;
+      if (backups.every((backup) => deletedAt.has(backup))) break;
     }
-    return backups.map((backup) => ends.get(backup) ?? FAR_OFF);
+    return backups.map((backup) => deletedAt.get(backup) ?? FAR_OFF);
   }
 
   #runsOf(schedule: string): readonly number[] {
-    if (!this.#runs.has(schedule)) this.#runs.set(schedule, runsWithin(schedule, this.#now, DAYS_AHEAD, this.#zone));
-    return this.#runs.get(schedule)!;
+    const runs = this.#runs.get(schedule) ?? runsWithin(schedule, this.#now, DAYS_AHEAD, this.#zone);
+    this.#runs.set(schedule, runs);
+    return runs;
   }
 }

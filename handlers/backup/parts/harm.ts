@@ -1,11 +1,11 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
-import { attempt } from '../../parts/guests.ts';
+import { attempt } from '../../parts/attempt.ts';
 import { perNode } from '../../parts/per-node.ts';
 import { endedJobs } from './ended-jobs.ts';
 import { jobsOn, lostBackups, lostOf } from './lost-backups.ts';
 
-/** How bad each node is for the backups of one guest, to choose among nodes. A node that does no harm has 0, or is missing. */
+/** This score says how bad each node is for the backups of one guest. A node that does no harm has 0, or is missing. */
 export type BackupHarm = ReadonlyMap<string, number>;
 
 /** Each weighs more than all below it together: a missing job can be made, but a deleted backup cannot. */
@@ -13,7 +13,7 @@ const DELETED = 4;
 const ENDED = 2;
 const ROTATED = 1;
 
-/** By vmid, for every other node that is up. The checks pruned-backups and backups-end then say what the chosen one does. */
+/** Scores every other online node, by vmid. The checks pruned-backups and backups-end then say what the chosen node does. */
 export async function backupHarm(
   guests: readonly Guest[],
   context: Pick<PlanContext, 'everything' | 'clock' | 'zone'>,
@@ -21,23 +21,26 @@ export async function backupHarm(
   const { everything } = context;
   const [jobs, nodes] = await Promise.all([attempt(() => everything.backupJobs()), everything.nodes()]);
   if ('failed' in jobs) return new Map();
-  const up = nodes.filter(({ online }) => online).map(({ name }) => name);
-  const othersOf = (guest: Guest) => up.filter((node) => node !== guest.node);
-  const ways = guests.flatMap((guest) => othersOf(guest).map((node) => jobsOn(node, guest, jobs.value)));
+  const onlineNodes = nodes.filter(({ online }) => online).map(({ name }) => name);
+  const otherNodes = (guest: Guest) => onlineNodes.filter((node) => node !== guest.node);
+  const moves = guests.flatMap((guest) => otherNodes(guest).map((node) => jobsOn(node, guest, jobs.value)));
   const [{ known, unknown }, storages] = await Promise.all([
-    lostBackups(ways, context),
-    perNode(up, (node) => everything.storages(node)),
+    lostBackups(moves, context),
+    perNode(onlineNodes, (node) => everything.storages(node)),
   ]);
-  const placeOf = ({ guest }: { readonly guest: Guest }) => `${guest.vmid}/${guest.node}`;
-  const losses = known.filter((one) => lostOf(one).length > 0);
-  const deleted = new Set([...losses.filter(({ onlyRotates }) => !onlyRotates), ...unknown].map(placeOf));
-  const rotated = new Set(losses.filter(({ onlyRotates }) => onlyRotates).map(placeOf));
+  const keyOf = ({ guest }: { readonly guest: Guest }) => `${guest.vmid}/${guest.node}`;
+  const losses = known.filter((pruning) => lostOf(pruning).length > 0);
+  const deleted = new Set([...losses.filter(({ onlyRotates }) => !onlyRotates), ...unknown].map(keyOf));
+  const rotated = new Set(losses.filter(({ onlyRotates }) => onlyRotates).map(keyOf));
   const harmOn = (node: string, guest: Guest): number => {
-    const place = placeOf({ guest: { ...guest, node } });
-    const ends = endedJobs(guest, node, jobs.value, storages).ended.length > 0;
-    return (deleted.has(place) ? DELETED : 0) + (ends ? ENDED : 0) + (rotated.has(place) ? ROTATED : 0);
+    const key = keyOf({ guest: { ...guest, node } });
+    let harm = 0;
+    if (deleted.has(key)) harm += DELETED;
+    if (endedJobs(guest, node, jobs.value, storages).ended.length > 0) harm += ENDED;
+    if (rotated.has(key)) harm += ROTATED;
+    return harm;
   };
   return new Map(
-    guests.map((guest) => [guest.vmid, new Map(othersOf(guest).map((node) => [node, harmOn(node, guest)]))]),
+    guests.map((guest) => [guest.vmid, new Map(otherNodes(guest).map((node) => [node, harmOn(node, guest)]))]),
   );
 }

@@ -4,14 +4,15 @@ import { Failed, type Failure } from '../../../src/core/failure.ts';
 import { covers, longestGap } from '../../../src/core/pve/backup-jobs.ts';
 import { type Keep, keepParameter } from '../../../src/core/pve/retention.ts';
 import { allInSlices } from '../../../src/core/slices.ts';
+import { toSeconds } from '../../../src/core/time-units.ts';
+import { answerOf, attempt } from '../../parts/attempt.ts';
 import { isGood } from '../../parts/backups.ts';
-import { attempt } from '../../parts/guests.ts';
 import { Expiry, type Pruner } from './expiry.ts';
 import { Stores, storageOf } from './stores.ts';
 
-/** The enabled jobs that take a guest before a change, and after it. A job that stays as it is is the same object in both. */
+/** These are the enabled jobs that take a guest before a change, and after it. An unchanged job is the same object in both. */
 export interface JobsOfGuest {
-  /** On the node where it is afterwards. */
+  /** It has the node where it is afterwards. */
   readonly guest: Guest;
   /** The node where it was before. */
   readonly from: string;
@@ -27,7 +28,7 @@ export interface Rule extends Pruner {
 export interface Pruning {
   readonly guest: Guest;
   readonly storage: string;
-  /** Those that are new to the guest. */
+  /** The rules of the jobs that are new to the guest. */
   readonly rules: readonly Rule[];
   /** Other jobs that prune the same backups. */
   readonly others: readonly Rule[];
@@ -51,7 +52,7 @@ export interface UnknownPruning {
 
 type Context = Pick<PlanContext, 'everything' | 'clock' | 'zone'>;
 
-/** Which of the backups that exist are deleted because the jobs of these guests change. */
+/** Works out which existing backups are deleted because the jobs of these guests change. */
 export async function lostBackups(
   guests: readonly JobsOfGuest[],
   { everything, clock, zone }: Context,
@@ -59,7 +60,7 @@ export async function lostBackups(
   const places = guests.flatMap((jobs) => [...new Set(newJobs(jobs).map(storageOf))].map((id) => [jobs, id] as const));
   if (places.length === 0) return { known: [], unknown: [] };
   const stores = await Stores.open(everything);
-  const expiry = new Expiry(clock.now() / 1000, zone);
+  const expiry = new Expiry(toSeconds(clock.now()), zone);
   const all = await allInSlices(places, async ([jobs, storage]): Promise<Pruning | UnknownPruning> => {
     try {
       return await pruningOn(storage, jobs, stores, expiry);
@@ -68,26 +69,31 @@ export async function lostBackups(
       return { guest: jobs.guest, storage, failure: error.failure };
     }
   });
-  return { known: all.filter((one) => 'rules' in one), unknown: all.filter((one) => 'failure' in one) };
+  return { known: all.filter((item) => 'rules' in item), unknown: all.filter((item) => 'failure' in item) };
 }
 
 const newJobs = ({ before, after }: JobsOfGuest): readonly BackupJob[] => after.filter((job) => !before.includes(job));
 
 async function pruningOn(storage: string, jobs: JobsOfGuest, stores: Stores, expiry: Expiry): Promise<Pruning> {
   const { guest, from } = jobs;
-  const rulesOf = (some: readonly BackupJob[]): Promise<readonly Rule[]> =>
+  const rulesOf = (someJobs: readonly BackupJob[]): Promise<readonly Rule[]> =>
     Promise.all(
-      some
+      someJobs
         .filter((job) => storageOf(job) === storage)
         .map(async (job) => ({ job: job.id, schedule: job.schedule, keep: await stores.ruleOf(job, guest.node) })),
     );
   const staying = jobs.after.filter((job) => jobs.before.includes(job));
-  // A job of the node that it leaves has never touched a local storage of this one.
-  const earlier = from === guest.node || stores.isShared(storage) ? jobs.before : staying;
-  const [before, rules, kept] = await Promise.all([rulesOf(earlier), rulesOf(newJobs(jobs)), rulesOf(staying)]);
-  const after = [...rules, ...kept];
-  const others = kept.filter(prunes);
-  const nothing = {
+  // A job of the node that the guest leaves has never touched a local storage of the new one.
+  const isSameStorage = from === guest.node || stores.isShared(storage);
+  const earlierJobs = isSameStorage ? jobs.before : staying;
+  const [before, rules, stayingRules] = await Promise.all([
+    rulesOf(earlierJobs),
+    rulesOf(newJobs(jobs)),
+    rulesOf(staying),
+  ]);
+  const after = [...rules, ...stayingRules];
+  const others = stayingRules.filter(prunes);
+  const harmless = {
     guest,
     storage,
     rules,
@@ -98,24 +104,26 @@ async function pruningOn(storage: string, jobs: JobsOfGuest, stores: Stores, exp
     onlyRotates: false,
     leavesOnlyDamaged: false,
   };
-  if (!after.some(prunes) || habitOf(before) === habitOf(after)) return nothing;
+  if (!after.some(prunes) || pruningSignature(before) === pruningSignature(after)) return harmless;
   const own = await stores.backupsOf(guest, storage);
   const atStake = own.filter((backup) => !backup.protected);
-  if (atStake.length === 0) return nothing;
-  const [was, is] = [expiry.of(atStake, before), expiry.of(atStake, after)];
-  const next = Math.min(...rules.map(({ schedule }) => expiry.nextRun(schedule)));
-  const sooner = noticeably(rules, before);
-  const isLost = (_: Backup, index: number) => was[index]! - is[index]! >= sooner;
-  const atOnce = new Set(atStake.filter((_, index) => is[index]! <= next));
-  const lost = atStake.filter(isLost);
+  const [oldest] = atStake;
+  if (!oldest) return harmless;
+  const expiryBefore = expiry.of(atStake, before);
+  const expiryAfter = expiry.of(atStake, after);
+  const nextRun = Math.min(...rules.map(({ schedule }) => expiry.nextRun(schedule)));
+  const threshold = smallestRealLoss(rules, before);
+  // Both lists of times have one entry for each backup at stake.
+  const lost = atStake.filter((_, index) => expiryBefore[index]! - expiryAfter[index]! >= threshold);
+  const atOnce = new Set(atStake.filter((_, index) => expiryAfter[index]! <= nextRun));
   const first = lost.filter((backup) => atOnce.has(backup));
   const left = own.filter((backup) => !atOnce.has(backup));
   const areYoung =
     lost.length > 0 && atOnce.size === 0 && !isSameJob(rules, before) && expiry.wouldKeep(atStake, after);
   return {
-    ...nothing,
+    ...harmless,
     all: own,
-    onlyRotates: areYoung && (await stores.isOf(atStake[0]!, guest)),
+    onlyRotates: areYoung && (await stores.isOf(oldest, guest)),
     first,
     later: lost.filter((backup) => !atOnce.has(backup)),
     leavesOnlyDamaged: first.some(isGood) && left.length > 0 && !left.some(isGood),
@@ -124,17 +132,17 @@ async function pruningOn(storage: string, jobs: JobsOfGuest, stores: Stores, exp
 
 export const lostOf = ({ first, later }: Pruning): readonly Backup[] => [...first, ...later];
 
-/** Of a guest that comes to this node and stays what it is otherwise. */
+/** Returns the jobs of a guest that moves to this node and does not change otherwise. */
 export function jobsOn(node: string, guest: Guest, jobs: readonly BackupJob[]): JobsOfGuest {
-  const there = { ...guest, node };
-  const taking = (one: Guest) => jobs.filter((job) => job.enabled && covers(job, one));
-  return { guest: there, from: guest.node, before: taking(guest), after: taking(there) };
+  const moved = { ...guest, node };
+  const jobsTaking = (item: Guest) => jobs.filter((job) => job.enabled && covers(job, item));
+  return { guest: moved, from: guest.node, before: jobsTaking(guest), after: jobsTaking(moved) };
 }
 
 const prunes = ({ keep }: Rule): boolean => keep !== 'all';
 
 /** Many clusters have the same job once for each node, and a guest that moves loses nothing by that. */
-const habitOf = (rules: readonly Rule[]): string =>
+const pruningSignature = (rules: readonly Rule[]): string =>
   rules
     .map(({ keep, schedule }) => `${keepParameter(keep)} ${schedule.replace(/\b\d\d?:\d\d$/, '')}`)
     .sort()
@@ -143,12 +151,13 @@ const habitOf = (rules: readonly Rule[]): string =>
 const isSameJob = (rules: readonly Rule[], before: readonly Rule[]): boolean =>
   rules.every(({ job }) => before.some((old) => old.job === job));
 
-/** Seconds. Another job runs at another hour or on another day, and that alone loses nothing. */
-function noticeably(rules: readonly Rule[], before: readonly Rule[]): number {
-  return isSameJob(rules, before) ? 1 : Math.min(...rules.map(({ schedule }) => longestGap(schedule)));
+/** The result is in seconds. Another job runs at another hour or on another day, and that alone loses nothing. */
+function smallestRealLoss(rules: readonly Rule[], before: readonly Rule[]): number {
+  if (isSameJob(rules, before)) return 1;
+  return Math.min(...rules.map(({ schedule }) => longestGap(schedule)));
 }
 
-/** Every guest of a job whose rule changes, templates included. A disabled job counts as if it ran again. */
+/** Returns the jobs of every guest of a job whose rule changes, templates included. A disabled job counts as if it ran again. */
 export async function withNewRule(
   job: BackupJob,
   keep: Keep,
@@ -162,14 +171,14 @@ export async function withNewRule(
   const listed = [...guests, ...templates];
   const taken = listed.filter((guest) => covers(job, guest));
   const changed = { ...job, keep };
-  return [...taken, ...(await unlisted(job, taken, listed, everything))].map((guest) => {
+  return [...taken, ...(await findHiddenGuests(job, taken, listed, everything))].map((guest) => {
     const others = jobs.filter((other) => other.id !== job.id && other.enabled && covers(other, guest));
     return { guest, from: guest.node, before: [job, ...others], after: [changed, ...others] };
   });
 }
 
-/** Guests that our token may not see: no list has them, but a job for all or for their number backs them up too (VE 9.2, source). */
-async function unlisted(
+/** No list has the guests that the token may not see, but a job for all or for their vmid backs them up too (VE 9.2, source). */
+async function findHiddenGuests(
   job: BackupJob,
   taken: readonly Guest[],
   listed: readonly Guest[],
@@ -178,19 +187,21 @@ async function unlisted(
   const stores = await Stores.open(everything);
   const known = new Set(listed.map(({ vmid }) => vmid));
   const lists = await allInSlices([...new Set(taken.map(({ node }) => node))].sort(), async (node) => {
-    const found = await attempt(() => stores.backups(storageOf(job), node));
-    const groups = 'value' in found ? [...found.value] : [];
-    return groups.filter(([vmid]) => !known.has(vmid) && covers(job, { vmid })).map(([, own]) => ownerOf(own, node));
+    const groups = [...(answerOf(await attempt(() => stores.backups(storageOf(job), node))) ?? [])];
+    return groups
+      .filter(([vmid]) => !known.has(vmid) && covers(job, { vmid }))
+      .map(([, own]) => hiddenOwnerOf(own, node));
   });
   const owners = new Map(lists.flat().map((guest) => [guest.vmid, guest]));
-  const alive = await allInSlices([...owners.values()], async (guest) =>
-    (await everything.vmidFree(guest.vmid)) ? [] : [guest],
-  );
+  const alive = await allInSlices([...owners.values()], async (guest) => {
+    if (await everything.vmidFree(guest.vmid)) return [];
+    return [guest];
+  });
   return alive.flat();
 }
 
-function ownerOf(backups: readonly Backup[], node: string): Guest {
-  const { vmid, volid } = backups.reduce((newest, one) => (one.at > newest.at ? one : newest));
+function hiddenOwnerOf(backups: readonly Backup[], node: string): Guest {
+  const { vmid, volid } = backups.reduce((newest, item) => (item.at > newest.at ? item : newest));
   const type = /vzdump-qemu-|backup\/vm\//.test(volid) ? 'qemu' : 'lxc';
   return { vmid, type, name: 'hidden guest', node, status: 'unknown', tags: [], template: false };
 }

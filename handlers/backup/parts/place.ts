@@ -3,15 +3,15 @@ import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { Guard } from '../../../src/core/plan.ts';
 import { count, percent, size } from '../../../src/core/text/format.ts';
+import { answerOf, attempt } from '../../parts/attempt.ts';
 import { takesBackups } from '../../parts/backups.ts';
-import { attempt } from '../../parts/guests.ts';
 
-/** Where a backup made now goes, and whether there is room for it. */
+/** These functions choose the storage of a backup that is made now, and check that it can be made. */
 
-/** A storage fuller than this takes no backup by our doing: a full one fails the jobs of everybody else as well. */
-const FULL = 0.95;
+/** The bot writes no backup to a storage fuller than this: a full one fails the jobs of everybody else as well. */
+const MAX_FULLNESS = 0.95;
 
-/** The one named, or that of its job (an enabled one first), or the only one there is. */
+/** Picks the storage that was named, or that of the guest's job (an enabled one first), or the only one there is. */
 export function pickStorage(
   named: string | undefined,
   jobs: readonly BackupJob[],
@@ -20,56 +20,55 @@ export function pickStorage(
   what: string,
 ): Storage {
   const fitting = storages.filter(takesBackups);
-  const choices = fitting.filter((each) => each.active).map((each) => `storage:${each.id}`);
-  const next =
-    choices.length > 0
-      ? `choose one of ${choices.join(', ')}`
-      : `check in Proxmox which storages of ${node} may hold backups, and that the bot's token has Datastore.Audit`;
-  if (fitting.length === 0) return fail('not-found', { what, why: `No storage of ${node} takes backups`, next });
-  const wanted =
-    named ??
-    jobs.toSorted((a, b) => Number(b.enabled) - Number(a.enabled)).find((job) => job.storage !== undefined)?.storage ??
-    (fitting.length === 1 ? fitting[0]!.id : undefined);
+  const choices = fitting.filter((storage) => storage.active).map((storage) => `storage:${storage.id}`);
+  let next = `check in Proxmox which storages of ${node} may hold backups, and that the bot's token has Datastore.Audit`;
+  if (choices.length > 0) next = `choose one of ${choices.join(', ')}`;
+  const [first] = fitting;
+  if (!first) return fail('not-found', { what, why: `No storage of ${node} takes backups`, next });
+  const enabledFirst = jobs.toSorted((a, b) => Number(b.enabled) - Number(a.enabled));
+  let wanted = named ?? enabledFirst.find((job) => job.storage !== undefined)?.storage;
+  if (fitting.length === 1) wanted ??= first.id;
   if (wanted === undefined) {
     return fail('bad-input', { what, why: `No backup job names a storage for it, and ${node} has several`, next });
   }
-  const store = storages.find((each) => each.id === wanted);
-  if (!store) return fail('not-found', { what, why: `${node} has no storage ${wanted}`, next });
-  if (!takesBackups(store)) {
-    const why = `Storage ${wanted} takes no backups (content: ${store.content.join(', ')})`;
+  const chosen = storages.find((storage) => storage.id === wanted);
+  if (!chosen) return fail('not-found', { what, why: `${node} has no storage ${wanted}`, next });
+  if (!takesBackups(chosen)) {
+    const why = `Storage ${wanted} takes no backups (content: ${chosen.content.join(', ')})`;
     return fail('bad-input', { what, why, next });
   }
-  if (!store.active) return fail('unavailable', { what, why: `Storage ${wanted} does not answer on ${node}`, next });
-  return store;
+  if (!chosen.active) return fail('unavailable', { what, why: `Storage ${wanted} does not answer on ${node}`, next });
+  return chosen;
 }
 
-/** A second one would wait up to three hours for the lock of the node (vzdump's default, Proxmox VE 9). */
+/** A second backup would wait up to three hours for the lock of the node (vzdump's default, Proxmox VE 9). */
 export async function idle(node: string, { everything }: PlanContext, what: string): Promise<Guard> {
   const [running] = await everything.runningBackups(node);
   if (!running) return { code: `no-backup-on:${node}`, says: `no other backup runs on ${node}` };
+  const which = running.vmid === undefined ? 'job' : `of ${running.vmid}`;
   return fail('conflict', {
     what,
-    why: `A backup ${running.vmid === undefined ? 'job' : `of ${running.vmid}`} runs on ${node}, and a node makes one at a time`,
+    why: `A backup ${which} runs on ${node}, and a node makes one at a time`,
     next: 'try again when it has ended',
   });
 }
 
-/** Its backups on that storage; none that we may see is no reason to make none. */
+/** Lists a guest's backups on that storage. A token that may not see them is no reason to refuse a new one. */
 export async function previous(
   vmid: number,
   node: string,
-  store: Storage,
+  chosen: Storage,
   { everything }: PlanContext,
 ): Promise<readonly Backup[]> {
   try {
-    return (await everything.storedBackups(node, store.id)).filter((backup) => backup.vmid === vmid);
+    return (await everything.storedBackups(node, chosen.id)).filter((backup) => backup.vmid === vmid);
   } catch (error) {
     if (error instanceof Failed && error.failure.kind === 'no-privilege') return [];
     throw error;
   }
 }
 
-/** We delete none, and then Proxmox refuses one more than the storage is to keep (pve-manager 9.2, source). */
+/** The bot prunes nothing, and then Proxmox refuses one more backup than the storage is to keep (pve-manager 9.2, source). */
 export async function mayAddOne(
   stored: readonly Backup[],
   node: string,
@@ -77,26 +76,26 @@ export async function mayAddOne(
   { everything }: PlanContext,
   what: string,
 ): Promise<void> {
-  const limit = await attempt(() => everything.backupLimit(node, id));
+  const limit = answerOf(await attempt(() => everything.backupLimit(node, id)));
   const counted = stored.filter((backup) => !backup.protected).length;
-  if (!('value' in limit) || limit.value === undefined || counted < limit.value) return;
+  if (limit === undefined || counted < limit) return;
   fail('conflict', {
     what,
-    why: `${id} keeps at most ${count(limit.value, 'backup')} of a guest, and has ${counted} of it`,
+    why: `${id} keeps at most ${count(limit, 'backup')} of a guest, and has ${counted} of it`,
     next: 'delete one in Proxmox, protect one (it then no longer counts), or choose another storage:',
   });
 }
 
-/** On PBS the same blocks are kept once, so the size of the last one says nothing of the next. */
-export function roomFor(store: Storage, last: Backup | undefined, node: string, what: string): readonly Guard[] {
-  const { id, free, total } = store;
+/** Backup Server keeps equal blocks once, so there the size of the last backup says nothing about the next. */
+export function roomFor(chosen: Storage, last: Backup | undefined, node: string, what: string): readonly Guard[] {
+  const { id, free, total } = chosen;
   if (free === undefined || total === undefined || total === 0) return [];
   const next = 'free space there, or choose another storage';
-  if (free < total * (1 - FULL)) {
+  if (free < total * (1 - MAX_FULLNESS)) {
     const why = `Storage ${id} is ${percent(1 - free / total)} full, ${size(free)} are free`;
     return fail('conflict', { what, why, next });
   }
-  if (last && store.type !== 'pbs' && free < last.size * 1.2) {
+  if (last && chosen.type !== 'pbs' && free < last.size * 1.2) {
     const why = `Its last backup has ${size(last.size)}, and ${size(free)} are free on ${id}`;
     return fail('conflict', { what, why, next });
   }

@@ -5,7 +5,7 @@ import type { Call, PlannedStep, Probe } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { holds } from '../../parts/token-rights.ts';
 
-/** A job for a pool takes whoever is in that pool, and a guest is in one pool only. */
+/** A job for a pool takes every guest in that pool, and a guest can be in one pool only. */
 export async function joinPoolStep(
   job: BackupJob,
   pool: string,
@@ -13,22 +13,22 @@ export async function joinPoolStep(
   context: PlanContext,
   what: string,
 ): Promise<PlannedStep<Call>> {
-  const other = joining.find((guest) => guest.pool);
-  if (other?.pool) {
-    const why = `Backup job ${job.id} takes pool ${pool}, and ${guestLabel(other)} is in pool ${other.pool}`;
+  const inOtherPool = joining.find((guest) => guest.pool);
+  if (inOtherPool?.pool) {
+    const why = `Backup job ${job.id} takes pool ${pool}, and ${guestLabel(inOtherPool)} is in pool ${inOtherPool.pool}`;
     fail('conflict', { what, why, next: 'choose another job: {root}backup jobs' });
   }
   const vmids = joining.map(({ vmid }) => vmid);
-  const typed = `pvesh set /pools --poolid ${pool} --vms ${vmids.join(',')}`;
+  const byHand = `pvesh set /pools --poolid ${pool} --vms ${vmids.join(',')}`;
   if (!(await holds(context, 'Pool.Allocate', `/pool/${pool}`))) {
     const why = `Backup job ${job.id} takes pool ${pool}, and the bot's token may not add guests to it`;
-    fail('no-privilege', { what, why, next: `on any node, as root: ${typed}` });
+    fail('no-privilege', { what, why, next: `on any node, as root: ${byHand}` });
   }
   const probe = (want: boolean): Probe => ({ kind: 'backup-job-takes', job: job.id, vmids, want });
-  const call = (more: Call['params']): Call => ({
+  const call = (extraParams: Call['params']): Call => ({
     method: 'PUT',
     path: '/pools',
-    params: { poolid: pool, vms: vmids.join(','), ...more },
+    params: { poolid: pool, vms: vmids.join(','), ...extraParams },
   });
   return {
     name: 'backup-job',
@@ -44,6 +44,6 @@ export async function joinPoolStep(
         needsMarker: false,
       },
     ],
-    byHand: [typed],
+    byHand: [byHand],
   };
 }
