@@ -21,7 +21,7 @@ type CreateIntent = {
   readonly node: string;
   readonly snapshot: string;
   readonly description: string;
-  /** `103-0 to ovh3`; empty where it is not replicated. */
+  /** Its replication jobs, as `103-0 to ovh3`. It is empty where the guest is not replicated. */
   readonly copies: string;
 };
 
@@ -37,12 +37,14 @@ export const snapshotCreate = defineCommand({
   risk: 'routine',
   version: 1,
   plan,
-  preview: (plan) =>
-    previewCard(plan, [
+  preview(plan) {
+    const lines = [
       `Saves disks and configuration, not memory. ${STAYS_AS_IT_IS}`,
       'A snapshot is no backup: it is on the same disks.',
-      ...(plan.intent.copies ? [`It is replicated too: ${plan.intent.copies}.`] : []),
-    ]),
+    ];
+    if (plan.intent.copies) lines.push(`It is replicated too: ${plan.intent.copies}.`);
+    return previewCard(plan, lines);
+  },
   result: (plan, run) =>
     resultCard(`Snapshot created: ${plan.intent.snapshot} of ${plan.intent.guest}`, run, [
       'It uses more and more space until it is deleted.',
@@ -56,24 +58,31 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Crea
   const label = guestLabel(found);
   const what = `Snapshot ${name} of ${label} was not created`;
   await reachable(found, context, what);
-  const [detail, list, able, copies] = await Promise.all([
+  const [detail, list, canSnapshot, copies] = await Promise.all([
     reader.guestDetail(found),
     reader.snapshots(found),
     reader.canSnapshot(found),
     copiesOf(found, context),
   ]);
-  const twin = list.all.find((each) => each.name === name);
-  if (twin) {
+  const sameName = list.all.find((existing) => existing.name === name);
+  if (sameName) {
     fail('conflict', {
       what,
-      why: `The name is taken by one that is ${ageOf(twin, context)}`,
+      why: `The name is taken by one that is ${ageOf(sameName, context)}`,
       next: 'choose another name, for example with the date in it',
     });
   }
   const reserve = `snapshot/${reader.name}/${found.vmid}/${name}`;
   notReserved(context, reserve, `the snapshot name ${name}`, what, 'choose another name');
-  if (!able) refuseUnable(detail, what);
-  const ground = await groundOf(detail, context);
+  if (!canSnapshot) refuseImpossibleSnapshot(detail, what);
+  const storage = await groundOf(detail, context);
+  const observations = [
+    { label: 'State', value: found.status },
+    { label: 'It has', value: overview(list, context) },
+    { label: 'Free', value: storage.free },
+  ];
+  if (storage.zfs !== false && keepOf(found, context.defaults.snapshots))
+    observations.push({ label: 'Schedule', value: 'creates newer ones; a rollback to this one deletes those' });
   return {
     refusal: what,
     target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
@@ -89,30 +98,24 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Crea
       { code: `snapshot-free:${name}`, says: `it has no snapshot ${name}` },
       { code: 'snapshot-possible', says: 'all its disks can be snapshotted' },
     ],
-    observations: [
-      { label: 'State', value: found.status },
-      { label: 'It has', value: overview(list, context) },
-      { label: 'Free', value: ground.free },
-      ...(ground.zfs !== false && keepOf(found, context.defaults.snapshots)
-        ? [{ label: 'Schedule', value: 'creates newer ones; a rollback to this one deletes those' }]
-        : []),
-    ],
-    risks: littleRoom(ground),
+    observations,
+    risks: littleRoom(storage),
     steps: [createSnapshotStep(found, name, wanted.description ?? '')],
     reserves: [reserve],
     locks: [`guest/${reader.name}/${found.vmid}`],
   };
 }
 
-/** Bind mounts and disks on directories are the usual reasons; which one it is Proxmox does not say. */
-function refuseUnable({ vmid, node, volumes }: GuestDetail, what: string): never {
+/** Bind mounts and disks on directories are the usual reasons. Proxmox does not say which one it is. */
+function refuseImpossibleSnapshot({ vmid, node, volumes }: GuestDetail, what: string): never {
   const backup = `{root}backup run vmid:${vmid}`;
   const binds = volumes.filter(({ storage, volid }) => storage === undefined && volid.startsWith('/'));
   if (binds.length > 0) {
     const mounts = binds.map(({ key, volid }) => `${key} (${volid})`).join(', ');
+    const areMounts = binds.length === 1 ? 'is a bind or device mount' : 'are bind or device mounts';
     return fail('conflict', {
       what,
-      why: `${mounts} ${binds.length === 1 ? 'is a bind or device mount' : 'are bind or device mounts'}, and Proxmox snapshots all disks or none. A backup leaves such mounts out too`,
+      why: `${mounts} ${areMounts}, and Proxmox snapshots all disks or none. A backup leaves such mounts out too`,
       next: `for its own disks: ${backup}. Save the mounted data on ${node} itself, with zfs snapshot if it is on ZFS`,
     });
   }

@@ -41,54 +41,49 @@ async function plan(wanted: string, name: string, context: PlanContext): Promise
     reader.snapshots(found),
     copiesOf(found, context),
   ]);
-  const known = findSnapshot(list, name, found, what, context);
+  const chosen = findSnapshot(list, name, found, what, context);
   notNeeded(copies, await onNode(context.nodes, found), what, context);
   const busy = busyText(copies);
-  const written = remark(known.snapshot);
+  const note = remark(chosen.snapshot);
+  const observations = [
+    { label: 'Snapshot', value: ageOf(chosen.snapshot, context) },
+    { label: 'Made by', value: madeBy(chosen.snapshot) },
+  ];
+  if (note) observations.push({ label: 'Note', value: note });
+  observations.push({ label: 'It has', value: overview(list, context) });
+  if (busy) observations.push({ label: 'Replication', value: busy });
   return {
     refusal: what,
     target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
     title: `Delete snapshot ${name} of ${label} on ${found.node}`,
-    intent: { guest: label, node: found.node, snapshot: name, at: known.snapshot.at },
-    guards: [known.guard],
-    observations: [
-      { label: 'Snapshot', value: ageOf(known.snapshot, context) },
-      { label: 'Made by', value: madeBy(known.snapshot) },
-      ...(written ? [{ label: 'Note', value: written }] : []),
-      { label: 'It has', value: overview(list, context) },
-      ...(busy ? [{ label: 'Replication', value: busy }] : []),
-    ],
-    risks: [...somebodyElses(known.snapshot), ...replicated(copies), ...prodTag(found)],
-    steps: [deleteSnapshotStep(found, name, known.snapshot.at)],
+    intent: { guest: label, node: found.node, snapshot: name, at: chosen.snapshot.at },
+    guards: [chosen.guard],
+    observations,
+    risks: [...madeByOthersRisks(chosen.snapshot), ...replicationRisks(copies), ...prodTag(found)],
+    steps: [deleteSnapshotStep(found, name, chosen.snapshot.at)],
     reserves: [],
     locks: [`guest/${reader.name}/${found.vmid}`],
   };
 }
 
-function somebodyElses(snapshot: Snapshot): readonly Risk[] {
-  const by = madeBy(snapshot);
-  if (by === 'bascule') return [];
-  const says =
-    by === 'hand'
-      ? 'Somebody made it by hand, and may still need it.'
-      : 'A schedule on the node made it, and deletes it itself when it is old enough.';
-  return [{ code: 'not-made-here', says }];
+function madeByOthersRisks(snapshot: Snapshot): readonly Risk[] {
+  const maker = madeBy(snapshot);
+  if (maker === 'bascule') return [];
+  const code = 'not-made-here';
+  if (maker === 'hand') return [{ code, says: 'Somebody made it by hand, and may still need it.' }];
+  return [{ code, says: 'A schedule on the node made it, and deletes it itself when it is old enough.' }];
 }
 
 /** A job without a snapshot of its own needs the others as its base, and Proxmox then refuses to delete them (VE 9.1). */
-function replicated(copies: readonly Copy[]): readonly Risk[] {
+function replicationRisks(copies: readonly Copy[]): readonly Risk[] {
   if (copies.length === 0) return [];
   const targets = [...new Set(copies.map(({ job }) => job.target))].join(', ');
-  const fresh = copies.filter(({ state }) => state?.lastSync === 0).map(({ job }) => job.id);
-  return [
-    { code: 'replicated', says: `The next replication deletes it on ${targets} too.` },
-    ...(fresh.length > 0
-      ? [
-          {
-            code: 'replication-may-need-it',
-            says: `Replication ${fresh.join(', ')} has not run from here yet and may need it: then Proxmox refuses, and nothing changes.`,
-          },
-        ]
-      : []),
-  ];
+  const neverRun = copies.filter(({ state }) => state?.lastSync === 0).map(({ job }) => job.id);
+  const risks: Risk[] = [{ code: 'replicated', says: `The next replication deletes it on ${targets} too.` }];
+  if (neverRun.length > 0)
+    risks.push({
+      code: 'replication-may-need-it',
+      says: `Replication ${neverRun.join(', ')} has not run from here yet and may need it: then Proxmox refuses, and nothing changes.`,
+    });
+  return risks;
 }

@@ -1,10 +1,11 @@
-import type { Card, Fact } from '../../src/core/card.ts';
+import type { Card, Fact, Table } from '../../src/core/card.ts';
 import type { Guest, GuestDetail, Snapshot, Snapshots } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { bindMounts } from '../../src/core/pve/bind-mounts.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { count, dateTime, size, span } from '../../src/core/text/format.ts';
-import { attempt } from '../parts/guests.ts';
+import { toMs, toSeconds } from '../../src/core/time-units.ts';
+import { answerOf, attempt } from '../parts/attempt.ts';
 import { guest } from '../parts/options.ts';
 import { outsideOf } from '../parts/outside.ts';
 import { quoted } from '../parts/paths.ts';
@@ -36,144 +37,150 @@ export const snapshotList = defineCommand({
   answer: ({ vmid }, context) => answer(vmid, context),
 });
 
-const LACKING =
+const NO_SSH_HINT =
   'With SSH access to the node, this also lists snapshots that Proxmox hides, and the space each one uses';
 
-/** Everything that is known of one guest's snapshots. */
-interface Look {
+/** This is everything that is known of one guest's snapshots. */
+interface GuestSnapshots {
   readonly list: Snapshots;
   readonly node: OnNode;
   readonly keep: Keep | undefined;
+  /** Whether its disks are on ZFS. */
   readonly zfs: boolean | 'unknown';
 }
 
 async function answer(wanted: string, context: ReadContext): Promise<Card> {
   const { reader, root, defaults, nodes } = context;
   const found = await reader.findGuest(wanted);
-  const [list, node, detail] = await Promise.all([
+  const [list, node, detailAnswer] = await Promise.all([
     reader.snapshots(found),
     onNode(nodes, found),
     attempt(() => reader.guestDetail(found)),
   ]);
-  const zfs = 'value' in detail ? (await groundOf(detail.value, context)).zfs : 'unknown';
-  const look: Look = { list, node, keep: keepOf(found, defaults.snapshots), zfs };
+  const detail = answerOf(detailAnswer);
+  let zfs: GuestSnapshots['zfs'] = 'unknown';
+  if (detail) zfs = (await groundOf(detail, context)).zfs;
+  const snapshots: GuestSnapshots = { list, node, keep: keepOf(found, defaults.snapshots), zfs };
   const hidden = node.kind === 'seen' ? hiddenOf(node.zfs) : [];
   const label = guestLabel(found);
-  const outside = 'value' in detail ? outsideOf(detail.value, 'snapshot') : [];
-  const footer = nodes.has(found.node) ? {} : { footer: LACKING };
+  const outside = detail ? outsideOf(detail, 'snapshot') : [];
+  const footer = nodes.has(found.node) ? undefined : NO_SSH_HINT;
   if (list.all.length + hidden.length === 0) {
+    const finding = node.kind === 'failed' ? 'No snapshots in Proxmox, others unknown' : 'No snapshots';
     return {
-      title: node.kind === 'failed' ? `No snapshots in Proxmox, others unknown: ${label}` : `No snapshots: ${label}`,
+      title: `${finding}: ${label}`,
       tone: 'plain',
-      lines: [...outside, nextWithoutAny(found, 'value' in detail ? detail.value : undefined, root)],
-      facts: [...schedule(look), ...unread(node)],
-      ...footer,
+      lines: [...outside, nextStepWithoutSnapshots(found, detail, root)],
+      facts: [...scheduleFacts(snapshots), ...unreadFacts(node)],
+      footer,
     };
   }
-  const halves = list.all.filter((each) => !each.usable).length;
+  const unusable = list.all.filter((snapshot) => !snapshot.usable).length;
+  const facts: Fact[] = [];
+  if (list.base) facts.push({ label: 'Based on', value: list.base });
+  facts.push(...rollbackFacts(snapshots), ...scheduleFacts(snapshots), ...totalSpaceFacts(node));
+  if (hidden.length > 0) facts.push({ label: 'Hidden from Proxmox', value: hiddenText(hidden) });
+  facts.push(...unreadFacts(node));
   return {
-    title: titleOf(label, list, hidden, halves),
-    tone: halves > 0 ? 'warning' : 'plain',
-    ...(outside.length > 0 ? { lines: outside } : {}),
-    facts: [
-      ...(list.base ? [{ label: 'Based on', value: list.base }] : []),
-      ...reach(look),
-      ...schedule(look),
-      ...together(node),
-      ...(hidden.length > 0 ? [{ label: 'Hidden from Proxmox', value: hiddenText(hidden) }] : []),
-      ...unread(node),
-    ],
-    table: tableOf(look, hidden, context),
-    ...footer,
+    title: titleOf(label, list, hidden, unusable),
+    tone: unusable > 0 ? 'warning' : 'plain',
+    lines: outside.length > 0 ? outside : undefined,
+    facts,
+    table: tableOf(snapshots, hidden, context),
+    footer,
   };
 }
 
 /** Proxmox takes no snapshot of a container that has a folder of the node as a mount point. */
-function nextWithoutAny({ vmid }: Guest, detail: GuestDetail | undefined, root: string): string {
+function nextStepWithoutSnapshots({ vmid }: Guest, detail: GuestDetail | undefined, root: string): string {
   const mount = detail && bindMounts(detail).find(({ key }) => key.startsWith('mp'));
   if (!mount) return `Next: ${root}snapshot create vmid:${vmid} snapshot:before-upgrade`;
   return `Next, for the snapshots that its node may have of them: ${root}file versions vmid:${vmid} path:${quoted(mount.mountpoint)}`;
 }
 
-function titleOf(label: string, { all }: Snapshots, hidden: readonly Hidden[], halves: number): string {
-  const counts = [
-    count(all.length, 'snapshot'),
-    ...(hidden.length > 0 ? [`${hidden.length} hidden`] : []),
-    ...(halves > 0 ? [`${halves} NOT USABLE`] : []),
-  ];
+function titleOf(label: string, { all }: Snapshots, hidden: readonly Hidden[], unusable: number): string {
+  const counts = [count(all.length, 'snapshot')];
+  if (hidden.length > 0) counts.push(`${hidden.length} hidden`);
+  if (unusable > 0) counts.push(`${unusable} NOT USABLE`);
   return `${counts.join(', ')}: ${label}`;
 }
 
-function reach({ list: { all }, zfs, node }: Look): readonly Fact[] {
-  const newest = all.at(-1)?.name;
-  if (newest === undefined) return [];
-  const says = (value: string): readonly Fact[] => [{ label: 'Rollback', value }];
-  if (zfs === 'unknown') return says(`if its disks are on ZFS, only to ${newest}`);
-  if (!zfs) return says('to any of them');
-  const way = node.kind === 'seen' ? blockedBy(node, newest) : '';
-  // Scheduled ones are deleted for it.
-  const oldest = (all.findLast((each) => !scheduledAs(each)) ?? all[0]!).name;
-  return says(`only to ${oldest}${oldest === newest ? '' : ' or a newer one'}: its disks are on ZFS${way}`);
+function rollbackFacts({ list: { all }, zfs, node }: GuestSnapshots): readonly Fact[] {
+  const [first] = all;
+  const newest = all.at(-1);
+  if (!first || !newest) return [];
+  const label = 'Rollback';
+  if (zfs === 'unknown') return [{ label, value: `if its disks are on ZFS, only to ${newest.name}` }];
+  if (!zfs) return [{ label, value: 'to any of them' }];
+  // A rollback deletes the scheduled snapshots that are in its way.
+  const oldestReachable = all.findLast((snapshot) => !scheduledAs(snapshot)) ?? first;
+  let range = oldestReachable.name;
+  if (oldestReachable.name !== newest.name) range += ' or a newer one';
+  return [{ label, value: `only to ${range}: its disks are on ZFS${blockedNote(node, newest.name)}` }];
 }
 
-function blockedBy({ zfs }: Extract<OnNode, { readonly kind: 'seen' }>, newest: string): string {
-  const { blocking } = newerThan(zfs, newest);
-  return blocking.length > 0 ? `; NOT possible now: newer ones were made with zfs (${namesOf(blocking)})` : '';
+function blockedNote(node: OnNode, newest: string): string {
+  if (node.kind !== 'seen') return '';
+  const { blocking } = newerThan(node.zfs, newest);
+  if (blocking.length === 0) return '';
+  return `; NOT possible now: newer ones were made with zfs (${namesOf(blocking)})`;
 }
 
-/** `hourly 1 d 12 h, daily 5 d` */
-function schedule({ keep }: Look): readonly Fact[] {
+/** The value reads `hourly 1 d 12 h, daily 5 d`. */
+function scheduleFacts({ keep }: GuestSnapshots): readonly Fact[] {
   if (!keep) return [];
-  const kept = CLASSES.flatMap((kind) => (keep[kind] === undefined ? [] : [`${kind} ${span(keep[kind])}`]));
-  return [{ label: 'Schedule keeps', value: kept.join(', ') }];
+  const times: string[] = [];
+  for (const kind of CLASSES) {
+    const seconds = keep[kind];
+    if (seconds !== undefined) times.push(`${kind} ${span(seconds)}`);
+  }
+  return [{ label: 'Schedule keeps', value: times.join(', ') }];
 }
 
-function unread(node: OnNode): readonly Fact[] {
+function unreadFacts(node: OnNode): readonly Fact[] {
   const label = 'On the node';
   if (node.kind === 'failed') return [{ label, value: `cannot be read: ${node.why}` }];
-  return node.kind === 'seen' && node.zfs.omitsBlanks ? [{ label, value: OMITS_BLANKS }] : [];
+  if (node.kind === 'seen' && node.zfs.omitsBlanks) return [{ label, value: OMITS_BLANKS }];
+  return [];
 }
 
-function together(node: OnNode): readonly Fact[] {
-  const bytes = node.kind === 'seen' ? heldByAll(node.zfs) : undefined;
+function totalSpaceFacts(node: OnNode): readonly Fact[] {
+  if (node.kind !== 'seen') return [];
+  const bytes = heldByAll(node.zfs);
   if (bytes === undefined) return [];
   return [{ label: 'All together', value: `${size(bytes)}. Beside each is what deleting it alone frees` }];
 }
 
-/** Newest first, what Proxmox hides among what it shows. */
-function tableOf({ list, node, keep }: Look, hidden: readonly Hidden[], context: ReadContext): Card['table'] {
+/** The newest comes first, and snapshots that Proxmox hides stand among those that it shows. */
+function tableOf({ list, node, keep }: GuestSnapshots, hidden: readonly Hidden[], context: ReadContext): Table {
   const zfs = node.kind === 'seen' ? node.zfs : undefined;
-  const kept = list.all.some((each) => scheduledAs(each));
-  const shown = list.all.map((each, index) => ({
-    // One without a time stands where Proxmox lists it.
-    at: Math.max(...list.all.slice(0, index + 1).map(({ at }) => at)),
-    row: [
-      each.name,
-      ageOf(each, context),
-      makerOf(each),
-      ...(kept ? [keptText(each, keep, context.zone)] : []),
-      ...(zfs ? [size(held(zfs, each.name))] : []),
-      note(each),
-    ],
-  }));
-  const others = hidden.map((each) => ({
-    at: each.taken,
-    row: [
-      each.name,
-      `${span(context.clock.now() / 1000 - each.taken)} old`,
-      kindText(each.kind),
-      ...(kept ? [''] : []),
-      ...(zfs ? [size(each.used)] : []),
-      `HIDDEN; ${each.roles.join(', ')}`,
-    ],
-  }));
-  return {
-    columns: ['Name', 'Age', 'Made by', ...(kept ? ['Kept until'] : []), ...(zfs ? ['Space'] : []), 'Note'],
-    rows: [...others.toReversed(), ...shown]
-      .sort((a, b) => a.at - b.at)
-      .toReversed()
-      .map(({ row }) => row),
-  };
+  const hasScheduled = list.all.some((snapshot) => scheduledAs(snapshot));
+  const columns = ['Name', 'Age', 'Made by'];
+  if (hasScheduled) columns.push('Kept until');
+  if (zfs) columns.push('Space');
+  columns.push('Note');
+
+  const shownRows = list.all.map((snapshot, index) => {
+    const row = [snapshot.name, ageOf(snapshot, context), makerOf(snapshot)];
+    if (hasScheduled) row.push(keptText(snapshot, keep, context.zone));
+    if (zfs) row.push(size(held(zfs, snapshot.name)));
+    row.push(note(snapshot));
+    // A snapshot without a time stands where Proxmox lists it.
+    return { at: Math.max(...list.all.slice(0, index + 1).map(({ at }) => at)), row };
+  });
+  const hiddenRows = hidden.map((snapshot) => {
+    const row = [
+      snapshot.name,
+      `${span(toSeconds(context.clock.now()) - snapshot.taken)} old`,
+      kindText(snapshot.kind),
+    ];
+    if (hasScheduled) row.push('');
+    if (zfs) row.push(size(snapshot.used));
+    row.push(`HIDDEN; ${snapshot.roles.join(', ')}`);
+    return { at: snapshot.taken, row };
+  });
+  const oldestFirst = [...hiddenRows.toReversed(), ...shownRows].sort((a, b) => a.at - b.at);
+  return { columns, rows: oldestFirst.toReversed().map(({ row }) => row) };
 }
 
 function makerOf(snapshot: Snapshot): string {
@@ -184,13 +191,14 @@ function makerOf(snapshot: Snapshot): string {
 function keptText(snapshot: Snapshot, keep: Keep | undefined, zone: string): string {
   if (!scheduledAs(snapshot)) return '';
   const until = keptUntil(snapshot, keep);
-  return until === undefined ? 'no rule keeps it' : dateTime(until * 1000, zone).slice(0, 16);
+  if (until === undefined) return 'no rule keeps it';
+  return dateTime(toMs(until), zone).slice(0, 16);
 }
 
 function note(snapshot: Snapshot): string {
-  return [
-    ...(snapshot.usable ? [] : ['NOT USABLE: incomplete']),
-    ...(snapshot.memory ? ['with memory'] : []),
-    ...(remark(snapshot) && !scheduledAs(snapshot) ? [remark(snapshot)] : []),
-  ].join('; ');
+  const notes: string[] = [];
+  if (!snapshot.usable) notes.push('NOT USABLE: incomplete');
+  if (snapshot.memory) notes.push('with memory');
+  if (remark(snapshot) && !scheduledAs(snapshot)) notes.push(remark(snapshot));
+  return notes.join('; ');
 }

@@ -1,4 +1,4 @@
-import type { Card } from '../../src/core/card.ts';
+import type { Card, Fact } from '../../src/core/card.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import type { SnapshotClass } from '../../src/core/defaults.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -23,15 +23,14 @@ import {
 
 type RetentionIntent = ScheduledIntent & { readonly table: readonly (readonly string[])[] };
 
-const spared = option<readonly SnapshotClass[]>({
+const sparedClasses = option<readonly SnapshotClass[]>({
   summary: 'Delete none of these kinds: hourly, daily, weekly, monthly, with commas between them',
   example: 'keep:monthly',
   read: (text) => {
     const words = text.toLowerCase().split(/[\s,]+/);
     const unknown = words.find((word) => !CLASSES.some((kind) => kind === word));
-    return unknown === undefined
-      ? { value: CLASSES.filter((kind) => words.includes(kind)) }
-      : { problem: `${shown(unknown)} is not hourly, daily, weekly or monthly` };
+    if (unknown !== undefined) return { problem: `${shown(unknown)} is not hourly, daily, weekly or monthly` };
+    return { value: CLASSES.filter((kind) => words.includes(kind)) };
   },
 });
 
@@ -42,7 +41,7 @@ export const snapshotKeep = defineCommand({
   examples: ['snapshot retention', 'snapshot retention 103'],
   options: {
     vmid: optional(guest, 'Only this guest; default: every guest that a rule names'),
-    keep: optional(spared),
+    keep: optional(sparedClasses),
   },
   positional: ['vmid'],
   action: 'snapshot.keep',
@@ -54,7 +53,7 @@ export const snapshotKeep = defineCommand({
   result: (plan, run) => result(plan, run),
 });
 
-const WHAT = 'No scheduled snapshot was created or deleted';
+const REFUSAL = 'No scheduled snapshot was created or deleted';
 
 async function plan(
   wanted: string | undefined,
@@ -64,30 +63,31 @@ async function plan(
   const { reader, defaults, root } = context;
   if (defaults.snapshots.length === 0) {
     fail('not-found', {
-      what: WHAT,
+      what: REFUSAL,
       why: 'The config has no rules for snapshots',
       next: `an admin adds some under house.snapshots; or create one yourself: ${root}snapshot create`,
     });
   }
   const only = wanted === undefined ? undefined : await reader.findGuest(wanted);
-  const work = await snapshotWork(only ? [only] : await reader.guests(), { ...context, spared: keep ?? [] });
-  if (work.guests.length === 0) refuseIdle(work, only && guestLabel(only));
+  const guests = only ? [only] : await reader.guests();
+  const work = await snapshotWork(guests, { ...context, spared: keep ?? [] });
+  if (work.guests.length === 0) refuseNothingToDo(work, only && guestLabel(only));
   const steps = work.guests.flatMap(stepsOf);
-  const made = work.guests.reduce((sum, { make }) => sum + make.length, 0);
+  const created = work.guests.reduce((sum, { make }) => sum + make.length, 0);
+  const observations: Fact[] = [];
+  if (work.left.length > 0) observations.push({ label: 'Not now', value: describeSkipped(work.left) });
+  if (work.later > 0) observations.push({ label: 'Later', value: count(work.later, 'more guest') });
+  if (work.unread > 0) observations.push({ label: 'Not checked yet', value: count(work.unread, 'more guest') });
   return {
-    refusal: WHAT,
+    refusal: REFUSAL,
     target: await targetOf(only, context),
-    title: `Scheduled snapshots: create ${made}, delete ${steps.length - made}`,
+    title: `Scheduled snapshots: create ${created}, delete ${steps.length - created}`,
     intent: {
       items: work.guests.flatMap(itemsOf),
-      table: work.guests.map(row),
+      table: work.guests.map(tableRow),
     },
-    guards: [...online(work.guests), ...work.guests.flatMap(guardsOf)],
-    observations: [
-      ...(work.left.length > 0 ? [{ label: 'Not now', value: shortened(work.left) }] : []),
-      ...(work.later > 0 ? [{ label: 'Later', value: count(work.later, 'more guest') }] : []),
-      ...(work.unread > 0 ? [{ label: 'Not checked yet', value: count(work.unread, 'more guest') }] : []),
-    ],
+    guards: [...onlineGuards(work.guests), ...work.guests.flatMap(guardsOf)],
+    observations,
     risks: [],
     steps,
     reserves: work.guests.flatMap(({ guest, make, remove }) => [
@@ -98,13 +98,18 @@ async function plan(
   };
 }
 
-function refuseIdle({ left }: SnapshotWork, only: string | undefined): never {
+function refuseNothingToDo({ left }: SnapshotWork, only: string | undefined): never {
+  if (left.length > 0)
+    fail('conflict', {
+      what: REFUSAL,
+      why: `Nothing can be done now:\n${describeSkipped(left)}`,
+      next: 'fix what prevents it',
+    });
+  const why = only ? `Nothing is due for ${only}` : 'Nothing is due';
   return fail('conflict', {
-    what: WHAT,
-    why:
-      left.length > 0 ? `Nothing can be done now:\n${shortened(left)}` : `Nothing is due${only ? ` for ${only}` : ''}`,
-    next:
-      left.length > 0 ? 'fix what prevents it' : 'nothing to do; {root}snapshot list shows how long each one is kept',
+    what: REFUSAL,
+    why,
+    next: 'nothing to do; {root}snapshot list shows how long each one is kept',
   });
 }
 
@@ -114,11 +119,11 @@ async function targetOf(only: GuestWork['guest'] | undefined, { reader }: PlanCo
   return guestTarget(only, { identity: detail.mac, protected: detail.protection });
 }
 
-/** First what is made, so that the newest of a class is there before an older one goes. */
+/** New snapshots are created first, so that the newest of a class is there before an older one is deleted. */
 function stepsOf({ guest, make, remove }: GuestWork): readonly PlannedStep[] {
   return [
     ...make.map(({ kind, name }) => {
-      // Nobody wants it back because another one failed.
+      // The step has no undo: a new snapshot should stay even if another step fails.
       const { undo: _, ...step } = createSnapshotStep(guest, name, scheduledNote(kind));
       return { ...step, name: `make-${guest.vmid}-${kind}`, alone: true as const };
     }),
@@ -130,7 +135,7 @@ function stepsOf({ guest, make, remove }: GuestWork): readonly PlannedStep[] {
   ];
 }
 
-const online = (guests: readonly GuestWork[]): readonly Guard[] =>
+const onlineGuards = (guests: readonly GuestWork[]): readonly Guard[] =>
   [...new Set(guests.map(({ guest }) => guest.node))].map((node) => ({
     code: `node-online:${node}`,
     says: `${node} is online`,
@@ -151,15 +156,16 @@ function guardsOf({ guest, make, remove }: GuestWork): readonly Guard[] {
   ];
 }
 
-const row = ({ guest, make, remove }: GuestWork): readonly string[] => [
+const tableRow = ({ guest, make, remove }: GuestWork): readonly string[] => [
   guestLabel(guest),
   make.map(({ kind }) => kind).join(', ') || '-',
   remove.map(({ name }) => name.replace(/^bascule-/, '')).join(', ') || '-',
 ];
 
-function shortened(left: SnapshotWork['left']): string {
-  const lines = left.map(({ says }) => says);
-  return lines.length > 6 ? [...lines.slice(0, 6), `and ${lines.length - 6} more`].join('\n') : lines.join('\n');
+function describeSkipped(left: SnapshotWork['left']): string {
+  const lines = left.slice(0, 6).map(({ says }) => says);
+  if (left.length > lines.length) lines.push(`and ${left.length - lines.length} more`);
+  return lines.join('\n');
 }
 
 function preview(plan: Plan<RetentionIntent>): Card {
@@ -174,6 +180,6 @@ function result(plan: Plan<RetentionIntent>, run: RunRecord): Card {
   return {
     ...resultCard(`Scheduled snapshots: ${created} created, ${plan.steps.length - created} deleted`, run),
     table: { columns: ['Guest', 'Created', 'Deleted'], rows: plan.intent.table },
-    ...(plan.observations.length > 0 ? { facts: plan.observations } : {}),
+    facts: plan.observations.length > 0 ? plan.observations : undefined,
   };
 }

@@ -2,13 +2,15 @@ import type { Card, Fact } from '../../src/core/card.ts';
 import type { Guest, GuestDetail, HaService, Snapshot, Snapshots } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Guard, Plan, Risk } from '../../src/core/plan.ts';
+import type { Guard, Plan, PlannedStep, Risk } from '../../src/core/plan.ts';
 import { deleteSnapshotStep, guestLabel, rollbackStep, startStep } from '../../src/core/pve/operations.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { count, span } from '../../src/core/text/format.ts';
+import { toSeconds } from '../../src/core/time-units.ts';
+import { attempt, describe } from '../parts/attempt.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
-import { attempt, backupText, describe } from '../parts/guests.ts';
+import { backupText } from '../parts/guests.ts';
 import { guest, optional, snapshot, yesNo } from '../parts/options.ts';
 import { onGuests } from '../parts/privileges.ts';
 import { haServiceOf } from '../parts/risks.ts';
@@ -54,7 +56,7 @@ export const snapshotRollback = defineCommand({
   positional: ['vmid', 'snapshot'],
   action: 'snapshot.rollback',
   aliases: [
-    // The tools leave a guest stopped after it unless told otherwise; this command starts what ran.
+    // Proxmox's tools leave the guest stopped by default, while this command starts a guest that was running.
     { typed: 'pct rollback {vmid} {snapshot}', sets: { start: 'no' } },
     { typed: 'pct rollback {vmid} {snapshot} --start 0', sets: { start: 'no' } },
     { typed: 'pct rollback {vmid} {snapshot} --start 1', sets: { start: 'yes' } },
@@ -84,63 +86,73 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Roll
     attempt(() => reader.backups(found)),
     onNode(context.nodes, found),
   ]);
-  const known = findSnapshot(list, wanted.snapshot, found, what, context);
+  const chosen = findSnapshot(list, wanted.snapshot, found, what, context);
   const ground = await groundOf(detail, context);
-  const newer = newerOnes(list, known.snapshot, ground, found, what, context);
+  const newer = checkNewerSnapshots(list, chosen.snapshot, ground, found, what, context);
   if (newer.scheduled.length > 0) notNeeded(copies, node, what, context);
-  notBlocked(node, known.snapshot, found, what);
+  assertNoHiddenNewer(node, chosen.snapshot, found, what);
   const unknownRights = await mayRollBack(context, found, what);
-  const afterwards = whatFollows(found, known.snapshot, wanted.start, what);
-  const now = context.clock.now() / 1000;
+  const afterwards = stateAfterRollback(found, chosen.snapshot, wanted.start, what);
+  const now = toSeconds(context.clock.now());
   const busy = busyText(copies);
+
+  const state = found.uptime ? `${found.status} for ${span(found.uptime)}` : found.status;
+  const observations: Fact[] = [
+    { label: 'Snapshot', value: ageOf(chosen.snapshot, context) },
+    { label: 'It has', value: overview(list, context) },
+    { label: 'State', value: state },
+    { label: 'Last successful backup', value: describe(backups, (all) => backupText(all, now)) },
+  ];
+  if (busy) observations.push({ label: 'Replication', value: busy });
+  observations.push(...hiddenNewerFacts(node, chosen.snapshot, found, newer));
+  if (newer.scheduled.length > MAX_NAMED)
+    observations.push({ label: 'Deleted first', value: newer.scheduled.map(({ name }) => name).join(', ') });
+  if (unknownRights) observations.push({ label: 'Token rights', value: `not checked: ${unknownRights}` });
+
   return {
     refusal: what,
     target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
     title: `Roll ${label} on ${found.node} back to snapshot ${wanted.snapshot}`,
-    intent: { guest: label, node: found.node, snapshot: wanted.snapshot, at: known.snapshot.at, afterwards },
-    guards: [known.guard, ...newer.guards],
-    observations: [
-      { label: 'Snapshot', value: ageOf(known.snapshot, context) },
-      { label: 'It has', value: overview(list, context) },
-      { label: 'State', value: `${found.status}${found.uptime ? ` for ${span(found.uptime)}` : ''}` },
-      { label: 'Last successful backup', value: describe(backups, (all) => backupText(all, now)) },
-      ...(busy ? [{ label: 'Replication', value: busy }] : []),
-      ...looked(node, known.snapshot, found, newer),
-      ...(newer.scheduled.length > SHOWN
-        ? [{ label: 'Deleted first', value: newer.scheduled.map(({ name }) => name).join(', ') }]
-        : []),
-      ...(unknownRights ? [{ label: 'Token rights', value: `not checked: ${unknownRights}` }] : []),
-    ],
+    intent: { guest: label, node: found.node, snapshot: wanted.snapshot, at: chosen.snapshot.at, afterwards },
+    guards: [chosen.guard, ...newer.guards],
+    observations,
     risks: [
-      ...losses(known.snapshot, detail, context),
-      ...scheduledLost(newer.scheduled),
-      ...(found.status === 'stopped' ? [] : [{ code: 'running', says: 'It runs now, and is forced off first.' }]),
-      ...haRisk(service, found),
-      ...basesLost(copies, known.snapshot, ground, node, context),
+      ...lossRisks(chosen.snapshot, detail, context),
+      ...scheduledLossRisks(newer.scheduled),
+      ...runningRisks(found, service),
+      ...replicationBaseRisks(copies, chosen.snapshot, ground, node, context),
     ],
-    steps: [
-      ...newer.scheduled.map(({ name, at }) => ({ ...deleteSnapshotStep(found, name, at), name: `delete-${name}` })),
-      {
-        ...rollbackStep(found, wanted.snapshot),
-        ...(afterwards === 'memory'
-          ? { causes: [{ kind: 'start', vmid: found.vmid, node: found.node }] as const }
-          : {}),
-      },
-      ...(afterwards === 'started' ? [startStep(found)] : []),
-    ],
+    steps: rollbackSteps(found, wanted.snapshot, newer, afterwards),
     reserves: [],
     locks: [`guest/${reader.name}/${found.vmid}`],
   };
 }
 
+function rollbackSteps(
+  found: Guest,
+  snapshotName: string,
+  newer: Newer,
+  afterwards: Afterwards,
+): readonly PlannedStep[] {
+  const deletions = newer.scheduled.map(({ name, at }) => ({
+    ...deleteSnapshotStep(found, name, at),
+    name: `delete-${name}`,
+  }));
+  const rollback = rollbackStep(found, snapshotName);
+  if (afterwards === 'memory')
+    return [...deletions, { ...rollback, causes: [{ kind: 'start', vmid: found.vmid, node: found.node }] }];
+  if (afterwards === 'started') return [...deletions, rollback, startStep(found)];
+  return [...deletions, rollback];
+}
+
 interface Newer {
   readonly guards: readonly Guard[];
-  /** Made by our own schedule, which must not be what keeps somebody from going back. */
+  /** The bot's own schedule made these. They are deleted, since they must not keep anybody from a rollback. */
   readonly scheduled: readonly Snapshot[];
 }
 
 /** On ZFS every newer snapshot is in the way, and Proxmox deletes only those of replication itself (VE 9.1). */
-function newerOnes(
+function checkNewerSnapshots(
   { all }: Snapshots,
   wanted: Snapshot,
   { zfs }: Ground,
@@ -150,13 +162,14 @@ function newerOnes(
 ): Newer {
   if (zfs !== true) return { guards: [], scheduled: [] };
   const later = all.slice(all.indexOf(wanted) + 1);
-  const scheduled = later.filter((each) => each.usable && scheduledAs(each));
-  const newer = later.filter((each) => !scheduled.includes(each)).map((each) => each.name);
-  if (newer.length > 0) {
+  const scheduled = later.filter((candidate) => candidate.usable && scheduledAs(candidate));
+  const newer = later.filter((candidate) => !scheduled.includes(candidate)).map((candidate) => candidate.name);
+  const newest = newer.at(-1);
+  if (newest !== undefined) {
     fail('conflict', {
       what,
-      why: `Its disks are on ZFS, which goes back only to the newest snapshot, and ${wanted.name} has newer ones: ${shortened(newer)}`,
-      next: `go back to ${newer.at(-1)!}, or delete the newer ones first: ${root}snapshot delete vmid:${found.vmid} snapshot:${newer.at(-1)!}`,
+      why: `Its disks are on ZFS, which goes back only to the newest snapshot, and ${wanted.name} has newer ones: ${nameNewest(newer)}`,
+      next: `go back to ${newest}, or delete the newer ones first: ${root}snapshot delete vmid:${found.vmid} snapshot:${newest}`,
     });
   }
   const but = scheduled.length > 0 ? ', but for scheduled ones' : '';
@@ -168,19 +181,20 @@ function newerOnes(
   };
 }
 
-function scheduledLost(scheduled: readonly Snapshot[]): readonly Risk[] {
+function scheduledLossRisks(scheduled: readonly Snapshot[]): readonly Risk[] {
   if (scheduled.length === 0) return [];
-  const which = `${count(scheduled.length, 'newer scheduled snapshot')} ${scheduled.length === 1 ? 'is' : 'are'}`;
-  const says = `${which} deleted first: ${shortened(scheduled.map(({ name }) => name))}.`;
+  const verb = scheduled.length === 1 ? 'is' : 'are';
+  const names = nameNewest(scheduled.map(({ name }) => name));
+  const says = `${count(scheduled.length, 'newer scheduled snapshot')} ${verb} deleted first: ${names}.`;
   return [{ code: 'scheduled-snapshots-lost', says }];
 }
 
-/** Those made with zfs prevent it, and Proxmox would notice only half way (VE 9.1). */
-function notBlocked(node: OnNode, wanted: Snapshot, found: Guest, what: string): void {
+/** Newer snapshots that were made with zfs prevent a rollback, and Proxmox would notice that only half way (VE 9.1). */
+function assertNoHiddenNewer(node: OnNode, wanted: Snapshot, found: Guest, what: string): void {
   if (node.kind !== 'seen') return;
   const { blocking } = newerThan(node.zfs, wanted.name);
-  if (blocking.length === 0) return;
-  const last = blocking.at(-1)!;
+  const last = blocking.at(-1);
+  if (!last) return;
   fail('conflict', {
     what,
     why: `ZFS goes back only to the newest snapshot, and there are newer ones that Proxmox does not know of: ${namesOf(blocking)}`,
@@ -188,11 +202,17 @@ function notBlocked(node: OnNode, wanted: Snapshot, found: Guest, what: string):
   });
 }
 
-/** What was seen there, so that people know whether anybody looked. */
-function looked(node: OnNode, wanted: Snapshot, { node: name }: Guest, { scheduled }: Newer): readonly Fact[] {
+/** The facts say what the node showed, so that people know whether it was checked at all. */
+function hiddenNewerFacts(
+  node: OnNode,
+  wanted: Snapshot,
+  { node: name }: Guest,
+  { scheduled }: Newer,
+): readonly Fact[] {
   const label = 'Newer on the node';
-  const left = scheduled.length > 0 ? 'it fails, and only the scheduled ones are gone' : 'it fails and nothing changes';
-  const unseen = { label: 'If somebody made newer snapshots with zfs', value: left };
+  let consequence = 'it fails and nothing changes';
+  if (scheduled.length > 0) consequence = 'it fails, and only the scheduled ones are gone';
+  const unseen = { label: 'If somebody made newer snapshots with zfs', value: consequence };
   if (node.kind === 'none') return [unseen];
   if (node.kind === 'failed') return [unseen, { label, value: `unknown, ${name} did not answer: ${node.why}` }];
   const { lost } = newerThan(node.zfs, wanted.name);
@@ -201,13 +221,17 @@ function looked(node: OnNode, wanted: Snapshot, { node: name }: Guest, { schedul
   return [unseen, { label, value: `${deleted ?? 'none seen'}; ${OMITS_BLANKS}` }];
 }
 
-const SHOWN = 5;
-const shortened = (names: readonly string[]): string =>
-  names.length > SHOWN ? `${names.slice(-SHOWN).join(', ')} and ${names.length - SHOWN} more` : names.join(', ');
+const MAX_NAMED = 5;
 
+function nameNewest(names: readonly string[]): string {
+  if (names.length <= MAX_NAMED) return names.join(', ');
+  return `${names.slice(-MAX_NAMED).join(', ')} and ${names.length - MAX_NAMED} more`;
+}
+
+/** With `memory` the guest runs on from the memory that the snapshot holds. */
 type Afterwards = 'started' | 'stopped' | 'memory';
 
-function whatFollows(found: Guest, to: Snapshot, start: boolean | undefined, what: string): Afterwards {
+function stateAfterRollback(found: Guest, to: Snapshot, start: boolean | undefined, what: string): Afterwards {
   if (found.status === 'unknown') {
     fail('unavailable', { what, why: `${found.node} does not report whether it runs`, next: 'try again in a minute' });
   }
@@ -219,57 +243,57 @@ function whatFollows(found: Guest, to: Snapshot, start: boolean | undefined, wha
       next: 'leave start: out, and shut it down afterwards',
     });
   }
-  return (start ?? found.status !== 'stopped') ? 'started' : 'stopped';
+  const shouldStart = start ?? found.status !== 'stopped';
+  return shouldStart ? 'started' : 'stopped';
 }
 
-function losses(to: Snapshot, detail: GuestDetail, context: PlanContext): readonly Risk[] {
-  const since = to.at > 0 ? `in the last ${span(context.clock.now() / 1000 - to.at)}` : 'since then';
-  return [
+function lossRisks(to: Snapshot, detail: GuestDetail, context: PlanContext): readonly Risk[] {
+  let since = 'since then';
+  if (to.at > 0) since = `in the last ${span(toSeconds(context.clock.now()) - to.at)}`;
+  const risks: Risk[] = [
     { code: 'loses-changes', says: `Everything written ${since} is LOST. This cannot be undone.` },
     {
       code: 'configuration-back',
       says: 'Its configuration goes back too: size, network, mount points. Disks added since then are detached.',
     },
-    ...(detail.protection
-      ? [
-          {
-            code: 'protection-no-help',
-            says: 'Its protection is on, but does not prevent a rollback.',
-          },
-        ]
-      : []),
   ];
+  if (detail.protection)
+    risks.push({ code: 'protection-no-help', says: 'Its protection is on, but does not prevent a rollback.' });
+  return risks;
 }
 
-function haRisk(service: HaService | undefined, found: Guest): readonly Risk[] {
-  if (!service || found.status === 'stopped') return [];
-  return [
-    {
+function runningRisks(found: Guest, service: HaService | undefined): readonly Risk[] {
+  if (found.status === 'stopped') return [];
+  const risks: Risk[] = [{ code: 'running', says: 'It runs now, and is forced off first.' }];
+  if (service)
+    risks.push({
       code: 'ha-managed',
       says: 'HA tries to start it meanwhile, which fails. After too many tries HA gives up on it.',
-    },
-  ];
+    });
+  return risks;
 }
 
 /**
- * Proxmox deletes them silently, and with them what the next increment would have been based on. That is then based on
- * the snapshot gone back to, and the target is put back to it as well (pve-guest-common 6.0, source).
+ * Proxmox silently deletes the newer snapshots of replication, on which the next increment would have been based. That is
+ * then based on the snapshot of the rollback, and the replica is rolled back as well (pve-guest-common 6.0, source).
  */
-function basesLost(
+function replicationBaseRisks(
   copies: readonly Copy[],
   to: Snapshot,
   { zfs }: Ground,
   node: OnNode,
   context: PlanContext,
 ): readonly Risk[] {
-  const now = context.clock.now() / 1000;
-  const lost = copies.filter(({ job, state }) =>
-    node.kind === 'seen' ? isLost(node, to, job.id) : zfs !== false && (!state || state.lastSync >= to.at),
-  );
+  const now = toSeconds(context.clock.now());
+  const lost = copies.filter(({ job, state }) => {
+    if (node.kind === 'seen') return isLost(node, to, job.id);
+    return zfs !== false && (!state || state.lastSync >= to.at);
+  });
   if (lost.length === 0) return [];
   const named = lost.map(({ job, state }) => {
-    const age = state && state.lastSync > 0 ? `, ${span(now - state.lastSync)} old` : '';
-    return `${job.id} to ${job.target}${age}`;
+    const replica = `${job.id} to ${job.target}`;
+    if (state && state.lastSync > 0) return `${replica}, ${span(now - state.lastSync)} old`;
+    return replica;
   });
   return [
     {
@@ -279,7 +303,7 @@ function basesLost(
   ];
 }
 
-/** `__replicate_103-0_1794747600__` is of the job 103-0. */
+/** The snapshot `__replicate_103-0_1794747600__` belongs to the job 103-0. */
 const isLost = ({ zfs }: Extract<OnNode, { readonly kind: 'seen' }>, to: Snapshot, job: string): boolean =>
   newerThan(zfs, to.name).lost.some(({ name }) => name.startsWith(`__replicate_${job}_`));
 
@@ -295,8 +319,7 @@ function preview(plan: Plan<RollbackIntent>): Card {
 function result(plan: Plan<RollbackIntent>, run: RunRecord): Card {
   const name = plan.intent.snapshot;
   const replicated = plan.risks.some((risk) => risk.code === 'replication-restarts');
-  return resultCard(`${plan.intent.guest} is back at snapshot ${name}`, run, [
-    plan.intent.afterwards === 'stopped' ? 'It is stopped.' : 'It runs.',
-    ...(replicated ? [`Do not delete ${name} before the next replication has run: it may need it.`] : []),
-  ]);
+  const lines = [plan.intent.afterwards === 'stopped' ? 'It is stopped.' : 'It runs.'];
+  if (replicated) lines.push(`Do not delete ${name} before the next replication has run: it may need it.`);
+  return resultCard(`${plan.intent.guest} is back at snapshot ${name}`, run, lines);
 }

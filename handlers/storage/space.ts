@@ -1,11 +1,11 @@
-import type { Card } from '../../src/core/card.ts';
+import type { Table } from '../../src/core/card.ts';
 import type { Storage } from '../../src/core/cluster.ts';
 import { type Answered, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { allInSlices } from '../../src/core/slices.ts';
 import { percent, size } from '../../src/core/text/format.ts';
+import { answerOf, attempt } from '../parts/attempt.ts';
 import { knownNode, online } from '../parts/checks.ts';
-import { attempt } from '../parts/guests.ts';
 import { node, optional, storage } from '../parts/options.ts';
 import { readOutside } from '../parts/outside.ts';
 import { seeBackups } from '../parts/privileges.ts';
@@ -26,8 +26,8 @@ export const storageSpace = defineCommand({
   privileges: seeBackups,
   risk: 'read',
   async answer(wanted, context) {
-    const place = await placeOf(wanted, context);
-    const [holders, outside] = await Promise.all([holdersOf(place, context), outsideOfDisks(place, context)]);
+    const place = await findFullestStorage(wanted, context);
+    const [holders, outside] = await Promise.all([holdersOf(place, context), bindMountLines(place, context)]);
     const card = cardOf(place, holders, context);
     return { ...card, lines: [...(card.lines ?? []), ...outside] };
   },
@@ -40,20 +40,18 @@ interface Wanted {
 
 const fullness = ({ free = 0, total }: Storage): number => (total ? 1 - free / total : 0);
 
-/** Of several that fit the fullest. */
-async function placeOf(wanted: Wanted, { reader }: ReadContext): Promise<Place> {
+/** Where several storages fit what was typed, the fullest is meant. */
+async function findFullestStorage(wanted: Wanted, { reader }: ReadContext): Promise<Place> {
   const what = 'No storage was looked at';
   const nodes = await reader.nodes();
   const named = wanted.node === undefined ? undefined : knownNode(nodes, wanted.node, what);
   if (named) online(named, nodes, what);
-  const asked = named ? [named] : nodes.filter((one) => one.online);
-  const looks = await allInSlices(asked, async ({ name }) => ({
-    name,
-    storages: await attempt(() => reader.storages(name)),
-  }));
-  const places = looks.flatMap(({ name, storages }) =>
-    'value' in storages ? storages.value.map((each) => ({ node: name, storage: each })) : [],
-  );
+  const asked = named ? [named] : nodes.filter((candidate) => candidate.online);
+  const placesByNode = await allInSlices(asked, async ({ name }) => {
+    const storages = answerOf(await attempt(() => reader.storages(name))) ?? [];
+    return storages.map((found): Place => ({ node: name, storage: found }));
+  });
+  const places = placesByNode.flat();
   const fitting = places.filter((place) => wanted.storage === undefined || place.storage.id === wanted.storage);
   const [fullest] = fitting
     .filter((place) => place.storage.active)
@@ -61,21 +59,19 @@ async function placeOf(wanted: Wanted, { reader }: ReadContext): Promise<Place> 
   if (fullest) return fullest;
   const where = named ? `on ${named.name}` : 'on any node';
   const ids = [...new Set(places.filter((place) => place.storage.active).map((place) => place.storage.id))];
-  return fail(fitting.length > 0 ? 'unavailable' : 'not-found', {
+  let next = "check that the bot's token has Datastore.Audit";
+  if (ids.length > 0) next = `choose one of ${ids.map((id) => `storage:${id}`).join(', ')}`;
+  if (fitting.length > 0)
+    fail('unavailable', { what, why: `${wanted.storage ?? 'The storage'} is not active ${where}`, next });
+  return fail('not-found', {
     what,
-    why:
-      fitting.length > 0
-        ? `${wanted.storage ?? 'The storage'} is not active ${where}`
-        : `There is no ${wanted.storage ?? 'storage'} ${where} that the bot may see`,
-    next:
-      ids.length > 0
-        ? `choose one of ${ids.map((id) => `storage:${id}`).join(', ')}`
-        : "check that the bot's token has Datastore.Audit",
+    why: `There is no ${wanted.storage ?? 'storage'} ${where} that the bot may see`,
+    next,
   });
 }
 
-/** They may fill the same pool, and no storage lists them. */
-async function outsideOfDisks({ node: name, storage: found }: Place, { reader }: ReadContext) {
+/** Bind mounts may fill the same pool, and no storage lists them. */
+async function bindMountLines({ node: name, storage: found }: Place, { reader }: ReadContext) {
   if (!found.content.includes('rootdir')) return [];
   const guests = await reader.guests();
   return readOutside(
@@ -85,64 +81,63 @@ async function outsideOfDisks({ node: name, storage: found }: Place, { reader }:
   );
 }
 
-const ROWS = 12;
-const BUTTONS = 3;
-const LINES = 8;
+const MAX_ROWS = 12;
+const MAX_BUTTONS = 3;
+const MAX_COMMANDS = 8;
 
 function cardOf({ node: name, storage: found }: Place, holders: readonly Holder[], context: ReadContext): Answered {
   const full = fullness(found);
   const where = found.shared ? found.id : `${found.id} on ${name}`;
-  const goes = holders.filter(({ go }) => go);
-  const lines = goes.flatMap(({ go }) => go?.type ?? []);
-  const offers = goes.flatMap(({ go }) => go?.offer ?? []).slice(0, BUTTONS);
-  const blind = found.type === 'zfspool' && !context.nodes.has(name);
+  const deletable = holders.filter(({ go }) => go);
+  const commands = deletable.flatMap(({ go }) => go?.type ?? []);
   const isTight = full >= 0.85;
+  const lines = [...doubtLines(holders), ...advice(holders, commands, name)];
+  if (isTight && deletable.length === 0) lines.push(MAKE_ROOM);
+  let footer: string | undefined;
+  if (found.type === 'zfspool' && !context.nodes.has(name))
+    footer = `With SSH access to ${name}, this also shows what snapshots hold, and what disks really use`;
   return {
     title: `Storage ${percent(full)} full: ${where}, ${size(found.free ?? 0)} free`,
     tone: isTight ? 'warning' : 'plain',
-    lines:
-      holders.length > 0
-        ? [...doubtIn(holders), ...advice(goes, lines, name, isTight)]
-        : ['The bot sees no disks, backups or templates there.', ...(isTight ? [MAKE_ROOM] : [])],
-    ...(holders.length > 0 ? { table: tableOf(holders) } : {}),
-    ...(lines.length > 0 ? { code: [lines.slice(0, LINES).join('\n')] } : {}),
-    ...(offers.length > 0 ? { offers } : {}),
-    ...(blind
-      ? { footer: `With SSH access to ${name}, this also shows what snapshots hold, and what disks really use` }
-      : {}),
+    lines,
+    table: tableOf(holders),
+    code: commands.length > 0 ? [commands.slice(0, MAX_COMMANDS).join('\n')] : undefined,
+    offers: deletable.flatMap(({ go }) => go?.offer ?? []).slice(0, MAX_BUTTONS),
+    footer,
   };
 }
 
 const MAKE_ROOM = 'Next: move a guest to another storage or node, or add space.';
 
-function doubtIn(holders: readonly Holder[]): readonly string[] {
+function doubtLines(holders: readonly Holder[]): readonly string[] {
   const doubt = holders.find((holder) => holder.doubt)?.doubt;
-  return doubt ? [`No disk is offered for deleting, since a guest may still use it: ${doubt}.`] : [];
+  if (!doubt) return [];
+  return [`No disk is offered for deleting, since a guest may still use it: ${doubt}.`];
 }
 
-function advice(goes: readonly Holder[], lines: readonly string[], name: string, isTight: boolean): readonly string[] {
-  const [largest] = goes;
-  if (!largest) return ['Nothing here can simply go.', ...(isTight ? [MAKE_ROOM] : [])];
-  return [
-    `Could go first: ${largest.what}, ${sizeOf(largest)}: ${largest.go!.why}.`,
-    ...(lines.length > 0 ? [`Next: look at what you delete, then type on ${name}. It CANNOT be undone.`] : []),
-  ];
+function advice(holders: readonly Holder[], commands: readonly string[], nodeName: string): readonly string[] {
+  if (holders.length === 0) return ['The bot sees no disks, backups or templates there.'];
+  const largest = holders.find(({ go }) => go);
+  if (!largest?.go) return ['Nothing here can simply go.'];
+  const lines = [`Could go first: ${largest.what}, ${sizeOf(largest)}: ${largest.go.why}.`];
+  if (commands.length > 0) lines.push(`Next: look at what you delete, then type on ${nodeName}. It CANNOT be undone.`);
+  return lines;
 }
 
 function sizeOf({ bytes, upTo, atLeast }: Holder): string {
   if (atLeast) return `at least ${size(bytes)}`;
-  return upTo ? `up to ${size(bytes)}` : size(bytes);
+  if (upTo) return `up to ${size(bytes)}`;
+  return size(bytes);
 }
 
-function tableOf(holders: readonly Holder[]): NonNullable<Card['table']> {
-  const rest = holders.slice(ROWS);
-  const others = { what: `${rest.length} more`, bytes: rest.reduce((total, { bytes }) => total + bytes, 0) };
+function tableOf(holders: readonly Holder[]): Table | undefined {
+  if (holders.length === 0) return undefined;
+  const listed = holders.slice(0, MAX_ROWS);
+  const rest = holders.slice(MAX_ROWS);
+  if (rest.length > 0)
+    listed.push({ what: `${rest.length} more`, bytes: rest.reduce((total, { bytes }) => total + bytes, 0) });
   return {
     columns: ['Size', 'What', 'Could go'],
-    rows: [...holders.slice(0, ROWS), ...(rest.length > 0 ? [others] : [])].map((holder) => [
-      sizeOf(holder),
-      holder.what,
-      'go' in holder && holder.go ? 'yes' : '',
-    ]),
+    rows: listed.map((holder) => [sizeOf(holder), holder.what, holder.go ? 'yes' : '']),
   };
 }

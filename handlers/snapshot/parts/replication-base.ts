@@ -13,15 +13,16 @@ export function notNeeded(
   what: string,
   { root }: Pick<ReadContext, 'root'>,
 ): void {
-  const hasNone = ({ job, state }: Copy): boolean =>
-    node.kind === 'seen'
-      ? !node.zfs.snapshots.some(({ name }) => name.startsWith(`__replicate_${job.id}_`))
-      : state?.lastSync === 0 && state.failCount === 0 && !state.running;
-  const first = copies.find(hasNone);
-  if (!first) return;
+  const lacksOwnSnapshot = ({ job, state }: Copy): boolean => {
+    if (node.kind === 'seen') return !node.zfs.snapshots.some(({ name }) => name.startsWith(`__replicate_${job.id}_`));
+    return state?.lastSync === 0 && state.failCount === 0 && !state.running;
+  };
+  const needy = copies.find(lacksOwnSnapshot);
+  if (!needy) return;
+  const when = needy.state?.lastSync ? 'since the last rollback' : 'yet';
   fail('conflict', {
     what,
-    why: `Replication ${first.job.id} has not run ${first.state?.lastSync ? 'since the last rollback' : 'yet'} and may need it`,
-    next: `run it first: ${root}replication run job:${first.job.id}`,
+    why: `Replication ${needy.job.id} has not run ${when} and may need it`,
+    next: `run it first: ${root}replication run job:${needy.job.id}`,
   });
 }

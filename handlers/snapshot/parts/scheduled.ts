@@ -3,12 +3,13 @@ import type { PlanContext } from '../../../src/core/command.ts';
 import { SCHEDULED, type SnapshotClass } from '../../../src/core/defaults.ts';
 import { pacer } from '../../../src/core/give-way.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { HOUR, MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
+import { answerOf, attempt } from '../../parts/attempt.ts';
 import { disksAway } from '../../parts/disks.ts';
-import { attempt } from '../../parts/guests.ts';
 import { type Keep, keepOf, scheduledAs, scheduledName, upkeepOf } from '../../parts/snapshot-retention.ts';
 import { copiesOf } from '../../parts/snapshots.ts';
 
-/** What the schedule of snapshots has to do now, guest by guest, and what it leaves alone with the reason. */
+/** This file works out what the snapshot schedule has to do now, guest by guest, and what it skips and why. */
 
 export interface GuestWork {
   readonly guest: Guest;
@@ -19,16 +20,16 @@ export interface GuestWork {
 export interface SnapshotWork {
   readonly guests: readonly GuestWork[];
   readonly left: readonly LeftAlone[];
-  /** Guests with work that did not fit into this plan. */
+  /** So many guests have work that did not fit into this plan. */
   readonly later: number;
-  /** Guests that were not looked at, since the plan was full. */
+  /** So many guests were not checked, since the plan was full. */
   readonly unread: number;
 }
 
 export interface LeftAlone {
-  /** `CT 103 robotoff: it is locked (backup)`. */
+  /** It reads `CT 103 robotoff: it is locked (backup)`. */
   readonly says: string;
-  /** It does not pass by itself, as a lock or an outage does. */
+  /** The reason does not pass by itself, as a lock or an outage does. */
   readonly lasting: boolean;
 }
 
@@ -36,22 +37,20 @@ export type Reader = Pick<
   PlanContext<ScheduledIntent>,
   'reader' | 'everything' | 'defaults' | 'clock' | 'zone' | 'reserved' | 'previous' | 'heldBack'
 > & {
-  /** Classes of which nothing is deleted. */
+  /** No snapshot of these classes is deleted. */
   readonly spared?: readonly SnapshotClass[];
-  /** Every guest is looked at, also when the plan is full. */
+  /** Every guest is checked, even when the plan is full. */
   readonly whole?: boolean;
 };
 
-/** Guests in one plan: each is held by its run until that ends. */
-const MOST_GUESTS = 8;
-/** Snapshots in one plan. */
-const MOST_STEPS = 40;
+/** A run holds the lock of each of its guests until it ends. */
+const MAX_GUESTS_PER_PLAN = 8;
+const MAX_SNAPSHOTS_PER_PLAN = 40;
 const AT_ONCE = 8;
-/** Plans in one round; each holds a few guests, so that one which fails or waits does not hold up all. */
+/** A round has several plans of a few guests each, so that one which fails or waits does not hold up all. */
 export const MOST_PLANS = 12;
-/** Of more guests than a round can serve, a plan looks at only so many as fill it, and others are first every hour. */
-const A_ROUND = MOST_PLANS * MOST_GUESTS;
-const HOUR = 3_600_000;
+/** With more guests than this, a plan checks only as many as fill it, and other guests come first every hour. */
+const GUESTS_PER_ROUND = MOST_PLANS * MAX_GUESTS_PER_PLAN;
 
 export const classReserve = (cluster: string, vmid: number, kind: SnapshotClass): string =>
   `snapshot-class/${cluster}/${vmid}/${kind}`;
@@ -59,150 +58,150 @@ export const nameReserve = (cluster: string, vmid: number, name: string): string
   `snapshot/${cluster}/${vmid}/${name}`;
 
 export async function snapshotWork(guests: readonly Guest[], context: Reader): Promise<SnapshotWork> {
-  const before = plannedItems(context.previous);
-  const planned = before && new Set([...before].map((item) => Number.parseInt(item, 10)));
-  const kept = guests.flatMap((guest) => {
+  const approvedItems = plannedItems(context.previous);
+  const planned = approvedItems && new Set([...approvedItems].map((item) => Number.parseInt(item, 10)));
+  const scheduled: { readonly guest: Guest; readonly keep: Keep }[] = [];
+  for (const guest of guests) {
     const keep = keepOf(guest, context.defaults.snapshots);
-    return keep && (planned?.has(guest.vmid) ?? true) ? [{ guest, keep }] : [];
-  });
-  const areMany = kept.length > A_ROUND && !context.whole;
-  const first = areMany ? (Math.floor(context.clock.now() / HOUR) * A_ROUND) % kept.length : 0;
-  const waiting = [...kept.slice(first), ...kept.slice(0, first)];
+    if (keep && (!planned || planned.has(guest.vmid))) scheduled.push({ guest, keep });
+  }
+  const areMany = scheduled.length > GUESTS_PER_ROUND && !context.whole;
+  const first = areMany ? (currentHour(context) * GUESTS_PER_ROUND) % scheduled.length : 0;
+  const waiting = [...scheduled.slice(first), ...scheduled.slice(0, first)];
   const found: GuestWork[] = [];
-  const left: LeftAlone[] = [];
+  const skipped: LeftAlone[] = [];
   const pace = pacer();
-  while (waiting.length > 0 && !(areMany && found.length >= MOST_GUESTS)) {
+  while (waiting.length > 0 && !(areMany && found.length >= MAX_GUESTS_PER_PLAN)) {
     await pace();
-    const batch = waiting.splice(0, areMany ? MOST_GUESTS - found.length : AT_ONCE);
-    const looks = await Promise.all(batch.map(({ guest, keep }) => workOf(guest, keep, context)));
-    for (const look of looks) {
-      if (look.work) found.push(look.work);
-      left.push(...look.left);
+    const batch = waiting.splice(0, areMany ? MAX_GUESTS_PER_PLAN - found.length : AT_ONCE);
+    const results = await Promise.all(batch.map(({ guest, keep }) => workOf(guest, keep, context)));
+    for (const result of results) {
+      if (result.work) found.push(result.work);
+      skipped.push(...result.left);
     }
   }
-  return { ...bounded(found, context), left, unread: waiting.length };
+  return { ...fitIntoOnePlan(found, context), left: skipped, unread: waiting.length };
 }
 
-/** As the store names what a run holds. */
+const currentHour = ({ clock }: Reader): number => Math.floor(clock.now() / toMs(HOUR));
+
+/** This is the store's name for the lock that a run holds. */
 const lockOf = (cluster: string, vmid: number): string => `lock:guest/${cluster}/${vmid}`;
 
-interface Look {
+interface GuestResult {
   readonly work?: GuestWork;
   readonly left: readonly LeftAlone[];
 }
 
-async function workOf(guest: Guest, keep: Keep, context: Reader): Promise<Look> {
+async function workOf(guest: Guest, keep: Keep, context: Reader): Promise<GuestResult> {
   const { reader, zone, clock } = context;
-  const leave = (why: string): Look => ({ left: [{ says: `${guestLabel(guest)}: ${why}`, lasting: false }] });
-  if (guest.lock) return leave(`it is locked (${guest.lock})`);
-  // One plan waits for all of its guests: one that is held, perhaps in doubt, would keep the others waiting.
+  const skip = (why: string, { lasting = false } = {}): GuestResult => ({
+    left: [{ says: `${guestLabel(guest)}: ${why}`, lasting }],
+  });
+  if (guest.lock) return skip(`it is locked (${guest.lock})`);
+  // A plan waits for all of its guests, so one that another run holds would keep the others waiting.
   if (context.reserved.has(lockOf(reader.name, guest.vmid)))
-    return leave('another run works on it, or its result is unknown');
+    return skip('another run works on it, or its result is unknown');
   const node = (await context.everything.nodes()).find(({ name }) => name === guest.node);
-  if (!node?.online) return leave(`its node ${guest.node} is offline`);
+  if (!node?.online) return skip(`its node ${guest.node} is offline`);
   const list = await attempt(() => reader.snapshots(guest));
-  if ('failed' in list) return leave(`its snapshots cannot be read: ${list.failed}`);
-  const now = Math.floor(clock.now() / 1000);
-  const { make, remove: past } = upkeepOf(list.value.all, keep, now, zone);
-  const remove = past.filter((each) => !context.spared?.includes(scheduledAs(each)!));
-  const left: LeftAlone[] = [];
+  if ('failed' in list) return skip(`its snapshots cannot be read: ${list.failed}`);
+  const now = Math.floor(toSeconds(clock.now()));
+  const { make, remove: expired } = upkeepOf(list.value.all, keep, now, zone);
+  const remove = expired.filter((snapshot) => !context.spared?.some((kind) => kind === scheduledAs(snapshot)));
+  const skipped: LeftAlone[] = [];
   if (make.length + remove.length === 0) return { left: [] };
   const detail = await attempt(() => reader.guestDetail(guest));
   // Policies judge a plan as a whole, so one such guest would cost all others in it their snapshots.
-  const rule = context.heldBack?.('snapshot.keep', 'value' in detail ? detail.value : guest);
-  if (rule) return { left: [{ says: `${guestLabel(guest)}: ${rule}`, lasting: true }] };
-  const away = await attempt(async () => disksAway(await reader.guestDetail(guest), context));
-  if ('value' in away && away.value !== undefined) return leave(away.value);
-  if (await clocksApart(guest, context))
-    return {
-      left: [
-        {
-          says: `${guestLabel(guest)}: the clocks of ${guest.node} and of the bot differ by more than 10 min`,
-          lasting: true,
-        },
-      ],
-    };
-  const making = await makings(guest, make, list.value.all, now, context, left);
-  const removing = await removals(guest, remove, context, left);
-  return {
-    left,
-    ...(making.length + removing.length > 0 ? { work: { guest, make: making, remove: removing } } : {}),
-  };
+  const forbiddenBy = context.heldBack?.('snapshot.keep', answerOf(detail) ?? guest);
+  if (forbiddenBy) return skip(forbiddenBy, { lasting: true });
+  const missingDisks = answerOf(await attempt(async () => disksAway(await reader.guestDetail(guest), context)));
+  if (missingDisks !== undefined) return skip(missingDisks);
+  if (await doClocksDiffer(guest, context))
+    return skip(`the clocks of ${guest.node} and of the bot differ by more than 10 min`, { lasting: true });
+  const toCreate = await snapshotsToCreate(guest, make, list.value.all, now, context, skipped);
+  const toDelete = await snapshotsToDelete(guest, remove, context, skipped);
+  if (toCreate.length + toDelete.length === 0) return { left: skipped };
+  return { left: skipped, work: { guest, make: toCreate, remove: toDelete } };
 }
 
-/** Beyond any drift, milliseconds. */
-const FAR = 10 * 60_000;
+/** This is more than any clock drifts. */
+const MAX_CLOCK_DIFFERENCE_MS = toMs(10 * MINUTE);
 
 /**
- * Snapshots are dated by their node and past their time by ours: a bot whose clock jumps would delete all but the newest.
- * Where our token may not see the clock, nobody can tell.
+ * The node dates a snapshot, and the bot's clock says when it has expired: a bot whose clock jumps would delete all but
+ * the newest. Where the token may not read the node's clock, no difference is known.
  */
-async function clocksApart(guest: Guest, { everything }: Reader): Promise<boolean> {
+async function doClocksDiffer(guest: Guest, { everything }: Reader): Promise<boolean> {
   const ahead = await attempt(() => everything.clockAhead(guest.node));
-  return 'value' in ahead && Math.abs(ahead.value) > FAR;
+  return 'value' in ahead && Math.abs(ahead.value) > MAX_CLOCK_DIFFERENCE_MS;
 }
 
-async function makings(
+async function snapshotsToCreate(
   guest: Guest,
   due: readonly SnapshotClass[],
   all: readonly Snapshot[],
   now: number,
   context: Reader,
-  left: LeftAlone[],
+  skipped: LeftAlone[],
 ): Promise<GuestWork['make']> {
   const { reader, reserved, previous } = context;
-  const open = due.filter((kind) => !reserved.has(classReserve(reader.name, guest.vmid, kind)));
-  const named = open
-    // Planned again, it is still the snapshot that was asked for, whatever the minute is by now.
+  const unreserved = due.filter((kind) => !reserved.has(classReserve(reader.name, guest.vmid, kind)));
+  const named = unreserved
+    // When the plan is made again, the snapshot keeps its approved name, whatever the minute is by now.
     .map((kind) => ({ kind, name: plannedName(previous, guest.vmid, kind) ?? scheduledName(kind, now) }))
-    .filter(({ name }) => !all.some((each) => each.name === name));
+    .filter(({ name }) => !all.some((snapshot) => snapshot.name === name));
   if (named.length === 0) return [];
-  const able = await attempt(() => reader.canSnapshot(guest));
-  if ('value' in able && able.value) return named;
-  const why = 'failed' in able ? able.failed : 'one of its disks cannot be snapshotted';
-  left.push({ says: `${guestLabel(guest)}: no snapshot is possible, ${why}`, lasting: 'value' in able });
+  const canSnapshot = await attempt(() => reader.canSnapshot(guest));
+  if ('value' in canSnapshot && canSnapshot.value) return named;
+  const why = 'failed' in canSnapshot ? canSnapshot.failed : 'one of its disks cannot be snapshotted';
+  skipped.push({ says: `${guestLabel(guest)}: no snapshot is possible, ${why}`, lasting: 'value' in canSnapshot });
   return [];
 }
 
 /** Proxmox refuses to delete what replication needs as its base; that is known only where a job has no run of its own. */
-async function removals(
+async function snapshotsToDelete(
   guest: Guest,
-  past: readonly Snapshot[],
+  expired: readonly Snapshot[],
   context: Reader,
-  left: LeftAlone[],
+  skipped: LeftAlone[],
 ): Promise<GuestWork['remove']> {
   const { reader, reserved } = context;
-  const open = past.filter(({ name }) => !reserved.has(nameReserve(reader.name, guest.vmid, name)));
-  if (open.length === 0) return [];
+  const unreserved = expired.filter(({ name }) => !reserved.has(nameReserve(reader.name, guest.vmid, name)));
+  if (unreserved.length === 0) return [];
   const copies = await attempt(() => copiesOf(guest, context));
-  const unsure = 'failed' in copies ? [copies.failed] : [];
-  const fresh = 'value' in copies ? copies.value.filter(({ state }) => !state || state.lastSync === 0) : [];
-  if (unsure.length + fresh.length === 0) return open;
-  const why = fresh.length > 0 ? `${fresh.map(({ job }) => job.id).join(', ')} has not run yet` : unsure.join('');
-  const says = `${guestLabel(guest)}: ${open.length} expired kept, replication may need them (${why})`;
-  left.push({ says, lasting: fresh.length > 0 });
-  return [];
+  const keepAll = (why: string, lasting: boolean): GuestWork['remove'] => {
+    skipped.push({
+      says: `${guestLabel(guest)}: ${unreserved.length} expired kept, replication may need them (${why})`,
+      lasting,
+    });
+    return [];
+  };
+  if ('failed' in copies) return keepAll(copies.failed, false);
+  const neverRun = copies.value.filter(({ state }) => !state || state.lastSync === 0);
+  if (neverRun.length > 0) return keepAll(`${neverRun.map(({ job }) => job.id).join(', ')} has not run yet`, true);
+  return unreserved;
 }
 
 /**
- * So many guests and snapshots as fit. Where there are more, another guest is first every hour: one that fails each
- * time must not keep the others waiting. Planned again, it is what was planned before, as far as it still holds.
+ * Takes as many guests and snapshots as fit. Where there are more, another guest comes first every hour: one that fails
+ * each time must not keep the others waiting. A plan that is made again keeps what was approved, as far as it still holds.
  */
-function bounded(found: readonly GuestWork[], context: Reader): Pick<SnapshotWork, 'guests' | 'later'> {
-  const before = plannedItems(context.previous);
-  if (before) {
+function fitIntoOnePlan(found: readonly GuestWork[], context: Reader): Pick<SnapshotWork, 'guests' | 'later'> {
+  const approvedItems = plannedItems(context.previous);
+  if (approvedItems) {
     const same = found.map((work) => ({
       guest: work.guest,
-      make: work.make.filter(({ name }) => before.has(itemOf(work.guest.vmid, 'make', name))),
-      remove: work.remove.filter(({ name }) => before.has(itemOf(work.guest.vmid, 'remove', name))),
+      make: work.make.filter(({ name }) => approvedItems.has(itemOf(work.guest.vmid, 'make', name))),
+      remove: work.remove.filter(({ name }) => approvedItems.has(itemOf(work.guest.vmid, 'remove', name))),
     }));
     return { guests: same.filter(({ make, remove }) => make.length + remove.length > 0), later: 0 };
   }
-  const first = found.length > MOST_GUESTS ? Math.floor(context.clock.now() / HOUR) % found.length : 0;
+  const first = found.length > MAX_GUESTS_PER_PLAN ? currentHour(context) % found.length : 0;
   const turned = [...found.slice(first), ...found.slice(0, first)];
   const guests: GuestWork[] = [];
-  let room = MOST_STEPS;
-  for (const work of turned.slice(0, MOST_GUESTS)) {
+  let room = MAX_SNAPSHOTS_PER_PLAN;
+  for (const work of turned.slice(0, MAX_GUESTS_PER_PLAN)) {
     if (room < work.make.length + 1) break;
     const remove = work.remove.slice(0, room - work.make.length);
     room -= work.make.length + remove.length;
@@ -216,7 +215,7 @@ export type ScheduledIntent = { readonly items: readonly string[] };
 
 const itemOf = (vmid: number, verb: 'make' | 'remove', name: string): string => `${vmid} ${verb} ${name}`;
 
-/** What a plan of `snapshot keep` holds, as its intent lists it. */
+/** Lists the work of a guest as the intent of `snapshot keep` stores it: `103 make NAME`, `103 remove NAME`. */
 export function itemsOf({ guest, make, remove }: GuestWork): readonly string[] {
   return [
     ...make.map(({ name }) => itemOf(guest.vmid, 'make', name)),
@@ -229,7 +228,7 @@ function plannedItems(previous: Reader['previous']): ReadonlySet<string> | undef
 }
 
 function plannedName(previous: Reader['previous'], vmid: number, kind: SnapshotClass): string | undefined {
-  const mark = `${vmid} make `;
-  const names = [...(plannedItems(previous) ?? [])].filter((item) => item.startsWith(mark));
-  return names.map((item) => item.slice(mark.length)).find((name) => SCHEDULED.exec(name)?.[1] === kind);
+  const prefix = `${vmid} make `;
+  const names = [...(plannedItems(previous) ?? [])].filter((item) => item.startsWith(prefix));
+  return names.map((item) => item.slice(prefix.length)).find((name) => SCHEDULED.exec(name)?.[1] === kind);
 }

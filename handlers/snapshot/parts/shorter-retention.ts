@@ -3,22 +3,23 @@ import type { Guest, Snapshot } from '../../../src/core/cluster.ts';
 import type { SnapshotClass } from '../../../src/core/defaults.ts';
 import type { ScheduleContext } from '../../../src/core/schedule.ts';
 import { eachInSlices } from '../../../src/core/slices.ts';
-import { attempt } from '../../parts/guests.ts';
+import { toSeconds } from '../../../src/core/time-units.ts';
+import { answerOf, attempt } from '../../parts/attempt.ts';
 import { CLASSES, keepOf, keptUntil, scheduledAs, upkeepOf } from '../../parts/snapshot-retention.ts';
 
 /**
- * Somebody changes `monthly: 2mo` to `2min`, and the next round would delete every old snapshot. So what was kept so far
- * is remembered, and what a shorter time would end is asked about first.
+ * If somebody changes `monthly: 2mo` to `2min`, the next round would delete every old snapshot. So the schedule remembers
+ * the retention so far, and asks before a shorter one deletes anything.
  */
 
-/** For how long each class of a guest was kept so far, seconds. Key: `103/monthly`. */
+/** This stores how many seconds each class of a guest was kept so far. A key reads `103/monthly`. */
 export const promisedSchema = z.record(z.string(), z.number());
 export type Promised = z.infer<typeof promisedSchema>;
 
 export interface Shortened {
   readonly guest: Guest;
   readonly kind: SnapshotClass;
-  /** What would go at once, oldest first; undefined: nobody could look. */
+  /** These would be deleted at once, oldest first. It is undefined where the snapshots could not be read. */
   readonly lost: readonly Snapshot[] | undefined;
 }
 
@@ -26,41 +27,43 @@ const keyOf = ({ vmid }: Guest, kind: SnapshotClass): string => `${vmid}/${kind}
 
 type Context = Pick<ScheduleContext, 'reader' | 'defaults' | 'clock' | 'zone'>;
 
-/** The classes of guests that would lose snapshots only because the config keeps them for less time than before. */
+/** Finds the classes of guests that would lose snapshots only because the config keeps them for less time than before. */
 export async function shortenedBy(
   guests: readonly Guest[],
   promised: Promised,
   { reader, defaults, clock, zone }: Context,
 ): Promise<readonly Shortened[]> {
-  const now = Math.floor(clock.now() / 1000);
+  const now = Math.floor(toSeconds(clock.now()));
   const found: Shortened[] = [];
   for await (const guest of eachInSlices(guests)) {
     const keep = keepOf(guest, defaults.snapshots) ?? {};
     const kinds = CLASSES.filter((kind) => (promised[keyOf(guest, kind)] ?? 0) > (keep[kind] ?? Infinity));
     if (kinds.length === 0) continue;
-    const list = await attempt(() => reader.snapshots(guest));
-    const past = 'value' in list ? upkeepOf(list.value.all, keep, now, zone).remove : undefined;
+    const list = answerOf(await attempt(() => reader.snapshots(guest)));
+    const expired = list && upkeepOf(list.all, keep, now, zone).remove;
     for (const kind of kinds) {
-      const before = { [kind]: promised[keyOf(guest, kind)]! };
-      const lost = past?.filter((one) => scheduledAs(one) === kind && (keptUntil(one, before) ?? 0) > now);
+      const before = { [kind]: promised[keyOf(guest, kind)] };
+      const lost = expired?.filter(
+        (snapshot) => scheduledAs(snapshot) === kind && (keptUntil(snapshot, before) ?? 0) > now,
+      );
       if (lost === undefined || lost.length > 0) found.push({ guest, kind, lost });
     }
   }
   return found;
 }
 
-/** What to remember: the new times, but the old ones where somebody has still to decide. */
+/** Returns the retention to remember: the new times, but the old ones where somebody has still to decide. */
 export function promisedNow(
   guests: readonly Guest[],
   promised: Promised,
   shortened: readonly Shortened[],
   { defaults }: Pick<Context, 'defaults'>,
 ): Promised {
-  const open = new Set(shortened.map(({ guest, kind }) => keyOf(guest, kind)));
+  const undecided = new Set(shortened.map(({ guest, kind }) => keyOf(guest, kind)));
   const times = guests.flatMap((guest) =>
     Object.entries(keepOf(guest, defaults.snapshots) ?? {}).map(
       ([kind, seconds]) => [keyOf(guest, kind as SnapshotClass), seconds] as const,
     ),
   );
-  return { ...promised, ...Object.fromEntries(times.filter(([key]) => !open.has(key))) };
+  return { ...promised, ...Object.fromEntries(times.filter(([key]) => !undecided.has(key))) };
 }

@@ -1,33 +1,34 @@
 import type { Guest, GuestType } from '../../../src/core/cluster.ts';
 import type { NodeReader, ZfsSnapshot, ZfsSnapshots } from '../../../src/core/nodes.ts';
 import { size } from '../../../src/core/text/format.ts';
-import { attempt } from '../../parts/guests.ts';
+import { attempt } from '../../parts/attempt.ts';
 
-/** What only a node knows of a guest's snapshots: those made with zfs, replication's, and what each holds. */
+/** This file reads what only a node knows of a guest's snapshots: those made with zfs or by replication, and their space. */
 
-/** `none`: the node cannot be asked, or has none of the guest's disks on ZFS. */
+/** The kind is `none` where the node cannot be asked, or has none of the guest's disks on ZFS. */
 export type OnNode =
   | { readonly kind: 'seen'; readonly zfs: ZfsSnapshots }
   | { readonly kind: 'failed'; readonly why: string }
   | { readonly kind: 'none' };
 
-/** The helper knows containers' volumes (`subvol-…`) and VMs' (`vm-…`) alike. */
+/** The node program knows the volumes of containers (`subvol-…`) and of VMs (`vm-…`) alike. */
 export async function onNode(
   nodes: NodeReader,
   { node, vmid }: Pick<Guest, 'node' | 'vmid'> & { readonly type?: GuestType },
 ): Promise<OnNode> {
   if (!nodes.has(node)) return { kind: 'none' };
-  const seen = await attempt(() => nodes.zfsSnapshots(node, vmid));
-  if ('failed' in seen) return { kind: 'failed', why: seen.failed };
-  return seen.value.here && seen.value.volumes.length > 0 ? { kind: 'seen', zfs: seen.value } : { kind: 'none' };
+  const answer = await attempt(() => nodes.zfsSnapshots(node, vmid));
+  if ('failed' in answer) return { kind: 'failed', why: answer.failed };
+  if (!answer.value.here || answer.value.volumes.length === 0) return { kind: 'none' };
+  return { kind: 'seen', zfs: answer.value };
 }
 
-/** Space that only this snapshot holds, over all disks. */
+/** Returns the bytes that only this snapshot holds, over all disks. */
 export function held(zfs: ZfsSnapshots, name: string): number {
-  return zfs.snapshots.filter((each) => each.name === name).reduce((sum, { used }) => sum + used, 0);
+  return zfs.snapshots.filter((snapshot) => snapshot.name === name).reduce((sum, { used }) => sum + used, 0);
 }
 
-/** What deleting all snapshots would free; undefined where the node does not tell. */
+/** Returns the bytes that deleting all snapshots would free, or undefined where the node does not say. */
 export function heldByAll({ volumes }: ZfsSnapshots): number | undefined {
   if (volumes.some(({ usedBySnapshots }) => usedBySnapshots === undefined)) return undefined;
   return volumes.reduce((sum, { usedBySnapshots = 0 }) => sum + usedBySnapshots, 0);
@@ -35,7 +36,7 @@ export function heldByAll({ volumes }: ZfsSnapshots): number | undefined {
 
 export const OMITS_BLANKS = 'its program is older than 1.5.0, and does not see snapshots with a blank in their names';
 
-/** One name over all disks of the guest. */
+/** This stands for the snapshots of one name on all disks of the guest. */
 export interface Hidden {
   readonly name: string;
   readonly kind: ZfsSnapshot['class'];
@@ -45,15 +46,16 @@ export interface Hidden {
   readonly roles: readonly string[];
 }
 
-/** What Proxmox does not show, newest first. */
+/** Lists the snapshots that Proxmox does not show, newest first. */
 export function hiddenOf({ snapshots }: ZfsSnapshots): readonly Hidden[] {
   const groups = Map.groupBy(
     snapshots.filter(({ hidden }) => hidden),
     ({ name }) => name,
   );
-  return [...groups.values()]
-    .map((group) => ({
-      name: group[0]!.name,
+  return [...groups]
+    .map(([name, group]) => ({
+      name,
+      // A group is never empty.
       kind: group[0]!.class,
       taken: Math.max(...group.map(({ taken }) => taken)),
       used: group.reduce((sum, { used }) => sum + used, 0),
@@ -62,7 +64,7 @@ export function hiddenOf({ snapshots }: ZfsSnapshots): readonly Hidden[] {
     .sort((a, b) => b.taken - a.taken || (a.name < b.name ? 1 : -1));
 }
 
-const KINDS: Readonly<Record<Hidden['kind'], string>> = {
+const KIND_TEXTS: Readonly<Record<Hidden['kind'], string>> = {
   autosnap: 'autosnap',
   replication: 'replication',
   vzdump: 'backup under way',
@@ -70,44 +72,47 @@ const KINDS: Readonly<Record<Hidden['kind'], string>> = {
   manual: 'made with zfs',
 };
 
-export const kindText = (kind: Hidden['kind']): string => KINDS[kind];
+export const kindText = (kind: Hidden['kind']): string => KIND_TEXTS[kind];
 
-/** `1 replication 64 MiB, 2 made with zfs at least 3 GiB`: what they share counts for none of them. */
+/** The text reads `1 replication 64 MiB, 2 made with zfs at least 3 GiB`. Space that they share counts for none of them. */
 export function hiddenText(hidden: readonly Hidden[]): string {
   const groups = Map.groupBy(hidden, ({ kind }) => kind);
   return [...groups]
     .map(([kind, group]) => {
-      const used = group.reduce((sum, one) => sum + one.used, 0);
-      return `${group.length} ${kindText(kind)} ${group.length > 1 ? 'at least ' : ''}${size(used)}`;
+      const used = group.reduce((sum, snapshot) => sum + snapshot.used, 0);
+      const space = group.length > 1 ? `at least ${size(used)}` : size(used);
+      return `${group.length} ${kindText(kind)} ${space}`;
     })
     .join(', ');
 }
 
-/** What stands behind a snapshot on the disks that have it, when somebody wants to go back to it. */
+/** These were made after the snapshot that somebody wants to roll back to, on the disks that have it. */
 export interface Newer {
-  /** Proxmox takes these away by itself, and says nothing. */
+  /** Proxmox deletes these by itself, and says nothing. */
   readonly lost: readonly ZfsSnapshot[];
   /** zfs refuses while these are there, and Proxmox does not know of them. */
   readonly blocking: readonly ZfsSnapshot[];
 }
 
-/** The order within a disk is the order they were made in: two of one second are told apart by it. */
+/** A disk lists its snapshots in the order in which they were made, which also separates two of the same second. */
 export function newerThan({ snapshots }: ZfsSnapshots, name: string): Newer {
   // A disk without a role is not attached, and is not rolled back.
   const attached = snapshots.filter(({ role }) => role !== '');
   const newer = [...Map.groupBy(attached, ({ dataset }) => dataset).values()].flatMap((own) => {
-    const at = own.findIndex((each) => each.name === name);
-    return at < 0 ? [] : own.slice(at + 1);
+    const index = own.findIndex((snapshot) => snapshot.name === name);
+    if (index < 0) return [];
+    return own.slice(index + 1);
   });
   return {
-    lost: newer.filter((each) => each.class === 'replication'),
-    blocking: newer.filter((each) => each.hidden && each.class !== 'replication'),
+    lost: newer.filter((snapshot) => snapshot.class === 'replication'),
+    blocking: newer.filter((snapshot) => snapshot.hidden && snapshot.class !== 'replication'),
   };
 }
 
-/** Names with the disks that have them: `manual-1 on rootfs, mp0`. */
+/** Names the last four snapshots with the disks that have them: `manual-1 on rootfs, mp0`. */
 export function namesOf(snapshots: readonly ZfsSnapshot[]): string {
   const groups = [...Map.groupBy(snapshots, ({ name }) => name)];
   const shown = groups.slice(-4).map(([name, group]) => `${name} on ${group.map(({ role }) => role).join(', ')}`);
-  return groups.length > 4 ? `${shown.join('; ')} and ${groups.length - 4} more` : shown.join('; ');
+  if (groups.length > 4) return `${shown.join('; ')} and ${groups.length - 4} more`;
+  return shown.join('; ');
 }

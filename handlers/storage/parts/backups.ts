@@ -1,42 +1,45 @@
 import type { StoredVolume } from '../../../src/core/guest-settings.ts';
 import { count, span } from '../../../src/core/text/format.ts';
-import { attempt } from '../../parts/guests.ts';
+import { DAY } from '../../../src/core/time-units.ts';
+import { answerOf, attempt } from '../../parts/attempt.ts';
 import { free, type Holder, type Look, sum } from './holder.ts';
 
-/** A month: what is older is rarely wanted, as long as there are newer ones. */
-const OLD = 30 * 86_400;
+/** A backup older than a month is rarely wanted, as long as there are newer ones. */
+const OLD_AFTER = 30 * DAY;
+/** So many of the newest stay, however old they are: the newest alone may be damaged. */
+const ALWAYS_KEPT = 3;
 
-/** The backups that one number has on a storage. */
+/** Returns the rows for the backups that one vmid has on a storage. */
 export async function backupsOf(
   vmid: number | undefined,
   backups: readonly StoredVolume[],
   now: number,
-  { context, guests, storage }: Look,
+  scan: Look,
 ): Promise<readonly Holder[]> {
-  const guest = guests.find((one) => one.vmid === vmid);
-  // A backup server stores what is alike once, and prunes by its own rules.
-  const shares = storage.type === 'pbs';
+  const label = await describeOwner(vmid, scan);
+  // Backup Server stores equal blocks once, and prunes by its own rules.
+  if (scan.storage.type === 'pbs')
+    return [{ what: `${count(backups.length, 'backup')} of ${label}`, bytes: sum(backups), upTo: true }];
   const newestFirst = backups.toSorted((a, b) => b.at - a.at);
-  // The newest three stay, however old they are: the newest alone may be damaged.
-  const old = shares ? [] : newestFirst.slice(3).filter(({ at, protected: kept }) => at > 0 && !kept && now - at > OLD);
-  const others = newestFirst.filter((one) => !old.includes(one));
-  const isGone = !guest && vmid !== undefined ? await attempt(() => context.reader.vmidFree(vmid)) : undefined;
-  const gone = isGone && 'value' in isGone && isGone.value;
-  const label = guest
-    ? `${vmid ?? 'a guest'} ${guest.name}`
-    : gone
-      ? `${vmid ?? 'a guest'}, which ${storage.shared ? 'is not in this cluster' : 'no longer exists'}`
-      : `${vmid ?? 'unknown guests'}`;
+  const isOld = (backup: StoredVolume) => backup.at > 0 && !backup.protected && now - backup.at > OLD_AFTER;
+  const old = newestFirst.slice(ALWAYS_KEPT).filter(isOld);
+  const kept = newestFirst.filter((backup) => !old.includes(backup));
   return [
-    {
-      what: `${count(others.length, 'backup')} of ${label}`,
-      bytes: sum(others),
-      ...(shares ? { upTo: true as const } : {}),
-    },
+    { what: `${count(kept.length, 'backup')} of ${label}`, bytes: sum(kept) },
     {
       what: `${count(old.length, 'old backup')} of ${label}`,
       bytes: sum(old),
-      go: { why: `older than ${span(OLD)}, with ${others.length} newer ones`, type: free(old) },
+      go: { why: `older than ${span(OLD_AFTER)}, with ${kept.length} newer ones`, type: free(old) },
     },
   ];
+}
+
+async function describeOwner(vmid: number | undefined, { context, guests, storage }: Look): Promise<string> {
+  if (vmid === undefined) return 'unknown guests';
+  const owner = guests.find((guest) => guest.vmid === vmid);
+  if (owner) return `${vmid} ${owner.name}`;
+  const isGone = answerOf(await attempt(() => context.reader.vmidFree(vmid)));
+  if (!isGone) return `${vmid}`;
+  if (storage.shared) return `${vmid}, which is not in this cluster`;
+  return `${vmid}, which no longer exists`;
 }

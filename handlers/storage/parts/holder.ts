@@ -3,17 +3,17 @@ import type { Guest, ReplicationJob, Storage } from '../../../src/core/cluster.t
 import type { ReadContext } from '../../../src/core/command.ts';
 import type { StorageUse, StoredVolume } from '../../../src/core/guest-settings.ts';
 
-/** One row of `storage space`. */
+/** This is one row of `storage space`: something that uses space. */
 export interface Holder {
   readonly what: string;
   readonly bytes: number;
-  /** It may take that much; what it does take is not known. */
+  /** `bytes` is only its limit. What it really uses is not known. */
   readonly upTo?: true;
-  /** It takes that much for sure, and perhaps more. */
+  /** It uses that much for sure, and perhaps more. */
   readonly atLeast?: true;
-  /** Why it could go, and how: a command of ours as a button, or lines for its node. */
+  /** It could be deleted: why, and how. `offer` is a button, and `type` holds the lines to type on its node. */
   readonly go?: { readonly why: string; readonly offer?: Offer; readonly type?: readonly string[] };
-  /** It looks unused, and this is why nobody can be sure of that. */
+  /** It seems unused, and this is why that is not certain. */
   readonly doubt?: string;
 }
 

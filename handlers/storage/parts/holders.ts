@@ -1,12 +1,13 @@
 import type { ReadContext } from '../../../src/core/command.ts';
 import type { StorageUse } from '../../../src/core/guest-settings.ts';
 import { count } from '../../../src/core/text/format.ts';
-import { attempt } from '../../parts/guests.ts';
+import { toSeconds } from '../../../src/core/time-units.ts';
+import { attempt } from '../../parts/attempt.ts';
 import { backupsOf } from './backups.ts';
 import { disksOf } from './disks.ts';
 import { type Holder, type Look, type Place, sum } from './holder.ts';
 
-/** Who holds the space of a storage, the largest first, and what of it could go. */
+/** Lists what uses the space of a storage, the largest first, and what of it could be deleted. */
 export async function holdersOf({ node, storage }: Place, context: ReadContext): Promise<readonly Holder[]> {
   const { clock, reader } = context;
   const [volumes, guests, jobs] = await Promise.all([
@@ -14,10 +15,17 @@ export async function holdersOf({ node, storage }: Place, context: ReadContext):
     reader.guests(),
     reader.replicationJobs(),
   ]);
-  const now = clock.now() / 1000;
+  const now = toSeconds(clock.now());
   const files = volumes.filter(({ content }) => content !== 'backup' && !isDisk(content));
   let use: Promise<StorageUse> | undefined;
-  const look: Look = { node, storage, guests, jobs, context, use: () => (use ??= useOf({ node, storage }, context)) };
+  const scan: Look = {
+    node,
+    storage,
+    guests,
+    jobs,
+    context,
+    use: () => (use ??= readStorageUse({ node, storage }, context)),
+  };
   const disks = Map.groupBy(
     volumes.filter(({ content }) => isDisk(content)),
     ({ vmid }) => vmid,
@@ -27,16 +35,18 @@ export async function holdersOf({ node, storage }: Place, context: ReadContext):
     ({ vmid }) => vmid,
   );
   const found = await Promise.all([
-    ...[...disks].map(([vmid, own]) => disksOf(vmid, own, look)),
-    ...[...backups].map(([vmid, own]) => backupsOf(vmid, own, now, look)),
+    ...[...disks].map(([vmid, own]) => disksOf(vmid, own, scan)),
+    ...[...backups].map(([vmid, own]) => backupsOf(vmid, own, now, scan)),
   ]);
-  const rest = files.length > 0 ? [{ what: count(files.length, 'template or image'), bytes: sum(files) }] : [];
-  return [...found.flat(), ...rest].filter(({ bytes }) => bytes > 0).toSorted((a, b) => b.bytes - a.bytes);
+  const holders = found.flat();
+  if (files.length > 0) holders.push({ what: count(files.length, 'template or image'), bytes: sum(files) });
+  return holders.filter(({ bytes }) => bytes > 0).toSorted((a, b) => b.bytes - a.bytes);
 }
 
 const isDisk = (content: string): boolean => content === 'rootdir' || content === 'images';
 
-async function useOf({ node, storage }: Place, { reader }: ReadContext): Promise<StorageUse> {
+async function readStorageUse({ node, storage }: Place, { reader }: ReadContext): Promise<StorageUse> {
   const read = await attempt(() => reader.storageUse(node, storage));
-  return 'value' in read ? read.value : { users: new Map(), unknown: read.failed };
+  if ('failed' in read) return { users: new Map(), unknown: read.failed };
+  return read.value;
 }

@@ -5,7 +5,7 @@ import { listedAs } from '../../../src/core/pve/zfs-volumes.ts';
 import { count, size } from '../../../src/core/text/format.ts';
 import type { Holder } from './holder.ts';
 
-const total = (bytes: readonly number[]): number => bytes.reduce((sum, each) => sum + each, 0);
+const total = (sizes: readonly number[]): number => sizes.reduce((sum, bytes) => sum + bytes, 0);
 
 /**
  * Splits what a guest's disks take into their own data and that of their snapshots. A snapshot's `used` counts only
@@ -19,32 +19,40 @@ export function apartFromSnapshots(
 ): readonly Holder[] {
   const label = `${guest.vmid} ${guest.name}`;
   const volumes = disks.flatMap(({ volid }) => (zfs && listedAs(volid, zfs)) ?? []);
-  const snapshots = zfs?.snapshots.filter((each) => volumes.some(({ dataset }) => dataset === each.dataset)) ?? [];
+  const snapshots =
+    zfs?.snapshots.filter((snapshot) => volumes.some(({ dataset }) => dataset === snapshot.dataset)) ?? [];
   if (snapshots.length === 0) return [{ what: `Disks of ${label}`, ...taken }];
-  const alone = total(snapshots.map(({ used }) => used));
+  const unshared = total(snapshots.map(({ used }) => used));
   const isKnown = volumes.every(({ usedBySnapshots }) => usedBySnapshots !== undefined);
-  const held = isKnown ? total(volumes.map(({ usedBySnapshots = 0 }) => usedBySnapshots)) : alone;
-  const rest = { ...taken, bytes: taken.upTo ? taken.bytes : Math.max(0, taken.bytes - held) };
+  let held = unshared;
+  if (isKnown) held = total(volumes.map(({ usedBySnapshots = 0 }) => usedBySnapshots));
+  const ownData = { ...taken, bytes: taken.upTo ? taken.bytes : Math.max(0, taken.bytes - held) };
   const what = `${count(new Set(snapshots.map(({ name }) => name)).size, 'snapshot')} of ${label}`;
-  const go = held - alone > alone ? onlyTogether(guest, snapshots) : largestOf(guest, snapshots);
+  const isMostlyShared = held - unshared > unshared;
+  const go = isMostlyShared ? offerList(guest, snapshots) : offerLargest(guest, snapshots);
+  if (isKnown)
+    return [
+      { what: `Disks of ${label}`, ...ownData },
+      { what, bytes: held, go },
+    ];
   return [
-    { what: isKnown ? `Disks of ${label}` : `Disks of ${label}, and what its snapshots share`, ...rest },
-    { what, bytes: held, ...(isKnown ? {} : { atLeast: true as const }), ...(go ? { go } : {}) },
+    { what: `Disks of ${label}, and what its snapshots share`, ...ownData },
+    { what, bytes: held, atLeast: true, go },
   ];
 }
 
-/** Those of replication, of a backup and of a template are needed. */
-function onlyTogether({ vmid }: Guest, snapshots: readonly ZfsSnapshot[]): Holder['go'] {
-  if (!snapshots.some((each) => each.class === 'manual' || each.class === 'autosnap')) return undefined;
+/** Nothing is offered where all snapshots are needed: those of replication, of a backup and of a template. */
+function offerList({ vmid }: Guest, snapshots: readonly ZfsSnapshot[]): Holder['go'] {
+  if (!snapshots.some((snapshot) => snapshot.class === 'manual' || snapshot.class === 'autosnap')) return undefined;
   return {
     why: 'they share most of it, so it is free only when all that hold it are deleted',
     offer: { label: `List snapshots of ${vmid}`, command: 'snapshot list', options: { vmid: String(vmid) } },
   };
 }
 
-function largestOf({ name, vmid }: Guest, snapshots: readonly ZfsSnapshot[]): Holder['go'] {
-  const own = snapshots.filter((each) => each.class === 'manual' && !each.hidden);
-  const [largest] = [...Map.groupBy(own, (each) => each.name)]
+function offerLargest({ name, vmid }: Guest, snapshots: readonly ZfsSnapshot[]): Holder['go'] {
+  const own = snapshots.filter((snapshot) => snapshot.class === 'manual' && !snapshot.hidden);
+  const [largest] = [...Map.groupBy(own, (snapshot) => snapshot.name)]
     .map(([snapshot, same]) => ({ snapshot, bytes: total(same.map(({ used }) => used)) }))
     .toSorted((a, b) => b.bytes - a.bytes);
   if (!largest?.bytes) return undefined;
