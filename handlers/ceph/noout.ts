@@ -1,8 +1,11 @@
+import type { Fact } from '../../src/core/card.ts';
 import { LONGEST_NOOUT } from '../../src/core/ceph.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import type { Risk } from '../../src/core/plan.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
 import { count, span } from '../../src/core/text/format.ts';
+import { MINUTE } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
 import { duration, option } from '../parts/options/define.ts';
 import { optional, reason } from '../parts/options.ts';
@@ -22,7 +25,7 @@ export const cephNoout = defineCommand({
       summary: 'How long from now, at most a day',
       example: 'for:2h',
       takes: 'words',
-      read: duration(60, LONGEST_NOOUT),
+      read: duration(MINUTE, LONGEST_NOOUT),
     }),
     reason: optional(reason),
   },
@@ -50,36 +53,38 @@ async function plan(seconds: number, reason: string, context: PlanContext): Prom
   const cluster = reader.name;
   const ceph = await reader.ceph();
   if (!ceph) return fail('not-found', { what, why: NO_CEPH, next: `on a node with Ceph, as root: ${byHand(true)}` });
-  const before = await nooutOf(kept, cluster);
-  // Also where it is set already: no end is promised that the bot could not bring about.
+  const record = await nooutOf(kept, cluster);
+  // The step is worked out even if the flag is set already: the bot promises no end that it could not bring about.
   const { step, through } = await flagStep(true, context, what);
   const value = { cluster, until: `{until:${seconds}}`, by: asker.id, reason: reason.replace(/[{}]/g, '') };
-  const end = before ? `until ${stampText(before.until, zone)}, by ${before.by}` : 'with no end';
+
+  const observations: Fact[] = [];
+  if (ceph.noout) {
+    const end = record ? `until ${stampText(record.until, zone)}, by ${record.by}` : 'with no end';
+    observations.push({ label: 'Set now', value: end });
+  }
+  if (reason) observations.push({ label: 'Reason', value: reason });
+  const risks: Risk[] = [];
+  if (ceph.disksDown)
+    risks.push({
+      code: 'disks-down',
+      says: `${count(ceph.disksDown, 'disk')} down now: some data keeps fewer copies for this time.`,
+    });
+
+  // The end is saved first, so that the flag is never set without one.
+  const saveEnd = recordStep({ shelf: NOOUT, key: cluster, value }, record ?? null, {
+    name: 'end',
+    says: 'Saving when noout ends',
+  });
+  const verb = ceph.noout ? 'Keep' : 'Set';
   return {
     target: { kind: 'cluster', id: cluster, name: cluster },
-    title: `${ceph.noout ? 'Keep' : 'Set'} Ceph noout for ${span(seconds)} on cluster ${cluster}`,
+    title: `${verb} Ceph noout for ${span(seconds)} on cluster ${cluster}`,
     intent: { seconds, reason, through },
     guards: [],
-    observations: [
-      ...(ceph.noout ? [{ label: 'Set now', value: end }] : []),
-      ...(reason ? [{ label: 'Reason', value: reason }] : []),
-    ],
-    risks: ceph.disksDown
-      ? [
-          {
-            code: 'disks-down',
-            says: `${count(ceph.disksDown, 'disk')} down now: some data keeps fewer copies for this time.`,
-          },
-        ]
-      : [],
-    // The end first: the flag never stands without one.
-    steps: [
-      recordStep({ shelf: NOOUT, key: cluster, value }, before ?? null, {
-        name: 'end',
-        says: 'Saving when noout ends',
-      }),
-      ...(ceph.noout ? [] : [step]),
-    ],
+    observations,
+    risks,
+    steps: ceph.noout ? [saveEnd] : [saveEnd, step],
     reserves: [],
     locks: [cephLock(cluster)],
   };

@@ -1,12 +1,13 @@
+import type { Fact } from '../../src/core/card.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { stampTime } from '../../src/core/plan.ts';
+import { type Risk, stampTime } from '../../src/core/plan.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
 import { stampText } from '../parts/time-limits.ts';
 import { byHand, cephLock, dangerOf, flagStep, NO_CEPH, NOOUT, nooutOf } from './parts/flag.ts';
 
-const AS_USUAL = 'Ceph again makes new copies of the data on disks that stay down.';
+const COPYING_RESUMES = 'Ceph again makes new copies of the data on disks that stay down.';
 
 type UnsetIntent = {
   /** Ceph has the flag; otherwise only the record of its end is left. */
@@ -26,43 +27,44 @@ export const cephUnset = defineCommand({
   version: 1,
   plan: (_, context): Promise<PlanBody<UnsetIntent>> => plan(context),
   preview: (plan) =>
-    previewCard(plan, [plan.intent.set ? AS_USUAL : 'Only its end is removed from the records of Bascule.']),
-  result: ({ intent, cluster }, run) =>
-    intent.set
-      ? resultCard(`Ceph noout is unset on cluster ${cluster}`, run, [AS_USUAL])
-      : resultCard(`End of Ceph noout removed on cluster ${cluster}`, run, ['Nothing was changed in Ceph.']),
+    previewCard(plan, [plan.intent.set ? COPYING_RESUMES : 'Only its end is removed from the records of Bascule.']),
+  result({ intent, cluster }, run) {
+    if (intent.set) return resultCard(`Ceph noout is unset on cluster ${cluster}`, run, [COPYING_RESUMES]);
+    return resultCard(`End of Ceph noout removed on cluster ${cluster}`, run, ['Nothing was changed in Ceph.']);
+  },
 });
 
 async function plan(context: PlanContext): Promise<PlanBody<UnsetIntent>> {
   const { clock, kept, reader, zone } = context;
   const what = 'Nothing was changed';
   const cluster = reader.name;
-  const [ceph, before] = await Promise.all([reader.ceph(), nooutOf(kept, cluster)]);
-  if (!ceph && !before)
+  const [ceph, record] = await Promise.all([reader.ceph(), nooutOf(kept, cluster)]);
+  if (!ceph && !record)
     fail('not-found', { what, why: NO_CEPH, next: `on a node with Ceph, as root: ${byHand(false)}` });
-  if (!ceph?.noout && !before) fail('conflict', { what, why: 'noout is not set', next: 'nothing to do' });
+  if (!ceph?.noout && !record) fail('conflict', { what, why: 'noout is not set', next: 'nothing to do' });
   const flag = ceph?.noout ? await flagStep(false, context, what) : undefined;
   const danger = dangerOf(ceph);
-  const hasEnded = before !== undefined && stampTime(before.until) <= clock.now();
-  const forget =
-    before &&
-    recordStep({ shelf: NOOUT, key: cluster, value: null }, before, {
+  const hasEnded = record !== undefined && stampTime(record.until) <= clock.now();
+  const risks: Risk[] = [];
+  if (danger) risks.push(danger);
+  // The policies let the schedule ask only for a plan with the risk `ended`.
+  else if (hasEnded && context.asker.automation) risks.push({ code: 'ended', says: 'Its time has ended.' });
+  const observations: Fact[] = [];
+  if (record) observations.push({ label: 'Set', value: `until ${stampText(record.until, zone)}, by ${record.by}` });
+  const removeRecord =
+    record &&
+    recordStep({ shelf: NOOUT, key: cluster, value: null }, record, {
       name: 'end',
       says: 'Removing the record of its end',
     });
   return {
     target: { kind: 'cluster', id: cluster, name: cluster },
     title: `Unset Ceph noout on cluster ${cluster}`,
-    intent: { set: flag !== undefined, until: before?.until ?? null, through: flag?.through ?? null },
+    intent: { set: flag !== undefined, until: record?.until ?? null, through: flag?.through ?? null },
     guards: [],
-    observations: before ? [{ label: 'Set', value: `until ${stampText(before.until, zone)}, by ${before.by}` }] : [],
-    // The schedule may only ask for a plan with `ended`.
-    risks: danger
-      ? [danger]
-      : hasEnded && context.asker.automation
-        ? [{ code: 'ended', says: 'Its time has ended.' }]
-        : [],
-    steps: [flag?.step, forget].flatMap((step) => step ?? []),
+    observations,
+    risks,
+    steps: [flag?.step, removeRecord].filter((step) => step !== undefined),
     reserves: [],
     locks: [cephLock(cluster)],
   };

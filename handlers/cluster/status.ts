@@ -1,14 +1,14 @@
-import type { Fact } from '../../src/core/card.ts';
+import type { Fact, Tone } from '../../src/core/card.ts';
 import type { Guest, HaService, Node, ReplicationJob, ReplicationState } from '../../src/core/cluster.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { count, timeOfDay, usedOf } from '../../src/core/text/format.ts';
-import { attempt, describe } from '../parts/guests.ts';
+import { toSeconds } from '../../src/core/time-units.ts';
+import { answerOf, attempt, describe } from '../parts/attempt.ts';
 import { cluster } from '../parts/options.ts';
 import { spareNodes } from '../parts/quorum.ts';
 import { jobState, replicationStates, type States } from '../parts/replication-state.ts';
 
-/** Replication jobs named one by one. */
-const MOST = 5;
+const MAX_NAMED_JOBS = 5;
 
 export const clusterStatus = defineCommand({
   name: 'cluster status',
@@ -32,26 +32,29 @@ export const clusterStatus = defineCommand({
     ]);
     const states = await replicationStates(nodes, context);
     const down = nodes.filter((node) => !node.online);
-    const dead = new Set(down.map((node) => node.name));
-    const known = 'value' in jobs ? judged(jobs.value, states) : [];
-    const unwell = notWell(known, states, clock.now() / 1000);
-    const troubles = [...haTrouble('value' in services ? services.value : []), ...failing([...states.byJob.values()])];
+    const unreachable = new Set(down.map((node) => node.name));
+    const known = jobsWithKnownState(answerOf(jobs) ?? [], states);
+    const jobsNotOk = describeJobsNotOk(known, states, toSeconds(clock.now()));
+    const troubles = [...haTroubleLines(answerOf(services) ?? []), ...failureLines([...states.byJob.values()])];
+
+    let tone: Tone = 'good';
+    if (!membership.quorate) tone = 'bad';
+    else if (down.length > 0 || troubles.length > 0 || jobsNotOk.length > 0) tone = 'warning';
+    const quorum = membership.quorate ? 'Quorum OK' : 'NO quorum';
+    const facts: Fact[] = [];
+    if (membership.quorate) facts.push({ label: 'Can lose', value: count(spareNodes(membership), 'more node') });
+    facts.push(
+      ...nodes.map(nodeFact),
+      { label: 'Guests', value: guestsText(guests, unreachable) },
+      { label: 'HA', value: describe(services, (all) => haText(all, unreachable)) },
+      { label: 'Replication', value: describe(jobs, () => replicationText(known.length, jobsNotOk, states)) },
+      { label: 'Version', value: describe(version, ({ text }) => text) },
+    );
     return {
-      title: `${membership.quorate ? 'Quorum OK' : 'NO quorum'}, ${nodes.length - down.length} of ${count(nodes.length, 'node')} up: cluster ${reader.name}`,
-      tone: !membership.quorate
-        ? 'bad'
-        : down.length > 0 || troubles.length > 0 || unwell.length > 0
-          ? 'warning'
-          : 'good',
+      title: `${quorum}, ${nodes.length - down.length} of ${count(nodes.length, 'node')} up: cluster ${reader.name}`,
+      tone,
       lines: troubles,
-      facts: [
-        ...(membership.quorate ? [{ label: 'Can lose', value: count(spareNodes(membership), 'more node') }] : []),
-        ...nodes.map(nodeFact),
-        { label: 'Guests', value: guestsText(guests, dead) },
-        { label: 'HA', value: describe(services, (all) => haText(all, dead)) },
-        { label: 'Replication', value: describe(jobs, () => replicationText(known.length, unwell, states)) },
-        { label: 'Version', value: describe(version, ({ text }) => text) },
-      ],
+      facts,
       details: [`Asked ${membership.asked} at ${timeOfDay(membership.at, zone)}`],
       footer: `${root}quorum shows what happens if a node or link fails`,
     };
@@ -59,37 +62,39 @@ export const clusterStatus = defineCommand({
 });
 
 function nodeFact(node: Node): Fact {
-  return {
-    label: node.name,
-    value: node.online ? `up, memory ${usedOf(node.memoryUsed, node.memoryTotal)}` : 'UNREACHABLE',
-  };
+  if (!node.online) return { label: node.name, value: 'UNREACHABLE' };
+  return { label: node.name, value: `up, memory ${usedOf(node.memoryUsed, node.memoryTotal)}` };
 }
 
 function guestsText(guests: readonly Guest[], down: ReadonlySet<string>): string {
   const unknown = guests.filter((guest) => down.has(guest.node) || guest.status === 'unknown');
   const known = guests.filter((guest) => !unknown.includes(guest));
   const running = known.filter((guest) => guest.status === 'running').length;
-  const off = known.length - running;
-  return `${running} running, ${off} stopped${unknown.length > 0 ? `, ${unknown.length} unknown (node unreachable)` : ''}`;
+  return withUnknown(`${running} running, ${known.length - running} stopped`, unknown.length);
+}
+
+function withUnknown(text: string, unknown: number): string {
+  if (unknown === 0) return text;
+  return `${text}, ${unknown} unknown (node unreachable)`;
 }
 
 /** Until it has fenced an unreachable node, HA goes on listing its guests as `started`. */
-function haText(services: readonly HaService[], dead: ReadonlySet<string>): string {
+function haText(services: readonly HaService[], unreachable: ReadonlySet<string>): string {
   if (services.length === 0) return 'manages no guest that you may see';
-  const lost = services.filter((service) => dead.has(service.node)).length;
-  const started = services.filter((service) => service.state === 'started' && !dead.has(service.node)).length;
-  return `${started} of ${services.length} started${lost > 0 ? `, ${lost} unknown (node unreachable)` : ''}`;
+  const unknown = services.filter((service) => unreachable.has(service.node)).length;
+  const started = services.filter((service) => service.state === 'started' && !unreachable.has(service.node)).length;
+  return withUnknown(`${started} of ${services.length} started`, unknown);
 }
 
-/** States in which HA needs a person or some patience. */
-function haTrouble(services: readonly HaService[]): readonly string[] {
+/** In these states HA needs a person, or some patience. */
+function haTroubleLines(services: readonly HaService[]): readonly string[] {
   const bad = new Set(['error', 'fence', 'recovery']);
   return services
     .filter((service) => bad.has(service.crmState ?? '') || service.state === 'error')
     .map((service) => `HA ${service.sid} on ${service.node}: ${service.crmState ?? service.state ?? 'error'}`);
 }
 
-function failing(states: readonly ReplicationState[]): readonly string[] {
+function failureLines(states: readonly ReplicationState[]): readonly string[] {
   return states
     .filter((state) => state.failCount > 0)
     .map(
@@ -98,24 +103,24 @@ function failing(states: readonly ReplicationState[]): readonly string[] {
     );
 }
 
-/** Those whose node answered, or is unreachable: of the others nothing is known. */
-function judged(jobs: readonly ReplicationJob[], { byJob, silent }: States): readonly ReplicationJob[] {
+/** A job counts if its node answered or is offline. Nothing is known about the others. */
+function jobsWithKnownState(jobs: readonly ReplicationJob[], { byJob, silent }: States): readonly ReplicationJob[] {
   return jobs.filter(({ id, source }) => byJob.has(id) || silent.length === 0 || (source && !silent.includes(source)));
 }
 
-/** As `replication list` judges them: `104-0 DISABLED`. */
-function notWell(jobs: readonly ReplicationJob[], { byJob }: States, now: number): readonly string[] {
+/** The jobs are judged as in `replication list`. Each text reads like `104-0 DISABLED`. */
+function describeJobsNotOk(jobs: readonly ReplicationJob[], { byJob }: States, now: number): readonly string[] {
   return jobs
     .map((job) => ({ id: job.id, ...jobState(job, byJob.get(job.id), now) }))
     .filter(({ well }) => !well)
-    .map(({ id, text }) => `${id} ${text.split(':')[0]!}`);
+    .map(({ id, text }) => `${id} ${text.replace(/:.*/s, '')}`);
 }
 
-function replicationText(total: number, unwell: readonly string[], { silent }: States): string {
-  const more = unwell.length > MOST ? [`${unwell.length - MOST} more`] : [];
-  const text =
-    total === 0
-      ? 'no job'
-      : [`${total - unwell.length} of ${count(total, 'job')} OK`, ...unwell.slice(0, MOST), ...more].join('; ');
-  return silent.length > 0 ? `${text}; no answer from ${silent.join(', ')}` : text;
+function replicationText(total: number, jobsNotOk: readonly string[], { silent }: States): string {
+  const texts: string[] = [];
+  if (total === 0) texts.push('no job');
+  else texts.push(`${total - jobsNotOk.length} of ${count(total, 'job')} OK`, ...jobsNotOk.slice(0, MAX_NAMED_JOBS));
+  if (jobsNotOk.length > MAX_NAMED_JOBS) texts.push(`${jobsNotOk.length - MAX_NAMED_JOBS} more`);
+  if (silent.length > 0) texts.push(`no answer from ${silent.join(', ')}`);
+  return texts.join('; ');
 }

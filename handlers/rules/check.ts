@@ -22,19 +22,20 @@ export const rulesCheck = defineCommand({
     // Who can log in where is not for everybody who sees the cluster.
     const seesLogins = context.may('ssh.who');
     const copies = await copiesSeenBy(context);
-    const [look, nodes] = await Promise.all([
+    const [guestReport, nodes] = await Promise.all([
       lookForFixes({ ...context, copies }),
-      seesLogins ? lookAtNodes(context) : NOTHING,
+      seesLogins ? lookAtNodes(context) : NOT_CHECKED,
     ]);
-    const systems = context.may('system.show') ? advised(await context.alerts.systems(context.reader.name)) : [];
-    return cardOf(look, nodes, await addressLines(look, context), systems, context);
+    let systems: readonly SystemReport[] = [];
+    if (context.may('system.show')) systems = advised(await context.alerts.systems(context.reader.name));
+    return cardOf(guestReport, nodes, await addressLines(guestReport, context), systems, context);
   },
 });
 
-const NOTHING: NodeLook = { checked: [], gaps: [] };
+const NOT_CHECKED: NodeLook = { checked: [], gaps: [] };
 
 function cardOf(
-  look: Look,
+  guestReport: Look,
   nodes: NodeLook,
   addresses: readonly string[],
   systems: readonly SystemReport[],
@@ -42,43 +43,43 @@ function cardOf(
 ): Answered {
   const { mayRun, reader, root } = context;
   const advice = adviceOf(systems, root);
-  const { checked, gaps } = look;
+  const { checked, gaps } = guestReport;
   const broken = checked.filter(isBroken);
-  const open = nodes.checked.filter(({ breaches }) => breaches.length > 0);
+  const brokenNodes = nodes.checked.filter(({ breaches }) => breaches.length > 0);
   const fixable = broken.find(({ breaches }) => breaches.some(canFix));
-  const offers = mayRun('rules fix') ? offersFor(broken) : [];
-  const details = [
-    ...obstaclesIn(broken),
-    ...exceptionsIn(checked),
-    ...advice.details,
-    ...(nodes.blind ? ['Logins to the nodes are not checked: the bot has no SSH access to them.'] : []),
-  ];
+
   const logins = loginLines(nodes.checked);
-  const isWrong = broken.length > 0 || open.length > 0;
-  const code = [...(addresses.length > 0 ? [addresses.join('\n')] : []), ...(logins ? [logins.code] : [])];
+  const lines = [...gaps, ...nodes.gaps];
+  const code: string[] = [];
+  if (fixable) lines.push(`Next: ${root}rules fix vmid:${fixable.guest.vmid}, or a button for all guests`);
+  if (addresses.length > 0) {
+    lines.push('A wrong address is changed by hand. Connections to the guest break.');
+    code.push(addresses.join('\n'));
+  }
+  if (logins) {
+    lines.push(...logins.says);
+    code.push(logins.code);
+  }
+  lines.push(...advice.lines);
+
+  const details = [...obstacleLines(broken), ...checked.flatMap(exceptionLines), ...advice.details];
+  if (nodes.blind) details.push('Logins to the nodes are not checked: the bot has no SSH access to them.');
+
+  const isWrong = broken.length > 0 || brokenNodes.length > 0;
+  const nodeRows = brokenNodes.flatMap(({ node, breaches }) => breaches.map(({ says }) => [node, says]));
   return {
-    title: titleOf([broken.length, checked.length], [open.length, nodes.checked.length], systems.length, reader.name),
+    title: titleOf(
+      [broken.length, checked.length],
+      [brokenNodes.length, nodes.checked.length],
+      systems.length,
+      reader.name,
+    ),
     tone: isWrong || gaps.length > 0 || systems.length > 0 ? 'warning' : 'good',
-    lines: [
-      ...gaps,
-      ...nodes.gaps,
-      ...(fixable ? [`Next: ${root}rules fix vmid:${fixable.guest.vmid}, or a button for all guests`] : []),
-      ...(addresses.length > 0 ? ['A wrong address is changed by hand. Connections to the guest break.'] : []),
-      ...(logins?.says ?? []),
-      ...advice.lines,
-    ],
-    ...(isWrong
-      ? {
-          table: tableOf(
-            broken,
-            ({ says }) => says,
-            open.flatMap(({ node, breaches }) => breaches.map(({ says }) => [node, says])),
-          ),
-        }
-      : {}),
-    ...(code.length > 0 ? { code } : {}),
-    ...(details.length > 0 ? { details } : {}),
-    ...(offers.length > 0 ? { offers } : {}),
+    lines,
+    table: isWrong ? tableOf(broken, ({ says }) => says, nodeRows) : undefined,
+    code: code.length > 0 ? code : undefined,
+    details: details.length > 0 ? details : undefined,
+    offers: mayRun('rules fix') ? offersFor(broken) : [],
     private: true,
   };
 }
@@ -86,33 +87,38 @@ function cardOf(
 type Share = readonly [wrong: number, all: number];
 
 function titleOf([guests, allGuests]: Share, [nodes, allNodes]: Share, systems: number, cluster: string): string {
-  const wrong = [
-    ...(guests > 0 ? [`${guests} of ${count(allGuests, 'guest')}`] : []),
-    ...(nodes > 0 ? [`${nodes} of ${count(allNodes, 'node')}`] : []),
-  ];
+  const wrong: string[] = [];
+  if (guests > 0) wrong.push(`${guests} of ${count(allGuests, 'guest')}`);
+  if (nodes > 0) wrong.push(`${nodes} of ${count(allNodes, 'node')}`);
   if (wrong.length > 0) return `${wrong.join(' and ')} NOT as the house rules say: cluster ${cluster}`;
   if (systems > 0) return `House rules followed, ${count(systems, 'system')} to improve: cluster ${cluster}`;
-  const all = [count(allGuests, 'guest'), ...(allNodes > 0 ? [count(allNodes, 'node')] : [])].join(' and ');
+  let all = count(allGuests, 'guest');
+  if (allNodes > 0) all += ` and ${count(allNodes, 'node')}`;
   return `${all} checked, all as the house rules say: cluster ${cluster}`;
 }
 
-function obstaclesIn(broken: readonly Checked[]): readonly string[] {
-  const all = broken.flatMap(({ guest, breaches }) =>
-    breaches.flatMap(({ rule, obstacle }) => (obstacle === undefined ? [] : [{ vmid: guest.vmid, rule, obstacle }])),
-  );
-  return [...Map.groupBy(all, ({ obstacle }) => obstacle)].map(([obstacle, same]) => {
+function obstacleLines(broken: readonly Checked[]): readonly string[] {
+  const blocked: { readonly vmid: number; readonly rule: string; readonly obstacle: string }[] = [];
+  for (const { guest, breaches } of broken) {
+    for (const { rule, obstacle } of breaches) {
+      if (obstacle !== undefined) blocked.push({ vmid: guest.vmid, rule, obstacle });
+    }
+  }
+  return [...Map.groupBy(blocked, ({ obstacle }) => obstacle)].map(([obstacle, same]) => {
     const whose = same.length > 5 ? count(same.length, 'guest') : same.map(({ vmid }) => vmid).join(', ');
+    // A group is never empty.
     return `The bot cannot fix ${same[0]!.rule} of ${whose}. ${obstacle}`;
   });
 }
 
-const exceptionsIn = (checked: readonly Checked[]): readonly string[] =>
-  checked.flatMap(({ guest, breaches, excepted }) => [
-    ...breaches.flatMap(({ note, rule }) =>
-      note === undefined ? [] : [`No exception for ${guest.vmid} ${guest.name} from ${rule}: ${note}`],
-    ),
-    ...excepted.map(({ breach, exception: { reason, until } }) => {
-      const end = until === undefined ? '' : `, until ${until}`;
-      return `Exception for ${guest.vmid} ${guest.name}${end}: ${breach.says}. Reason: ${reason}`;
-    }),
-  ]);
+function exceptionLines({ guest, breaches, excepted }: Checked): readonly string[] {
+  const lines: string[] = [];
+  for (const { note, rule } of breaches) {
+    if (note !== undefined) lines.push(`No exception for ${guest.vmid} ${guest.name} from ${rule}: ${note}`);
+  }
+  for (const { breach, exception } of excepted) {
+    const end = exception.until === undefined ? '' : `, until ${exception.until}`;
+    lines.push(`Exception for ${guest.vmid} ${guest.name}${end}: ${breach.says}. Reason: ${exception.reason}`);
+  }
+  return lines;
+}

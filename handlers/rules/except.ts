@@ -1,5 +1,6 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { dateTime } from '../../src/core/text/format.ts';
+import { toMs } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
 import { expires, guest, optional, reason } from '../parts/options.ts';
 import { onGuests } from '../parts/privileges.ts';
@@ -24,11 +25,11 @@ export const rulesExcept = defineCommand({
   plan: (wanted, context: PlanContext<ExceptionIntent>) => {
     const until = lastDay(wanted.expires, context);
     const why = wanted.reason.replaceAll(/\s+/g, ' ').trim();
-    return exceptionPlan(wanted, { reason: why, ...(until === undefined ? {} : { until }) }, context);
+    return exceptionPlan(wanted, { reason: why, until }, context);
   },
   preview: (plan) =>
     previewCard(plan, [
-      `${end(plan.intent.until)} {root}rules check no longer reports it. The guest itself is not changed.`,
+      `${describeEnd(plan.intent.until)} {root}rules check no longer reports it. The guest itself is not changed.`,
       `Its notes then say why: ${plan.intent.reason ?? 'no reason given'}`,
     ]),
   result: (plan, run) =>
@@ -36,19 +37,20 @@ export const rulesExcept = defineCommand({
       `Exception set: ${plan.target.id} ${plan.target.name} may differ from house rule ${plan.intent.rule}`,
       run,
       [
-        `${end(plan.intent.until)} To end it sooner: {root}rules enforce vmid:${plan.target.id} rule:${plan.intent.rule}`,
+        `${describeEnd(plan.intent.until)} To end it sooner: {root}rules enforce vmid:${plan.target.id} rule:${plan.intent.rule}`,
       ],
     ),
 });
 
-const end = (until: string | null): string => (until === null ? 'It has no end.' : `It ends after ${until}.`);
+const describeEnd = (until: string | null): string => (until === null ? 'It has no end.' : `It ends after ${until}.`);
 
-/** Planned again past midnight, it is still the day that people approved. */
+/** When the plan is made again after midnight, it keeps the day that people approved. */
 function lastDay(
   seconds: number | undefined,
   { clock, previous, zone }: PlanContext<ExceptionIntent>,
 ): string | undefined {
   const approved = previous?.intent.until;
   if (approved) return approved;
-  return seconds === undefined ? undefined : dateTime(clock.now() + seconds * 1000, zone).slice(0, 10);
+  if (seconds === undefined) return undefined;
+  return dateTime(clock.now() + toMs(seconds), zone).slice(0, 10);
 }

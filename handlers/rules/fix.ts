@@ -31,12 +31,12 @@ export const rulesFix = defineCommand({
     ...changesTable(plan),
   }),
   result: (plan, run) => ({
-    ...resultCard(`House rules applied: ${namesIn(plan)}`, run),
+    ...resultCard(`House rules applied: ${nameChangedGuests(plan)}`, run),
     ...changesTable(plan),
   }),
 });
 
-function namesIn(plan: Plan<FixIntent>): string {
+function nameChangedGuests(plan: Plan<FixIntent>): string {
   const names = [...new Set(plan.intent.changes.map(([guest]) => guest))];
   return names.length > 3 ? count(names.length, 'guest') : names.join(', ');
 }

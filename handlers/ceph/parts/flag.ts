@@ -8,16 +8,16 @@ import { count } from '../../../src/core/text/format.ts';
 import { nodeFor } from '../../backup/parts/job-changes.ts';
 import { holds } from '../../parts/token-rights.ts';
 
-/** Ceph's flag noout, and the record of its end: Ceph itself knows none. */
+/** This file sets Ceph's flag noout and reads the record of when it ends. Ceph itself knows no end. */
 
-/** The shelf, whose key is the cluster, and the schedule. */
+/** This names both the schedule and the kind of record. A record's key is the cluster. */
 export const NOOUT = 'ceph-noout';
 
-const record = z.strictObject({ cluster: z.string(), until: endStamp, by: z.string(), reason: z.string() });
-export type Noout = z.infer<typeof record>;
+const nooutSchema = z.strictObject({ cluster: z.string(), until: endStamp, by: z.string(), reason: z.string() });
+export type Noout = z.infer<typeof nooutSchema>;
 
 export const nooutOf = async (kept: KeptRecords, cluster: string): Promise<Noout | undefined> =>
-  (await readRecords(kept, NOOUT, record)).find((one) => one.cluster === cluster);
+  (await readRecords(kept, NOOUT, nooutSchema)).find((noout) => noout.cluster === cluster);
 
 export const cephLock = (cluster: string): string => `ceph/${cluster}`;
 
@@ -25,36 +25,35 @@ export const NO_CEPH = 'The node that Bascule talks to has no Ceph';
 
 export const byHand = (on: boolean): string => `ceph osd ${on ? 'set' : 'unset'} noout`;
 
-/** `through`: the node that does it, for the plan's intent. */
+/** `through` is the node that changes the flag, for the plan's intent. It is null where the token does that. */
 export async function flagStep(
   on: boolean,
   context: PlanContext,
   what: string,
 ): Promise<{ readonly step: PlannedStep; readonly through: string | null }> {
-  const call = await nodeCall(on, context, what);
-  const to = (on: boolean): { says: string; call: Effect; probe: Probe } => ({
-    says: `${on ? 'Setting' : 'Unsetting'} noout`,
-    call: call
-      ? { ...call, args: { on } }
-      : { method: 'PUT', path: '/cluster/ceph/flags/noout', params: { value: Number(on) } },
-    probe: { kind: 'ceph-noout', want: on },
-  });
-  const settle = { probe: to(on).probe, seconds: 30 };
+  const call = await callThroughNode(on, context, what);
+  const setTo = (want: boolean): { says: string; call: Effect; probe: Probe } => {
+    const says = want ? 'Setting noout' : 'Unsetting noout';
+    const probe: Probe = { kind: 'ceph-noout', want };
+    if (call) return { says, call: { ...call, args: { on: want } }, probe };
+    return { says, call: { method: 'PUT', path: '/cluster/ceph/flags/noout', params: { value: Number(want) } }, probe };
+  };
+  const settle = { probe: setTo(on).probe, seconds: 30 };
   return {
     through: call?.node ?? null,
     step: {
       name: 'flag',
-      ...to(on),
+      ...setTo(on),
       repeat: 'refused',
       settle,
-      undo: [{ ...to(!on), needsMarker: false }],
+      undo: [{ ...setTo(!on), needsMarker: false }],
       byHand: [byHand(on)],
     },
   };
 }
 
 /** Proxmox asks for Sys.Modify on everything, so a node does it where the token has no such right. */
-async function nodeCall(on: boolean, context: PlanContext, what: string) {
+async function callThroughNode(on: boolean, context: PlanContext, what: string) {
   if (await holds(context, 'Sys.Modify', '/')) return undefined;
   if (!(await context.everything.nodes()).some(({ name, online }) => online && context.nodes.has(name)))
     fail('no-privilege', {
@@ -65,7 +64,7 @@ async function nodeCall(on: boolean, context: PlanContext, what: string) {
   return nodeFor({ verb: 'ceph.noout', args: { on } }, context, what, byHand(on));
 }
 
-/** Why people must decide whether it is unset. */
+/** Returns the reason why a person must decide whether noout is unset, if there is one. */
 export function dangerOf(ceph: Ceph | undefined): Risk | undefined {
   if (ceph?.noout === undefined)
     return { code: 'ceph-unknown', says: `${NO_CEPH}. If other nodes have, run there: ${byHand(false)}` };

@@ -2,15 +2,15 @@ import type { ReadContext } from '../../../src/core/command.ts';
 import { settingOf } from '../../../src/core/guest-settings.ts';
 import { allInSlices } from '../../../src/core/slices.ts';
 import { bareIp, deriveAddress } from '../../parts/address.ts';
-import { attempt } from '../../parts/guests.ts';
+import { answerOf, attempt } from '../../parts/attempt.ts';
 import type { Look } from './look.ts';
 
-/** What has no sign that a shell would read. */
-const PLAIN = /^[\w.:,=/-]+$/;
+/** It matches a text without any character that a shell would interpret. */
+const SHELL_SAFE = /^[\w.:,=/-]+$/;
 
 /**
- * A new address cuts connections, and names and proxies elsewhere still lead to the old one: so people type it. No line
- * where another guest has that address.
+ * Returns the commands that give guests the address of their vmid. People type them, since a new address cuts connections,
+ * and names and proxies elsewhere still lead to the old one. There is no command where another guest has that address.
  */
 export async function addressLines({ checked, known }: Look, context: ReadContext): Promise<readonly string[]> {
   const { defaults, reader } = context;
@@ -19,10 +19,10 @@ export async function addressLines({ checked, known }: Look, context: ReadContex
   const lines = await allInSlices(wrong, async ({ guest }) => {
     const wanted = deriveAddress(defaults.ct.address, guest.vmid);
     if (!('ip' in wanted) || taken.has(wanted.ip)) return [];
-    const settings = await attempt(() => reader.settings(guest));
-    const card = 'value' in settings ? settingOf(settings.value, 'net0') : undefined;
-    if (card === undefined || !PLAIN.test(card)) return [];
-    const changed = card.replace(/(^|,)ip=[^,]*/, `$1ip=${wanted.cidr}`);
+    const settings = answerOf(await attempt(() => reader.settings(guest)));
+    const networkCard = settings && settingOf(settings, 'net0');
+    if (networkCard === undefined || !SHELL_SAFE.test(networkCard)) return [];
+    const changed = networkCard.replace(/(^|,)ip=[^,]*/, `$1ip=${wanted.cidr}`);
     return [`ssh root@${guest.node} pct set ${guest.vmid} --net0 ${changed}`];
   });
   return lines.flat();

@@ -29,10 +29,11 @@ export async function exceptionPlan(
   const guest = await reader.guestDetail(found);
   const { description, node, tags, type, vmid } = guest;
   const tag = exceptionTag(rule);
-  const others = tags.filter((each) => each.toLowerCase() !== tag);
+  const newTags = tags.filter((existing) => existing.toLowerCase() !== tag);
+  if (exception) newTags.push(tag);
   const before = { tags: tags.join(';'), description };
   const after = {
-    tags: [...others, ...(exception ? [tag] : [])].sort().join(';'),
+    tags: newTags.sort().join(';'),
     description: notesWith(description, rule, exception),
   };
   if (after.tags === before.tags && after.description === before.description)
@@ -41,7 +42,7 @@ export async function exceptionPlan(
       why: exception ? 'It has this exception already' : `It has no exception from the rule ${rule}`,
       next: 'nothing to do',
     });
-  // What looks like a hole of a plan would be filled, and the notes are people's own.
+  // A text that looks like a placeholder of a plan would be filled in, and the bot must not change what people wrote.
   if (fillHoles(after.description, { run: '', approvedAt: 0 }) !== after.description)
     fail('conflict', {
       what,
@@ -53,12 +54,12 @@ export async function exceptionPlan(
     call: { method: 'PUT', path: apiPath('nodes', node, type, vmid, 'config'), params: parameters(values) },
     probe: { kind: 'guest-config', node, type, vmid, key, value: values[key] },
   });
+  let title = `End the exception of ${label} from house rule ${rule}`;
+  if (exception) title = `Let ${label} differ from house rule ${rule}`;
   return {
     refusal: what,
-    target: guestTarget(guest, { ...(guest.mac ? { identity: guest.mac } : {}), protected: guest.protection }),
-    title: exception
-      ? `Let ${label} differ from house rule ${rule}`
-      : `End the exception of ${label} from house rule ${rule}`,
+    target: guestTarget(guest, { identity: guest.mac, protected: guest.protection }),
+    title,
     intent: { node, rule, reason: exception?.reason ?? null, until: exception?.until ?? null },
     guards: [],
     observations: [{ label: 'Tags', value: after.tags.replaceAll(';', ', ') || 'none' }],
@@ -78,12 +79,14 @@ export async function exceptionPlan(
   };
 }
 
-/** Proxmox takes no empty tags. */
+/** Proxmox takes no empty tags, so an empty value is deleted instead. */
 function parameters(values: { readonly tags: string; readonly description: string }): Call['params'] {
-  const entries = Object.entries(values);
-  const gone = entries.flatMap(([key, value]) => (value === '' ? [key] : []));
-  return {
-    ...Object.fromEntries(entries.filter(([, value]) => value !== '')),
-    ...(gone.length > 0 ? { delete: gone.join(',') } : {}),
-  };
+  const params: Record<string, string> = {};
+  const emptyKeys: string[] = [];
+  for (const [key, value] of Object.entries(values)) {
+    if (value === '') emptyKeys.push(key);
+    else params[key] = value;
+  }
+  if (emptyKeys.length > 0) params['delete'] = emptyKeys.join(',');
+  return params;
 }

@@ -13,33 +13,34 @@ export interface Exception {
 
 export const exceptionTag = (rule: GuestRule): string => `except-${rule}`;
 
-/** Markdown may have made a list of it. */
-const line = (rule: GuestRule): RegExp =>
+/** The line may be an item of a Markdown list. */
+const linePattern = (rule: GuestRule): RegExp =>
   new RegExp(`^[ \\t*-]*${exceptionTag(rule)}(?: until (\\d{4}-\\d{2}-\\d{2}))?:[ \\t]*(\\S.*)$`, 'im');
 
-/** The exception, why a tag is none, or undefined where there is no tag. `today` as `2027-03-31`. */
+/** Returns the exception, or why its tag does not count, or undefined where there is no tag. `today` reads `2027-03-31`. */
 export function exceptionOf(
   { tags, description }: Pick<GuestDetail, 'tags' | 'description'>,
   rule: GuestRule,
   today: string,
 ): Exception | { readonly invalid: string } | undefined {
   const tag = exceptionTag(rule);
-  if (!tags.some((each) => each.toLowerCase() === tag)) return undefined;
-  const [, until, reason] = line(rule).exec(description) ?? [];
+  if (!tags.some((text) => text.toLowerCase() === tag)) return undefined;
+  const [, until, reason] = linePattern(rule).exec(description) ?? [];
   if (reason === undefined) return { invalid: `it has the tag ${tag}, but its notes give no reason` };
   if (until !== undefined && until < today) return { invalid: `its exception ended on ${until}` };
-  return { reason: reason.trim(), ...(until === undefined ? {} : { until }) };
+  return { reason: reason.trim(), until };
 }
 
-/** The notes without the line of that rule, and with the new one at their end. */
+/** Returns the notes without the old line of that rule, and with the new one at their end. */
 export function notesWith(description: string, rule: GuestRule, exception: Exception | undefined): string {
   const kept = description
     .split('\n')
-    .filter((each) => !line(rule).test(each))
+    .filter((text) => !linePattern(rule).test(text))
     .join('\n')
     .trimEnd();
   if (!exception) return kept;
   const { reason, until } = exception;
-  const added = `${exceptionTag(rule)}${until === undefined ? '' : ` until ${until}`}: ${reason}`;
+  const end = until === undefined ? '' : ` until ${until}`;
+  const added = `${exceptionTag(rule)}${end}: ${reason}`;
   return kept === '' ? added : `${kept}\n\n${added}`;
 }

@@ -19,7 +19,7 @@ import { breachText } from './cards.ts';
 import { type Look, lookForFixes } from './look.ts';
 import { settingsStep } from './settings-step.ts';
 
-/** What `rules fix` does: one guest in all that can be fixed, or all guests in one rule. */
+/** This file plans `rules fix`: all that can be fixed of one guest, or one rule for all guests. */
 
 export interface WantedFix {
   readonly vmid?: string | undefined;
@@ -29,75 +29,74 @@ export interface WantedFix {
 /** `changes` are the rows of its table: a guest, and what it gets. */
 export type FixIntent = JobChoice & { readonly changes: readonly (readonly string[])[] };
 
-/** More would not be read; those that are left are fixed by the next one. */
-const MOST = 20;
+/** Nobody would read a longer plan. The guests that are left are fixed by the next one. */
+const MAX_GUESTS = 20;
 
+/** A part of the plan fixes one kind of breach. */
 type Part = Pick<PlanBody, 'guards' | 'risks' | 'steps' | 'reserves' | 'locks'> & {
-  /** What people read of it, by guest. */
+  /** The change in words, for each guest. */
   readonly says: readonly { readonly vmid: number; readonly text: string }[];
   readonly intent?: JobChoice;
 };
 
 export async function fixPlan(wanted: WantedFix, context: PlanContext<FixIntent>): Promise<PlanBody<FixIntent>> {
   const { reader } = context;
-  const what = await whatOf(wanted, context);
+  const what = await refusalTitle(wanted, context);
   const named = wanted.vmid === undefined ? undefined : [await reader.findGuest(wanted.vmid)];
   for (const guest of named ?? []) readAheadFor(guest, context);
-  const look = await lookForFixes(context, named);
-  const broken = await chosen(wanted, look, context, what);
-  const some = broken.slice(0, MOST);
-  const { parts, refused } = await partsOf(some, context, what);
+  const report = await lookForFixes(context, named);
+  const broken = await chooseGuests(wanted, report, context, what);
+  const batch = broken.slice(0, MAX_GUESTS);
+  const { parts, refused } = await planParts(batch, context, what);
   const [first] = refused;
   if (parts.length === 0 && first) throw first.error;
-  const changes = some
+  const changes = batch
     .map(({ guest }) => ({
       guest,
       texts: parts.flatMap(({ says }) => says.filter(({ vmid }) => vmid === guest.vmid).map(({ text }) => text)),
     }))
     .filter(({ texts }) => texts.length > 0);
-  const left = broken.length - some.length;
+  const left = broken.length - batch.length;
+  const observations = refused.map(({ label, error }) => ({
+    label: `NOT changed: ${label}`,
+    value: error.failure.why,
+  }));
+  if (left > 0) observations.push({ label: 'Later', value: `${count(left, 'guest')} more: ask again after this` });
   const [only, ...others] = changes.map(({ guest }) => guest);
-  const target: Target =
-    only && others.length === 0
-      ? guestTarget(only, { ...(only.mac ? { identity: only.mac } : {}), protected: only.protection })
-      : { kind: 'cluster', id: reader.name, name: reader.name };
-  const who = only && others.length === 0 ? guestLabel(only) : count(changes.length, 'guest');
+  let target: Target = { kind: 'cluster', id: reader.name, name: reader.name };
+  let who = count(changes.length, 'guest');
+  if (only && others.length === 0) {
+    target = guestTarget(only, { identity: only.mac, protected: only.protection });
+    who = guestLabel(only);
+  }
+  const rules = wanted.rule ? `house rule ${wanted.rule}` : 'the house rules';
   return {
     target,
     refusal: what,
-    title: `Apply ${wanted.rule ? `house rule ${wanted.rule}` : 'the house rules'} to ${who}`,
+    title: `Apply ${rules} to ${who}`,
     intent: {
       ...parts.find(({ intent }) => intent)?.intent,
       changes: changes.flatMap(({ guest, texts }) => texts.map((text) => [`${guest.vmid} ${guest.name}`, text])),
     },
-    guards: unique(
-      parts.flatMap(({ guards }) => guards),
-      ({ code }) => code,
-    ),
-    observations: [
-      ...refused.map(({ label, error }) => ({ label: `NOT changed: ${label}`, value: error.failure.why })),
-      ...(left > 0 ? [{ label: 'Later', value: `${count(left, 'guest')} more: ask again after this` }] : []),
-    ],
-    risks: unique(
-      parts.flatMap(({ risks }) => risks),
-      ({ code }) => code,
-    ),
+    guards: uniqueByCode(parts.flatMap(({ guards }) => guards)),
+    observations,
+    risks: uniqueByCode(parts.flatMap(({ risks }) => risks)),
     steps: parts.flatMap(({ steps }) => steps.map((step) => ({ ...step, alone: true }) as const)),
     reserves: parts.flatMap(({ reserves }) => reserves),
     locks: [...new Set(parts.flatMap(({ locks }) => locks))],
   };
 }
 
-/** The parts of the plan need these only once the breaches are known. */
+/** The parts of the plan need these answers once the breaches are known. Asking now saves a round trip. */
 function readAheadFor(guest: Guest, { reader }: PlanContext): void {
   begun(Promise.all([reader.settings(guest), reader.guestDetail(guest), reader.snapshots(guest)]));
 }
 
-const unique = <T>(all: readonly T[], key: (one: T) => string): readonly T[] => [
-  ...new Map(all.map((one) => [key(one), one])).values(),
-];
+function uniqueByCode<T extends { readonly code: string }>(items: readonly T[]): readonly T[] {
+  return [...new Map(items.map((item) => [item.code, item])).values()];
+}
 
-async function whatOf({ vmid, rule }: WantedFix, { reader }: PlanContext): Promise<string> {
+async function refusalTitle({ vmid, rule }: WantedFix, { reader }: PlanContext): Promise<string> {
   if (vmid !== undefined) return `${guestLabel(await reader.findGuest(vmid))} was not changed`;
   const what = 'No guest was changed';
   if (rule !== undefined) return what;
@@ -108,8 +107,8 @@ async function whatOf({ vmid, rule }: WantedFix, { reader }: PlanContext): Promi
   });
 }
 
-/** The guests to change, each with the breaches that are to end. */
-async function chosen(
+/** Returns the guests to change, each with the breaches that are to end. It refuses if there are none. */
+async function chooseGuests(
   { vmid, rule }: WantedFix,
   { checked, gaps }: Look,
   context: PlanContext,
@@ -117,32 +116,31 @@ async function chosen(
 ): Promise<readonly Checked[]> {
   const guest = vmid === undefined ? undefined : await context.reader.findGuest(vmid);
   if (guest) await reachable(guest, context, what);
-  const asked = checked.filter((each) => guest === undefined || each.guest.vmid === guest.vmid);
-  const ofRule = ({ breaches }: Checked) => breaches.filter((each) => rule === undefined || each.rule === rule);
+  const asked = checked.filter((result) => guest === undefined || result.guest.vmid === guest.vmid);
+  const ofRule = ({ breaches }: Checked) => breaches.filter((result) => rule === undefined || result.rule === rule);
   const fixable = asked
-    .map((each) => ({ ...each, breaches: ofRule(each).filter((breach) => breach.fixable) }))
+    .map((result) => ({ ...result, breaches: ofRule(result).filter((breach) => breach.fixable) }))
     .filter(({ breaches }) => breaches.length > 0)
     .toSorted((a, b) => a.guest.vmid - b.guest.vmid);
   // Guests that will be refused come last, or the same twenty would keep all others waiting.
   const isHopeless = ({ breaches }: Checked) => Number(!breaches.some(canFix));
   if (fixable.length > 0) return fixable.toSorted((a, b) => isHopeless(a) - isHopeless(b));
-  const byHand = asked.find((each) => ofRule(each).length > 0);
+  const byHand = asked.find((result) => ofRule(result).length > 0);
   if (byHand)
     fail('conflict', {
       what,
       why: `${byHand.guest.vmid} ${byHand.guest.name}: ${breachText({ ...byHand, breaches: ofRule(byHand) })}. Only people can decide that`,
       next: 'for what to do, see {root}rules check',
     });
-  const excepted = asked.flatMap((each) => each.excepted).find(({ breach }) => !rule || breach.rule === rule);
-  return fail('conflict', {
-    what,
-    why: excepted
-      ? `It has an exception: ${excepted.exception.reason}`
-      : ['All that could be checked is as the house rules say', ...gaps].join('. '),
-    next: excepted
-      ? `to end the exception: {root}rules enforce vmid:${guest?.vmid ?? '…'} rule:${excepted.breach.rule}`
-      : 'nothing to do',
-  });
+  const excepted = asked.flatMap((result) => result.excepted).find(({ breach }) => !rule || breach.rule === rule);
+  if (excepted)
+    fail('conflict', {
+      what,
+      why: `It has an exception: ${excepted.exception.reason}`,
+      next: `to end the exception: {root}rules enforce vmid:${guest?.vmid ?? '…'} rule:${excepted.breach.rule}`,
+    });
+  const why = ['All that could be checked is as the house rules say', ...gaps].join('. ');
+  return fail('conflict', { what, why, next: 'nothing to do' });
 }
 
 interface Refused {
@@ -150,28 +148,28 @@ interface Refused {
   readonly error: Failed;
 }
 
-/** What one guest does not allow must not keep the others from it. */
-async function partsOf(
+/** A refusal for one guest must not keep the others from being fixed. */
+async function planParts(
   broken: readonly Checked[],
   context: PlanContext<FixIntent>,
   what: string,
 ): Promise<{ readonly parts: readonly Part[]; readonly refused: readonly Refused[] }> {
   const has = ({ breaches }: Checked, rule: GuestRule) => breaches.some((breach) => breach.rule === rule);
-  const ofGuests = broken.flatMap((each) => {
-    const settings = each.breaches.filter(({ set }) => set);
-    const label = `${each.guest.vmid} ${each.guest.name}`;
-    return [
-      ...(settings.length > 0 ? [attempted(label, settingsPart(each, settings, context, what))] : []),
-      ...(has(each, 'replication') ? [attempted(`${label}, replication`, replicationPart(each, context))] : []),
-    ];
-  });
-  const uncovered = broken.filter((each) => has(each, 'backup'));
-  const ofJob = uncovered.length > 0 ? [attempted('backup job', backupPart(uncovered, context))] : [];
-  const all = await Promise.all([...ofGuests, ...ofJob]);
-  return { parts: all.filter((one) => 'steps' in one), refused: all.filter((one) => 'error' in one) };
+  const pending: Promise<Part | Refused>[] = [];
+  for (const result of broken) {
+    const settings = result.breaches.filter(({ set }) => set);
+    const label = `${result.guest.vmid} ${result.guest.name}`;
+    if (settings.length > 0) pending.push(partOrRefusal(label, settingsPart(result, settings, context, what)));
+    if (has(result, 'replication'))
+      pending.push(partOrRefusal(`${label}, replication`, replicationPart(result, context)));
+  }
+  const uncovered = broken.filter((result) => has(result, 'backup'));
+  if (uncovered.length > 0) pending.push(partOrRefusal('backup job', backupPart(uncovered, context)));
+  const all = await Promise.all(pending);
+  return { parts: all.filter((item) => 'steps' in item), refused: all.filter((item) => 'error' in item) };
 }
 
-async function attempted(label: string, part: Promise<Part>): Promise<Part | Refused> {
+async function partOrRefusal(label: string, part: Promise<Part>): Promise<Part | Refused> {
   try {
     return await part;
   } catch (error) {
@@ -187,20 +185,24 @@ async function settingsPart(
   what: string,
 ): Promise<Part> {
   const guards = [await reachable(guest, context, what), unlocked(guest, what)];
+  const settings = breaches.flatMap(({ set }) => set ?? []);
   return {
     guards,
     risks: [],
     steps: [settingsStep(guest, breaches, await context.reader.settings(guest))],
     reserves: [],
     locks: [`guest/${context.reader.name}/${guest.vmid}`],
-    says: breaches.map(({ set }) => ({ vmid: guest.vmid, text: changeText(set!, guest) })),
+    says: settings.map((setting) => ({ vmid: guest.vmid, text: changeText(setting, guest) })),
   };
 }
 
-const WORDS: Readonly<Record<string, string>> = { onboot: 'starts at boot', protection: 'protected against removal' };
+const CHANGE_TEXTS: Readonly<Record<string, string>> = {
+  onboot: 'starts at boot',
+  protection: 'protected against removal',
+};
 
 const changeText = ({ key, value }: NonNullable<Breach['set']>, { swap = USUAL_SWAP }: Checked['guest']): string =>
-  WORDS[key] ?? `${key} ${value} MiB (now: ${mebibytes(swap)})`;
+  CHANGE_TEXTS[key] ?? `${key} ${value} MiB (now: ${mebibytes(swap)})`;
 
 async function replicationPart({ guest }: Checked, context: PlanContext): Promise<Part> {
   const what = `${guestLabel(guest)} is not replicated`;

@@ -2,14 +2,14 @@ import type { VisibleCluster } from '../../../src/core/cluster.ts';
 import type { Defaults, NodeRule } from '../../../src/core/defaults.ts';
 import type { NodeLogins, NodeReader } from '../../../src/core/nodes.ts';
 import { fewAtOnce } from '../../../src/core/slices.ts';
-import { attempt } from '../../parts/guests.ts';
+import { attempt } from '../../parts/attempt.ts';
 
-/** Who can log in to the nodes, held against the house rules. Only the program on a node can tell. */
+/** This file checks who can log in to the nodes against the house rules. Only the node program knows that. */
 
 export interface NodeBreach {
   readonly rule: NodeRule;
   readonly says: string;
-  /** Without names of people, for a channel. */
+  /** The same without names of people, so that a channel may see it. */
   readonly open: string;
 }
 
@@ -27,7 +27,7 @@ export interface NodeLook {
   readonly blind?: true;
 }
 
-/** Each may need a new SSH connection. */
+/** Each node may need a new SSH connection. */
 const AT_ONCE = 16;
 
 export async function lookAtNodes({
@@ -40,22 +40,25 @@ export async function lookAtNodes({
   readonly defaults: Pick<Defaults, 'rules'>;
 }): Promise<NodeLook> {
   if (!rules.rootLogin && !rules.sudo) return { checked: [], gaps: [] };
-  const up = (await reader.nodes()).filter(({ online }) => online).map(({ name }) => name);
-  if (!up.some((node) => nodes.has(node))) return { checked: [], gaps: [], blind: true };
-  const looks = await fewAtOnce(
-    up,
+  const onlineNodes = (await reader.nodes()).filter(({ online }) => online).map(({ name }) => name);
+  if (!onlineNodes.some((node) => nodes.has(node))) return { checked: [], gaps: [], blind: true };
+  const answers = await fewAtOnce(
+    onlineNodes,
     async (node) => ({ node, answer: nodes.has(node) ? await attempt(() => nodes.logins(node)) : NO_ACCESS }),
     AT_ONCE,
   );
-  const checked = looks.flatMap(({ node, answer }) =>
-    'value' in answer
-      ? [{ node, logins: answer.value, breaches: breachesOf(answer.value).filter(({ rule }) => rules[rule]) }]
-      : [],
-  );
-  const silent = looks.flatMap(({ node, answer }) =>
-    'failed' in answer ? [{ node, why: reasonOf(answer.failed) }] : [],
-  );
-  const gaps = [...Map.groupBy(silent, ({ why }) => why)].map(
+  const checked: CheckedNode[] = [];
+  const failures: { readonly node: string; readonly why: string }[] = [];
+  for (const { node, answer } of answers) {
+    if ('failed' in answer) failures.push({ node, why: explainFailure(answer.failed) });
+    else
+      checked.push({
+        node,
+        logins: answer.value,
+        breaches: breachesOf(answer.value).filter(({ rule }) => rules[rule]),
+      });
+  }
+  const gaps = [...Map.groupBy(failures, ({ why }) => why)].map(
     ([why, same]) => `Logins to ${same.map(({ node }) => node).join(', ')} were not checked: ${why}.`,
   );
   return { checked, gaps };
@@ -63,26 +66,24 @@ export async function lookAtNodes({
 
 const NO_ACCESS = { failed: 'the bot has no SSH access' } as const;
 
-/** Both an older program and one that may not do it name the action. */
-const reasonOf = (failed: string): string =>
-  failed.includes('node.logins')
-    ? 'this needs the new bascule-node (bascule setup node --script), and node.logins in its verbs'
-    : failed.replace(/\.$/, '');
+/** An outdated node program and one that may not do it both name the verb in their refusal. */
+function explainFailure(failed: string): string {
+  if (failed.includes('node.logins'))
+    return 'this needs the new bascule-node (bascule setup node --script), and node.logins in its verbs';
+  return failed.replace(/\.$/, '');
+}
 
 function breachesOf({ nodes, outside, sudo }: NodeLogins): readonly NodeBreach[] {
-  const shut = nodes.filter(({ login }) => login === 'no' || login === 'command').map(({ node }) => node);
-  const root = (says: string): NodeBreach => ({ rule: 'rootLogin', says, open: says });
-  return [
-    ...(outside === 'key' || outside === 'password' ? [root(`root login from anywhere by ${outside}`)] : []),
-    ...(shut.length > 0 ? [root(`NO root login from ${shut.join(', ')}`)] : []),
-    ...(sudo.length > 0
-      ? [
-          {
-            rule: 'sudo' as const,
-            says: `sudo without a key: ${sudo.join(', ')}`,
-            open: 'sudo is possible without a key',
-          },
-        ]
-      : []),
-  ];
+  const lockedOut = nodes.filter(({ login }) => login === 'no' || login === 'command').map(({ node }) => node);
+  const rootBreach = (says: string): NodeBreach => ({ rule: 'rootLogin', says, open: says });
+  const breaches: NodeBreach[] = [];
+  if (outside === 'key' || outside === 'password') breaches.push(rootBreach(`root login from anywhere by ${outside}`));
+  if (lockedOut.length > 0) breaches.push(rootBreach(`NO root login from ${lockedOut.join(', ')}`));
+  if (sudo.length > 0)
+    breaches.push({
+      rule: 'sudo',
+      says: `sudo without a key: ${sudo.join(', ')}`,
+      open: 'sudo is possible without a key',
+    });
+  return breaches;
 }

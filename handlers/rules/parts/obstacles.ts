@@ -15,24 +15,24 @@ export type Around = Pick<ReadContext, 'reader' | 'nodes' | 'defaults' | 'clock'
 export async function withObstacles(
   checked: readonly Checked[],
   jobs: readonly BackupJob[] | undefined,
-  around: Around,
+  context: Around,
 ): Promise<readonly Checked[]> {
   const lacksJob = checked.some(({ breaches }) => breaches.some(({ rule }) => rule === 'backup'));
-  const toBackup = lacksJob ? await obstacleToBackup(jobs ?? [], around) : undefined;
+  const backupObstacle = lacksJob ? await obstacleToBackup(jobs ?? [], context) : undefined;
   const obstacleTo = async ({ rule, fixable }: Breach, guest: GuestDetail) => {
     if (!fixable) return undefined;
-    if (rule === 'backup') return toBackup;
+    if (rule === 'backup') return backupObstacle;
     if (rule !== 'replication') return undefined;
-    const target = usualTarget(around.defaults, guest.node);
+    const target = usualTarget(context.defaults, guest.node);
     if (target === undefined) return `The config names only its own node ${guest.node} to replicate to`;
-    return obstacleToReplication(guest, target, around.reader);
+    return obstacleToReplication(guest, target, context.reader);
   };
-  return allInSlices(checked, async (each) => {
-    const breaches = each.breaches.map(async (breach) => {
-      const obstacle = await obstacleTo(breach, each.guest);
+  return allInSlices(checked, async (result) => {
+    const breaches = result.breaches.map(async (breach) => {
+      const obstacle = await obstacleTo(breach, result.guest);
       return obstacle === undefined ? breach : { ...breach, obstacle };
     });
-    return { ...each, breaches: await Promise.all(breaches) };
+    return { ...result, breaches: await Promise.all(breaches) };
   });
 }
 

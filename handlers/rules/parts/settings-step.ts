@@ -5,9 +5,9 @@ import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { type Sizes, sizesStep } from '../../../src/core/pve/size-operations.ts';
 import type { Breach } from './breaches.ts';
 
-/** Sets what the rules say. All values are absolute and take effect at once, so a repeat changes nothing. */
+/** The step sets what the rules say. All values are absolute and take effect at once, so a repeat changes nothing. */
 export function settingsStep(guest: GuestDetail, breaches: readonly Breach[], settings: Settings): PlannedStep {
-  const values = breaches.flatMap(({ set }) => (set ? [set] : []));
+  const values = breaches.flatMap(({ set }) => set ?? []);
   const after: Sizes = Object.fromEntries(values.map(({ key, value }) => [key, value]));
   const before: Sizes = Object.fromEntries(
     values.map(({ key }) => {

@@ -4,86 +4,114 @@ import { weight } from '../../../src/core/severity.ts';
 import type { SystemTrouble } from '../../../src/core/systems.ts';
 import { count, span } from '../../../src/core/text/format.ts';
 import { momentNear, said } from '../../../src/core/text/said.ts';
+import { toMs } from '../../../src/core/time-units.ts';
 import { type Standing, TONES } from './standing.ts';
 
-/** The answer to `system show`: the gravest trouble in full, some more by name, then how the rest is. */
+/** This is the card of `system show`: the gravest trouble in full, some more by name, then the state of the rest. */
 
-const MOST = { troubles: 6, guests: 8, unknown: 4, lines: 10, advice: 8, rows: 12, commands: 8 };
+const MAX = { troubles: 6, guests: 8, unknown: 4, lines: 10, advice: 8, rows: 12, commands: 8 };
 
-/** Guests that the asker may see; undefined: the cluster did not list them. */
+/** These are the vmids that the asker may see, or undefined where the cluster did not list its guests. */
 type Visible = ReadonlySet<number> | undefined;
 
-/** `found`: the reports of one system, the worst first. */
-export function cardOf(found: readonly Standing[], visible: Visible, context: ReadContext): Card {
-  const { clock, reader, root, zone } = context;
-  const worst = found[0]!;
-  const reports = found.map(({ report }) => report);
+/** `statuses` are the reports of one system, the worst first. */
+export function cardOf(statuses: readonly Standing[], visible: Visible, context: ReadContext): Card {
+  const [worst] = statuses;
+  if (!worst) throw new Error('The card of a system needs at least one report');
+  const reports = statuses.map(({ report }) => report);
   const troubles = reports.flatMap((report) => report.troubles).sort((a, b) => weight(b.severity) - weight(a.severity));
-  const named = troubles.slice(0, MOST.troubles);
-  const [first, ...others] = named;
-  const left = troubles.length - named.length;
-  const since = (one: SystemTrouble) => said`${one.title}, since ${momentNear(one.since * 1000, clock.now(), zone)}`;
+  const named = troubles.slice(0, MAX.troubles);
+  const [gravest, ...others] = named;
+
+  const lines: Text[] = [];
+  for (const { report, age, isOld } of statuses) {
+    if (isOld) lines.push(`Answers about ${report.title} are up to ${span(age)} OLD: it may be different now.`);
+  }
+  lines.push(...troubleLines(troubles, visible, context));
   const unknown = reports.flatMap((report) => report.unknown ?? []).map((why) => `UNKNOWN: ${why}`);
+  lines.push(...firstOf(unknown, MAX.unknown));
+  for (const { report, says } of statuses) {
+    if (report !== worst.report) lines.push(`${report.title}: ${says}`);
+    lines.push(...firstOf(report.lines ?? [], MAX.lines));
+  }
+
+  // A card has room for one table, so the others become lines.
+  const withTable = reports.find(({ table }) => table?.rows.length);
+  const background: string[] = [];
+  for (const report of reports) {
+    if (report.table && report !== withTable) background.push(...firstOf(asLines(report.table), MAX.lines));
+  }
   const advice = reports.flatMap((report) => report.advice ?? []);
-  const toImprove = some(
-    advice.map(({ says, next }) => `To improve: ${says.replace(/\.$/, '')}. To fix: ${next}`),
-    MOST.advice,
+  const adviceLines = advice.map(({ says, next }) => `To improve: ${says.replace(/\.$/, '')}. To fix: ${next}`);
+  background.push(...firstOf(adviceLines, MAX.advice));
+
+  const details = others.map((trouble) =>
+    [`${trouble.title}.`, ...meaningLines(trouble, visible), `Next: ${trouble.next}`].join(' '),
   );
-  const tabled = reports.find(({ table }) => table?.rows.length);
-  // A card has room for one table.
-  const untabled = reports.flatMap((one) => (one.table && one !== tabled ? some(asLines(one.table), MOST.lines) : []));
-  const besides = [...untabled, ...toImprove];
-  const commands = [first?.commands ?? [], ...reports.map((report) => report.commands ?? [])];
-  const keys = [...named, ...advice.slice(0, MOST.advice)].map(({ key }) => key);
+  if (gravest) details.push(...background);
+  else lines.push(...background);
+  const keys = [...named, ...advice.slice(0, MAX.advice)].map(({ key }) => key);
+  if (keys.length > 0) details.push(`Wanted so? Keys for systems.ignore in the config: ${keys.join(', ')}`);
+
+  const commands = [gravest?.commands ?? [], ...reports.map((report) => report.commands ?? [])];
+  const separator = worst.says.startsWith('OK') ? ' ' : ', ';
   return {
-    title: `${worst.report.title}${worst.says.startsWith('OK') ? '' : ','} ${worst.says}: cluster ${reader.name}`,
+    title: `${worst.report.title}${separator}${worst.says}: cluster ${context.reader.name}`,
     tone: TONES[worst.grade],
-    lines: [
-      ...found
-        .filter(({ isOld }) => isOld)
-        .map(({ report, age }) => `Answers about ${report.title} are up to ${span(age)} OLD: it may be different now.`),
-      ...(first ? [since(first), ...meaning(first, visible), `Next: ${first.next}`] : []),
-      ...others.map((one): Text => said`Also: ${since(one)}`),
-      ...(left > 0 ? [`And ${count(left, 'more problem')}: ${root}alert list`] : []),
-      ...some(unknown, MOST.unknown),
-      ...found.flatMap(({ report, says }) => [
-        ...(report === worst.report ? [] : [`${report.title}: ${says}`]),
-        ...some(report.lines ?? [], MOST.lines),
-      ]),
-      ...(first ? [] : besides),
-    ],
-    ...(tabled?.table ? { table: shortened(tabled.table) } : {}),
-    code: commands.filter((lines) => lines.length > 0).map((lines) => some(lines, MOST.commands, '# ').join('\n')),
-    details: [
-      ...others.map((one) => [`${one.title}.`, ...meaning(one, visible), `Next: ${one.next}`].join(' ')),
-      ...(first ? besides : []),
-      ...(keys.length > 0 ? [`Wanted so? Keys for systems.ignore in the config: ${keys.join(', ')}`] : []),
-    ],
-    footer: found.map(({ report, age }) => `${report.title} checked ${span(age)} ago`).join(' · '),
+    lines,
+    table: withTable?.table && shortenTable(withTable.table),
+    code: commands.filter((block) => block.length > 0).map((block) => firstOf(block, MAX.commands, '# ').join('\n')),
+    details,
+    footer: statuses.map(({ report, age }) => `${report.title} checked ${span(age)} ago`).join(' · '),
   };
 }
 
-function meaning({ means, guests }: SystemTrouble, visible: Visible): readonly string[] {
+function troubleLines(
+  troubles: readonly SystemTrouble[],
+  visible: Visible,
+  { clock, root, zone }: ReadContext,
+): Text[] {
+  const [gravest, ...others] = troubles.slice(0, MAX.troubles);
+  if (!gravest) return [];
+  const headline = ({ title, since }: SystemTrouble) =>
+    said`${title}, since ${momentNear(toMs(since), clock.now(), zone)}`;
+  const lines: Text[] = [headline(gravest), ...meaningLines(gravest, visible), `Next: ${gravest.next}`];
+  for (const trouble of others) lines.push(said`Also: ${headline(trouble)}`);
+  const unnamed = troubles.length - MAX.troubles;
+  if (unnamed > 0) lines.push(`And ${count(unnamed, 'more problem')}: ${root}alert list`);
+  return lines;
+}
+
+function meaningLines({ means, guests }: SystemTrouble, visible: Visible): readonly string[] {
   if (!guests?.all.length) return means;
   if (!visible) return [...means, `${guests.says}: not shown, the cluster does not list its guests now.`];
   const names = guests.all
     .filter(({ vmid }) => visible.has(vmid))
     .map(({ vmid, name = '' }) => `${vmid} ${name}`.trim());
-  return names.length > 0 ? [...means, `${guests.says}: ${some(names, MOST.guests).join(', ')}.`] : means;
+  if (names.length === 0) return means;
+  return [...means, `${guests.says}: ${firstOf(names, MAX.guests).join(', ')}.`];
 }
 
-const some = (all: readonly string[], most: number, mark = ''): readonly string[] =>
-  all.length > most ? [...all.slice(0, most), `${mark}… ${all.length - most} more`] : all;
+/** Cuts a list to its limit, and says in one more item how many are left out. */
+function firstOf(items: readonly string[], limit: number, prefix = ''): readonly string[] {
+  if (items.length <= limit) return items;
+  return [...items.slice(0, limit), `${prefix}… ${items.length - limit} more`];
+}
 
-const asLines = ({ columns, rows }: Table): readonly string[] =>
-  rows.map((row) =>
-    row
-      .flatMap((cell, at) => (cell ? [`${(at === 0 ? columns[at] : columns[at]?.toLowerCase()) ?? ''} ${cell}`] : []))
-      .join(', '),
-  );
+function asLines({ columns, rows }: Table): readonly string[] {
+  const labels = columns.map((column, index) => (index === 0 ? column : column.toLowerCase()));
+  return rows.map((row) => {
+    const cells: string[] = [];
+    for (const [index, cell] of row.entries()) {
+      if (cell) cells.push(`${labels[index] ?? ''} ${cell}`);
+    }
+    return cells.join(', ');
+  });
+}
 
-/** Without a number: monitoring may have cut it before. */
-function shortened({ columns, rows }: Table): Table {
-  const more = rows.length > MOST.rows ? [columns.map((_, at) => (at === 0 ? '… more' : ''))] : [];
-  return { columns, rows: [...rows.slice(0, MOST.rows), ...more] };
+/** The last row does not say how many are left out, since monitoring may have cut the table before. */
+function shortenTable({ columns, rows }: Table): Table {
+  const shownRows = rows.slice(0, MAX.rows);
+  if (rows.length > MAX.rows) shownRows.push(columns.map((_, index) => (index === 0 ? '… more' : '')));
+  return { columns, rows: shownRows };
 }

@@ -1,17 +1,17 @@
 import { SYSTEM_NAMES, type SystemName } from '../../../src/core/systems.ts';
 import { option, shown } from '../../parts/options.ts';
 
-interface Known {
+interface SystemDescription {
   readonly title: string;
-  /** What else people type for it. */
+  /** Other words that people type for it, with blanks between them. */
   readonly words: string;
-  /** What it takes to be found. */
+  /** The card shows this when monitoring has not found the system. */
   readonly foundBy: string;
 }
 
-const BY_SSH = 'The bot needs SSH access to the nodes for that: shell: in its config.';
+const NEEDS_SSH = 'The bot needs SSH access to the nodes for that: shell: in its config.';
 
-export const SYSTEMS: Readonly<Record<SystemName, Known>> = {
+export const SYSTEMS: Readonly<Record<SystemName, SystemDescription>> = {
   ceph: {
     title: 'Ceph',
     words: 'osd osds rbd cephfs',
@@ -20,22 +20,22 @@ export const SYSTEMS: Readonly<Record<SystemName, Known>> = {
   san: {
     title: 'SAN',
     words: 'iscsi multipath fc lun luns lvm thin',
-    foundBy: `It is found where a node has multipath, iSCSI sessions or LVM. ${BY_SSH}`,
+    foundBy: `It is found where a node has multipath, iSCSI sessions or LVM. ${NEEDS_SSH}`,
   },
   network: {
     title: 'Network',
     words: 'net bond bonds lacp ovs openvswitch switch mtu corosync',
-    foundBy: `Bonds and Corosync links are read on the nodes. ${BY_SSH}`,
+    foundBy: `Bonds and Corosync links are read on the nodes. ${NEEDS_SSH}`,
   },
   vpn: {
     title: 'VPN',
     words: 'wireguard wg openvpn tunnel tunnels',
-    foundBy: `It is found where a node itself runs WireGuard or OpenVPN, not a guest. ${BY_SSH}`,
+    foundBy: `It is found where a node itself runs WireGuard or OpenVPN, not a guest. ${NEEDS_SSH}`,
   },
   storage: {
     title: 'Storage',
     words: 'zfs zpool pool pools drive drives smart ssd nfs cifs smb share shares mounts',
-    foundBy: `ZFS pools and drives are found through Proxmox. NFS and CIFS mounts are read on the nodes. ${BY_SSH}`,
+    foundBy: `ZFS pools and drives are found through Proxmox. NFS and CIFS mounts are read on the nodes. ${NEEDS_SSH}`,
   },
   kubernetes: {
     title: 'Kubernetes',
@@ -45,7 +45,7 @@ export const SYSTEMS: Readonly<Record<SystemName, Known>> = {
   nodes: {
     title: 'Nodes',
     words: 'node host hosts clocks ntp updates kernel',
-    foundBy: `Services, clocks and kernels are read on the nodes. ${BY_SSH}`,
+    foundBy: `Services, clocks and kernels are read on the nodes. ${NEEDS_SSH}`,
   },
   backups: {
     title: 'Backups',
@@ -65,16 +65,16 @@ export const SYSTEMS: Readonly<Record<SystemName, Known>> = {
   services: {
     title: 'Services',
     words: 'service units systemd oom memory',
-    foundBy: `Services in containers, and processes killed for lack of memory, are read on the nodes. ${BY_SSH}`,
+    foundBy: `Services in containers, and processes killed for lack of memory, are read on the nodes. ${NEEDS_SSH}`,
   },
   copies: {
     title: 'Copies',
     words: 'copy syncoid sanoid',
-    foundBy: `Copies by syncoid or zfs send are found by the snapshots that two machines share. ${BY_SSH}`,
+    foundBy: `Copies by syncoid or zfs send are found by the snapshots that two machines share. ${NEEDS_SSH}`,
   },
 };
 
-const MEANT = new Map(
+const SYSTEM_BY_WORD = new Map(
   SYSTEM_NAMES.flatMap((name) => [name, ...SYSTEMS[name].words.split(' ')].map((word) => [word, name] as const)),
 );
 
@@ -83,7 +83,8 @@ export const system = option<SystemName>({
   example: 'system:ceph',
   choices: SYSTEM_NAMES,
   read(text) {
-    const value = MEANT.get(text.toLowerCase());
-    return value ? { value } : { problem: `system is one of ${SYSTEM_NAMES.join(', ')}, not ${shown(text)}` };
+    const value = SYSTEM_BY_WORD.get(text.toLowerCase());
+    if (value) return { value };
+    return { problem: `system is one of ${SYSTEM_NAMES.join(', ')}, not ${shown(text)}` };
   },
 });
