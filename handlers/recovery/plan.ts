@@ -20,6 +20,7 @@ export const recoveryPlan = defineCommand({
     const { keepOff } = await alerts.orders(reader.name);
     const card = await cardOf(await planFrom({ ...state, seenBy: asker.name, keepOff }));
     const broken = brokenNow(state);
-    return broken.length > 0 ? { ...card, tone: 'warning', lines: [...broken, ...(card.lines ?? [])] } : card;
+    if (broken.length === 0) return card;
+    return { ...card, tone: 'warning', lines: [...broken, ...(card.lines ?? [])] };
   },
 });

@@ -1,30 +1,26 @@
 import type { BackupPlace } from '../../../src/core/cluster.ts';
 import { inSlices } from '../../../src/core/slices.ts';
 import { dateAndTime } from '../../../src/core/text/format.ts';
+import { toMs } from '../../../src/core/time-units.ts';
 import { outsideOf } from '../../parts/outside.ts';
 import { type Block, code, strong, type Text } from './document.ts';
-import type { State } from './state.ts';
+import type { Member, State } from './state.ts';
 
-/** Where the backups are, what reads them, and the lines that bring a guest back from one. */
+/** This section says where the backups are, what it takes to read them, and which is the newest of each guest. */
 export async function backupPart(state: State): Promise<readonly Block[]> {
   const { places, placesUnread, members } = state;
+  const blocks: Block[] = [{ heading: 'Backups', level: 2, sheet: true }];
+  if (placesUnread) blocks.push({ text: [strong('Where they are could not be read:'), ' ', placesUnread] });
+  if (places.length > 0) blocks.push({ items: places.map(placeText) });
+  else blocks.push({ text: [strong('No storage for backups was found'), ' that the bot may see.'] });
   return [
-    { heading: 'Backups', level: 2, sheet: true },
-    ...(placesUnread ? [{ text: [strong('Where they are could not be read:'), ' ', placesUnread] }] : []),
-    ...(places.length > 0
-      ? [{ items: places.map(placeText) }]
-      : [{ text: [strong('No storage for backups was found'), ' that the bot may see.'] }]),
-    ...keys(places),
-    ...elsewhere(places),
+    ...blocks,
+    ...encryptionKeyBlocks(places),
+    ...noNodeLeftBlocks(places),
     { heading: 'Newest backups when this was written', level: 3 },
     {
       columns: ['Guest', 'Newest backup'],
-      rows: await inSlices(members, (some) =>
-        some.map(({ detail: { vmid, name }, backup }) => [
-          `${vmid} ${name}`,
-          backup ? `${dateAndTime(backup.at * 1000, state.zone)} in ${backup.storage}` : [strong('NONE found')],
-        ]),
-      ),
+      rows: await inSlices(members, (slice) => slice.map((member) => newestBackupRow(member, state.zone))),
     },
     ...members.flatMap(({ detail }) =>
       outsideOf(detail, 'recovery').map((line) => ({ text: [strong(`${detail.vmid} ${detail.name}`), ` ${line}`] })),
@@ -32,17 +28,23 @@ export async function backupPart(state: State): Promise<readonly Block[]> {
   ];
 }
 
-function placeText({ id, type, settings, shared }: BackupPlace): Text {
-  const { server, export: path, share, datastore, path: folder } = settings;
-  const rest = datastore === undefined ? (path ?? share ?? folder) : `datastore ${datastore}`;
-  const where = [server && `on ${server}`, rest].filter(Boolean).join(', ');
-  return [
-    strong(id),
-    `: ${type}${where ? ` ${where}` : ''}${shared ? '' : '. Each node has its own: it is lost with the node'}.`,
-  ];
+function newestBackupRow({ detail, backup }: Member, zone: string): readonly Text[] {
+  const name = `${detail.vmid} ${detail.name}`;
+  if (!backup) return [name, [strong('NONE found')]];
+  return [name, `${dateAndTime(toMs(backup.at), zone)} in ${backup.storage}`];
 }
 
-function keys(places: readonly BackupPlace[]): readonly Block[] {
+function placeText({ id, type, settings, shared }: BackupPlace): Text {
+  const { server, export: path, share, datastore, path: folder } = settings;
+  const location = datastore === undefined ? (path ?? share ?? folder) : `datastore ${datastore}`;
+  const where = [server && `on ${server}`, location].filter(Boolean).join(', ');
+  let text = type;
+  if (where) text += ` ${where}`;
+  if (!shared) text += '. Each node has its own: it is lost with the node';
+  return [strong(id), `: ${text}.`];
+}
+
+function encryptionKeyBlocks(places: readonly BackupPlace[]): readonly Block[] {
   return places
     .filter(({ encrypted }) => encrypted)
     .map(({ id }) => ({
@@ -55,8 +57,8 @@ function keys(places: readonly BackupPlace[]): readonly Block[] {
     }));
 }
 
-/** The same storage on a new Proxmox VE, for the day on which no node is left. */
-function elsewhere(places: readonly BackupPlace[]): readonly Block[] {
+/** These lines add the same storages to a new Proxmox VE, for the day on which no node is left. */
+function noNodeLeftBlocks(places: readonly BackupPlace[]): readonly Block[] {
   const remote = places.filter(({ settings }) => settings['server'] !== undefined);
   if (remote.length === 0) return [];
   return [
@@ -64,20 +66,19 @@ function elsewhere(places: readonly BackupPlace[]): readonly Block[] {
     {
       text: 'Install Proxmox VE on any machine and type this there. Then its page lists the backups and restores them.',
     },
-    {
-      lines: remote.map(({ id, type, settings, encrypted }) =>
-        [
-          `pvesm add ${type} ${id} --content backup`,
-          ...Object.entries(settings)
-            .filter(([key]) => key !== 'path')
-            .map(([key, value]) => `--${key} ${word(value)}`),
-          ...(type === 'pbs' || type === 'cifs' ? ['--password'] : []),
-          ...(encrypted ? [`--encryption-key ${id}.enc`] : []),
-        ].join(' '),
-      ),
-    },
+    { lines: remote.map(addStorageCommand) },
   ];
 }
 
-/** For a shell. */
-const word = (text: string): string => (/^[\w./:@+=,-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`);
+function addStorageCommand({ id, type, settings, encrypted }: BackupPlace): string {
+  const words = [`pvesm add ${type} ${id} --content backup`];
+  for (const [key, value] of Object.entries(settings)) {
+    if (key !== 'path') words.push(`--${key} ${quoteForShell(value)}`);
+  }
+  if (type === 'pbs' || type === 'cifs') words.push('--password');
+  if (encrypted) words.push(`--encryption-key ${id}.enc`);
+  return words.join(' ');
+}
+
+const quoteForShell = (text: string): string =>
+  /^[\w./:@+=,-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;

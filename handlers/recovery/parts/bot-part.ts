@@ -1,17 +1,17 @@
 import { carriesBot } from '../../parts/carries-bot.ts';
-import { type Block, code, strong, type Text } from './document.ts';
+import { type Block, code, strong } from './document.ts';
 import type { State } from './state.ts';
 
-/** How the bot itself comes back: this page must do without it. */
+/** This section says how the bot itself is brought back, since the page is read when the bot may be gone. */
 export function botPart({ bot, members }: State): readonly Block[] {
   const guest = members.find(({ detail }) => carriesBot(bot, detail.name, detail.networks));
   const store = bot.file ?? bot.database ?? '';
-  const where: Text = guest
-    ? [`It runs on ${bot.host}, which seems to be guest ${guest.detail.vmid} of this cluster: start that one first.`]
-    : [`It runs on ${bot.host}.`];
+  let where = `It runs on ${bot.host}.`;
+  if (guest)
+    where = `It runs on ${bot.host}, which seems to be guest ${guest.detail.vmid} of this cluster: start that one first.`;
   return [
     { heading: 'Bring the bot back', level: 2 },
-    { text: where },
+    { text: [where] },
     {
       steps: [
         [

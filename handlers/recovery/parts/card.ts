@@ -6,39 +6,37 @@ import { outsideOfAll } from '../../parts/outside.ts';
 import { toHtml, toMarkdown } from './document.ts';
 import { awayOf, type Plan, pageOf, titleOf } from './page.ts';
 
-const SHOWN = 10;
+const MAX_CHANGES = 10;
 
-/** In short, with the plan as files that can be saved and printed. */
+/** The card is a summary. The plan itself is attached as files that can be saved and printed. */
 export async function cardOf(plan: Plan, changes: readonly string[] = [], since = ''): Promise<Card> {
   const { state, nodes } = plan;
-  const total = (which: 'byHa' | 'byHand' | 'stuck') => nodes.reduce((all, outage) => all + outage[which].length, 0);
-  const [ha, hand, stuck] = [total('byHa'), total('byHand'), total('stuck')];
+  const total = (fate: 'byHa' | 'byHand' | 'stuck') => nodes.reduce((sum, outage) => sum + outage[fate].length, 0);
   const away = awayOf(state).join(', ');
   const page = await pageOf(plan, changes, since);
   const name = `recovery-plan-${state.cluster.replace(/[^\w-]/g, '-')}`;
+  const lines = (state.keepOff ?? []).map(orderLine);
+  if (away !== '') lines.push(`Away now: ${away}. While the bot works, start its guests with {root}ct recover.`);
+  for (const change of changes.slice(0, MAX_CHANGES)) lines.push(`Changed since ${since}: ${change}`);
+  if (changes.length > MAX_CHANGES) lines.push(more(changes.length - MAX_CHANGES, 'line'));
+  const guests = state.members.map(({ detail }) => detail);
   return {
     title: titleOf(plan),
-    tone: stuck > 0 ? 'warning' : 'plain',
+    tone: total('stuck') > 0 ? 'warning' : 'plain',
     lines: [
-      ...(state.keepOff ?? []).map(orderLine),
-      ...(away === '' ? [] : [`Away now: ${away}. While the bot works, start its guests with {root}ct recover.`]),
-      ...changes.slice(0, SHOWN).map((change) => `Changed since ${since}: ${change}`),
-      ...(changes.length > SHOWN ? [more(changes.length - SHOWN, 'line')] : []),
-      `If its node fails: HA starts ${count(ha, 'guest')}, you start ${hand} by hand, ${stuck} must wait for the node or a backup.`,
-      ...outsideOfAll(
-        state.members.map(({ detail }) => detail),
-        'recovery',
-      ),
+      ...lines,
+      `If its node fails: HA starts ${count(total('byHa'), 'guest')}, you start ${total('byHand')} by hand, ${total('stuck')} must wait for the node or a backup.`,
+      ...outsideOfAll(guests, 'recovery'),
       'Before you start a guest elsewhere, SEE that its own node is off: otherwise it runs twice and its data is damaged.',
       'Next: save or print the attached page. It says which lines to type when nothing else works.',
     ],
     table: {
       columns: ['If this fails', 'HA starts', 'By hand', 'Must wait'],
-      rows: nodes.map(({ down, byHa, byHand, stuck: left }) => [
+      rows: nodes.map(({ down, byHa, byHand, stuck }) => [
         down.join(', '),
         String(byHa.length),
         String(byHand.length),
-        String(left.length),
+        String(stuck.length),
       ]),
     },
     files: [

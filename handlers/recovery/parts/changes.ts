@@ -4,15 +4,18 @@ import { naturalOrder } from '../../../src/core/text/order.ts';
 import { label, type Plan } from './page.ts';
 import { builtOf } from './systems-part.ts';
 
-/** What a plan says of each guest, node, system and storage for backups, to tell what is new in the next one. */
-export type Entries = Readonly<Record<string, { readonly says: string /** Of its lines. */; readonly mark: string }>>;
+/**
+ * This is what a plan says of each guest, node, system and backup storage. It is stored, to find what is new in the next
+ * plan. `mark` is a hash of the entry's lines.
+ */
+export type Entries = Readonly<Record<string, { readonly says: string; readonly mark: string }>>;
 
-const markOf = (lines: readonly string[]): string =>
+const hashLines = (lines: readonly string[]): string =>
   createHash('sha256').update(lines.join('\n')).digest('base64url').slice(0, 12);
 
 const withoutTimes = (text: string): string => text.replace(/, made \w+ \d+ \w+ \d\d:\d\d/g, '');
 
-/** Times are left out: they differ with every look. */
+/** Times are left out, since they differ in every plan. */
 export async function entriesOf({ state, nodes }: Plan): Promise<Entries> {
   const fates = nodes.flatMap(({ byHa, byHand, stuck }) => [
     ...byHa.map(({ member, to }) => ({ member, says: `HA starts it on ${to.join(' or ')}`, lines: [] })),
@@ -20,10 +23,10 @@ export async function entriesOf({ state, nodes }: Plan): Promise<Entries> {
     ...stuck.map(({ member, why, lines = [] }) => ({ member, says: `must wait, since ${withoutTimes(why)}`, lines })),
   ]);
   return Object.fromEntries([
-    ...(await inSlices(fates, (some) =>
-      some.map(({ member, says, lines }) => [
+    ...(await inSlices(fates, (slice) =>
+      slice.map(({ member, says, lines }) => [
         label(member),
-        { says: `on ${member.detail.node}; if that fails, ${says}`, mark: markOf(lines) },
+        { says: `on ${member.detail.node}; if that fails, ${says}`, mark: hashLines(lines) },
       ]),
     )),
     ...state.membership.members.map(({ name, address = '' }) => [`Node ${name}`, { says: address, mark: '' }]),
@@ -33,7 +36,7 @@ export async function entriesOf({ state, nodes }: Plan): Promise<Entries> {
     ]),
     ...builtOf(state.systems).map(({ title, recovery }) => [
       title,
-      { says: 'it has a part on the page', mark: markOf(recovery) },
+      { says: 'it has a part on the page', mark: hashLines(recovery) },
     ]),
   ]);
 }
@@ -45,6 +48,7 @@ export function changesBetween(before: Entries, now: Entries): readonly string[]
     if (!current) return [`${name} is gone`];
     if (!old) return [`${name} is new: ${current.says}`];
     if (old.says !== current.says) return [`${name}: now ${current.says}`];
-    return old.mark === current.mark ? [] : [`${name}: its lines are different`];
+    if (old.mark !== current.mark) return [`${name}: its lines are different`];
+    return [];
   });
 }

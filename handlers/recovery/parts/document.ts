@@ -1,18 +1,19 @@
 import { givingWay, type Stepwise } from '../../../src/core/give-way.ts';
 import { visible } from '../../../src/core/text/untrusted.ts';
 
-/** A document as plain data, and how it is written as Markdown and as a page to print. No text is ever markup. */
+/** A document is plain data, which this file writes as Markdown and as a page to print. No text is ever markup. */
 
 export type Word = string | { readonly code: string } | { readonly strong: string };
 export type Text = string | readonly Word[];
 
 export type Block =
-  | { readonly heading: string; readonly level: 1 | 2 | 3 /** Begins a sheet of its own. */; readonly sheet?: boolean }
+  /** With `sheet` the heading begins a new sheet of paper. */
+  | { readonly heading: string; readonly level: 1 | 2 | 3; readonly sheet?: boolean }
   | { readonly text: Text }
   | { readonly steps: readonly Text[] }
   | { readonly items: readonly Text[] }
   | { readonly columns: readonly string[]; readonly rows: readonly (readonly Text[])[] }
-  /** To be typed as it is; `title` says for whom and what to expect. */
+  /** The lines are typed as they are. `title` says which guest they are for, and what to expect. */
   | { readonly lines: readonly string[]; readonly title?: Text };
 
 export const code = (text: string): Word => ({ code: text });
@@ -20,68 +21,73 @@ export const strong = (text: string): Word => ({ strong: text });
 
 const wordsOf = (text: Text): readonly Word[] => (typeof text === 'string' ? [text] : text);
 
-function* written(blocks: readonly Block[], write: (block: Block) => Stepwise<string>): Stepwise<string[]> {
+function* renderBlocks(blocks: readonly Block[], render: (block: Block) => Stepwise<string>): Stepwise<string[]> {
   const parts: string[] = [];
   for (const block of blocks) {
-    parts.push(yield* write(block));
+    parts.push(yield* render(block));
     yield;
   }
   return parts;
 }
 
-/** A table may have a row for each guest. */
-function* rowsOf(rows: readonly (readonly Text[])[], write: (cells: readonly Text[]) => string): Stepwise<string[]> {
+/** A table may have a row for each guest, so other work gets a turn between rows. */
+function* renderRows(
+  rows: readonly (readonly Text[])[],
+  render: (cells: readonly Text[]) => string,
+): Stepwise<string[]> {
   const lines: string[] = [];
   for (const cells of rows) {
-    lines.push(write(cells));
+    lines.push(render(cells));
     yield;
   }
   return lines;
 }
 
 export async function toMarkdown(blocks: readonly Block[]): Promise<string> {
-  const parts = await givingWay(written(blocks, markdownOf));
+  const parts = await givingWay(renderBlocks(blocks, markdownOf));
   return `${parts.join('\n\n')}\n`;
 }
 
 function* markdownOf(block: Block): Stepwise<string> {
-  if ('heading' in block) return `${'#'.repeat(block.level)} ${escaped(block.heading)}`;
+  if ('heading' in block) return `${'#'.repeat(block.level)} ${escapeMarkdown(block.heading)}`;
   if ('text' in block) return inMarkdown(block.text);
-  if ('steps' in block) return block.steps.map((step, n) => `${n + 1}. ${inMarkdown(step)}`).join('\n');
+  if ('steps' in block) return block.steps.map((step, index) => `${index + 1}. ${inMarkdown(step)}`).join('\n');
   if ('items' in block) return block.items.map((item) => `- ${inMarkdown(item)}`).join('\n');
   if ('rows' in block) {
     const row = (cells: readonly string[]) => `| ${cells.join(' | ')} |`;
     return [
-      row(block.columns.map(escaped)),
+      row(block.columns.map(escapeMarkdown)),
       row(block.columns.map(() => '---')),
-      ...(yield* rowsOf(block.rows, (cells) => row(cells.map(inMarkdown)))),
+      ...(yield* renderRows(block.rows, (cells) => row(cells.map(inMarkdown)))),
     ].join('\n');
   }
   const fence = `\`\`\`sh\n${block.lines.map(visible).join('\n')}\n\`\`\``;
-  return block.title === undefined ? fence : `${inMarkdown(block.title)}\n\n${fence}`;
+  if (block.title === undefined) return fence;
+  return `${inMarkdown(block.title)}\n\n${fence}`;
 }
 
-const escaped = (text: string): string => visible(text).replace(/[\\`*_[\]<>|]/g, '\\$&');
+const escapeMarkdown = (text: string): string => visible(text).replace(/[\\`*_[\]<>|]/g, '\\$&');
 
 const inMarkdown = (text: Text): string =>
   wordsOf(text)
     .map((word) => {
-      if (typeof word === 'string') return escaped(word);
-      if ('strong' in word) return `**${escaped(word.strong)}**`;
+      if (typeof word === 'string') return escapeMarkdown(word);
+      if ('strong' in word) return `**${escapeMarkdown(word.strong)}**`;
       // A backtick cannot be escaped within code, and none of our lines has one.
-      return word.code.includes('`') ? escaped(word.code) : `\`${visible(word.code)}\``;
+      if (word.code.includes('`')) return escapeMarkdown(word.code);
+      return `\`${visible(word.code)}\``;
     })
     .join('');
 
 export async function toHtml(title: string, blocks: readonly Block[]): Promise<string> {
-  const parts = await givingWay(written(blocks, htmlOf));
+  const parts = await givingWay(renderBlocks(blocks, htmlOf));
   return `<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
 <meta name="viewport" content="width=device-width">
-<title>${safe(title)}</title>
+<title>${escapeHtml(title)}</title>
 <style>${STYLE}</style>
 </head>
 <body>
@@ -94,7 +100,7 @@ ${parts.join('\n')}
 function* htmlOf(block: Block): Stepwise<string> {
   if ('heading' in block) {
     const sheet = block.sheet ? ' class="sheet"' : '';
-    return `<h${block.level}${sheet}>${safe(block.heading)}</h${block.level}>`;
+    return `<h${block.level}${sheet}>${escapeHtml(block.heading)}</h${block.level}>`;
   }
   if ('text' in block) return `<p>${inHtml(block.text)}</p>`;
   const list = (items: readonly Text[]) => items.map((item) => `<li>${inHtml(item)}</li>`).join('\n');
@@ -103,25 +109,33 @@ function* htmlOf(block: Block): Stepwise<string> {
   if ('rows' in block) {
     const row = (cells: readonly string[], tag: 'th' | 'td') =>
       `<tr>${cells.map((cell) => `<${tag}>${cell}</${tag}>`).join('')}</tr>`;
-    const rows = (yield* rowsOf(block.rows, (cells) => row(cells.map(inHtml), 'td'))).join('\n');
-    return `<table>\n<thead>${row(block.columns.map(safe), 'th')}</thead>\n<tbody>\n${rows}\n</tbody>\n</table>`;
+    const rows = (yield* renderRows(block.rows, (cells) => row(cells.map(inHtml), 'td'))).join('\n');
+    return `<table>\n<thead>${row(block.columns.map(escapeHtml), 'th')}</thead>\n<tbody>\n${rows}\n</tbody>\n</table>`;
   }
   const title = block.title === undefined ? '' : `<p>${inHtml(block.title)}</p>\n`;
-  return `<section>${title}<pre>${block.lines.map(safe).join('\n')}</pre></section>`;
+  return `<section>${title}<pre>${block.lines.map(escapeHtml).join('\n')}</pre></section>`;
 }
 
-const HTML: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' };
-const safe = (text: string): string => visible(text).replace(/[&<>"']/g, (sign) => HTML[sign]!);
+const HTML_ENTITIES: Readonly<Record<string, string>> = {
+  '&': '&amp;',
+  '<': '&lt;',
+  '>': '&gt;',
+  '"': '&quot;',
+  "'": '&#39;',
+};
+// The expression matches only keys of the table above.
+const escapeHtml = (text: string): string => visible(text).replace(/[&<>"']/g, (sign) => HTML_ENTITIES[sign]!);
 
 const inHtml = (text: Text): string =>
   wordsOf(text)
     .map((word) => {
-      if (typeof word === 'string') return safe(word);
-      return 'strong' in word ? `<strong>${safe(word.strong)}</strong>` : `<code>${safe(word.code)}</code>`;
+      if (typeof word === 'string') return escapeHtml(word);
+      if ('strong' in word) return `<strong>${escapeHtml(word.strong)}</strong>`;
+      return `<code>${escapeHtml(word.code)}</code>`;
     })
     .join('');
 
-/** Black on white, so that any printer will do; what is typed is never split over two sheets. */
+/** The page is black on white, so that any printer will do. Lines to type are never split over two sheets. */
 const STYLE = `
 @page { size: A4; margin: 14mm }
 body { font: 11pt/1.4 system-ui, sans-serif; color: #000; background: #fff; max-width: 182mm; margin: 0 auto; padding: 4mm }

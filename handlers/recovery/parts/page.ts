@@ -6,11 +6,11 @@ import { asTyped, moveInHa } from '../../parts/recovery/by-hand.ts';
 import { backupPart } from './backup-part.ts';
 import { botPart } from './bot-part.ts';
 import { type Block, code, strong, type Text, type Word } from './document.ts';
-import { foresee, type Outage } from './outage.ts';
+import { foresee, type Outage, type Stuck } from './outage.ts';
 import type { Member, State } from './state.ts';
 import { systemsPart } from './systems-part.ts';
 
-/** The recovery plan as people read it: first what to do first, then one part for each node and site. */
+/** This file writes the recovery plan as people read it: what to do first, then one section for each node and site. */
 
 export interface Plan {
   readonly state: State;
@@ -18,7 +18,7 @@ export interface Plan {
   readonly sites: readonly { readonly name: string; readonly outage: Outage }[];
 }
 
-/** Outages that are worked out before other commands get their turn. */
+/** So many outages are worked out before other commands get their turn. */
 const AT_ONCE = 10;
 
 export async function planFrom(state: State): Promise<Plan> {
@@ -26,7 +26,7 @@ export async function planFrom(state: State): Promise<Plan> {
   const names = state.membership.members.map(({ name }) => name).sort((a, b) => a.localeCompare(b, 'en'));
   return {
     state,
-    nodes: await inSlices(names, (some) => some.map((name) => outageOf([name])), AT_ONCE),
+    nodes: await inSlices(names, (slice) => slice.map((name) => outageOf([name])), AT_ONCE),
     // A site of one node is that node.
     sites: state.sites
       .filter(({ nodes }) => nodes.length > 1 && nodes.length < names.length)
@@ -41,19 +41,25 @@ export const titleOf = ({ state }: Plan): string => `Recovery plan: cluster ${st
 
 export async function pageOf(plan: Plan, changes: readonly string[], since: string): Promise<readonly Block[]> {
   const { state, nodes, sites } = plan;
-  const ofNode = (outage: Outage) => part(`If ${outage.down[0] ?? 'a node'} fails`, outage, state);
-  return [
+  const ofNode = (outage: Outage) => outageSection(`If ${outage.down[0] ?? 'a node'} fails`, outage, state);
+  const scope = state.seenBy ? `, with the guests that ${state.seenBy} may see` : '';
+  const head: Block[] = [
     { heading: titleOf(plan), level: 1 },
     {
-      text: `Made ${dateTimeWithZone(state.at, state.zone)} from the running cluster${state.seenBy ? `, with the guests that ${state.seenBy} may see` : ''}. Guests that were moved since are on another node now: use the newest plan.`,
+      text: `Made ${dateTimeWithZone(state.at, state.zone)} from the running cluster${scope}. Guests that were moved since are on another node now: use the newest plan.`,
     },
     ...(state.keepOff ?? []).map((order) => ({ text: [strong(orderLine(order))] })),
-    ...awayNow(state),
-    ...(changes.length > 0 ? [{ heading: `Changed since ${since}`, level: 2 } as const, { items: changes }] : []),
-    ...first(plan),
-    ...(await inSlices(nodes, (some) => some.flatMap(ofNode), AT_ONCE)),
-    ...sites.flatMap(({ name, outage }) => part(`If all of ${name} fails: ${outage.down.join(', ')}`, outage, state)),
-    ...whenBack(plan),
+    ...offlineNodesNote(state),
+  ];
+  if (changes.length > 0) head.push({ heading: `Changed since ${since}`, level: 2 }, { items: changes });
+  return [
+    ...head,
+    ...firstStepsSection(plan),
+    ...(await inSlices(nodes, (slice) => slice.flatMap(ofNode), AT_ONCE)),
+    ...sites.flatMap(({ name, outage }) =>
+      outageSection(`If all of ${name} fails: ${outage.down.join(', ')}`, outage, state),
+    ),
+    ...nodeIsBackSection(plan),
     ...(await backupPart(state)),
     ...botPart(state),
     ...systemsPart(state),
@@ -63,44 +69,48 @@ export async function pageOf(plan: Plan, changes: readonly string[], since: stri
 export const awayOf = ({ membership }: State): readonly string[] =>
   membership.members.filter(({ online }) => !online).map(({ name }) => name);
 
-/** The plan of before knows more of the guests of such a node. */
-function awayNow(state: State): readonly Block[] {
+/** An earlier plan knows more about the guests of a node that is offline. */
+function offlineNodesNote(state: State): readonly Block[] {
   const away = awayOf(state).join(', ');
   if (away === '') return [];
   const says = ` is away now. The disks of its guests could not be checked: if you have an older plan, use its part “If ${away} fails”.`;
   return [{ text: [strong(away), says] }];
 }
 
-function first({ state, nodes }: Plan): readonly Block[] {
+const WAIT_FOR_HA: Text = [strong('Wait 5 minutes.'), ' HA starts its guests on other nodes by itself.'];
+
+const FIRST_STEPS: readonly Text[] = [
+  [
+    strong('Log in as root to a node that answers'),
+    ' (table below) and type ',
+    code('pvecm nodes'),
+    '. It lists the nodes that are there. The one that is missing has failed.',
+  ],
+  [
+    strong('Make sure that the failed node is OFF.'),
+    ' Check its power switch, its remote management or your provider’s panel. No answer is not enough: if it still runs, the same guests run twice and their data is damaged.',
+  ],
+  [
+    strong('Check that there is quorum:'),
+    ' ',
+    code('pvecm status'),
+    ' must say “Quorate: Yes”. If it says No, nothing can be started. Only when you have SEEN that all missing nodes are off, type ',
+    code('pvecm expected 1'),
+    ' on one node. HA then starts its guests there within 2 minutes.',
+  ],
+  [strong('Find the part “If … fails”'), ' of that node, and type its lines from top to bottom.'],
+];
+
+function firstStepsSection({ state, nodes }: Plan): readonly Block[] {
   const { membership, off, disarmed } = state;
   const hasHa = nodes.some(({ byHa }) => byHa.length > 0);
   const address = new Map(membership.members.map(({ name, address: ip }) => [name, ip]));
+  const notes: Block[] = [];
+  if (disarmed) notes.push({ text: [strong('HA is switched OFF for the whole cluster.'), ' It starts nothing.'] });
+  if (off > 0) notes.push({ text: `Not in this plan: ${off} that are off and do not start with their node.` });
   return [
     { heading: 'Do this first', level: 2 },
-    {
-      steps: [
-        ...(hasHa ? [[strong('Wait 5 minutes.'), ' HA starts its guests on other nodes by itself.']] : []),
-        [
-          strong('Log in as root to a node that answers'),
-          ' (table below) and type ',
-          code('pvecm nodes'),
-          '. It lists the nodes that are there. The one that is missing has failed.',
-        ],
-        [
-          strong('Make sure that the failed node is OFF.'),
-          ' Check its power switch, its remote management or your provider’s panel. No answer is not enough: if it still runs, the same guests run twice and their data is damaged.',
-        ],
-        [
-          strong('Check that there is quorum:'),
-          ' ',
-          code('pvecm status'),
-          ' must say “Quorate: Yes”. If it says No, nothing can be started. Only when you have SEEN that all missing nodes are off, type ',
-          code('pvecm expected 1'),
-          ' on one node. HA then starts its guests there within 2 minutes.',
-        ],
-        [strong('Find the part “If … fails”'), ' of that node, and type its lines from top to bottom.'],
-      ],
-    },
+    { steps: hasHa ? [WAIT_FOR_HA, ...FIRST_STEPS] : FIRST_STEPS },
     {
       columns: ['Node', 'Log in', 'Started by HA', 'By hand', 'Must wait'],
       rows: nodes.map(({ down: [name = ''], byHa, byHand, stuck }) => [
@@ -111,8 +121,7 @@ function first({ state, nodes }: Plan): readonly Block[] {
         String(stuck.length),
       ]),
     },
-    ...(disarmed ? [{ text: [strong('HA is switched OFF for the whole cluster.'), ' It starts nothing.'] }] : []),
-    ...(off > 0 ? [{ text: `Not in this plan: ${off} that are off and do not start with their node.` }] : []),
+    ...notes,
     { heading: 'If a line does not work', level: 3 },
     {
       columns: ['It says', 'Do this'],
@@ -129,50 +138,45 @@ function first({ state, nodes }: Plan): readonly Block[] {
   ];
 }
 
-function part(heading: string, outage: Outage, state: State): readonly Block[] {
+function outageSection(heading: string, outage: Outage, state: State): readonly Block[] {
   const { byHa, byHand, stuck, quorate, votes, full } = outage;
   const { needed } = state.membership;
-  const empty = byHa.length + byHand.length + stuck.length === 0;
-  return [
-    { heading, level: 2, sheet: !empty },
-    ...(quorate
-      ? []
-      : [
-          {
-            text: [
-              strong('The other nodes lose quorum'),
-              ` (${votes} of ${needed} needed votes). Those with guests under HA restart after 60 seconds. Nothing starts before you have done the step about quorum.`,
-            ],
-          },
-        ]),
-    ...(empty ? [{ text: 'No guest runs there: nothing to start.' }] : []),
-    ...haPart(outage),
-    ...handPart(outage, state),
-    ...(full.length > 0
-      ? [
-          {
-            text: [
-              strong('Too little memory: '),
-              `${full.map(({ node, bytes }) => `${node} lacks ${size(bytes)}`).join(', ')} if all guests use what they may. Start the important ones first.`,
-            ],
-          },
-        ]
-      : []),
-    ...stuckPart(outage),
-  ];
+  const isEmpty = byHa.length + byHand.length + stuck.length === 0;
+  const blocks: Block[] = [{ heading, level: 2, sheet: !isEmpty }];
+  if (!quorate)
+    blocks.push({
+      text: [
+        strong('The other nodes lose quorum'),
+        ` (${votes} of ${needed} needed votes). Those with guests under HA restart after 60 seconds. Nothing starts before you have done the step about quorum.`,
+      ],
+    });
+  if (isEmpty) blocks.push({ text: 'No guest runs there: nothing to start.' });
+  blocks.push(...haBlocks(outage), ...byHandBlocks(outage, state));
+  if (full.length > 0) {
+    const lacking = full.map(({ node, bytes }) => `${node} lacks ${size(bytes)}`).join(', ');
+    blocks.push({
+      text: [
+        strong('Too little memory: '),
+        `${lacking} if all guests use what they may. Start the important ones first.`,
+      ],
+    });
+  }
+  return [...blocks, ...stuckBlocks(outage)];
 }
 
-function haPart({ byHa }: Outage): readonly Block[] {
+function haBlocks({ byHa }: Outage): readonly Block[] {
   if (byHa.length === 0) return [];
   return [
     { heading: 'HA starts these by itself', level: 3 },
     {
       items: byHa.map(({ member, to, doubts }): Text => {
+        // HA has at least one node for a guest that it starts.
         const copy = member.copies.get(to[0]!);
-        return [
-          strong(label(member)),
-          ` on ${nodesText(to)}${copy ? ` (${copy})` : ''}.${member.unread ? ' Whether its disks are there could not be checked.' : ''}${doubtsText(doubts)}`,
-        ];
+        let text = ` on ${nodesText(to)}`;
+        if (copy) text += ` (${copy})`;
+        text += '.';
+        if (member.unread) text += ' Whether its disks are there could not be checked.';
+        return [strong(label(member)), `${text}${doubtsText(doubts)}`];
       }),
     },
     ...byHa
@@ -191,52 +195,44 @@ const doubtsText = (doubts: readonly Risk[]): string => doubts.map(({ says }) =>
 const nodesText = (nodes: readonly string[]): string =>
   nodes.length > 5 ? `one of ${nodes.length} nodes` : nodes.join(' or ');
 
-function stuckPart({ stuck }: Outage): readonly Block[] {
+function stuckBlocks({ stuck }: Outage): readonly Block[] {
   if (stuck.length === 0) return [];
   const restored = stuck.filter(({ lines }) => lines);
-  return [
-    { heading: 'Must wait until the node is back', level: 3 },
-    {
-      items: stuck.map(({ member, why, astray, lines }): Text => {
-        const is = [strong(label(member)), `: ${why}.`];
-        if (astray)
-          return [...is, ' HA moves it all the same, and it fails there: see “When the failed node is back”.'];
-        return lines
-          ? is
-          : [...is, member.backup ? ` It has a backup in ${member.backup.storage}.` : ' NO backup was found.'];
-      }),
-    },
-    ...(restored.length > 0
-      ? [
-          {
-            text: [
-              strong('If the node will not come back soon,'),
-              ' start them from their backups. What was written since is missing. Each gets a new number, and its old disks are not touched.',
-            ],
-          },
-        ]
-      : []),
-    ...restored.map(
-      ({ member, to, lines = [] }): Block => ({
-        title: [strong(label(member)), `, typed on ${to ?? 'another node'}`],
-        lines: asTyped(lines),
-      }),
-    ),
-  ];
+  const blocks: Block[] = [{ heading: 'Must wait until the node is back', level: 3 }, { items: stuck.map(stuckText) }];
+  if (restored.length > 0)
+    blocks.push({
+      text: [
+        strong('If the node will not come back soon,'),
+        ' start them from their backups. What was written since is missing. Each gets a new number, and its old disks are not touched.',
+      ],
+    });
+  for (const { member, to, lines = [] } of restored)
+    blocks.push({ title: [strong(label(member)), `, typed on ${to ?? 'another node'}`], lines: asTyped(lines) });
+  return blocks;
 }
 
-/** For who wants to know before. */
-const AGE: readonly Word[] = [
+function stuckText({ member, why, astray, lines }: Stuck): Text {
+  const reason = [strong(label(member)), `: ${why}.`];
+  if (astray) return [...reason, ' HA moves it all the same, and it fails there: see “When the failed node is back”.'];
+  if (lines) return reason;
+  if (member.backup) return [...reason, ` It has a backup in ${member.backup.storage}.`];
+  return [...reason, ' NO backup was found.'];
+}
+
+/** This is for people who want to know what they lose before they start a replica. */
+const HOW_TO_SEE_AGE: readonly Word[] = [
   '. To see when the copies were made: ',
   code('zfs list -t snapshot -o creation,name | grep __replicate_'),
 ];
 
-function handPart({ byHand }: Outage, { membership }: State): readonly Block[] {
+function byHandBlocks({ byHand }: Outage, { membership }: State): readonly Block[] {
   return [...Map.groupBy(byHand, ({ to }) => to)].flatMap(([node, own]): readonly Block[] => {
     const ip = membership.members.find(({ name }) => name === node)?.address ?? node;
+    const login: Word[] = ['Log in: ', code(`ssh root@${ip}`)];
+    if (own.some(({ copy, isSent }) => copy && !isSent)) login.push(...HOW_TO_SEE_AGE);
     return [
       { heading: `Type on ${node}`, level: 3 },
-      { text: ['Log in: ', code(`ssh root@${ip}`), ...(own.some(({ copy, isSent }) => copy && !isSent) ? AGE : [])] },
+      { text: login },
       ...own.map(
         ({ member, lines, copy, doubts }): Block => ({
           title: [strong(label(member)), ` (${copy ?? 'shared disks, nothing is lost'})${doubtsText(doubts)}`],
@@ -247,23 +243,21 @@ function handPart({ byHand }: Outage, { membership }: State): readonly Block[] {
   });
 }
 
-function whenBack({ nodes }: Plan): readonly Block[] {
+function nodeIsBackSection({ nodes }: Plan): readonly Block[] {
   const job = nodes.flatMap(({ byHand }) => byHand).flatMap(({ member }) => member.jobs)[0];
-  const astray = nodes.flatMap(({ stuck }) => stuck).filter((one) => one.astray);
+  const astray = nodes.flatMap(({ stuck }) => stuck).filter((fate) => fate.astray);
   if (job === undefined && astray.length === 0) return [];
-  return [
-    { heading: 'When the failed node is back', level: 2, sheet: true },
-    ...(job === undefined ? [] : [{ steps: homeAgain(job) }]),
-    ...astray.map(
-      ({ member }): Block => ({
-        title: [strong(label(member)), `: HA has moved it away from its disks. When ${member.detail.node} is back:`],
-        lines: asTyped(moveInHa(member.detail, member.detail.node)),
-      }),
-    ),
-  ];
+  const blocks: Block[] = [{ heading: 'When the failed node is back', level: 2, sheet: true }];
+  if (job !== undefined) blocks.push({ steps: moveHomeSteps(job) });
+  for (const { member } of astray)
+    blocks.push({
+      title: [strong(label(member)), `: HA has moved it away from its disks. When ${member.detail.node} is back:`],
+      lines: asTyped(moveInHa(member.detail, member.detail.node)),
+    });
+  return blocks;
 }
 
-const homeAgain = (job: string): readonly Text[] => [
+const moveHomeSteps = (job: string): readonly Text[] => [
   'It does not start the guests that you moved. Leave them where they run.',
   'Its disks still have what was written after the last copy. Copy out what you need BEFORE the next step.',
   [

@@ -7,21 +7,22 @@ import { isRealTime, type ReplicationHealth, replicationHealth } from '../../../
 import { allInSlices, fewAtOnce } from '../../../src/core/slices.ts';
 import type { SystemReport } from '../../../src/core/systems.ts';
 import { dateAndTime } from '../../../src/core/text/format.ts';
+import { toMs, toSeconds } from '../../../src/core/time-units.ts';
+import { answerOf, attempt } from '../../parts/attempt.ts';
 import { newestGood } from '../../parts/backups.ts';
 import { type Holdings, readHoldings } from '../../parts/failover.ts';
 import { withFiles } from '../../parts/fit/files.ts';
-import { attempt } from '../../parts/guests.ts';
 import { haSid, serviceOf } from '../../parts/risks.ts';
 
-/** What the recovery plan is made from, all of it read from the running cluster. */
+/** The recovery plan is made from this state, all of which is read from the running cluster. */
 
 export type Sources = Pick<ReadContext, 'reader' | 'clock' | 'zone' | 'sites' | 'bot'>;
 
 export interface Member {
   readonly detail: GuestDetail;
-  /** Where HA may start it; undefined: HA does not start it. */
+  /** Where HA may start it. It is undefined where HA does not start it. */
   readonly home?: Pick<HaHome, 'nodes' | 'strict'>;
-  /** How current the copy on a node is: `copied every 5 min`. Missing: its disks are shared, or there is no copy. */
+  /** How current the copy on each node is: `copied every 5 min`. A node is missing where it has no copy, or the disks are shared. */
   readonly copies: ReadonlyMap<string, string>;
   /** Replication jobs that run, by id. */
   readonly jobs: readonly string[];
@@ -35,7 +36,7 @@ export interface State {
   /** Nodes that must stay off now, since they hold lost changes. */
   readonly keepOff?: readonly KeepOff[];
   readonly cluster: string;
-  /** Whose view of the guests it is; undefined: all that the bot sees. */
+  /** The person whose view of the guests this is. It is undefined for all guests that the bot sees. */
   readonly seenBy?: string;
   /** Epoch milliseconds. */
   readonly at: number;
@@ -46,7 +47,7 @@ export interface State {
   readonly bot: Sources['bot'];
   /** Guests that run, or start with their node. */
   readonly members: readonly Member[];
-  /** Guests that are off and stay so. */
+  /** So many guests are off and stay so. */
   readonly off: number;
   /** HA restarts nothing, whatever is under it. */
   readonly disarmed: boolean;
@@ -75,17 +76,18 @@ export async function readState(
     ),
     attempt(() => reader.backupPlaces()),
   ]);
-  const [copies, backups, read] = await Promise.all([
-    copyTexts({ reader, zone }, holdings, now() / 1000),
+  const [copies, backups, configured] = await Promise.all([
+    copyTexts({ reader, zone }, holdings, toSeconds(now())),
     newestBackups(reader, holdings),
     fewAtOnce(guests, async (guest) => {
       const detail = await attempt(() => reader.guestConfigured(guest));
-      return 'value' in detail ? { detail: detail.value } : { detail: { ...guest, ...UNREAD }, unread: detail.failed };
+      if ('failed' in detail) return { detail: { ...guest, ...UNREAD_SETTINGS }, unread: detail.failed };
+      return { detail: detail.value };
     }),
   ]);
   const jobsOf = Map.groupBy(holdings.jobs, ({ guest }) => guest);
   const homesOf = Map.groupBy(homes, ({ sid }) => sid);
-  const needed = read.filter(({ detail }) => detail.status !== 'stopped' || detail.onboot);
+  const toRecover = configured.filter(({ detail }) => detail.status !== 'stopped' || detail.onboot);
   return {
     cluster: reader.name,
     at: now(),
@@ -93,70 +95,75 @@ export async function readState(
     membership,
     holdings: await withFiles(
       holdings,
-      needed.map(({ detail }) => detail),
+      toRecover.map(({ detail }) => detail),
       reader,
     ),
     sites: sites.map(({ name, nodes }) => ({ name, nodes: nodes.filter((node) => isMember(membership, node)) })),
     bot,
     systems,
     sent,
-    members: needed.map(({ detail, unread }): Member => {
+    members: toRecover.map(({ detail, unread }): Member => {
       const { vmid } = detail;
       const service = serviceOf(detail, services);
       const home = homesOf.get(haSid(detail))?.[0] ?? { nodes: [], strict: false };
-      const backup = backups.get(vmid);
       return {
         detail,
-        ...(service?.requested === 'started' ? { home } : {}),
+        home: service?.requested === 'started' ? home : undefined,
         copies: copies.get(vmid) ?? new Map(),
         jobs: (jobsOf.get(vmid) ?? []).filter((job) => !job.disabled).map(({ id }) => id),
-        ...(backup ? { backup } : {}),
-        ...(unread === undefined ? {} : { unread }),
+        backup: backups.get(vmid),
+        unread,
       };
     }),
-    off: read.length - needed.length,
+    off: configured.length - toRecover.length,
     disarmed: manager.disarmed,
-    places: 'value' in places ? places.value : [],
-    ...('failed' in places ? { placesUnread: places.failed } : {}),
+    places: answerOf(places) ?? [],
+    placesUnread: 'failed' in places ? places.failed : undefined,
   };
 }
 
-const UNREAD = {
-  ...{ protection: false, onboot: true, unprivileged: true, description: '', digest: '' },
-  ...{ networks: [], volumes: [] },
+/** These stand in for the settings of a guest that could not be read. With `onboot` it is part of the plan. */
+const UNREAD_SETTINGS = {
+  protection: false,
+  onboot: true,
+  unprivileged: true,
+  description: '',
+  digest: '',
+  networks: [],
+  volumes: [],
 } as const;
 
 const isMember = ({ members }: Membership, node: string): boolean =>
   members.some(({ name }) => name.toLowerCase() === node.toLowerCase());
 
-/** By guest and node. A copy that is not kept current says of when it is. */
+/** The keys are the vmid and then the node. The text of a copy that is not kept current says when it was made. */
 async function copyTexts(
   { reader, zone }: Pick<Sources, 'reader' | 'zone'>,
   { jobs, nodes }: Holdings,
   now: number,
 ): Promise<ReadonlyMap<number, ReadonlyMap<string, string>>> {
-  const up = nodes.filter(({ online }) => online);
-  const answers = await allInSlices(up, ({ name }) => attempt(() => reader.replicationState(name)));
+  const onlineNodes = nodes.filter(({ online }) => online);
+  const answers = await allInSlices(onlineNodes, ({ name }) => attempt(() => reader.replicationState(name)));
   const states = new Map(
-    answers.flatMap((answer) => ('value' in answer ? answer.value : [])).map((state) => [state.id, state] as const),
+    answers.flatMap((answer) => answerOf(answer) ?? []).map((state) => [state.id, state] as const),
   );
   const texts = new Map<number, Map<string, string>>();
   for (const job of jobs) {
     const state = states.get(job.id);
-    const health = state ? replicationHealth({ ...job, ...state }, now) : undefined;
-    texts.set(
-      job.guest,
-      (texts.get(job.guest) ?? new Map()).set(job.target, copyText(job.schedule, health, state?.lastSync ?? 0, zone)),
-    );
+    const health = state && replicationHealth({ ...job, ...state }, now);
+    const byNode = texts.get(job.guest) ?? new Map<string, string>();
+    byNode.set(job.target, copyText(job.schedule, health, state?.lastSync ?? 0, zone));
+    texts.set(job.guest, byNode);
   }
   return texts;
 }
 
 function copyText(schedule: string, health: ReplicationHealth | undefined, lastSync: number, zone: string): string {
-  // Its node is away, and nobody else knows.
+  // Only the guest's own node knows the state of the job, and it did not answer.
   if (health === undefined) return `copied ${scheduleText(schedule)} if all went well`;
   if (health === 'ok' || health === 'running') return `copied ${scheduleText(schedule)}`;
-  return isRealTime(lastSync) ? `LATE: last copied ${dateAndTime(lastSync * 1000, zone)}` : 'not copied yet';
+  if (!isRealTime(lastSync)) return 'not copied yet';
+  return `LATE: last copied ${dateAndTime(toMs(lastSync), zone)}`;
 }
 
 /** Each storage is asked once, by a node that has it. */
@@ -165,14 +172,14 @@ async function newestBackups(
   { nodes, storages }: Holdings,
 ): Promise<ReadonlyMap<number, { readonly storage: string; readonly at: number }>> {
   const asked = new Map<string, { readonly node: string; readonly id: string }>();
-  // What lies on the node itself is gone with it.
+  // Only shared storages count: a backup on the node itself is lost with it.
   for (const { name } of nodes)
     for (const { id, shared, active, content } of storages.get(name) ?? [])
       if (active && shared && content.includes('backup') && !asked.has(id)) asked.set(id, { node: name, id });
   const lists = await Promise.all(
     [...asked.values()].map(({ node, id }) => attempt(() => reader.storedBackups(node, id))),
   );
-  const all = lists.flatMap((list) => ('value' in list ? list.value : []));
+  const all = lists.flatMap((list) => answerOf(list) ?? []);
   const newest = new Map<number, { readonly storage: string; readonly at: number }>();
   for (const [vmid, own] of Map.groupBy(all, (backup) => backup.vmid)) {
     const best = newestGood(own);

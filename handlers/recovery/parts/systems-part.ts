@@ -1,17 +1,19 @@
 import type { SystemReport } from '../../../src/core/systems.ts';
 import { dateAndTime } from '../../../src/core/text/format.ts';
 import { more } from '../../../src/core/text/untrusted.ts';
+import { toMs } from '../../../src/core/time-units.ts';
 import { type Block, strong, type Text } from './document.ts';
 import type { State } from './state.ts';
 
-const MOST = 5;
+const MAX_LINES = 5;
 
-/** What the guests stand on, in the order in which it must come back. */
+/** This section lists the systems under the guests, in the order in which they must come back. */
 export function systemsPart({ systems, zone }: State): readonly Block[] {
-  const parts = systems.flatMap((report): readonly Block[] => {
-    const items = [...(report.recovery ?? []), ...wrongWith(report, zone)];
-    return items.length > 0 ? [{ heading: report.title, level: 3 }, { items }] : [];
-  });
+  const parts: Block[] = [];
+  for (const report of systems) {
+    const items = [...(report.recovery ?? []), ...problemTexts(report, zone)];
+    if (items.length > 0) parts.push({ heading: report.title, level: 3 }, { items });
+  }
   if (parts.length === 0) return [];
   return [
     { heading: 'What the guests stand on', level: 2, sheet: true },
@@ -22,22 +24,23 @@ export function systemsPart({ systems, zone }: State): readonly Block[] {
   ];
 }
 
-const wrongWith = ({ troubles, unknown = [] }: SystemReport, zone: string): readonly Text[] => [
-  ...troubles
-    .slice(0, MOST)
-    .map(({ title, since, next }) => [
+function problemTexts({ troubles, unknown = [] }: SystemReport, zone: string): readonly Text[] {
+  const texts: Text[] = [];
+  for (const { title, since, next } of troubles.slice(0, MAX_LINES))
+    texts.push([
       strong('Not OK when this plan was made:'),
-      ` ${title}, since ${dateAndTime(since * 1000, zone)}. Next: ${next}`,
-    ]),
-  ...(troubles.length > MOST ? [more(troubles.length - MOST, 'line')] : []),
-  ...unknown.slice(0, MOST).map((why) => [strong('Unknown when this plan was made:'), ` ${why}`]),
-];
+      ` ${title}, since ${dateAndTime(toMs(since), zone)}. Next: ${next}`,
+    ]);
+  if (troubles.length > MAX_LINES) texts.push(more(troubles.length - MAX_LINES, 'line'));
+  for (const why of unknown.slice(0, MAX_LINES)) texts.push([strong('Unknown when this plan was made:'), ` ${why}`]);
+  return texts;
+}
 
-/** What is built so, and does not change with how it is today. */
+/** These notes say how the systems are built, so they do not change with today's state. */
 export const builtOf = (systems: readonly SystemReport[] = []) =>
-  systems.flatMap(({ title, recovery = [] }) => (recovery.length > 0 ? [{ title, recovery }] : []));
+  systems.map(({ title, recovery = [] }) => ({ title, recovery })).filter(({ recovery }) => recovery.length > 0);
 
-/** For an answer: on the message that stands for a week, it would soon be untrue. */
+/** Only an answer shows these lines: on the message that stands for a week, they would soon be untrue. */
 export const brokenNow = ({ systems }: State): readonly string[] =>
   systems
     .filter(({ troubles }) => troubles.some(({ severity }) => severity !== 'info' && severity !== 'notice'))
