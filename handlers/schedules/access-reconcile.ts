@@ -25,33 +25,33 @@ export const accessReconcile = defineSchedule({
   run: (context) => run(context),
 });
 
-/** Ids of what was reported and is still so. */
+/** `known` holds the ids of the findings that were reported and are still there. */
 const memorySchema = z.strictObject({ known: z.array(z.string()) });
 
 async function run(context: ScheduleContext): Promise<void> {
   const memory = memorySchema.safeParse(await context.recall()).data ?? { known: [] };
-  const { findings, skipped } = await lookEverywhere(context);
-  const cleared = await clearEnded(findings, context);
-  const standing = findings.filter((one) => !cleared.has(one.id));
-  // What could not be looked at this time is neither news again nor forgotten.
-  const kept = memory.known.filter((id) => skipped.has(id.split('/')[0]!));
+  const { findings, skipped } = await checkAllAccess(context);
+  const cleared = await revokeEnded(findings, context);
+  const remaining = findings.filter((found) => !cleared.has(found.id));
+  // What could not be checked this time is neither reported again nor forgotten. An id begins with its place.
+  const kept = memory.known.filter((id) => skipped.has(id.replace(/\/.*/s, '')));
   const known = new Set(memory.known);
-  const news = standing.filter(({ id }) => !known.has(id));
-  await context.remember({ known: [...new Set([...kept, ...standing.map(({ id }) => id)])] });
-  if (news.length > 0) await tell(news, standing.length - news.length, context);
+  const news = remaining.filter(({ id }) => !known.has(id));
+  await context.remember({ known: [...new Set([...kept, ...remaining.map(({ id }) => id)])] });
+  if (news.length > 0) await postFindings(news, remaining.length - news.length, context);
 }
 
-const OPEN: readonly RequestState[] = ['approved', 'running', 'undoing', 'in-doubt'];
+const RUNNING_STATES: readonly RequestState[] = ['approved', 'running', 'undoing', 'in-doubt'];
 
-interface Looked {
+interface CheckResult {
   readonly findings: readonly Finding[];
-  /** Containers (and jump accounts) about which nothing can be concluded now: a run is at them, or they do not run. */
+  /** Nothing can be concluded now about these containers and jump accounts: a run works on them, or they do not run. */
   readonly skipped: ReadonlySet<string>;
 }
 
-async function lookEverywhere(context: ScheduleContext): Promise<Looked> {
+async function checkAllAccess(context: ScheduleContext): Promise<CheckResult> {
   const { kept, reader } = context;
-  const before = await recorded(context);
+  const before = await readGrantsAndLocks(context);
   const grants = new Map(before.grants);
   const guests = await reader.guests();
   const findings: Finding[] = [];
@@ -60,33 +60,34 @@ async function lookEverywhere(context: ScheduleContext): Promise<Looked> {
     const own = grants.get(guest.vmid) ?? [];
     grants.delete(guest.vmid);
     if (before.isBusy(guest.vmid)) skipped.add(`${guest.vmid}`);
-    else findings.push(...(await ofGuest(guest, own, context, skipped)));
+    else findings.push(...(await checkGuest(guest, own, context, skipped)));
   }
   for (const [vmid, left] of grants) {
     // Without the right to see a guest, Proxmox answers as if there were none.
-    const free = guests.some((guest) => guest.vmid === vmid) || (await reader.vmidFree(vmid));
+    const isGone = guests.some((guest) => guest.vmid === vmid) || (await reader.vmidFree(vmid));
     for (const grant of left) {
-      const says = `${vmid} ${grant.guest}, granted to ${grant.person}, ${free ? 'is gone' : 'cannot be seen by the bot'}`;
-      findings.push(finding(free ? 'gone' : 'unseen', vmid, says, { grant }));
+      const subject = `${vmid} ${grant.guest}, granted to ${grant.person}`;
+      if (isGone) findings.push(finding('gone', vmid, `${subject}, is gone`, { grant }));
+      else findings.push(finding('unseen', vmid, `${subject}, cannot be seen by the bot`, { grant }));
     }
   }
-  // What is half ended is no loss.
+  // Access whose removal is half done does not count as missing.
   const ending = (await readRecords(kept, QUEUE, queuedSchema)).filter(({ kind }) => kind === 'revoke');
-  // Looking takes long: where a run began meanwhile, its new keys were compared with the old records.
-  const after = await recorded(context);
+  // The check takes long. Where a run began meanwhile, its new keys were compared with the old records.
+  const after = await readGrantsAndLocks(context);
   const changed = guests
     .map(({ vmid }) => vmid)
     .filter((vmid) => after.isBusy(vmid) || !isDeepStrictEqual(before.grants.get(vmid), after.grants.get(vmid)));
   for (const vmid of changed) skipped.add(`${vmid}`);
-  const told = findings
+  const reliable = findings
     .filter(({ place }) => !changed.some((vmid) => vmid === place))
-    .filter(({ kind, grant }) => kind !== 'lost' || !ending.some(({ grant: its }) => its.id === grant?.id));
-  return { findings: [...told, ...(await ofStrangers(context, skipped))], skipped };
+    .filter(({ kind, grant }) => kind !== 'lost' || !ending.some(({ grant: queued }) => queued.id === grant?.id));
+  return { findings: [...reliable, ...(await findStrayJumpKeys(context, skipped))], skipped };
 }
 
 /** The runs are read first: one that ends in between has recorded its grants by then. */
-async function recorded({ cluster, kept, requests }: ScheduleContext) {
-  const locks = new Set((await requests(OPEN)).flatMap(({ plan }) => plan.locks));
+async function readGrantsAndLocks({ cluster, kept, requests }: ScheduleContext) {
+  const locks = new Set((await requests(RUNNING_STATES)).flatMap(({ plan }) => plan.locks));
   const all = await readRecords(kept, GRANTS, grantSchema);
   return {
     isBusy: (vmid: number) => locks.has(`guest/${cluster}/${vmid}`),
@@ -97,10 +98,10 @@ async function recorded({ cluster, kept, requests }: ScheduleContext) {
   };
 }
 
-/** Keys on jump hosts that nobody was granted. What a run is writing just now is recorded a moment later. */
-async function ofStrangers(context: ScheduleContext, skipped: Set<string>): Promise<readonly Finding[]> {
+/** Finds keys on jump hosts that nobody was granted. A key that a run is writing just now is recorded a moment later. */
+async function findStrayJumpKeys(context: ScheduleContext, skipped: Set<string>): Promise<readonly Finding[]> {
   const { strays, unseen } = await strayKeys(context.cluster, context);
-  const open = new Set((await context.requests(OPEN)).map(({ id }) => id));
+  const open = new Set((await context.requests(RUNNING_STATES)).map(({ id }) => id));
   for (const { jump } of unseen) skipped.add(jump);
   return [
     ...strays
@@ -112,7 +113,7 @@ async function ofStrangers(context: ScheduleContext, skipped: Set<string>): Prom
   ];
 }
 
-async function ofGuest(
+async function checkGuest(
   guest: Guest,
   grants: readonly Grant[],
   context: ScheduleContext,
@@ -138,32 +139,37 @@ async function ofGuest(
       return changed;
     }
     const inside = insideOf(vmid, await nodes.users(node, vmid), own, clock.now());
-    return [...changed, ...inside, ...(await ofJumps(own, context))];
+    return [...changed, ...inside, ...(await checkJumpHosts(own, context))];
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     skipped.add(`${vmid}`);
-    // Containers nobody was granted are not in our care; a node may forbid them.
+    // A container without grants is not the bot's concern, and its node may forbid checking it.
     if (grants.length === 0) return [];
     return [finding('unseen', vmid, `${guestLabel(guest)}: ${error.failure.why}`)];
   }
 }
 
-const would = z.object({ would: z.array(z.unknown()) });
+const dryRunSchema = z.object({ would: z.array(z.unknown()) });
 
 /** Access via the jump host is as recorded when writing it once more would change nothing. */
-async function ofJumps(grants: readonly Grant[], { clock, nodes }: ScheduleContext): Promise<readonly Finding[]> {
+async function checkJumpHosts(
+  grants: readonly Grant[],
+  { clock, nodes }: ScheduleContext,
+): Promise<readonly Finding[]> {
   const findings: Finding[] = [];
   for (const grant of grants) {
     const { jump, vmid } = grant;
     if (!jump || !holds(grant, clock.now())) continue;
-    const stands = async (wanted: Grant): Promise<boolean> => {
+    const isInPlace = async (wanted: Grant): Promise<boolean> => {
       const args = { user: jump.account, marker: jumpMarker(grant), lines: jumpLines(accessOf(wanted, '')) };
-      return would.parse(await nodes.dryRun({ node: jump.node, verb: 'jump.keys.set', args })).would.length === 0;
+      return (
+        dryRunSchema.parse(await nodes.dryRun({ node: jump.node, verb: 'jump.keys.set', args })).would.length === 0
+      );
     };
-    if (await stands(grant)) continue;
+    if (await isInPlace(grant)) continue;
     const until = endOf(grant, await nodes.jumpKeys(jump.node, jump.account));
     // Access that was granted again while the jump host was down left the earlier end there.
-    if (until !== undefined && until < (grant.until ?? '') && (await stands({ ...grant, until }))) continue;
+    if (until !== undefined && until < (grant.until ?? '') && (await isInPlace({ ...grant, until }))) continue;
     findings.push(
       finding(
         'wrong',
@@ -176,13 +182,16 @@ async function ofJumps(grants: readonly Grant[], { clock, nodes }: ScheduleConte
   return findings;
 }
 
-/** The end that its first line on the jump host has, as a stamp. */
+/** Returns the end that the grant's first line on the jump host has, as a stamp. */
 function endOf(grant: Grant, keys: readonly JumpKey[]): string | undefined {
   return endIn(keys.find(({ marker }) => marker === jumpMarker(grant))?.options);
 }
 
-/** Access that has ended: sshd refuses its keys already; what is left is removed, except the account, in which somebody may work. */
-async function clearEnded(findings: readonly Finding[], { ask, clock }: ScheduleContext): Promise<ReadonlySet<string>> {
+/** sshd already refuses the keys of access that has ended. The rest is removed, except the account, in which somebody may work. */
+async function revokeEnded(
+  findings: readonly Finding[],
+  { ask, clock }: ScheduleContext,
+): Promise<ReadonlySet<string>> {
   const cleared = new Set<string>();
   for (const { id, grant, kind } of findings) {
     if (!grant || kind === 'unseen' || holds(grant, clock.now())) continue;
@@ -192,7 +201,7 @@ async function clearEnded(findings: readonly Finding[], { ask, clock }: Schedule
   return cleared;
 }
 
-const HEADS: Readonly<Record<FindingKind, string>> = {
+const HEADINGS: Readonly<Record<FindingKind, string>> = {
   wrong: 'DIFFERENT from what was granted',
   unknown: 'Marked as ours, but NOT granted',
   lost: 'Granted, but missing',
@@ -201,32 +210,38 @@ const HEADS: Readonly<Record<FindingKind, string>> = {
   foreign: 'Added by hand; the bot never changes these',
   unseen: 'Could not be checked',
 };
-const SHOWN = 6;
-const OFFERS = 3;
+const MAX_LINES = 6;
+const MAX_BUTTONS = 3;
 
-async function tell(news: readonly Finding[], known: number, context: ScheduleContext): Promise<void> {
+async function postFindings(news: readonly Finding[], known: number, context: ScheduleContext): Promise<void> {
   const { clock, cluster, root } = context;
-  const kinds = (Object.keys(HEADS) as FindingKind[]).filter((kind) => news.some((one) => one.kind === kind));
+  const kinds = (Object.keys(HEADINGS) as FindingKind[]).filter((kind) => news.some((found) => found.kind === kind));
   const alarming = news.some(({ kind }) => kind === 'wrong' || kind === 'unknown');
   const now = clock.now();
   const container = news.find(({ place }) => typeof place === 'number')?.place;
+  const lines: string[] = [];
+  for (const kind of kinds) {
+    const ofKind = news.filter((found) => found.kind === kind);
+    lines.push(`${HEADINGS[kind]}:`, ...ofKind.slice(0, MAX_LINES).map(({ says }) => says));
+    if (ofKind.length > MAX_LINES) lines.push(more(ofKind.length - MAX_LINES, 'line'));
+  }
+  const command = container === undefined ? 'ssh who' : `ssh who vmid:${container}`;
+  let footer = `${root}${command} shows all access to a container`;
+  if (known > 0) footer = `${count(known, 'older finding')} ${known === 1 ? 'is' : 'are'} still there; ${footer}`;
+  const headline = alarming ? 'SSH access NOT as granted' : 'SSH access check';
   await context.tell({
     key: `access-reconcile/${stamp(now)}`,
     card: {
-      title: `SSH access ${alarming ? 'NOT as granted' : 'check'}: ${count(news.length, 'new finding')} on cluster ${cluster}`,
+      title: `${headline}: ${count(news.length, 'new finding')} on cluster ${cluster}`,
       tone: alarming ? 'bad' : 'warning',
-      lines: kinds.flatMap((kind) => {
-        const of = news.filter((one) => one.kind === kind);
-        const lines = of.slice(0, SHOWN).map(({ says }) => says);
-        return [`${HEADS[kind]}:`, ...lines, ...(of.length > SHOWN ? [more(of.length - SHOWN, 'line')] : [])];
-      }),
-      footer: `${known > 0 ? `${count(known, 'older finding')} ${known === 1 ? 'is' : 'are'} still there; ` : ''}${root}ssh who ${container === undefined ? '' : `vmid:${container} `}shows all access to a container`,
+      lines,
+      footer,
     },
     offers: offersOf(news),
   });
 }
 
-/** What is gone, or not as granted, can be removed by those who may. */
+/** The buttons remove access that has ended, whose container is gone, or that is not as granted. */
 function offersOf(news: readonly Finding[]): readonly Offer[] {
   const revoke = new Map<string, Offer>();
   for (const { kind, grant } of news) {
@@ -238,5 +253,5 @@ function offersOf(news: readonly Finding[]): readonly Offer[] {
       options,
     });
   }
-  return [...revoke.values()].slice(0, OFFERS);
+  return [...revoke.values()].slice(0, MAX_BUTTONS);
 }

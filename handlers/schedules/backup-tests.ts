@@ -15,20 +15,20 @@ export const backupTests = defineSchedule({
   run: (context) => run(context),
 });
 
-const OPEN: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
+const OPEN_STATES: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
 /** Guests whose test is refused are passed over, and come again when all others had their turn. */
-const MOST_TRIED = 20;
+const MAX_TRIED = 20;
 
-/** When each guest had its turn, epoch milliseconds. */
+/** This stores when each guest last had its turn, in epoch milliseconds. */
 const turnsSchema = z.record(z.string(), z.number());
 
 async function run({ ask, clock, reader, recall, remember, requests }: ScheduleContext): Promise<void> {
-  const open = await requests(OPEN);
+  const open = await requests(OPEN_STATES);
   if (open.some(({ command }) => command === 'backup test')) return;
   const turns = turnsSchema.safeParse(await recall()).data ?? {};
   const guests = await reader.guests();
-  const last = ({ vmid }: Guest) => turns[vmid] ?? 0;
-  // Once for all: the plan for a guest without a backup would search every node.
+  const lastTurn = ({ vmid }: Guest) => turns[vmid] ?? 0;
+  // The backups are listed once for all guests: the plan for a guest without a backup would search every node.
   const { backups, blind, unread } = await lookAt({ reader });
   if (backups.length === 0 && (blind || unread.length > 0))
     fail(blind ? 'no-privilege' : 'unavailable', {
@@ -37,15 +37,15 @@ async function run({ ask, clock, reader, recall, remember, requests }: ScheduleC
       next: 'check what the bot can read: {root}backup list',
     });
   const backedUp = new Set(backups.filter(isGood).map(({ vmid }) => vmid));
-  const next = guests
+  const candidates = guests
     .filter(({ vmid }) => backedUp.has(vmid))
-    .toSorted((a, b) => last(a) - last(b) || a.vmid - b.vmid)
-    .slice(0, MOST_TRIED);
-  const now = new Map(guests.map((guest) => [String(guest.vmid), last(guest)]));
-  for (const { vmid } of next) {
-    now.set(String(vmid), clock.now());
+    .toSorted((a, b) => lastTurn(a) - lastTurn(b) || a.vmid - b.vmid)
+    .slice(0, MAX_TRIED);
+  const newTurns = new Map(guests.map((guest) => [String(guest.vmid), lastTurn(guest)]));
+  for (const { vmid } of candidates) {
+    newTurns.set(String(vmid), clock.now());
     const { request } = await ask('backup test', { vmid: String(vmid) });
     if (request) break;
   }
-  await remember(Object.fromEntries(now));
+  await remember(Object.fromEntries(newTurns));
 }

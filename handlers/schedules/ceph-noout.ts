@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { stampTime } from '../../src/core/plan.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
+import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import { cephLock, dangerOf, NOOUT, type Noout, nooutOf } from '../ceph/parts/flag.ts';
 import { stampText } from '../parts/time-limits.ts';
 
@@ -13,46 +14,45 @@ export const cephNooutEnd = defineSchedule({
   run: (context) => run(context),
 });
 
-/** The end that has passed, and when the bot last tried to unset it. */
-const overdue = z.strictObject({ until: z.string(), triedAt: z.number() });
+/** This stores the end that has passed, and when the bot last tried to unset the flag. */
+const memorySchema = z.strictObject({ until: z.string(), triedAt: z.number() });
 
-/** After a refusal or a failed run. */
-const AGAIN = 30 * 60_000;
+/** The bot waits this long after a refusal or a failed run. */
+const RETRY_AFTER_MS = toMs(30 * MINUTE);
 
 async function run(context: ScheduleContext): Promise<void> {
   const { clock, cluster, kept, reader } = context;
   const noout = await nooutOf(kept, cluster);
-  const known = overdue.safeParse(await context.recall()).data;
-  if (known && known.until !== noout?.until) {
-    await context.tell(settled(known.until, noout, context));
+  const memory = memorySchema.safeParse(await context.recall()).data;
+  if (memory && memory.until !== noout?.until) {
+    await context.tell(resolvedNotice(memory.until, noout, context));
     await context.remember(null);
   }
   if (!noout || stampTime(noout.until) > clock.now()) return;
-  const busy = await context.requests(['waiting', 'approved', 'running', 'undoing', 'in-doubt']);
-  if (busy.some(({ plan }) => plan.locks.includes(cephLock(cluster)))) return;
+  const openRequests = await context.requests(['waiting', 'approved', 'running', 'undoing', 'in-doubt']);
+  if (openRequests.some(({ plan }) => plan.locks.includes(cephLock(cluster)))) return;
   const { until } = noout;
-  const triedAt = known?.until === until ? known.triedAt : 0;
+  const triedAt = memory?.until === until ? memory.triedAt : 0;
   const danger = dangerOf(await reader.ceph());
   if (danger) {
     await context.remember({ until, triedAt });
     return context.tell(
-      question(noout, [danger.says, 'Next: bring the disks back, and Bascule unsets it. Or decide here.'], context),
-    );
-  }
-  if (clock.now() - triedAt < AGAIN) return;
-  await context.remember({ until, triedAt: clock.now() });
-  const { request, refused } = await context.ask('ceph unset', {});
-  if (!request)
-    await context.tell(
-      question(
+      decisionNotice(
         noout,
-        [`Bascule could not unset it: ${refused ?? 'no reason given'}`, 'It tries again in 30 min.'],
+        [danger.says, 'Next: bring the disks back, and Bascule unsets it. Or decide here.'],
         context,
       ),
     );
+  }
+  if (clock.now() - triedAt < RETRY_AFTER_MS) return;
+  await context.remember({ until, triedAt: clock.now() });
+  const { request, refused } = await context.ask('ceph unset', {});
+  if (request) return;
+  const lines = [`Bascule could not unset it: ${refused ?? 'no reason given'}`, 'It tries again in 30 min.'];
+  await context.tell(decisionNotice(noout, lines, context));
 }
 
-const question = (
+const decisionNotice = (
   { until, by, reason }: Noout,
   lines: readonly string[],
   { cluster, zone }: ScheduleContext,
@@ -70,11 +70,13 @@ const question = (
   ],
 });
 
-const settled = (until: string, now: Noout | undefined, { cluster, zone }: ScheduleContext): Notice => ({
-  key: `${NOOUT}/${until}`,
-  card: {
-    title: `Ceph noout ${now ? 'extended' : 'has ended'} on cluster ${cluster}`,
-    tone: 'good',
-    lines: [`It ${now ? 'is' : 'was'} set until ${stampText(now?.until ?? until, zone)}.`],
-  },
-});
+/** `extended` is the record that took the place of the overdue one, if there is one. */
+function resolvedNotice(until: string, extended: Noout | undefined, { cluster, zone }: ScheduleContext): Notice {
+  const key = `${NOOUT}/${until}`;
+  if (extended) {
+    const lines = [`It is set until ${stampText(extended.until, zone)}.`];
+    return { key, card: { title: `Ceph noout extended on cluster ${cluster}`, tone: 'good', lines } };
+  }
+  const lines = [`It was set until ${stampText(until, zone)}.`];
+  return { key, card: { title: `Ceph noout has ended on cluster ${cluster}`, tone: 'good', lines } };
+}

@@ -4,8 +4,9 @@ import { fail } from '../../src/core/failure.ts';
 import type { Plan } from '../../src/core/plan.ts';
 import { type KeptRecord, QUEUE } from '../../src/core/records-kept.ts';
 import type { RequestState } from '../../src/core/request.ts';
-import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
+import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
 import { sentence } from '../../src/core/text/format.ts';
+import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import type { GrantIntent } from '../ssh/parts/grant-intent.ts';
 import { holds } from '../ssh/parts/key-changes.ts';
 import { QUEUED_BY, type Queued, queuedSchema } from '../ssh/parts/queue.ts';
@@ -20,11 +21,12 @@ export const queuedGrants = defineSchedule({
   run: (context) => run(context),
 });
 
+/** This stores for each queued entry when the bot last tried it, and which run had approved it. */
 const triedSchema = z.record(z.string(), z.strictObject({ run: z.string(), at: z.number() }));
 
-/** After a refusal or a failed run. */
-const AGAIN = 30 * 60_000;
-const OPEN: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
+/** The bot waits this long after a refusal or a failed run. */
+const RETRY_AFTER_MS = toMs(30 * MINUTE);
+const OPEN_STATES: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
 
 async function run(context: ScheduleContext): Promise<void> {
   const { kept, clock, cluster, reader } = context;
@@ -32,19 +34,21 @@ async function run(context: ScheduleContext): Promise<void> {
     ({ key, value }) => key.startsWith(`${cluster}/`) && value !== null,
   );
   if (entries.length === 0) return;
-  const known = triedSchema.safeParse(await context.recall()).data ?? {};
+  const remembered = triedSchema.safeParse(await context.recall()).data ?? {};
   const tried = Object.fromEntries(
-    Object.entries(known).filter(([key, { run }]) => entries.some((entry) => entry.key === key && entry.run === run)),
+    Object.entries(remembered).filter(([key, { run }]) =>
+      entries.some((entry) => entry.key === key && entry.run === run),
+    ),
   );
   const guests = await reader.guests();
-  const busy = new Set((await context.requests(OPEN)).flatMap(({ plan }) => plan.locks));
+  const heldLocks = new Set((await context.requests(OPEN_STATES)).flatMap(({ plan }) => plan.locks));
   for (const entry of entries) {
     const queued = readQueued(entry);
     const guest = guests.find(({ vmid }) => vmid === queued.grant.vmid);
-    const state = await stateOf(queued, guest, context);
-    const before = tried[entry.key];
-    if (state === 'waiting' || busy.has(`guest/${cluster}/${queued.grant.vmid}`)) continue;
-    if (before && clock.now() - before.at < AGAIN) continue;
+    const state = await readinessOf(queued, guest, context);
+    const lastTry = tried[entry.key];
+    if (state === 'waiting' || heldLocks.has(`guest/${cluster}/${queued.grant.vmid}`)) continue;
+    if (lastTry && clock.now() - lastTry.at < RETRY_AFTER_MS) continue;
     tried[entry.key] = { run: entry.run, at: clock.now() };
     await context.remember(tried);
     await carryOut(entry, queued, state, context);
@@ -61,19 +65,27 @@ function readQueued({ key, value }: KeptRecord): Queued {
   });
 }
 
-/** Why it can be carried out or dropped now; way: only access via the jump host can end. waiting: neither. */
-type State = 'waiting' | 'way' | 'runs' | 'lapsed' | 'gone';
+/**
+ * This says why a queued entry can be carried out or dropped now. With `jump-only`, only the access via the jump host can
+ * be removed yet; with `waiting`, nothing can be done.
+ */
+type Readiness = 'waiting' | 'jump-only' | 'runs' | 'lapsed' | 'gone';
 
-async function stateOf({ kind, grant }: Queued, guest: Guest | undefined, context: ScheduleContext): Promise<State> {
+async function readinessOf(
+  { kind, grant }: Queued,
+  guest: Guest | undefined,
+  context: ScheduleContext,
+): Promise<Readiness> {
   if (kind !== 'revoke' && !holds(grant, context.clock.now())) return 'lapsed';
   if (kind === 'revoke' && grant.jump && !(await canEnd(grant.jump.node, context))) return 'waiting';
   if (guest?.type === 'qemu') return 'gone';
   // Without the right to see a guest, Proxmox answers as if there were none.
   if (!guest) return (await context.reader.vmidFree(grant.vmid)) ? 'gone' : 'waiting';
-  const stopped = kind === 'revoke' && grant.jump ? 'way' : 'waiting';
-  if (guest.status === 'unknown') return stopped;
+  const ifNotRunning = kind === 'revoke' && grant.jump ? 'jump-only' : 'waiting';
+  if (guest.status === 'unknown') return ifNotRunning;
   if ((await context.reader.guestDetail(guest)).mac !== grant.identity) return 'gone';
-  return guest.status === 'running' && context.nodes.has(guest.node) ? 'runs' : stopped;
+  if (guest.status === 'running' && context.nodes.has(guest.node)) return 'runs';
+  return ifNotRunning;
 }
 
 const WORK: Readonly<
@@ -84,14 +96,14 @@ const WORK: Readonly<
   keys: { command: 'ssh sync', what: 'removing old keys', done: 'Old keys removed' },
 };
 
-const DROPPED: Partial<Record<State, string>> = {
+const DROP_REASONS: Partial<Record<Readiness, string>> = {
   lapsed: 'its time ran out before the container started',
   gone: 'the container is gone',
 };
 
-/** Why access is removed now, where the container does not run. */
-const ENDED: Partial<Record<State, string>> = {
-  way: 'The jump host can be reached again. The keys in the container end once it runs.',
+/** These texts say why access is removed now although the container does not run. */
+const REVOKE_REASONS: Partial<Record<Readiness, string>> = {
+  'jump-only': 'The jump host can be reached again. The keys in the container end once it runs.',
   gone: 'The container is gone.',
 };
 
@@ -100,42 +112,41 @@ const mayBeMoot = (plan: Plan): plan is Plan<GrantIntent | SyncIntent> =>
   ['ssh grant', 'ssh sync'].includes(plan.command);
 const whyMoot = (plan: Plan): string | undefined => (mayBeMoot(plan) ? plan.intent.moot : undefined);
 
-async function carryOut(entry: KeptRecord, queued: Queued, state: Exclude<State, 'waiting'>, context: ScheduleContext) {
+async function carryOut(
+  entry: KeptRecord,
+  queued: Queued,
+  state: Exclude<Readiness, 'waiting'>,
+  context: ScheduleContext,
+) {
   const { kind, grant } = queued;
-  const { command } = WORK[kind];
-  const { what, done } = WORK[kind];
-  const ended = kind === 'revoke' ? ENDED[state] : undefined;
-  /** A failure of its own request is on that request's card. */
-  const tellBegun = () =>
-    context.tell({
-      key: `queued-grants/${entry.key}/${entry.run}`,
-      card: {
-        title: `${state === 'way' ? 'Jump host access removed' : done}: ${place}`,
-        tone: 'plain',
-        lines: [
-          ended ?? 'It was approved earlier, and the container runs now.',
-          `To check: ${context.root}ssh who vmid:${grant.vmid}`,
-        ],
-        details: [`Approved in run ${entry.run}`],
-      },
-    });
+  const { command, what, done } = WORK[kind];
   const { request, refused } = await context.ask(command, { person: grant.person, vmid: String(grant.vmid) });
-  // A policy may want an approval, which its own card asks for.
+  // A policy may want an approval, which the request's own card asks for.
   if (request?.state === 'waiting') return;
+
+  const revokeReason = kind === 'revoke' ? REVOKE_REASONS[state] : undefined;
   const moot = request && whyMoot(request.plan);
-  const dropped = ended === undefined ? (DROPPED[state] ?? moot) : undefined;
+  const dropReason = revokeReason === undefined ? (DROP_REASONS[state] ?? moot) : undefined;
   const place = `${grant.person}, CT ${grant.vmid} ${grant.guest}`;
-  if (request && dropped === undefined) return tellBegun();
-  await context.tell({
-    key: `queued-grants/${entry.key}/${entry.run}`,
-    card: {
-      title: `${request ? 'Dropped' : 'Still waiting'}: ${what}, ${place}`,
+  const approval = `Approved in run ${entry.run}`;
+  const post = (card: Notice['card']) => context.tell({ key: `queued-grants/${entry.key}/${entry.run}`, card });
+
+  if (request && dropReason === undefined) {
+    // If the request fails later, its own card says so.
+    const headline = state === 'jump-only' ? 'Jump host access removed' : done;
+    const why = revokeReason ?? 'It was approved earlier, and the container runs now.';
+    const lines = [why, `To check: ${context.root}ssh who vmid:${grant.vmid}`];
+    return post({ title: `${headline}: ${place}`, tone: 'plain', lines, details: [approval] });
+  }
+  let why = revokeReason ?? 'The container runs now.';
+  if (dropReason !== undefined) why = `${sentence(dropReason)}.`;
+  if (request)
+    return post({
+      title: `Dropped: ${what}, ${place}`,
       tone: 'warning',
-      lines: [
-        dropped === undefined ? (ended ?? 'The container runs now.') : `${sentence(dropped)}.`,
-        ...(request ? [] : [`Refused: ${refused ?? ''}`]),
-      ],
-      details: [...(request ? [`Request ${request.id}`] : []), `Approved in run ${entry.run}`],
-    },
-  });
+      lines: [why],
+      details: [`Request ${request.id}`, approval],
+    });
+  const lines = [why, `Refused: ${refused ?? ''}`];
+  return post({ title: `Still waiting: ${what}, ${place}`, tone: 'warning', lines, details: [approval] });
 }

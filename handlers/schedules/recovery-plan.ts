@@ -4,6 +4,7 @@ import { canonical, stamp } from '../../src/core/plan.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
 import { inSlices } from '../../src/core/slices.ts';
 import { date } from '../../src/core/text/format.ts';
+import { DAY, toMs, WEEK } from '../../src/core/time-units.ts';
 import { takesGuests } from '../parts/failover.ts';
 import { cardOf } from '../recovery/parts/card.ts';
 import { changesBetween, entriesOf } from '../recovery/parts/changes.ts';
@@ -19,10 +20,8 @@ export const recoveryPlans = defineSchedule({
   run: (context) => run(context),
 });
 
-const DAY = 86_400_000;
-const WEEK = 7 * DAY;
-/** Rather a plan of a cluster that lacks a node than one that is older than this. */
-const TOO_OLD = 2 * WEEK;
+/** A plan of a cluster that lacks a node is better than one that is older than this. */
+const TOO_OLD_MS = toMs(2 * WEEK);
 
 const entriesSchema = z.record(z.string(), z.strictObject({ says: z.string(), mark: z.string() }));
 const memorySchema = z.strictObject({
@@ -31,10 +30,11 @@ const memorySchema = z.strictObject({
   at: z.number(),
   /** What the plan said then: people may have printed it. */
   posted: entriesSchema,
-  /** What it says now. */
+  /** A hash of what the message says now. */
   shown: z.string(),
-  /** What can be read at once, and when all was read. */
+  /** A hash of what a few requests show of the cluster. */
   brief: z.string(),
+  /** When the configurations of all guests were last read. */
   readAt: z.number(),
 });
 
@@ -42,36 +42,33 @@ async function run(context: ScheduleContext): Promise<void> {
   const { clock, cluster, recall, reader, remember, tell, zone } = context;
   const memory = memorySchema.safeParse(await recall()).data;
   const now = clock.now();
-  const age = now - (memory?.at ?? 0);
-  // The plan of before is what people follow while a node is away.
-  if (memory && age < TOO_OLD && (await reader.nodes()).some((node) => !takesGuests(node))) return;
-  const brief = await briefly(context);
-  const isDue = age >= WEEK;
-  if (memory && !isDue && memory.brief === brief && now - memory.readAt < DAY) return;
+  const ageMs = now - (memory?.at ?? 0);
+  // While a node is away, people follow the plan from before, so it must stay.
+  if (memory && ageMs < TOO_OLD_MS && (await reader.nodes()).some((node) => !takesGuests(node))) return;
+  const brief = await hashOverview(context);
+  const isDue = ageMs >= toMs(WEEK);
+  if (memory && !isDue && memory.brief === brief && now - memory.readAt < toMs(DAY)) return;
   const state = await readState(context, context.systems);
-  // One that does not answer just now is no change.
-  if (memory && age < TOO_OLD && state.members.some(({ unread }) => unread)) return;
+  // A guest that cannot be read just now has not changed.
+  if (memory && ageMs < TOO_OLD_MS && state.members.some(({ unread }) => unread)) return;
   const plan = await planFrom(state);
   const entries = await entriesOf(plan);
-  const shown = await hash(
-    Object.keys(entries)
-      .sort()
-      .map((name) => [name, entries[name]]),
-  );
+  const names = Object.keys(entries).sort();
+  const shown = await hash(names.map((name) => [name, entries[name]]));
   const changes = memory ? changesBetween(memory.posted, entries) : [];
   const since = memory && date(memory.at, zone);
   if (!memory || isDue) {
     const key = `recovery-plan/${stamp(now)}`;
     await tell({ whole: true, key, card: await cardOf(plan, changes, since) });
     await remember({ key, at: now, posted: entries, shown, brief, readAt: now });
-    if (memory) await tell({ whole: true, key: memory.key, card: outdated(cluster, date(now, zone)) });
+    if (memory) await tell({ whole: true, key: memory.key, card: outdatedCard(cluster, date(now, zone)) });
     return;
   }
   if (memory.shown !== shown) await tell({ whole: true, key: memory.key, card: await cardOf(plan, changes, since) });
   await remember({ ...memory, shown, brief, readAt: now });
 }
 
-const outdated = (cluster: string, day: string) => ({
+const outdatedCard = (cluster: string, day: string) => ({
   title: `Recovery plan OUTDATED: cluster ${cluster}`,
   tone: 'plain' as const,
   lines: [`Use the newer one of ${day}, further down in this channel.`],
@@ -79,12 +76,12 @@ const outdated = (cluster: string, day: string) => ({
 });
 
 async function hash(rows: readonly unknown[]): Promise<string> {
-  const texts = await inSlices(rows, (some) => [canonical(some)]);
+  const texts = await inSlices(rows, (slice) => [canonical(slice)]);
   return createHash('sha256').update(texts.join('')).digest('base64url');
 }
 
-/** A few questions, however many guests there are; what only a guest's configuration tells is read once a day. */
-async function briefly({ reader, systems }: ScheduleContext): Promise<string> {
+/** It takes a few requests, however many guests there are. What only a guest's configuration shows is read once a day. */
+async function hashOverview({ reader, systems }: ScheduleContext): Promise<string> {
   const [guests, jobs, homes, services] = await Promise.all([
     reader.guests(),
     reader.replicationJobs(),

@@ -16,9 +16,9 @@ export const replicationMissingWeekly = defineSchedule({
   after: ['replication add', 'ha add', 'ha remove'],
   async run(context) {
     try {
-      await look(context);
+      await runRound(context);
     } catch (error) {
-      // Monitoring reports a cluster that does not answer; the next round looks again.
+      // Monitoring reports a cluster that does not answer, and the next round checks again.
       if (!(error instanceof Failed && error.failure.kind === 'unavailable')) throw error;
     }
   },
@@ -27,26 +27,25 @@ export const replicationMissingWeekly = defineSchedule({
 const memorySchema = z.strictObject({
   /** The week of the last list, `2026-52`. */
   week: z.string(),
-  /** Guests under HA that it has looked at. */
+  /** The vmids under HA that have been checked. */
   ha: z.array(z.number()),
-  /** Notices that stand open, by vmid: their key. */
+  /** The keys of the open notices, by vmid. */
   open: z.record(z.string(), z.string()),
-  /** The last list, and whom it offers to replicate. */
+  /** The last list, and the guests that it offers to replicate. */
   list: z.strictObject({ key: z.string(), vmids: z.array(z.number()) }).optional(),
 });
 type Memory = z.infer<typeof memorySchema>;
 
-/** Hour of Monday from which the list is posted. */
-const MORNING = 8;
-/** Buttons of one message. */
-const MOST_BUTTONS = 5;
-const MOST_LINES = 15;
+/** The list is posted from this hour of Monday on. */
+const MONDAY_HOUR = 8;
+const MAX_BUTTONS = 5;
+const MAX_LINES = 15;
 
-/** Every guest is read only for the list, else those of which there may be news: most rounds are two calls. */
-async function look(context: ScheduleContext): Promise<void> {
+/** All guests are read only for the list, and otherwise those that may have news: most rounds take two requests. */
+async function runRound(context: ScheduleContext): Promise<void> {
   const { clock, reader, zone } = context;
   const now = DateTime.fromMillis(clock.now(), { zone });
-  const week = now.minus({ hours: MORNING }).toFormat('kkkk-WW');
+  const week = now.minus({ hours: MONDAY_HOUR }).toFormat('kkkk-WW');
   const services = await reader.haServices();
   const ha = services.filter(({ requested }) => requested !== 'ignored').map(({ sid }) => Number(sid.split(':')[1]));
   const memory = memorySchema.safeParse(await context.recall()).data;
@@ -55,38 +54,45 @@ async function look(context: ScheduleContext): Promise<void> {
   const replicated = new Set((await reader.replicationJobs()).map(({ guest }) => guest));
   const isListOld = memory.list?.vmids.some((vmid) => replicated.has(vmid)) ?? false;
   const isDue = memory.week !== week;
-  const watched = new Set([...ha.filter((vmid) => !memory.ha.includes(vmid)), ...Object.keys(memory.open).map(Number)]);
-  const only = isListOld || isDue ? undefined : watched;
+  const mayHaveNews = new Set([
+    ...ha.filter((vmid) => !memory.ha.includes(vmid)),
+    ...Object.keys(memory.open).map(Number),
+  ]);
+  const only = isListOld || isDue ? undefined : mayHaveNews;
   if (only?.size === 0) return context.remember({ ...memory, ha });
-  // Where there is one node, nobody can have a copy elsewhere.
-  const found =
-    (await reader.nodes()).length < 2 ? [] : await missingCopies(context, seenCopies(context.systems), only);
-  const open = await underHa(found, memory, context);
+  let found: readonly NoCopy[] = [];
+  // With only one node, no guest can have a copy elsewhere.
+  if ((await reader.nodes()).length > 1) found = await missingCopies(context, seenCopies(context.systems), only);
+  const open = await postHaNotices(found, memory, context);
   const unread = found.filter(({ state }) => state === 'unknown').map(({ guest }) => guest.vmid);
   const seen = ha.filter((vmid) => memory.ha.includes(vmid) || !unread.includes(vmid));
-  const list = isDue
-    ? await post(`replication-missing/${week}`, found, context)
-    : memory.list && isListOld
-      ? await post(memory.list.key, found, context, true)
-      : memory.list;
-  await context.remember({ week, ha: seen, open, ...(list ? { list } : {}) });
+  let { list } = memory;
+  if (isDue) list = await postList(`replication-missing/${week}`, found, context);
+  else if (list && isListOld) list = await postList(list.key, found, context, true);
+  const updated: Memory = { week, ha: seen, open };
+  if (list) updated.list = list;
+  await context.remember(updated);
 }
 
-/** Posts who came under HA without a copy, and when that has ended. Returns what stands open. */
-async function underHa(found: readonly NoCopy[], memory: Memory, context: ScheduleContext): Promise<Memory['open']> {
+/** Posts each guest that came under HA without a copy, and when that has ended. It returns the notices that stay open. */
+async function postHaNotices(
+  found: readonly NoCopy[],
+  memory: Memory,
+  context: ScheduleContext,
+): Promise<Memory['open']> {
   const open = { ...memory.open };
-  const bare = found.filter(({ isHa }) => isHa);
+  const haWithoutCopy = found.filter(({ isHa }) => isHa);
   for (const [vmid, key] of Object.entries(open)) {
-    if (bare.some(({ guest }) => guest.vmid === Number(vmid))) continue;
+    if (haWithoutCopy.some(({ guest }) => guest.vmid === Number(vmid))) continue;
     const title = `Resolved: ${vmid} has a copy on another node, or HA no longer manages it`;
     await context.tell({ key, card: { title, tone: 'good' } });
     delete open[vmid];
   }
-  for (const one of bare) {
-    const { vmid } = one.guest;
-    if (one.state !== 'none' || memory.ha.includes(vmid)) continue;
+  for (const missing of haWithoutCopy) {
+    const { vmid } = missing.guest;
+    if (missing.state !== 'none' || memory.ha.includes(vmid)) continue;
     const key = `replication-missing/ha/${vmid}/${context.clock.now()}`;
-    await context.tell({ key, ...haNotice(one, context) });
+    await context.tell({ key, ...haNotice(missing, context) });
     open[vmid] = key;
   }
   return open;
@@ -94,28 +100,27 @@ async function underHa(found: readonly NoCopy[], memory: Memory, context: Schedu
 
 function haNotice({ guest, canAdd, isByChoice, says }: NoCopy, context: ScheduleContext): Omit<Notice, 'key'> {
   const { root } = context;
-  const remedy = isByChoice
-    ? 'move its disks to ZFS or a shared storage'
-    : 'remove what keeps it from being replicated';
-  const next = canAdd
-    ? 'replicate it to another node.'
-    : `${remedy}, or take it out of HA: ${root}ha remove vmid:${guest.vmid}`;
+  const lines = [
+    `If ${guest.node} fails, HA moves it to another node, where it cannot start: its disks are not there.`,
+  ];
+  const titleSaysIt = canAdd && says.startsWith('NO ');
+  if (!titleSaysIt) lines.push(says);
+  const leaveHa = `take it out of HA: ${root}ha remove vmid:${guest.vmid}`;
+  if (canAdd) lines.push('Next: replicate it to another node.');
+  else if (isByChoice) lines.push(`Next: move its disks to ZFS or a shared storage, or ${leaveHa}`);
+  else lines.push(`Next: remove what keeps it from being replicated, or ${leaveHa}`);
   return {
     card: {
       title: `HA without a replica: ${guestLabel(guest)} can start only on ${guest.node}`,
       tone: 'warning',
-      lines: [
-        `If ${guest.node} fails, HA moves it to another node, where it cannot start: its disks are not there.`,
-        ...(canAdd && says.startsWith('NO ') ? [] : [says]),
-        `Next: ${next}`,
-      ],
+      lines,
     },
     offers: canAdd ? [offerFor(guest, context)] : [],
   };
 }
 
-/** Those whose storage cannot be replicated are a choice that somebody made, unless HA counts on them. */
-async function post(
+/** A guest whose storage cannot be replicated is somebody's choice. It is listed only if HA counts on it. */
+async function postList(
   key: string,
   found: readonly NoCopy[],
   context: ScheduleContext,
@@ -129,7 +134,10 @@ async function post(
     if (isPosted) await context.tell({ whole: true, key, card: { title, tone: 'good' } });
     return undefined;
   }
-  const lines = listed.map(({ guest, isHa, says }) => `${guestLabel(guest)}${isHa ? ' (HA)' : ''}: ${says}`);
+  const lines = listed
+    .slice(0, MAX_LINES)
+    .map(({ guest, isHa, says }) => `${guestLabel(guest)}${isHa ? ' (HA)' : ''}: ${says}`);
+  if (listed.length > MAX_LINES) lines.push(`and ${listed.length - MAX_LINES} more`);
   await context.tell({
     whole: true,
     key,
@@ -139,17 +147,16 @@ async function post(
       lines: [
         'If its node fails, such a guest is down until the node is back, or loses data.',
         ...unsureLines(listed, seenCopies(context.systems)),
-        ...lines.slice(0, MOST_LINES),
-        ...(lines.length > MOST_LINES ? [`and ${lines.length - MOST_LINES} more`] : []),
+        ...lines,
       ],
       footer: `All: ${root}replication missing`,
     },
-    offers: addable.slice(0, MOST_BUTTONS).map((guest) => offerFor(guest, context)),
+    offers: addable.slice(0, MAX_BUTTONS).map((guest) => offerFor(guest, context)),
   });
   return { key, vmids: addable.map(({ vmid }) => vmid) };
 }
 
-/** The target of the config; without one the button asks for it. */
+/** The target is that of the config. Without one the button asks for it. */
 const offerFor = ({ node, vmid }: NoCopy['guest'], { defaults }: ScheduleContext): Offer => ({
   label: `Replicate ${vmid}`,
   style: 'primary',

@@ -5,6 +5,7 @@ import { seenCopies } from '../../src/core/copies.ts';
 import { giveWay } from '../../src/core/give-way.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
 import { count } from '../../src/core/text/format.ts';
+import { HOUR, toMs } from '../../src/core/time-units.ts';
 import { openText } from '../rules/parts/cards.ts';
 import { lookAtGuests, lookForFixes } from '../rules/parts/look.ts';
 import { lookAtNodes } from '../rules/parts/nodes.ts';
@@ -18,21 +19,22 @@ export const rulesNew = defineSchedule({
   run: (context) => run(context),
 });
 
-/** A new guest is still being set up. */
-const GRACE = 3_600_000;
-const BUTTONS = 3;
-/** Each guest costs its node a question: beyond so many they take turns, and all have had theirs after so many rounds. */
-const AT_ONCE = 500;
-const MOST_TURNS = 6;
+/** A new guest is still being set up, so it is not reported for this long. */
+const GRACE_MS = toMs(HOUR);
+const MAX_BUTTONS = 3;
+/** Each guest costs its node a request. Beyond so many they take turns, and all have had theirs after so many rounds. */
+const GUESTS_PER_ROUND = 500;
+const MAX_ROUNDS = 6;
 
 /** A breach is `103 swap` or `ovh1 sudo`. */
 const memorySchema = z.strictObject({
   /** By guest or node: when it was first seen, epoch milliseconds. */
   since: z.record(z.string(), z.number()),
+  /** The breaches that are no news any more. */
   known: z.array(z.string()),
-  /** Messages that stand open. */
+  /** The messages that are still open. */
   told: z.array(z.strictObject({ key: z.string(), breaches: z.array(z.string()) })),
-  /** Where guests take turns: the last one that had its own. */
+  /** Where guests take turns, this is the vmid that had the last one. */
   last: z.number().optional(),
 });
 type Memory = z.infer<typeof memorySchema>;
@@ -49,61 +51,73 @@ async function run(context: ScheduleContext): Promise<void> {
   const { clock, recall, remember, tell } = context;
   const now = clock.now();
   const memory = memorySchema.safeParse(await recall()).data;
-  const { due, last } = turnOf(await context.reader.guests(), memory, now);
-  const { subjects, isSure } = await look(context, due);
+  const { due, last } = guestsOfThisRound(await context.reader.guests(), memory, now);
+  const { subjects, isConclusive } = await checkSubjects(context, due);
   await giveWay();
-  const { since, known = [], told = [] }: Partial<Memory> = memory ?? {};
+  const { since, known = [], told: openMessages = [] }: Partial<Memory> = memory ?? {};
   const before = new Set(known);
-  const current = new Set(subjects.flatMap(idsOf));
-  const stands = (breach: string) => current.has(breach) || !isSure(subjectOf(breach), breach.endsWith(' replication'));
-  // What a node was like before it could be asked is in the weekly list, and so is all at the first look.
+  const current = new Set(subjects.flatMap(breachIds));
+  const isStillOpen = (breach: string) =>
+    current.has(breach) || !isConclusive(subjectOf(breach), breach.endsWith(' replication'));
+  // The weekly list has what existed in the first round, and what a node was like before it could be asked.
   const isOld = ({ id, isNode }: Subject) => since === undefined || (isNode && since[id] === undefined);
-  const seen = Object.fromEntries([
-    ...Object.entries(since ?? {}).filter(([id]) => !isSure(id)),
-    ...subjects.map((one) => [one.id, since?.[one.id] ?? (isOld(one) ? 0 : now)] as const),
+  const firstSeen = Object.fromEntries([
+    ...Object.entries(since ?? {}).filter(([id]) => !isConclusive(id)),
+    ...subjects.map((subject) => [subject.id, since?.[subject.id] ?? (isOld(subject) ? 0 : now)] as const),
   ]);
-  const fresh = subjects
-    .filter((one) => !isOld(one) && now - seen[one.id]! >= GRACE)
-    .map((one) => ({ ...one, breaches: one.breaches.filter(({ rule }) => !before.has(`${one.id} ${rule}`)) }))
+  const newBreaches = subjects
+    // Every subject has got its entry just above.
+    .filter((subject) => !isOld(subject) && now - firstSeen[subject.id]! >= GRACE_MS)
+    .map((subject) => ({
+      ...subject,
+      breaches: subject.breaches.filter(({ rule }) => !before.has(`${subject.id} ${rule}`)),
+    }))
     .filter(({ breaches }) => breaches.length > 0);
-  const messages = [...told];
-  if (fresh.length > 0) {
+  const messages = [...openMessages];
+  if (newBreaches.length > 0) {
     const key = `rules-new/${now}`;
-    await tell({ whole: true, key, ...notice(await withoutRefused(fresh, context), context) });
-    messages.push({ key, breaches: fresh.flatMap(idsOf) });
+    await tell({ whole: true, key, ...breachNotice(await withoutRefused(newBreaches, context), context) });
+    messages.push({ key, breaches: newBreaches.flatMap(breachIds) });
   }
-  const over = messages.filter(({ breaches }) => !breaches.some(stands));
-  for (const one of over) await tell({ whole: true, key: one.key, card: settled(one, context) });
-  await remember({
-    since: seen,
-    known: [...new Set([...known.filter(stands), ...fresh.flatMap(idsOf), ...subjects.filter(isOld).flatMap(idsOf)])],
-    told: messages.filter((one) => !over.includes(one)),
-    ...(last === undefined ? {} : { last }),
-  });
+  const resolved = messages.filter(({ breaches }) => !breaches.some(isStillOpen));
+  for (const message of resolved) await tell({ whole: true, key: message.key, card: resolvedCard(message, context) });
+  const updated: Memory = {
+    since: firstSeen,
+    known: [
+      ...new Set([
+        ...known.filter(isStillOpen),
+        ...newBreaches.flatMap(breachIds),
+        ...subjects.filter(isOld).flatMap(breachIds),
+      ]),
+    ],
+    told: messages.filter((message) => !resolved.includes(message)),
+  };
+  if (last !== undefined) updated.last = last;
+  await remember(updated);
 }
 
-/** New guests and those in an open message are looked at in each round. */
-function turnOf(all: readonly Guest[], memory: Memory | undefined, now: number) {
-  if (!memory || all.length <= AT_ONCE) return { due: all, last: undefined };
-  const { since, told, last = 0 } = memory;
+/** New guests and those in an open message are checked in each round. */
+function guestsOfThisRound(all: readonly Guest[], memory: Memory | undefined, now: number) {
+  if (!memory || all.length <= GUESTS_PER_ROUND) return { due: all, last: undefined };
+  const { since, told: openMessages, last = 0 } = memory;
   const numbers = all.map(({ vmid }) => vmid).sort((a, b) => a - b);
   const queue = [...numbers.filter((vmid) => vmid > last), ...numbers.filter((vmid) => vmid <= last)];
-  const turn = queue.slice(0, Math.max(AT_ONCE, Math.ceil(all.length / MOST_TURNS)));
-  const wanted = new Set([...turn.map(String), ...told.flatMap(({ breaches }) => breaches.map(subjectOf))]);
-  const isNew = (vmid: number) => now - (since[vmid] ?? now) < 2 * GRACE;
+  const turn = queue.slice(0, Math.max(GUESTS_PER_ROUND, Math.ceil(all.length / MAX_ROUNDS)));
+  const wanted = new Set([...turn.map(String), ...openMessages.flatMap(({ breaches }) => breaches.map(subjectOf))]);
+  const isNew = (vmid: number) => now - (since[vmid] ?? now) < 2 * GRACE_MS;
   return { due: all.filter(({ vmid }) => wanted.has(String(vmid)) || isNew(vmid)), last: turn.at(-1) };
 }
 
-const idsOf = ({ id, breaches }: Subject): readonly string[] => breaches.map(({ rule }) => `${id} ${rule}`);
-const subjectOf = (breach: string): string => breach.split(' ')[0]!;
+const breachIds = ({ id, breaches }: Subject): readonly string[] => breaches.map(({ rule }) => `${id} ${rule}`);
+const subjectOf = (breach: string): string => breach.replace(/ .*/s, '');
 
-/** `isSure`: it was looked at, or is deleted. No answer is no sign that it follows a rule again. */
-async function look(
+/** `isConclusive` says that a subject was checked, or is deleted. No answer is no sign that it follows a rule again. */
+async function checkSubjects(
   context: ScheduleContext,
   due: readonly Guest[],
 ): Promise<{
   readonly subjects: readonly Subject[];
-  readonly isSure: (id: string, replication?: boolean) => boolean;
+  readonly isConclusive: (id: string, replication?: boolean) => boolean;
 }> {
   const [guests, nodes, listed] = await Promise.all([
     lookAtGuests({ ...context, copies: seenCopies(context.systems) }, due),
@@ -112,11 +126,15 @@ async function look(
   ]);
   const subjects: readonly Subject[] = [
     ...nodes.checked.map(({ node, breaches }) => ({
-      ...{ id: node, name: node, isNode: true },
+      id: node,
+      name: node,
+      isNode: true,
       breaches: breaches.map(({ rule, open }) => ({ rule, text: open, fixable: false })),
     })),
     ...guests.checked.map(({ guest, breaches }) => ({
-      ...{ id: String(guest.vmid), name: `${guest.vmid} ${guest.name}`, isNode: false },
+      id: String(guest.vmid),
+      name: `${guest.vmid} ${guest.name}`,
+      isNode: false,
       // Guests without a backup job have an alert of their own.
       breaches: breaches
         .filter(({ rule }) => rule !== 'backup')
@@ -124,69 +142,63 @@ async function look(
     })),
   ];
   const asked = new Set(subjects.map(({ id }) => id));
-  const there = new Set(listed.map(({ vmid }) => String(vmid)));
+  const existing = new Set(listed.map(({ vmid }) => String(vmid)));
   const { storages } = guests.known;
   const unread = new Set(
     guests.checked.filter(({ guest }) => !storages.has(guest.node)).map(({ guest }) => String(guest.vmid)),
   );
-  const isSure = (id: string, replication = false) =>
-    asked.has(id) ? !(replication && unread.has(id)) : /^\d+$/.test(id) && !there.has(id);
-  return { subjects, isSure };
+  const isConclusive = (id: string, replication = false) => {
+    if (asked.has(id)) return !(replication && unread.has(id));
+    const isGuest = /^\d+$/.test(id);
+    return isGuest && !existing.has(id);
+  };
+  return { subjects, isConclusive };
 }
 
 /** Whether a fix would be refused is read only when there is something to post. */
-async function withoutRefused(fresh: readonly Subject[], context: ScheduleContext): Promise<readonly Subject[]> {
-  const ids = new Set(fresh.map(({ id }) => id));
+async function withoutRefused(newBreaches: readonly Subject[], context: ScheduleContext): Promise<readonly Subject[]> {
+  const ids = new Set(newBreaches.map(({ id }) => id));
   const guests = (await context.reader.guests()).filter(({ vmid }) => ids.has(String(vmid)));
   const { checked } = await lookForFixes({ ...context, copies: seenCopies(context.systems) }, guests);
   const refused = new Set(
     checked.flatMap(({ guest, breaches }) =>
-      breaches.flatMap(({ rule, obstacle }) => (obstacle === undefined ? [] : `${guest.vmid} ${rule}`)),
+      breaches.filter(({ obstacle }) => obstacle !== undefined).map(({ rule }) => `${guest.vmid} ${rule}`),
     ),
   );
-  return fresh.map((one) => ({
-    ...one,
-    breaches: one.breaches.map((each) => (refused.has(`${one.id} ${each.rule}`) ? { ...each, fixable: false } : each)),
+  return newBreaches.map((subject) => ({
+    ...subject,
+    breaches: subject.breaches.map((breach) =>
+      refused.has(`${subject.id} ${breach.rule}`) ? { ...breach, fixable: false } : breach,
+    ),
   }));
 }
 
-function notice(fresh: readonly Subject[], { cluster, root }: ScheduleContext) {
-  const text = ({ breaches }: Subject) => breaches.map((breach) => breach.text).join(', ');
-  const [first, ...others] = fresh;
-  const fixable = fresh.filter(({ breaches }) => breaches.some((breach) => breach.fixable));
-  const guest = fresh.find(({ isNode }) => !isNode);
-  return {
-    card: {
-      title:
-        others.length === 0
-          ? `House rule NOT followed any more: ${first!.name}, ${text(first!)}`
-          : `House rules NOT followed any more: ${fresh.length} cases on cluster ${cluster}`,
-      tone: 'warning' as const,
-      lines: [
-        fixable[0] ? `Next: ${root}rules fix vmid:${fixable[0].id}` : `Next: ${root}rules check shows what to type`,
-        ...(guest ? [`If it is meant so: ${root}rules except vmid:${guest.id} rule:${guest.breaches[0]!.rule}`] : []),
-      ],
-      ...(others.length > 0
-        ? {
-            table: {
-              columns: ['Where', 'Differs'],
-              rows: fresh.flatMap((one) => one.breaches.map((breach) => [one.name, breach.text])),
-            },
-          }
-        : {}),
-    },
-    offers: fixable
-      .slice(0, BUTTONS)
-      .map(
-        ({ id, name }): Offer => ({ label: `Fix ${name}`.slice(0, 75), command: 'rules fix', options: { vmid: id } }),
-      ),
-  };
+function breachNotice(newBreaches: readonly Subject[], { cluster, root }: ScheduleContext) {
+  const fixable = newBreaches.filter(({ breaches }) => breaches.some((breach) => breach.fixable));
+  const offers = fixable
+    .slice(0, MAX_BUTTONS)
+    .map(({ id, name }): Offer => ({ label: `Fix ${name}`.slice(0, 75), command: 'rules fix', options: { vmid: id } }));
+
+  const lines: string[] = [];
+  if (fixable[0]) lines.push(`Next: ${root}rules fix vmid:${fixable[0].id}`);
+  else lines.push(`Next: ${root}rules check shows what to type`);
+  const guest = newBreaches.find(({ isNode }) => !isNode);
+  if (guest?.breaches[0])
+    lines.push(`If it is meant so: ${root}rules except vmid:${guest.id} rule:${guest.breaches[0].rule}`);
+
+  const tone = 'warning' as const;
+  const [first, ...others] = newBreaches;
+  if (first && others.length === 0) {
+    const title = `House rule NOT followed any more: ${first.name}, ${first.breaches.map(({ text }) => text).join(', ')}`;
+    return { card: { title, tone, lines }, offers };
+  }
+  const title = `House rules NOT followed any more: ${newBreaches.length} cases on cluster ${cluster}`;
+  const rows = newBreaches.flatMap(({ name, breaches }) => breaches.map(({ text }) => [name, text]));
+  return { card: { title, tone, lines, table: { columns: ['Where', 'Differs'], rows } }, offers };
 }
 
-const settled = ({ breaches }: Memory['told'][number], { cluster }: ScheduleContext) => {
-  const all = [...new Set(breaches.map(subjectOf))].sort();
-  return {
-    title: `Resolved: house rules, ${all.length > 3 ? count(all.length, 'case') : all.join(', ')} on cluster ${cluster}`,
-    tone: 'good' as const,
-  };
+const resolvedCard = ({ breaches }: Memory['told'][number], { cluster }: ScheduleContext) => {
+  const subjects = [...new Set(breaches.map(subjectOf))].sort();
+  const names = subjects.length > 3 ? count(subjects.length, 'case') : subjects.join(', ');
+  return { title: `Resolved: house rules, ${names} on cluster ${cluster}`, tone: 'good' as const };
 };

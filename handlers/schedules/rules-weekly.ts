@@ -14,7 +14,7 @@ export const rulesWeekly = defineSchedule({
   run: (context) => run(context),
 });
 
-/** Where nothing is wrong there is nothing to read. */
+/** Nothing is posted where nothing is wrong. */
 async function run(context: ScheduleContext): Promise<void> {
   const { clock, cluster, root, tell, zone } = context;
   const [guests, nodes] = await Promise.all([
@@ -22,26 +22,28 @@ async function run(context: ScheduleContext): Promise<void> {
     lookAtNodes(context),
   ]);
   const broken = guests.checked.filter(isBroken);
-  const open = nodes.checked.filter(({ breaches }) => breaches.length > 0);
+  const brokenNodes = nodes.checked.filter(({ breaches }) => breaches.length > 0);
   const systems = advised(context.systems);
-  const all = broken.length + open.length + systems.length;
-  if (all === 0) return;
+  const total = broken.length + brokenNodes.length + systems.length;
+  if (total === 0) return;
   const [first] = broken;
-  const rows = open.flatMap(({ node, breaches }) => breaches.map((breach) => [node, breach.open]));
+  const rows = brokenNodes.flatMap(({ node, breaches }) => breaches.map((breach) => [node, breach.open]));
+  const lines = [
+    ...guests.gaps,
+    ...nodes.gaps,
+    ...adviceCounts(systems),
+    `Next: ${root}rules check shows how to fix each`,
+  ];
+  if (first) lines.push(`If a guest is meant to differ: ${root}rules except vmid:${first.guest.vmid}`);
+  const hasRows = broken.length + brokenNodes.length > 0;
   await tell({
     whole: true,
     key: `rules-weekly/${dateTime(clock.now(), zone).slice(0, 10)}`,
     card: {
-      title: `House rules, weekly list: ${all} ${all === 1 ? 'differs' : 'differ'}, cluster ${cluster}`,
+      title: `House rules, weekly list: ${total} ${total === 1 ? 'differs' : 'differ'}, cluster ${cluster}`,
       tone: 'warning',
-      lines: [
-        ...guests.gaps,
-        ...nodes.gaps,
-        ...adviceCounts(systems),
-        `Next: ${root}rules check shows how to fix each`,
-        ...(first ? [`If a guest is meant to differ: ${root}rules except vmid:${first.guest.vmid}`] : []),
-      ],
-      ...(all > systems.length ? { table: tableOf(broken, openText, rows) } : {}),
+      lines,
+      table: hasRows ? tableOf(broken, openText, rows) : undefined,
     },
     offers: offersFor(broken),
   });
