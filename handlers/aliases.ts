@@ -2,27 +2,31 @@ import { type Alias, shownName } from '../src/core/command.ts';
 import { commands } from './index.ts';
 
 /**
- * What an admin types out of habit, as our command or as a hint. Commands declare their own aliases; here are only tools
- * and verbs that no command of ours stands for. Only what means exactly the same is translated.
+ * This file turns what an admin types out of habit into a command of the bot, or into a hint. Commands declare their own
+ * aliases; here are only tools and verbs that no command stands for. Only what means exactly the same is translated.
  */
 export type Aliases = { readonly text: string } | { readonly hint: string };
 
 export function aliases(words: readonly string[]): Aliases | undefined {
-  const typed = withoutPath(words);
+  const typed = normalizeWords(words);
   const [first = '', second = '', ...rest] = typed;
   if (first === '') return undefined;
-  const known = translated(typed);
-  if (known) return known;
+  const exact = translateExactly(typed);
+  if (exact) return exact;
   const tool = TOOL_OF[first];
-  if (tool === undefined) return (isNoun(first) ? undefined : verbHint(typed)) ?? hintOf(typed);
-  // `ct 103 start`, and `ct config 103` or `ct enter 103`, which are no commands of ours.
-  if (/^\d+$/.test(second)) return ofNumber(tool, second, rest);
-  const same = [tool.name, second.toLowerCase(), ...rest];
-  return isCommand(`${tool.noun} ${second}`) ? undefined : (translated(same) ?? verbHint(same) ?? hintOfVerb(same));
+  if (tool === undefined) {
+    if (isNoun(first)) return fixedHint(typed);
+    return nearestAliasHint(typed) ?? fixedHint(typed);
+  }
+  // People also type `ct 103 start`, and `ct config 103` or `ct enter 103`, which are no commands of the bot.
+  if (/^\d+$/.test(second)) return translateVmidFirst(tool, second, rest);
+  const asTool = [tool.name, second.toLowerCase(), ...rest];
+  if (isCommand(`${tool.noun} ${second}`)) return undefined;
+  return translateExactly(asTool) ?? nearestAliasHint(asTool) ?? fixedVerbHint(asTool);
 }
 
-/** Without `sudo` and a path: `sudo /usr/sbin/pct list` is `pct list`, and `--memory=2048` is two words. Arguments keep their case, tools do not. */
-function withoutPath(words: readonly string[]): readonly string[] {
+/** `sudo /usr/sbin/pct list` becomes `pct list`, and `--memory=2048` two words. Arguments keep their case, tools do not. */
+function normalizeWords(words: readonly string[]): readonly string[] {
   const [tool, ...rest] = words[0]?.toLowerCase() === 'sudo' ? words.slice(1) : words;
   if (tool === undefined) return [];
   const cut = rest.flatMap((word) => /^(--?[a-z-]+)=(.+)$/i.exec(word)?.slice(1) ?? [word]);
@@ -43,14 +47,15 @@ const TOOL_OF: Readonly<Record<string, Tool | undefined>> = Object.assign(Object
 const isCommand = (name: string): boolean => commands.some((command) => command.name === name.toLowerCase());
 const isNoun = (word: string): boolean => commands.some(({ name }) => name.split(' ')[0] === word);
 
-function ofNumber({ name, noun }: Tool, vmid: string, verbs: readonly string[]): Aliases | undefined {
+function translateVmidFirst({ name, noun }: Tool, vmid: string, verbs: readonly string[]): Aliases | undefined {
   if (verbs.length > 1) return undefined;
   const verb = verbs[0]?.toLowerCase() ?? 'show';
-  return takesGuest(`${noun} ${verb}`) ? { text: `${noun} ${verb} vmid:${vmid}` } : translated([name, verb, vmid]);
+  if (takesGuest(`${noun} ${verb}`)) return { text: `${noun} ${verb} vmid:${vmid}` };
+  return translateExactly([name, verb, vmid]);
 }
 
-/** Every alias of every command, cut into words. */
-const table = commands.flatMap((command) =>
+/** The table holds every alias of every command, cut into words. */
+const aliasTable = commands.flatMap((command) =>
   (command.aliases ?? []).map((alias) => ({ command, pattern: patternOf(alias), sets: setsOf(alias) })),
 );
 
@@ -59,65 +64,77 @@ function patternOf(alias: Alias): readonly string[] {
 }
 
 function setsOf(alias: Alias): readonly string[] {
-  return typeof alias === 'string' ? [] : Object.entries(alias.sets).map(([name, value]) => `${name}:${value}`);
+  if (typeof alias === 'string') return [];
+  return Object.entries(alias.sets).map(([name, value]) => `${name}:${value}`);
 }
 
-function translated(typed: readonly string[]): Aliases | undefined {
-  for (const { command, pattern: whole, sets } of table) {
-    const isOpen = whole.at(-1) === '…';
-    const pattern = isOpen ? whole.slice(0, -1) : whole;
-    if (isOpen ? typed.length < pattern.length : typed.length !== pattern.length) continue;
-    const options = pattern.map((word, at) => optionsIn(word, typed[at]!));
-    if (options.every((each) => each !== undefined))
+function translateExactly(typed: readonly string[]): Aliases | undefined {
+  for (const { command, pattern: whole, sets } of aliasTable) {
+    const takesMore = whole.at(-1) === '…';
+    const pattern = takesMore ? whole.slice(0, -1) : whole;
+    if (!takesMore && typed.length > pattern.length) continue;
+    const options = pattern.map((word, index) => optionsIn(word, typed[index]));
+    if (options.every((filled) => filled !== undefined))
       return { text: [shownName(command), ...options.flat(), ...sets].join(' ') };
   }
   return undefined;
 }
 
-/** The options that a typed word fills; undefined: it is not what stands there. */
-function optionsIn(pattern: string, word: string): readonly string[] | undefined {
-  const text = /^"\{(.+)\}"$/.exec(pattern);
-  if (text) return word.includes('"') ? undefined : [`${text[1]!}:"${word}"`];
+/** Returns the options that a typed word fills, or undefined where it is missing or does not match the pattern. */
+function optionsIn(pattern: string, word: string | undefined): readonly string[] | undefined {
+  if (word === undefined) return undefined;
+  const quotedName = /^"\{(.+)\}"$/.exec(pattern)?.[1];
+  if (quotedName !== undefined) return word.includes('"') ? undefined : [`${quotedName}:"${word}"`];
   if (!pattern.includes('{')) return pattern === word.toLowerCase() ? [] : undefined;
-  // Nothing in a value that our own parser could read as more than one word.
-  const values = new RegExp(
-    `^${pattern.replace('*', '\\d+').replaceAll(/\{[^}]+\}/g, '([A-Za-z0-9][A-Za-z0-9._-]*)')}$`,
-  ).exec(word);
-  const names = [...pattern.matchAll(/\{([^}]+)\}/g)].map((match) => match[1]);
-  return values ? names.map((name, at) => `${name!}:${values[at + 1]!}`) : undefined;
+  // A value may hold nothing that the bot's own parser could read as more than one word.
+  const source = pattern.replace('*', '\\d+').replaceAll(/\{[^}]+\}/g, '([A-Za-z0-9][A-Za-z0-9._-]*)');
+  const values = new RegExp(`^${source}$`).exec(word);
+  if (!values) return undefined;
+  // The expression has one group for each name.
+  return optionNames(pattern).map((name, index) => `${name}:${values[index + 1]!}`);
+}
+
+/** `{vmid}-{number}` has the names `vmid` and `number`. */
+function optionNames(pattern: string): readonly string[] {
+  return [...pattern.matchAll(/\{[^}]+\}/g)].map(([placeholder]) => placeholder.slice(1, -1));
 }
 
 /**
- * An alias with more or less behind it than it takes: the command, with gaps for what was not given. Their own number or
- * none: whoever copies it must not hit a guest they never meant. Nothing where several commands are as near.
+ * An alias with too many or too few words gets its command as a hint, with gaps for what was not given. The hint has the
+ * typed vmid or none: a person who copies it must not hit another guest. There is none where several commands are as near.
  */
-function verbHint(typed: readonly string[]): Aliases | undefined {
-  const fitting = table.map((entry) => ({ ...entry, known: knownWords(entry.pattern, typed) }));
+function nearestAliasHint(typed: readonly string[]): Aliases | undefined {
+  const fitting = aliasTable.map((entry) => ({ ...entry, known: countMatchingWords(entry.pattern, typed) }));
   const most = Math.max(...fitting.map(({ known }) => known));
   const nearest = fitting.filter(({ known }) => known === most);
   const [near] = nearest;
   if (!near || most === 0 || nearest.some(({ command }) => command !== near.command)) return undefined;
-  const given = (word: string, at: number) => (typed[at] === undefined ? undefined : optionsIn(word, typed[at]));
-  const gaps = near.pattern.flatMap((word, at) => given(word, at) ?? gapsIn(word));
+  const gaps = near.pattern.flatMap((word, index) => optionsIn(word, typed[index]) ?? gapsIn(word));
   return { hint: `{root}${[shownName(near.command), ...gaps].join(' ')}, with nothing else` };
 }
 
-/** How many of the typed words fit; 0 where one is another than the pattern wants, or too few say what is meant. */
-function knownWords(pattern: readonly string[], typed: readonly string[]): number {
-  const open = pattern.findIndex((word) => word.includes('{'));
-  const head = open < 0 ? pattern.length : open;
-  if (typed.length < head || (open < 0 && head < 2)) return 0;
-  const fits = pattern.slice(0, typed.length).map((word, at) => optionsIn(word, typed[at]!) !== undefined);
-  const isWrong = fits.some((isFit, at) => !isFit && !/^"?\{[^}]+\}"?$/.test(pattern[at]!));
-  return isWrong ? 0 : fits.filter((isFit) => isFit).length;
+/** The count is 0 where a fixed word differs from the pattern, or too few words say what is meant. */
+function countMatchingWords(pattern: readonly string[], typed: readonly string[]): number {
+  const firstOption = pattern.findIndex((word) => word.includes('{'));
+  const fixedWords = firstOption < 0 ? pattern.length : firstOption;
+  if (typed.length < fixedWords || (firstOption < 0 && fixedWords < 2)) return 0;
+  let matching = 0;
+  for (const [index, word] of pattern.slice(0, typed.length).entries()) {
+    const isPlaceholder = /^"?\{[^}]+\}"?$/.test(word);
+    if (optionsIn(word, typed[index]) !== undefined) matching += 1;
+    else if (!isPlaceholder) return 0;
+  }
+  return matching;
 }
 
-const gapsIn = (pattern: string): readonly string[] =>
-  [...pattern.matchAll(/\{([^}]+)\}/g)].map((match) => `${match[1]!}:…`);
+const gapsIn = (pattern: string): readonly string[] => optionNames(pattern).map((name) => `${name}:…`);
 
-function hintOf(typed: readonly string[]): Aliases | undefined {
-  const hint = HINTS[typed[0]!] ?? verbAlone(typed);
-  return hintOfVerb(typed) ?? (hint === undefined ? undefined : { hint });
+function fixedHint(typed: readonly string[]): Aliases | undefined {
+  const forVerb = fixedVerbHint(typed);
+  if (forVerb) return forVerb;
+  const [tool = ''] = typed;
+  const hint = HINTS[tool] ?? missingNounHint(typed);
+  return hint === undefined ? undefined : { hint };
 }
 
 const SAME_VERB: Readonly<Record<string, string | undefined>> = Object.assign(Object.create(null), {
@@ -129,30 +146,32 @@ const SAME_VERB: Readonly<Record<string, string | undefined>> = Object.assign(Ob
 
 const NOUNS = { ct: 'a container', vm: 'a VM', node: 'a node' };
 
-/** `reboot 102`, `migrate 102 ovh2`, `drain ovh2`: the noun is missing. Not run at once, since it may be about either. */
-function verbAlone([verb = '', ...words]: readonly string[]): string | undefined {
+/** In `reboot 102`, `migrate 102 ovh2` or `drain ovh2` the noun is missing. It is only a hint, since several nouns may fit. */
+function missingNounHint([verb = '', ...words]: readonly string[]): string | undefined {
   const isNumber = /^\d+$/.test(words[0] ?? '');
   if (words.length > 1 && !isNumber) return undefined;
-  const fitting = Object.entries(NOUNS).flatMap(([noun, label]) => {
+  const valueOrGap = (word = '') => (/^[a-z0-9][a-z0-9.-]*$/i.test(word) ? word : '…');
+  const hints: string[] = [];
+  for (const [noun, label] of Object.entries(NOUNS)) {
     const command = commands.find(({ name }) => name === `${noun} ${SAME_VERB[verb] ?? verb}`);
-    return command && !(noun === 'node' && isNumber) ? [{ command, label }] : [];
-  });
-  if (fitting.length === 0) return undefined;
-  return fitting
-    .map(({ command, label }) => {
-      const [first, ...others] = command.positional ?? [];
-      const given = (word = '') => (/^[a-z0-9][a-z0-9.-]*$/i.test(word) ? word : '…');
-      const more = others.slice(0, words.length - 1).map((name, at) => ` ${name}:${given(words[at + 1])}`);
-      return `{root}${shownName(command)}${first ? ` ${first}:${given(words[0])}` : ''}${more.join('')} for ${label}`;
-    })
-    .join(', ');
+    if (!command || (noun === 'node' && isNumber)) continue;
+    const [first, ...others] = command.positional ?? [];
+    const line = [shownName(command)];
+    if (first) line.push(`${first}:${valueOrGap(words[0])}`);
+    for (const [index, name] of others.slice(0, words.length - 1).entries())
+      line.push(`${name}:${valueOrGap(words[index + 1])}`);
+    hints.push(`{root}${line.join(' ')} for ${label}`);
+  }
+  if (hints.length === 0) return undefined;
+  return hints.join(', ');
 }
 
 const takesGuest = (name: string): boolean =>
   commands.some((command) => command.name === name && command.positional?.[0] === 'vmid');
 
-function hintOfVerb([tool = '', verb = '']: readonly string[]): Aliases | undefined {
-  const hint = HINTS[`${tool} ${verb}`] ?? (tool === 'pct' || tool === 'qm' ? GUEST_HINTS[verb] : undefined);
+function fixedVerbHint([tool = '', verb = '']: readonly string[]): Aliases | undefined {
+  let hint = HINTS[`${tool} ${verb}`];
+  if (tool === 'pct' || tool === 'qm') hint ??= GUEST_HINTS[verb];
   return hint === undefined ? undefined : { hint };
 }
 
@@ -179,7 +198,7 @@ const GUEST_HINTS: Readonly<Record<string, string | undefined>> = Object.assign(
   resume: 'guests cannot be resumed here',
 });
 
-/** By tool, or tool and verb. */
+/** A key is a tool, or a tool and its verb. */
 const HINTS: Readonly<Record<string, string | undefined>> = Object.assign(Object.create(null), {
   pct: '{root}help ct lists what can be done with containers',
   qm: '{root}help vm lists what can be done with VMs',

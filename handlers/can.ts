@@ -3,6 +3,8 @@ import { fail } from '../src/core/failure.ts';
 import { needLine } from '../src/core/policy.ts';
 import { guest, option, optional, person } from './parts/options.ts';
 
+const TONES = { allowed: 'good', needs: 'warning', denied: 'bad' } as const;
+
 export const can = defineCommand({
   name: 'can',
   summary: 'Whether you, or somebody else, may run a command, and which approvals it needs',
@@ -35,25 +37,26 @@ export const can = defineCommand({
         why: 'You may not see what others may do (can.others)',
         next: 'leave person: out to ask about yourself, or ask an operator',
       });
-    const about = vmid === undefined ? undefined : await reader.guestDetail(await reader.findGuest(vmid));
-    const verdict = await could(action, who.id, about);
-    const what = `${action}${about ? ` ${about.vmid} ${about.name}` : ''}`;
+    const subject = vmid === undefined ? undefined : await reader.guestDetail(await reader.findGuest(vmid));
+    const verdict = await could(action, who.id, subject);
+    const what = subject ? `${action} ${subject.vmid} ${subject.name}` : action;
     const needs = verdict.needs.map((need) => needLine(need, who.name));
     const title = {
       allowed: `Yes: ${who.name} may ${what}`,
       needs: `Yes, with conditions: ${who.name} may ask for ${what}`,
       denied: `No: ${who.name} may not ${what}`,
     }[verdict.answer];
+    let lines: string[] = [];
+    let details: string[] | undefined;
+    if (verdict.unpermitted) details = [verdict.why];
+    else if (verdict.answer === 'denied') lines = [verdict.why];
+    else lines = needs.map((need) => `Needs ${need.replace(/^0 of /, '')}`);
     return {
       title,
-      tone: { allowed: 'good', needs: 'warning', denied: 'bad' }[verdict.answer] as 'good' | 'warning' | 'bad',
-      lines: verdict.unpermitted
-        ? []
-        : verdict.answer === 'denied'
-          ? [verdict.why]
-          : needs.map((need) => `Needs ${need.replace(/^0 of /, '')}`),
+      tone: TONES[verdict.answer],
+      lines,
       facts: [{ label: 'Policies', value: verdict.policies.join(', ') || 'none allows it' }],
-      ...(verdict.unpermitted ? { details: [verdict.why] } : {}),
+      details,
       footer: 'For here and now; the plan itself may need more',
       private: true,
     };

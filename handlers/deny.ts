@@ -15,15 +15,16 @@ export const deny = defineCommand({
   request: 'id',
   needsCluster: false,
   private: true,
-  async act({ id, reason: why }, { deny: denyIt, records, root }) {
-    const { id: found, plan, state } = await records.request(id);
+  async act({ id, reason: why }, { deny: denyRequest, records, root }) {
+    const { id: requestId, plan, state } = await records.request(id);
+    const canBeCancelled = state === 'approved' || state === 'running';
     if (state !== 'waiting')
       fail('conflict', {
         what: `Not denied, it no longer waits: ${planned(plan)}`,
         why: `It is ${stateText(state)}`,
-        next: state === 'approved' || state === 'running' ? `to stop it, ${root}run cancel id:${found}` : '',
+        next: canBeCancelled ? `to stop it, ${root}run cancel id:${requestId}` : '',
       });
-    await denyIt(found, why);
+    await denyRequest(requestId, why);
     return {
       title: `Denied: ${planned(plan)}`,
       tone: 'plain',

@@ -26,11 +26,12 @@ export const help = defineCommand({
   async answer({ command }, context) {
     const wanted = (command ?? '').toLowerCase().replace(/\s+/g, ' ').trim();
     const menu = await context.menu();
-    if (wanted === '') return overview(menu, context);
+    if (wanted === '') return overviewCard(menu, context);
     const exact = menu.find((entry) => entry.name === wanted);
-    const same = menu.filter((entry) => nounOf(entry) === wanted);
-    if (exact && same.length <= 1) return details(exact, context);
-    if (same.length > 0) return noun(wanted, same, context);
+    const ofNoun = menu.filter((entry) => nounOf(entry) === wanted);
+    if (exact && ofNoun.length <= 1) return commandCard(exact, context);
+    const [first] = ofNoun;
+    if (first) return nounCard(wanted, ofNoun, first, context);
     return fail('not-found', {
       what: `No help for ${wanted.slice(0, 60)}`,
       why: 'There is no such command that you may run',
@@ -39,16 +40,18 @@ export const help = defineCommand({
   },
 });
 
-const nounOf = (entry: MenuEntry): string => entry.name.split(' ')[0]!;
+const nounOf = (entry: MenuEntry): string => entry.name.replace(/ .*/, '');
 
-function overview(menu: readonly MenuEntry[], { root, asker }: ReadContext): Card {
+function overviewCard(menu: readonly MenuEntry[], { root, asker }: ReadContext): Card {
   const nouns = new Map<string, string[]>();
   for (const entry of menu) {
-    const [first, ...rest] = entry.name.split(' ');
-    const verbs = nouns.get(first!) ?? [];
-    nouns.set(first!, rest.length > 0 ? [...verbs, rest.join(' ')] : verbs);
+    const verbs = nouns.get(nounOf(entry)) ?? [];
+    const verb = entry.name.slice(nounOf(entry).length + 1);
+    if (verb !== '') verbs.push(verb);
+    nouns.set(nounOf(entry), verbs);
   }
   const summaries = new Map(menu.map((entry) => [entry.name, entry.summary]));
+  const example = nouns.has('ct') ? 'ct' : ([...nouns.keys()].at(-1) ?? 'help');
   return {
     title: `Commands for ${asker.name}`,
     tone: 'plain',
@@ -57,38 +60,38 @@ function overview(menu: readonly MenuEntry[], { root, asker }: ReadContext): Car
       label: word,
       value: verbs.length > 0 ? verbs.join(', ') : (summaries.get(word) ?? ''),
     })),
-    footer: `${root}help ${nouns.has('ct') ? 'ct' : ([...nouns.keys()].at(-1) ?? 'help')} shows what one of them does`,
+    footer: `${root}help ${example} shows what one of them does`,
     private: true,
   };
 }
 
-function noun(word: string, entries: readonly MenuEntry[], { root }: ReadContext): Card {
+function nounCard(word: string, entries: readonly MenuEntry[], example: MenuEntry, { root }: ReadContext): Card {
   return {
     title: `${root}${word} …`,
     tone: 'plain',
-    facts: entries.map((entry) => ({ label: entry.name, value: `${entry.summary}${harm(entry.risk)}` })),
-    footer: `${root}help ${entries[0]!.name} shows its options`,
+    facts: entries.map((entry) => ({ label: entry.name, value: `${entry.summary}${riskMark(entry.risk)}` })),
+    footer: `${root}help ${example.name} shows its options`,
     private: true,
   };
 }
 
 /** Only what can hurt is marked. */
-function harm(risk: string): string {
+function riskMark(risk: string): string {
   return risk === 'disruptive' || risk === 'destructive' ? ` (${risk})` : '';
 }
 
-function details(entry: MenuEntry, { root }: ReadContext): Card {
+function commandCard(entry: MenuEntry, { root }: ReadContext): Card {
   return {
     title: `${root}${entry.name}`,
     tone: 'plain',
-    lines: [entry.summary, RISKS[entry.risk] ?? `Risk: ${entry.risk}`],
-    facts: entry.options.map((each) => ({ label: each.name, value: optionText(each) })),
+    lines: [entry.summary, RISK_TEXTS[entry.risk] ?? `Risk: ${entry.risk}`],
+    facts: entry.options.map((menuOption) => ({ label: menuOption.name, value: optionText(menuOption) })),
     code: entry.examples.map((example) => `${root}${example}`),
     private: true,
   };
 }
 
-const RISKS: Readonly<Record<string, string>> = {
+const RISK_TEXTS: Readonly<Record<string, string>> = {
   read: 'It only reads.',
   routine: 'Routine: you see its plan before anything changes.',
   disruptive: 'Disruptive: you see its plan first, and others may have to approve it.',
@@ -97,6 +100,8 @@ const RISKS: Readonly<Record<string, string>> = {
 };
 
 function optionText(option: MenuOption): string {
-  const choices = option.choices ? ` (${option.choices.join(' or ')})` : '';
-  return `${option.summary}${choices}${option.required ? ' (required)' : ''}`;
+  let text = option.summary;
+  if (option.choices) text += ` (${option.choices.join(' or ')})`;
+  if (option.required) text += ' (required)';
+  return text;
 }

@@ -4,8 +4,8 @@ import { defineCommand, type ReadContext } from '../src/core/command.ts';
 import type { Incident } from '../src/core/incident.ts';
 import type { QuorumFacts } from '../src/core/nodes.ts';
 import { count, timeOfDay } from '../src/core/text/format.ts';
+import { answerOf, attempt } from './parts/attempt.ts';
 import { type DownLink, linksAlerted, linksDown } from './parts/corosync-links.ts';
-import { attempt } from './parts/guests.ts';
 import { cluster, optional, yesNo } from './parts/options.ts';
 import { linkCut, spareNodes } from './parts/quorum.ts';
 
@@ -20,62 +20,68 @@ export const quorum = defineCommand({
   risk: 'read',
   everyCluster: true,
   async answer({ details }, context) {
-    const begun = beginEarly(context);
+    const early = askEarly(context);
     const { reader, alerts } = context;
     const [membership, open] = await Promise.all([
       reader.membership(),
       attempt(() => alerts.list({ cluster: reader.name, states: ['open'] })),
     ]);
-    const votes = await votesOf(membership, begun, context);
-    const down = downLinks(membership, votes, 'value' in open ? open.value : []);
-    return card({ membership, votes, down }, details ?? false, context);
+    const votes = await readVotes(membership, early, context);
+    const down = downLinks(membership, votes, answerOf(open) ?? []);
+    return quorumCard({ membership, votes, down }, details ?? false, context);
   },
 });
 
-/** How much longer than the API a node may take, milliseconds. */
-const NODE_LIMIT = 500;
+/** A node may take this much longer than the API. */
+const NODE_GRACE_MS = 500;
 
-/** What corosync itself counts, as one node reports it. */
+/** This is what corosync itself counts, as one node reports it. */
 type Votes =
   | { readonly node: string; readonly facts: QuorumFacts }
   | { readonly failed: string }
   | { readonly kind: 'no-access' };
 
-interface Begun {
+interface EarlyQuestion {
   readonly node: string;
   readonly answer: Promise<Votes>;
 }
 
-/** Never throws what a node says, since the API's answer counts without it. */
-async function ask(node: string, { nodes }: ReadContext): Promise<Votes> {
+/** A node's failure is returned and not thrown, since the API's answer counts without it. */
+async function askCorosync(node: string, { nodes }: ReadContext): Promise<Votes> {
   const facts = await attempt(() => nodes.quorumFacts(node));
-  return 'failed' in facts ? { failed: `${node}: ${facts.failed}` } : { node, facts: facts.value };
+  if ('failed' in facts) return { failed: `${node}: ${facts.failed}` };
+  return { node, facts: facts.value };
 }
 
-/** While the API is asked, where the config names the nodes; nobody knows yet which are up. */
-function beginEarly(context: ReadContext): Begun | undefined {
+/** Where the config names the nodes, one is asked at the same time as the API, before it is known which are up. */
+function askEarly(context: ReadContext): EarlyQuestion | undefined {
   const node = context.sites.flatMap(({ nodes }) => nodes).find((name) => context.nodes.has(name));
-  return node === undefined ? undefined : { node, answer: ask(node, context) };
+  if (node === undefined) return undefined;
+  return { node, answer: askCorosync(node, context) };
 }
 
 /** A node that hangs must not keep the API's answer back. */
-async function votesOf({ members }: Membership, begun: Begun | undefined, context: ReadContext): Promise<Votes> {
-  const able = members.filter(({ name, online }) => online && context.nodes.has(name)).map(({ name }) => name);
-  const node = able.find((name) => name === begun?.node) ?? able[0];
+async function readVotes(
+  { members }: Membership,
+  early: EarlyQuestion | undefined,
+  context: ReadContext,
+): Promise<Votes> {
+  const reachable = members.filter(({ name, online }) => online && context.nodes.has(name)).map(({ name }) => name);
+  const node = reachable.find((name) => name === early?.node) ?? reachable[0];
   if (node === undefined) return { kind: 'no-access' };
-  const answer = begun?.node === node ? begun.answer : ask(node, context);
-  const late = context.clock.wait(NODE_LIMIT).then((): Votes => ({ failed: `${node} did not answer in time` }));
+  const answer = early?.node === node ? early.answer : askCorosync(node, context);
+  const late = context.clock.wait(NODE_GRACE_MS).then((): Votes => ({ failed: `${node} did not answer in time` }));
   return Promise.race([answer, late]);
 }
 
 function downLinks(membership: Membership, votes: Votes, open: readonly Incident[]): DownLink[] {
   if (!('facts' in votes) || !votes.facts.links) return linksAlerted(open, undefined);
   const seen = linksDown(votes.node, votes.facts, membership);
-  return [...seen, ...linksAlerted(open, votes.node).filter(({ link }) => !seen.some((one) => one.link === link))];
+  return [...seen, ...linksAlerted(open, votes.node).filter(({ link }) => !seen.some((other) => other.link === link))];
 }
 
 /** A link that is down changes no vote, so without this line the card would seem to vouch for them. */
-function linkLines({ membership, votes, down }: Found): string[] {
+function linkLines({ membership, votes, down }: QuorumState): string[] {
   if (down.length > 0) return down.map(({ says }) => says);
   if (membership.members.length <= 1 || !membership.quorate) return [];
   if ('kind' in votes) return ['Corosync links are not checked: that needs SSH access to a node.'];
@@ -83,93 +89,101 @@ function linkLines({ membership, votes, down }: Found): string[] {
   return [];
 }
 
-interface Found {
+interface QuorumState {
   readonly membership: Membership;
   readonly votes: Votes;
   readonly down: readonly DownLink[];
 }
 
-function card(found: Found, details: boolean, { reader, sites, zone }: ReadContext): Card {
-  const { membership, votes, down } = found;
+function quorumCard(state: QuorumState, details: boolean, { reader, sites, zone }: ReadContext): Card {
+  const { membership, votes, down } = state;
   const cut = linkCut(membership, sites);
   // What corosync itself says decides, whatever the API believes.
   const blocked = 'facts' in votes && (votes.facts.blocked || !votes.facts.quorate) ? votes.node : undefined;
-  const next = blocked ? NETWORK : (nextStep(membership) ?? repair(down));
-  return {
-    title: blocked ? `NO quorum on ${blocked}: cluster ${reader.name}` : titleOf(found, reader.name),
-    tone: blocked ? 'bad' : toneOf(found),
-    lines: [
-      [votesText(membership), unreachable(membership), qdevice(membership, votes)]
-        .filter((part) => part !== '')
-        .join(' '),
-      ...linkLines(found),
-      ...trust(membership),
-      ...decided(membership, votes),
-      ...(cut ? [cut.says] : []),
-      ...(next ? [`Next: ${next}`] : []),
-    ],
-    ...(details && 'facts' in votes ? { table: membersTable(votes.facts) } : {}),
-    details: [
-      `Asked ${membership.asked} at ${timeOfDay(membership.at, zone)}`,
-      ...(cut ? [`Votes by site: ${cut.sides.map((side) => `${side.name} ${side.votes}`).join(', ')}`] : []),
-      ...counted(votes),
-      ...(details ? lacking(votes) : []),
-    ],
-  };
+  const next = blocked ? CHECK_NETWORK : (nextStep(membership) ?? repairStep(down));
+  const summary = [votesText(membership), unreachableText(membership), qdeviceText(membership, votes)];
+  const lines = [
+    summary.filter((text) => text !== '').join(' '),
+    ...linkLines(state),
+    ...reliabilityLines(membership),
+    ...disagreementLines(membership, votes),
+  ];
+  const detailLines = [`Asked ${membership.asked} at ${timeOfDay(membership.at, zone)}`];
+  if (cut) {
+    lines.push(cut.says);
+    detailLines.push(`Votes by site: ${cut.sides.map((side) => `${side.name} ${side.votes}`).join(', ')}`);
+  }
+  if (next) lines.push(`Next: ${next}`);
+  detailLines.push(...corosyncCountLines(votes));
+  if (details) detailLines.push(...missingCountLines(votes));
+  const table = details && 'facts' in votes ? membersTable(votes.facts) : undefined;
+  const body = { lines, table, details: detailLines };
+  if (blocked) return { title: `NO quorum on ${blocked}: cluster ${reader.name}`, tone: 'bad', ...body };
+  return { title: titleOf(state, reader.name), tone: toneOf(state), ...body };
 }
 
-function titleOf({ membership, down }: Found, cluster: string): string {
+function titleOf({ membership, down }: QuorumState, cluster: string): string {
   const { asked, members, quorate } = membership;
-  if (!quorate)
-    return members.filter(({ online }) => online).length <= 1 && members.length > 1
-      ? `${asked} has NO quorum, no other node answers: cluster ${cluster}`
-      : `NO quorum: cluster ${cluster}`;
+  if (!quorate) {
+    const isIsolated = members.filter(({ online }) => online).length <= 1 && members.length > 1;
+    if (isIsolated) return `${asked} has NO quorum, no other node answers: cluster ${cluster}`;
+    return `NO quorum: cluster ${cluster}`;
+  }
   if (members.length <= 1) return `Quorum OK, this host is alone: cluster ${cluster}`;
   const spare = spareNodes(membership);
   const but = down.length > 0 ? `, but ${count(down.length, 'link')} DOWN` : '';
-  return `Quorum OK${but}, can lose ${spare === 0 ? 'NO more nodes' : count(spare, 'more node')}: cluster ${cluster}`;
+  const canLose = spare === 0 ? 'NO more nodes' : count(spare, 'more node');
+  return `Quorum OK${but}, can lose ${canLose}: cluster ${cluster}`;
 }
 
-/** `3 of 4 votes, 3 needed.` */
+/** The text reads `3 of 4 votes, 3 needed.` */
 function votesText({ expected, needed, members, present }: Membership): string {
   const heavy = members.filter(({ votes }) => votes > 1).map(({ name, votes }) => `${name} has ${votes}`);
-  return `${present} of ${count(expected, 'vote')}, ${needed} needed${heavy.length > 0 ? ` (${heavy.join(', ')})` : ''}.`;
+  const text = `${present} of ${count(expected, 'vote')}, ${needed} needed`;
+  if (heavy.length === 0) return `${text}.`;
+  return `${text} (${heavy.join(', ')}).`;
 }
 
-function unreachable({ members }: Membership): string {
+function unreachableText({ members }: Membership): string {
   const down = members.filter(({ online }) => !online).map(({ name }) => name);
   return down.length > 0 ? `Unreachable: ${down.join(', ')}.` : '';
 }
 
 /** Where its service has stopped, a node does not know of the QDevice; corosync itself still does. */
-function qdevice({ asked, members, qdevice, qdeviceUnconfirmed, qdeviceUnknown }: Membership, facts: Votes): string {
+function qdeviceText(
+  { asked, members, qdevice, qdeviceUnconfirmed, qdeviceUnknown }: Membership,
+  corosync: Votes,
+): string {
   if (qdevice) {
     const votes = count(qdevice.votes, 'vote');
-    const stopped = qdevice.stoppedOn ? ` Its service has STOPPED on ${qdevice.stoppedOn}.` : '';
-    return `${qdevice.connected ? `QDevice connected, ${votes}.` : `QDevice NOT connected: its ${votes} missing.`}${stopped}`;
+    const text = qdevice.connected ? `QDevice connected, ${votes}.` : `QDevice NOT connected: its ${votes} missing.`;
+    if (!qdevice.stoppedOn) return text;
+    return `${text} Its service has STOPPED on ${qdevice.stoppedOn}.`;
   }
-  if ('facts' in facts && facts.facts.members.some(({ nodeid }) => nodeid === 0))
+  if ('facts' in corosync && corosync.facts.members.some(({ nodeid }) => nodeid === 0))
     return `There is a QDevice, but its service has STOPPED on ${asked}.`;
   if (qdeviceUnknown) return 'Whether there is a QDevice is unknown.';
   if (members.length <= 1) return '';
-  return qdeviceUnconfirmed && !('facts' in facts) ? `${asked} knows of no QDevice.` : 'No QDevice.';
+  if (qdeviceUnconfirmed && !('facts' in corosync)) return `${asked} knows of no QDevice.`;
+  return 'No QDevice.';
 }
 
-const NETWORK = 'check the network between the nodes';
+const CHECK_NETWORK = 'check the network between the nodes';
 
-/** What to do about it; nothing where all is well. */
+/** The result is undefined where nothing needs doing. */
 function nextStep({ cutOff, members, quorate }: Membership): string | undefined {
-  if (!quorate) return NETWORK;
+  if (!quorate) return CHECK_NETWORK;
   if (cutOff.length > 0) return `check the network of ${cutOff.join(', ')}`;
   const down = members.filter(({ online }) => !online).map(({ name }) => name);
-  return down.length > 0 ? `bring ${down.join(', ')} back` : undefined;
+  if (down.length > 0) return `bring ${down.join(', ')} back`;
+  return undefined;
 }
 
-const repair = ([first]: readonly DownLink[]): string | undefined =>
+const repairStep = ([first]: readonly DownLink[]): string | undefined =>
   first && `repair link ${first.link} before another one fails too`;
 
-/** Where corosync's own count says something else than the API, which puts it together from who is online, it decides. */
-function decided({ expected, needed, present }: Membership, votes: Votes): readonly string[] {
+/** The API works its count out from which nodes are online. Where corosync's own count differs, that one decides. */
+function disagreementLines({ expected, needed, present }: Membership, votes: Votes): readonly string[] {
   if (!('facts' in votes)) return [];
   const { facts, node } = votes;
   if (facts.blocked || !facts.quorate) return [`${node} BLOCKS everything that needs quorum.`];
@@ -177,28 +191,26 @@ function decided({ expected, needed, present }: Membership, votes: Votes): reado
   return [`Corosync on ${node} decides, and counts ${facts.total} of ${facts.expected} votes, ${facts.needed} needed.`];
 }
 
-/** Corosync's own count, for who compares it with `pvecm status`. */
-function counted(votes: Votes): readonly string[] {
+/** Corosync's own count is shown for people who compare the card with `pvecm status`. */
+function corosyncCountLines(votes: Votes): readonly string[] {
   if (!('facts' in votes)) return [];
   const { facts, node } = votes;
   const device = facts.members.find(({ nodeid }) => nodeid === 0);
-  const standing = facts.members.find(({ local }) => local)?.qdevice;
-  return [
-    [
-      `Corosync on ${node}: ${facts.total} of ${facts.expected} votes, ${facts.needed} needed`,
-      ...(device ? [`QDevice ${device.votes}${standing ? ` (${standingText(standing)})` : ''}`] : []),
-      `flags ${facts.flags.join(' ') || 'none'}`,
-    ].join('; '),
-  ];
+  const deviceFlags = facts.members.find(({ local }) => local)?.qdevice;
+  const texts = [`Corosync on ${node}: ${facts.total} of ${facts.expected} votes, ${facts.needed} needed`];
+  if (device && deviceFlags) texts.push(`QDevice ${device.votes} (${qdeviceFlagsText(deviceFlags)})`);
+  else if (device) texts.push(`QDevice ${device.votes}`);
+  texts.push(`flags ${facts.flags.join(' ') || 'none'}`);
+  return [texts.join('; ')];
 }
 
-/** `A,V,NMW` in words. */
-function standingText(flags: string): string {
+/** Puts corosync's flags, such as `A,V,NMW`, into words. */
+function qdeviceFlagsText(flags: string): string {
   const all = flags.split(',');
   return [all.includes('A') ? 'alive' : 'NOT ALIVE', all.includes('V') ? 'votes' : 'DOES NOT VOTE'].join(', ');
 }
 
-function lacking(votes: Votes): readonly string[] {
+function missingCountLines(votes: Votes): readonly string[] {
   if ('facts' in votes) return [];
   if ('failed' in votes) return [`Corosync's own count is missing: ${votes.failed}`];
   return ["With SSH access to a node, corosync's own count is shown here too"];
@@ -213,24 +225,23 @@ const membersTable = ({ members }: QuorumFacts): Card['table'] => ({
   ]),
 });
 
-function toneOf({ membership, down }: Found): Card['tone'] {
+function toneOf({ membership, down }: QuorumState): Card['tone'] {
   if (!membership.quorate) return 'bad';
-  const alone = membership.members.length <= 1;
-  const weak = !alone && spareNodes(membership) === 0;
-  const lost = membership.cutOff.length > 0 || membership.members.some((member) => !member.online);
-  return weak || lost || down.length > 0 || membership.qdevice?.connected === false ? 'warning' : 'good';
+  const isAlone = membership.members.length <= 1;
+  if (!isAlone && spareNodes(membership) === 0) return 'warning';
+  const lacksNode = membership.cutOff.length > 0 || membership.members.some((member) => !member.online);
+  if (lacksNode || down.length > 0 || membership.qdevice?.connected === false) return 'warning';
+  return 'good';
 }
 
-/** Whether the answer can be believed, and what follows when there is no quorum: measured on Proxmox VE 9.1. */
-function trust({ asked, cutOff, quorate, votesKnown }: Membership): readonly string[] {
-  return [
-    ...(quorate
-      ? []
-      : [
-          'Nothing can be changed. Guests keep running, but nodes with active HA guests reset within 60 s.',
-          `Only ${asked} says so: no node with quorum answered.`,
-        ]),
-    ...(cutOff.length > 0 ? [`Cut off: ${cutOff.join(', ')}. It answers without quorum, so its data is old.`] : []),
-    ...(votesKnown ? [] : ['The list of votes cannot be read: one vote per node is assumed.']),
-  ];
+/** The lines say whether the answer can be believed, and what follows without quorum (measured on Proxmox VE 9.1). */
+function reliabilityLines({ asked, cutOff, quorate, votesKnown }: Membership): readonly string[] {
+  const lines: string[] = [];
+  if (!quorate) {
+    lines.push('Nothing can be changed. Guests keep running, but nodes with active HA guests reset within 60 s.');
+    lines.push(`Only ${asked} says so: no node with quorum answered.`);
+  }
+  if (cutOff.length > 0) lines.push(`Cut off: ${cutOff.join(', ')}. It answers without quorum, so its data is old.`);
+  if (!votesKnown) lines.push('The list of votes cannot be read: one vote per node is assumed.');
+  return lines;
 }

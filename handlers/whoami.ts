@@ -19,38 +19,35 @@ export const whoami = defineCommand({
       entries.filter((entry) => risks.includes(entry.risk)).map((entry) => entry.name);
     const reads = commands(['read']);
     const changes = commands(['routine', 'disruptive', 'destructive']);
+    const lines: string[] = [];
+    if (asker.roles.length === 0)
+      lines.push('You have no role. Next: ask an admin to add you under people: in the config');
+    if (changes.length > 0) lines.push(`You may look, and ask for changes (${count(changes.length, 'command')}).`);
+    else if (asker.roles.length > 0) lines.push('You may look, not ask for changes.');
+    const details = [
+      `Person ${asker.id}, accounts: ${accounts.join(', ') || 'only this one'}`,
+      `May look at: ${byNoun(reads)}`,
+    ];
+    if (changes.length > 0) details.push(`May ask to change: ${byNoun(changes)}`);
     return {
       title: `You are ${asker.name}`,
       tone: 'plain',
-      lines: [
-        ...(asker.roles.length === 0
-          ? ['You have no role. Next: ask an admin to add you under people: in the config']
-          : []),
-        ...(asker.roles.length > 0 || changes.length > 0
-          ? [
-              `You may look${changes.length > 0 ? `, and ask for changes (${count(changes.length, 'command')})` : ', not ask for changes'}.`,
-            ]
-          : []),
-      ],
+      lines,
       facts: [
         { label: 'Roles', value: asker.roles.join(', ') || 'none' },
         { label: 'Clusters', value: clusters.join(', ') || 'none' },
         { label: 'Second factor', value: enrolled ? `since ${moment(enrolled.at, zone)}` : 'none' },
       ],
-      details: [
-        `Person ${asker.id}, accounts: ${accounts.join(', ') || 'only this one'}`,
-        `May look at: ${byNoun(reads)}`,
-        ...(changes.length > 0 ? [`May ask to change: ${byNoun(changes)}`] : []),
-      ],
+      details,
       footer: `${root}help explains the commands`,
       private: true,
     };
   },
 });
 
-/** `ct list, show; quorum`: each first word once. */
+/** The text names each first word once: `ct list, show; quorum`. */
 function byNoun(names: readonly string[]): string {
-  const nouns = Map.groupBy(names, (name) => name.split(' ')[0]!);
+  const nouns = Map.groupBy(names, (name) => name.replace(/ .*/, ''));
   return [...nouns]
     .map(([noun, all]) => [noun, all.map((name) => name.slice(noun.length + 1)).join(', ')].join(' ').trim())
     .join('; ');
