@@ -1,4 +1,5 @@
 // `bascule start` runs the bot until a signal ends it.
+import { flushCompileCache } from 'node:module';
 import { openPictures } from '../../adapters/pictures/index.ts';
 import { openStore } from '../../adapters/store/index.ts';
 import { assemble, auditSealer, connectBackupServers, connectClusters } from '../app.ts';
@@ -141,6 +142,8 @@ export async function start({ config: file, health: port }: OptionValues): Promi
     await health?.stop();
   });
 
+  // With NODE_COMPILE_CACHE set, Node would hold its cache in memory until the bot exits, and write it only then.
+  flushCompileCache();
   await bot.start();
   log.info(
     { clusters: Object.keys(config.clusters), chats: chats.map((chat) => chat.platform), store: store.kind },

@@ -71,7 +71,7 @@ export function startOurs(
   folder: string,
   cluster: Cluster,
   platforms: Platforms,
-  more: { readonly config?: object; readonly flags?: readonly string[] } = {},
+  more: { readonly config?: object; readonly flags?: readonly string[]; readonly env?: Record<string, string> } = {},
 ): Running {
   mkdirSync(folder, { recursive: true });
   const file = join(folder, 'bascule.yaml');
@@ -88,7 +88,7 @@ export function startOurs(
   };
   // JSON is YAML.
   writeFileSync(file, JSON.stringify({ ...config, ...more.config }));
-  return run(packaged(), ['start', '--config', file], {}, [...flags(), ...(more.flags ?? [])]);
+  return run(packaged(), ['start', '--config', file], more.env, [...flags(), ...(more.flags ?? [])]);
 }
 
 const slackWay = (slack: FakeSlack, port: number | undefined) =>

@@ -27,40 +27,62 @@ interface Footprint {
   readonly resident: number;
 }
 
-const KINDS = { slack: 'Slack', discord: 'Discord', both: 'Slack and Discord' } as const;
-type Kind = keyof typeof KINDS;
+interface Setup {
+  readonly name: string;
+  readonly platforms: readonly (keyof Platforms)[];
+  /** The manual's systemd unit and the image set NODE_COMPILE_CACHE. The bare bots run without it. */
+  readonly hasCompileCache: boolean;
+  /** The goals are set against bare Bolt. */
+  readonly hasGoals?: true;
+}
+
+const SETUPS: readonly Setup[] = [
+  { name: 'Slack', platforms: ['slack'], hasCompileCache: true, hasGoals: true },
+  { name: 'Slack, without compile cache', platforms: ['slack'], hasCompileCache: false },
+  { name: 'Discord', platforms: ['discord'], hasCompileCache: true },
+  { name: 'Slack and Discord', platforms: ['slack', 'discord'], hasCompileCache: true },
+];
 
 /** By then V8 has given back what the start took. */
 const REST_MS = 30_000;
 /** Between one bot's first answer and the start of the next, for its first look at the cluster. */
 const APART_MS = 2000;
 
-/** Medians over several starts, in turn with the bare handler; there is none for both platforms. */
+/** Medians over several starts, in turn with the bare bot. There is no bare bot for both platforms at once. */
 export async function footprintRows(folder: string, cluster: Cluster, starts: number): Promise<Row[]> {
   const rows: Row[] = [];
-  for (const kind of Object.keys(KINDS) as Kind[]) {
+  for (const [index, setup] of SETUPS.entries()) {
+    const env: Record<string, string> = {};
+    const startBascule = (name: string) => (platforms: Platforms) =>
+      startOurs(join(folder, `start-${index}-${name}`), cluster, platforms, { env });
+    if (setup.hasCompileCache) {
+      env['NODE_COMPILE_CACHE'] = join(folder, `compile-cache-${index}`);
+      await measure(setup, startBascule('filling-cache'), 0);
+    }
     const resting = { ours: [] as Promise<Footprint>[], bare: [] as Promise<Footprint>[] };
-    for (let start = 0; start < starts; start++)
-      for (const side of kind === 'both' ? (['ours'] as const) : (['ours', 'bare'] as const)) {
-        const answered = Promise.withResolvers<void>();
-        const seen = once(join(folder, `${kind}-${start}`), cluster, kind, side === 'bare', answered.resolve);
-        resting[side].push(seen);
-        await Promise.race([answered.promise, seen]);
-        await pause(APART_MS);
-      }
-    rows.push(...rowsOf(kind, await Promise.all(resting.ours), await Promise.all(resting.bare)));
+    const startAndLetRest = async (side: keyof typeof resting, startBot: StartBot) => {
+      const answered = Promise.withResolvers<void>();
+      const footprint = measure(setup, startBot, REST_MS, answered.resolve);
+      resting[side].push(footprint);
+      await Promise.race([answered.promise, footprint]);
+      await pause(APART_MS);
+    };
+    for (let start = 0; start < starts; start++) {
+      await startAndLetRest('ours', startBascule(String(start)));
+      if (setup.platforms.length === 1) await startAndLetRest('bare', startBare);
+    }
+    rows.push(...rowsOf(setup, await Promise.all(resting.ours), await Promise.all(resting.bare)));
   }
   return rows;
 }
 
-function rowsOf(kind: Kind, ours: readonly Footprint[], bare: readonly Footprint[]): Row[] {
+function rowsOf(setup: Setup, ours: readonly Footprint[], bare: readonly Footprint[]): Row[] {
   const row = (what: string, field: keyof Footprint, unit: Row['unit'], aim?: number): Row => ({
-    what: `${what}, ${KINDS[kind]}`,
+    what: `${what}, ${setup.name}`,
     measured: median(ours.map((start) => start[field])),
     baseline: bare.length > 0 ? median(bare.map((start) => start[field])) : undefined,
     unit,
-    // The goals are set against bare Bolt.
-    aim: kind === 'slack' ? aim : undefined,
+    aim: setup.hasGoals ? aim : undefined,
   });
   return [
     row('start to first answer', 'firstAnswer', 'ms', GOALS.startRatio),
@@ -69,22 +91,18 @@ function rowsOf(kind: Kind, ours: readonly Footprint[], bare: readonly Footprint
   ];
 }
 
-async function once(
-  folder: string,
-  cluster: Cluster,
-  kind: Kind,
-  bare: boolean,
-  onAnswer: () => void,
-): Promise<Footprint> {
-  const slack = kind === 'discord' ? undefined : await openSlack();
-  const discord = kind === 'slack' ? undefined : await openDiscord();
-  const bot = started(folder, cluster, { slack, discord }, bare);
+type StartBot = (platforms: Platforms) => Running;
+
+async function measure(setup: Setup, startBot: StartBot, restMs: number, onAnswer?: () => void): Promise<Footprint> {
+  const slack = setup.platforms.includes('slack') ? await openSlack() : undefined;
+  const discord = setup.platforms.includes('discord') ? await openDiscord() : undefined;
+  const bot = startBot({ slack, discord });
   try {
     const answered = await bot.during(Promise.all([slack && onSlack(slack), discord && onDiscord(discord)]));
     const firstAnswer = Math.max(...answered.map((at) => at ?? 0)) - bot.startedAt;
     const cpu = bot.cpu();
-    onAnswer();
-    await bot.during(pause(REST_MS));
+    onAnswer?.();
+    await bot.during(pause(restMs));
     return { firstAnswer, cpu, resident: bot.resident() };
   } finally {
     await bot.end();
@@ -93,9 +111,10 @@ async function once(
   }
 }
 
-function started(folder: string, cluster: Cluster, { slack, discord }: Platforms, bare: boolean): Running {
-  if (!bare) return startOurs(folder, cluster, { slack, discord });
-  return slack ? startBareBolt(slack) : startBareDiscord(discord!);
+function startBare({ slack, discord }: Platforms): Running {
+  if (slack) return startBareBolt(slack);
+  if (discord) return startBareDiscord(discord);
+  throw new Error('a bare bot needs a platform');
 }
 
 /** Asks as soon as the bot is connected; resolves `performance.now()` of the answer. */
