@@ -50,7 +50,6 @@ export class SshListener {
   readonly #user: string;
   readonly #authorized: ssh2.ParsedKey;
   readonly #door: Door;
-  #server: ssh2.Server;
   #hostKey: string;
   #refusals = 0;
 
@@ -69,8 +68,7 @@ export class SshListener {
     this.#user = parts.user;
     this.#authorized = parse(parts.authorized);
     this.#hostKey = newSshKey().private;
-    this.#server = this.#newServer();
-    this.#door = new Door(parts.host, 0, (socket) => this.#server.injectSocket(socket));
+    this.#door = new Door(parts.host, 0, (socket) => this.#accept(socket));
   }
 
   get address(): SshAddress {
@@ -96,7 +94,6 @@ export class SshListener {
   /** As if the machine were another one now: a new host key, and every connection is lost. */
   changeHostKey(): void {
     this.#hostKey = newSshKey().private;
-    this.#server = this.#newServer();
     this.#door.cut();
   }
 
@@ -110,11 +107,13 @@ export class SshListener {
     this.#refusals = times;
   }
 
-  #newServer(): ssh2.Server {
-    return new ssh2.Server({ hostKeys: [this.#hostKey] }, (client) => this.#connected(client));
+  /** ssh2 does not tell which socket a client has, and a fault may have to cut it. So each socket gets its own server. */
+  #accept(socket: Socket): void {
+    const server = new ssh2.Server({ hostKeys: [this.#hostKey] }, (client) => this.#connected(client, socket));
+    server.injectSocket(socket);
   }
 
-  #connected(client: Connection): void {
+  #connected(client: Connection, socket: Socket): void {
     let open = 0;
     client.on('error', () => {}); // clients leave as they like
     client.on('authentication', (context) => {
@@ -137,15 +136,15 @@ export class SshListener {
         open -= 1;
       });
       // Without listeners ssh2 refuses all other requests: pty, shell, subsystem, env, agent, forwarding.
-      session.on('exec', (accepted, _rejected, info) => this.#exec(accepted(), info.command, client));
+      session.on('exec', (accepted, _rejected, info) => this.#exec(accepted(), info.command, socket));
     });
   }
 
-  #exec(channel: ServerChannel, original: string, client: Connection): void {
+  #exec(channel: ServerChannel, original: string, socket: Socket): void {
     const chunks: Buffer[] = [];
     channel.on('error', () => {});
     channel.on('data', (chunk: Buffer) => chunks.push(chunk));
-    channel.on('end', () => void this.#run(channel, original, Buffer.concat(chunks), () => socketOf(client).destroy()));
+    channel.on('end', () => void this.#run(channel, original, Buffer.concat(chunks), () => socket.destroy()));
   }
 
   async #run(channel: ServerChannel, original: string, input: Buffer, cut: () => void): Promise<void> {
@@ -193,8 +192,6 @@ export function fingerprintOf(key: string): string {
   const sum = createHash('sha256').update(parse(key).getPublicSSH()).digest('base64');
   return `SHA256:${sum.replace(/=+$/, '')}`;
 }
-
-const socketOf = (client: Connection): Socket => (client as unknown as { _sock: Socket })._sock;
 
 function parse(key: string): ssh2.ParsedKey {
   const parsed = ssh2.utils.parseKey(key);
