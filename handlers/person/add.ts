@@ -20,7 +20,7 @@ export const personAdd = defineCommand({
   summary: 'Link a person to a GitHub login, whose keys they then use for SSH access',
   examples: ['person add person:@alice github:alice', 'person add person:@bob github:4bob name:bob'],
   options: { person: meOrPerson, github, name: optional(name) },
-  // Not the account's name: `@nina nina Kowalski` would call it kowalski.
+  // The account's name is not positional: `@nina nina Kowalski` would call it kowalski.
   positional: ['person', 'github'],
   action: 'person.add',
   risk: 'disruptive',
@@ -35,20 +35,19 @@ export const personAdd = defineCommand({
 });
 
 function preview(plan: Plan<LinkIntent>) {
-  const relink = plan.risks.some(({ code }) => code === RELINK);
-  const own = plan.intent.own && !relink;
-  const card = previewCard(plan, [
+  const isRelink = plan.risks.some(({ code }) => code === RELINK);
+  const mayProve = plan.intent.own && !isRelink;
+  const lines = [
     'The keys of that login open everything this person may use: be sure that it is theirs.',
     `Next: before you approve, call ${plan.target.name}, do not ask in chat.`,
-    ...(own
-      ? [
-          `Or ${plan.target.name} proves it: run the command below where the key is, then {root}person prove id:{run} signature:"…" with its whole output.`,
-        ]
-      : []),
-  ]);
-  return {
-    ...card,
-    details: [`Linux accounts: ${plan.intent.user}`, ...plan.intent.keys.map((key) => `+ ${key}`)],
-    ...(own ? { code: [signCommand(plan, '{run}')] } : {}),
-  };
+  ];
+  if (mayProve) {
+    lines.push(
+      `Or ${plan.target.name} proves it: run the command below where the key is, then {root}person prove id:{run} signature:"…" with its whole output.`,
+    );
+  }
+  const details = [`Linux accounts: ${plan.intent.user}`, ...plan.intent.keys.map((key) => `+ ${key}`)];
+  const card = { ...previewCard(plan, lines), details };
+  if (!mayProve) return card;
+  return { ...card, code: [signCommand(plan, '{run}')] };
 }

@@ -1,7 +1,15 @@
 import type { Card } from '../../src/core/card.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { stampTime } from '../../src/core/plan.ts';
-import { GRANTS, type Grant, grantSchema, LINKS, linkSchema, readRecords } from '../../src/core/records-kept.ts';
+import {
+  GRANTS,
+  type Grant,
+  grantSchema,
+  LINKS,
+  type Link,
+  linkSchema,
+  readRecords,
+} from '../../src/core/records-kept.ts';
 import { count } from '../../src/core/text/format.ts';
 import { moment } from '../parts/time-limits.ts';
 import { holds, placesOf } from '../ssh/parts/key-changes.ts';
@@ -19,29 +27,29 @@ export const personList = defineCommand({
 
 async function answer(context: ReadContext): Promise<Card> {
   const { kept, reader, root, people, may, clock } = context;
-  const [links, all, grants] = await Promise.all([readRecords(kept, LINKS, linkSchema), people(), seenGrants(context)]);
-  const known = new Map(all.map((person) => [person.id, person]));
+  const [links, listed, grants] = await Promise.all([
+    readRecords(kept, LINKS, linkSchema),
+    people(),
+    readVisibleGrants(context),
+  ]);
+  const everybody = new Map(listed.map((person) => [person.id, person]));
   // People who are no longer listed may still have access.
   for (const { person, login } of grants)
-    if (!known.has(person)) known.set(person, { id: person, name: person, github: login });
-  const rows = [...known.values()]
+    if (!everybody.has(person)) everybody.set(person, { id: person, name: person, github: login });
+  const rows = [...everybody.values()]
     .filter(({ id, github }) => github !== undefined || grants.some(({ person }) => person === id))
     .map(({ id, name, github }) => {
       const link = links.find(({ person }) => person === id);
       const held = grants.filter(({ person }) => person === id);
-      const from = !github
-        ? 'NOT LINKED'
-        : link?.login.toLowerCase() === github.toLowerCase()
-          ? 'chat'
-          : all.some((one) => one.id === id)
-            ? 'config'
-            : 'NOT LINKED';
-      return [
+      const isListed = listed.some((person) => person.id === id);
+      const alias = link?.name ? ` as ${link.name}` : '';
+      const cells = [
         name === id ? id : `${name} (${id})`,
-        `${github ?? '?'}${link?.name ? ` as ${link.name}` : ''}`,
-        from,
-        ...(may('ssh.who') ? [held.length === 0 ? 'none' : placesOf(held), soonest(held, context)] : []),
+        `${github ?? '?'}${alias}`,
+        linkSource(github, link, isListed),
       ];
+      if (may('ssh.who')) cells.push(held.length === 0 ? 'none' : placesOf(held), describeNextEnd(held, context));
+      return cells;
     });
   if (rows.length === 0)
     return {
@@ -50,34 +58,49 @@ async function answer(context: ReadContext): Promise<Card> {
       footer: `${root}person add links somebody`,
       private: true,
     };
-  const now = grants.filter((grant) => holds(grant, clock.now())).length;
+
+  let title = count(rows.length, 'person').replace('persons', 'people');
+  const columns = ['Person', 'GitHub', 'Linked in'];
+  if (may('ssh.who')) {
+    const active = grants.filter((grant) => holds(grant, clock.now())).length;
+    const access = active === 0 ? 'none with SSH access' : `SSH access ${count(active, 'time')}`;
+    title += `, ${access} on cluster ${reader.name}`;
+    columns.push(`SSH access on ${reader.name}`, 'Next end');
+  }
   return {
-    title: `${count(rows.length, 'person').replace('persons', 'people')}${may('ssh.who') ? `, ${now === 0 ? 'none with SSH access' : `SSH access ${count(now, 'time')}`} on cluster ${reader.name}` : ''}`,
-    tone: rows.some(([, , from]) => from === 'NOT LINKED') ? 'warning' : 'plain',
-    table: {
-      columns: [
-        'Person',
-        'GitHub',
-        'Linked in',
-        ...(may('ssh.who') ? [`SSH access on ${reader.name}`, 'Next end'] : []),
-      ],
-      rows,
-    },
+    title,
+    tone: rows.some(([, , source]) => source === NOT_LINKED) ? 'warning' : 'plain',
+    table: { columns, rows },
     footer: `${root}ssh who vmid:… · ${root}person add · ${root}person remove`,
     private: true,
   };
 }
 
-/** Of containers the asker may see; none for people who may not see who can log in. */
-async function seenGrants({ kept, reader, may, clock }: ReadContext): Promise<readonly Grant[]> {
-  if (!may('ssh.who')) return [];
-  const [grants, guests] = await Promise.all([readRecords(kept, GRANTS, grantSchema), reader.guests()]);
-  const seen = new Set(guests.map(({ vmid }) => vmid));
-  return grants.filter((grant) => grant.cluster === reader.name && seen.has(grant.vmid) && holds(grant, clock.now()));
+const NOT_LINKED = 'NOT LINKED';
+
+/** Says where a person's login was linked. */
+function linkSource(login: string | undefined, link: Link | undefined, isListed: boolean): string {
+  if (!login) return NOT_LINKED;
+  if (link?.login.toLowerCase() === login.toLowerCase()) return 'chat';
+  return isListed ? 'config' : NOT_LINKED;
 }
 
-function soonest(grants: readonly Grant[], { zone }: ReadContext): string {
-  const ends = grants.flatMap(({ until }) => (until === undefined ? [] : [stampTime(until)]));
-  if (ends.length === 0) return grants.length > 0 ? 'no end' : '';
+/** Reads the active grants for containers that the asker may see. Somebody who may not use `ssh who` gets none. */
+async function readVisibleGrants({ kept, reader, may, clock }: ReadContext): Promise<readonly Grant[]> {
+  if (!may('ssh.who')) return [];
+  const [grants, guests] = await Promise.all([readRecords(kept, GRANTS, grantSchema), reader.guests()]);
+  const visible = new Set(guests.map(({ vmid }) => vmid));
+  return grants.filter(
+    (grant) => grant.cluster === reader.name && visible.has(grant.vmid) && holds(grant, clock.now()),
+  );
+}
+
+function describeNextEnd(grants: readonly Grant[], { zone }: ReadContext): string {
+  if (grants.length === 0) return '';
+  const ends = grants
+    .map(({ until }) => until)
+    .filter((until) => until !== undefined)
+    .map((until) => stampTime(until));
+  if (ends.length === 0) return 'no end';
   return moment(Math.min(...ends), zone);
 }

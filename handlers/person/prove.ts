@@ -27,22 +27,26 @@ export const personProve = defineCommand({
   act: ({ id, signature }, context) => act(id, signature, context),
 });
 
-const WHAT = 'The proof was NOT accepted';
+const NOT_ACCEPTED = 'The proof was NOT accepted';
 
 async function act(wanted: string, signature: string, context: ControlContext): Promise<Card> {
   const { records, github, asker, root } = context;
   const { id, command, state, requester, plan } = await records.request(wanted);
   if (!isLinkPlan(plan))
     fail('bad-input', {
-      what: WHAT,
+      what: NOT_ACCEPTED,
       why: `Request ${id} links nobody to GitHub: it is a ${command}`,
       next: `see its id: ${root}approval list`,
     });
   if (state !== 'waiting')
-    fail('conflict', { what: WHAT, why: `Request ${id} is ${stateText(state)}`, next: `ask again: ${root}person add` });
+    fail('conflict', {
+      what: NOT_ACCEPTED,
+      why: `Request ${id} is ${stateText(state)}`,
+      next: `ask again: ${root}person add`,
+    });
   if (requester !== asker.id || plan.target.id !== asker.id) {
     fail('forbidden', {
-      what: WHAT,
+      what: NOT_ACCEPTED,
       why: 'You can prove only your own account, and only in your own request',
       next: `ask for it yourself: ${root}person add person:${asker.id} github:${plan.intent.login}`,
     });
@@ -51,31 +55,31 @@ async function act(wanted: string, signature: string, context: ControlContext): 
   const seen = await github.keys(login);
   if (!seen.fresh) {
     fail('unavailable', {
-      what: WHAT,
+      what: NOT_ACCEPTED,
       why: `GitHub must confirm the keys of ${login} first: ${seen.stale ?? 'no answer'}`,
       next: 'try again when GitHub answers, or let somebody approve',
     });
   }
   if (seen.id !== plan.intent.githubId) {
     fail('changed', {
-      what: WHAT,
+      what: NOT_ACCEPTED,
       why: `${login} is now another account on GitHub (${seen.id})`,
       next: `cancel this request with ${root}run cancel id:${id}, and ask again`,
     });
   }
   const signer = spellings(plan, id)
     .map((text) => github.signer(text, signature))
-    .find((print) => print !== undefined);
+    .find((fingerprint) => fingerprint !== undefined);
   if (signer === undefined) {
     fail('bad-input', {
-      what: WHAT,
+      what: NOT_ACCEPTED,
       why: 'It is not a valid signature of the sentence on the card, in the namespace bascule',
       next: `sign exactly this and send the whole output in quotes: ${signCommand(plan, id)}`,
     });
   }
   if (!seen.keys.some(({ fingerprint }) => fingerprint === signer)) {
     fail('forbidden', {
-      what: WHAT,
+      what: NOT_ACCEPTED,
       why: `It was signed by ${signer}, which is not one of the accepted keys of ${login}`,
       next: `sign with one of ${seen.keys.map(({ fingerprint }) => fingerprint).join(', ')}`,
     });

@@ -1,3 +1,4 @@
+import type { Fact } from '../../src/core/card.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { RoleSource } from '../../src/core/person.ts';
@@ -11,6 +12,7 @@ import { previewCard, resultCard } from '../parts/cards.ts';
 import { person } from '../parts/options.ts';
 import { endLines, laterRisk, leftLines, NOT_REMOVED, nameOf, someWaits } from '../ssh/parts/end-lines.ts';
 import {
+  allGrants,
   type Ending,
   endingOf,
   forgetSteps,
@@ -23,10 +25,14 @@ import {
 import { type StrayKeys, strayKeysStep } from '../ssh/parts/steps.ts';
 import { leftByHand } from './parts/unmanaged-keys.ts';
 
+const MAX_CONTAINERS_SHOWN = 4;
+
 type RemoveIntent = {
   readonly person: string;
   readonly name: string;
+  /** What the plan removes. */
   readonly ends: readonly string[];
+  /** What the plan cannot remove. */
   readonly left: readonly string[];
 };
 
@@ -46,25 +52,22 @@ export const personRemove = defineCommand({
       ...plan.intent.left,
       'Home folders stay. If one part fails, the others are done all the same.',
     ]),
-  result: (plan, run) => {
-    const left = plan.intent.left;
-    const removed =
-      left.length > 0
-        ? 'Access removed, but NOT everywhere'
-        : someWaits(plan)
-          ? 'Access removed in part, the rest follows'
-          : 'All access removed';
-    const card = resultCard(`${removed}: ${plan.intent.name}`, run, [...plan.intent.ends, ...left]);
-    return left.length > 0 ? { ...card, tone: 'warning' } : card;
+  result(plan, run) {
+    const { name, ends, left } = plan.intent;
+    const lines = [...ends, ...left];
+    if (left.length > 0)
+      return { ...resultCard(`Access removed, but NOT everywhere: ${name}`, run, lines), tone: 'warning' };
+    if (someWaits(plan)) return resultCard(`Access removed in part, the rest follows: ${name}`, run, lines);
+    return resultCard(`All access removed: ${name}`, run, lines);
   },
 });
 
-/** One cluster's part of it. */
-interface Part {
+/** What is revoked on one cluster. */
+interface ClusterRevocation {
   readonly cluster: string;
   readonly held: Held;
-  readonly endings: readonly Ending[];
-  /** Grants of containers that the asker may not see. */
+  readonly revocations: readonly Ending[];
+  /** How many grants are for containers that the asker may not see. */
   readonly hidden: number;
 }
 
@@ -77,29 +80,27 @@ async function plan(
   const id = who?.id ?? wanted.replace(/^@/, '');
   const name = who?.name ?? id;
   const what = `No access of ${name} was removed`;
-  const parts = await Promise.all(clusters.map((place) => partOf(id, place, context, what)));
-  const notes = await notesOf(id, context);
-  const login = who?.github ?? linkOf(notes);
-  const byHand = await Promise.all(clusters.map((place) => leftByHand(id, login, place, context)));
-  const strays = byHand.flatMap((found) => found.strays);
+  const perCluster = await Promise.all(clusters.map((place) => planOnCluster(id, place, context, what)));
+  const records = await readPersonalRecords(id, context);
+  const login = who?.github ?? linkedLogin(records);
+  const unmanaged = await Promise.all(clusters.map((place) => leftByHand(id, login, place, context)));
+  const strays = unmanaged.flatMap((found) => found.strays);
   const steps = [
-    ...parts.flatMap(({ endings }) => endings.flatMap((ending) => ending.steps)),
-    ...parts.flatMap(({ cluster, held }) => forgetSteps(held, `${cluster} `)),
+    ...perCluster.flatMap(({ revocations }) => revocations.flatMap((revocation) => revocation.steps)),
+    ...perCluster.flatMap(({ cluster, held }) => forgetSteps(held, `${cluster} `)),
     ...strays.map(strayKeysStep),
-    ...notes.map((note) => forgetNote(id, note)),
+    ...records.map((record) => deleteRecordStep(id, record)),
   ];
   const elsewhere = await heldElsewhere(id, new Set(clusters.map((place) => place.name)), context.kept);
   const sources = await context.rolesOf(id);
   const left = [
-    ...parts.flatMap(leftOf),
-    ...byHand.flatMap((found) =>
+    ...perCluster.flatMap(notRemovedOnCluster),
+    ...unmanaged.flatMap((found) =>
       found.left.map((line) => `${NOT_REMOVED}${line}. Next: {root}ssh import, then run this again`),
     ),
-    ...otherwiseLeft(id, elsewhere, who, notes, sources),
-    ...((await context.factor(id)) ? [`${NOT_REMOVED}their second factor. Next: {root}2fa reset person:${id}`] : []),
+    ...notRemovedElsewhere(id, elsewhere, who, records, sources),
   ];
-  const unseen = byHand.flatMap((found) => found.unseen);
-  const doubts = sources.flatMap(({ doubt }) => doubt ?? []);
+  if (await context.factor(id)) left.push(`${NOT_REMOVED}their second factor. Next: {root}2fa reset person:${id}`);
   if (steps.length === 0) {
     fail('not-found', {
       what,
@@ -109,44 +110,61 @@ async function plan(
       next: `see who has access: ${root}person list`,
     });
   }
-  const many = parts.filter(({ endings }) => endings.length > 0).length > 1;
-  const ends = parts.flatMap(({ cluster, held, endings }) =>
-    endLines(endings, held, clock.now(), zone).map((line) => (many ? `${cluster}: ${line}` : line)),
-  );
-  const link = notes.some(({ shelf }) => shelf === LINKS);
-  const endings = parts.flatMap((part) => part.endings);
+  const hasLink = records.some(({ shelf }) => shelf === LINKS);
+  const ends = [...linesOfAllClusters(perCluster, clock.now(), zone), ...strays.map(strayLine)];
+  if (hasLink) ends.push('The link to GitHub is removed');
+  const revocations = perCluster.flatMap((onCluster) => onCluster.revocations);
+  const andLink = hasLink ? ' and the GitHub link' : '';
   return {
     target: { kind: 'person', id, name },
-    title: `Remove all access: ${name}, ${count(endings.length, 'container')}${link ? ' and the GitHub link' : ''}`,
-    intent: {
-      person: id,
-      name,
-      ends: [...ends, ...strays.map(strayLine), ...(link ? ['The link to GitHub is removed'] : [])],
-      left,
-    },
+    title: `Remove all access: ${name}, ${count(revocations.length, 'container')}${andLink}`,
+    intent: { person: id, name, ends, left },
     guards: [],
-    observations: [
-      ...(unseen.length > 0 ? [{ label: 'Not checked for keys added by hand', value: listed(unseen) }] : []),
-      ...doubts.map((value) => ({ label: 'Unknown', value })),
+    observations: uncheckedFacts(
+      unmanaged.flatMap((found) => found.unseen),
+      sources,
+    ),
+    risks: [
+      ...revocations.filter(({ when }) => when === 'later').map(laterRisk),
+      ...revocations.flatMap(({ risks }) => risks),
     ],
-    risks: [...endings.filter(({ when }) => when === 'later').map(laterRisk), ...endings.flatMap(({ risks }) => risks)],
     steps,
     reserves: [],
-    locks: locksOf(id, parts, strays),
+    locks: removalLocks(id, perCluster, strays),
   };
 }
 
-async function partOf(
+/** A line names its cluster only when grants end on several. */
+function linesOfAllClusters(perCluster: readonly ClusterRevocation[], now: number, zone: string): readonly string[] {
+  const isOnSeveral = perCluster.filter(({ revocations }) => revocations.length > 0).length > 1;
+  return perCluster.flatMap(({ cluster, held, revocations }) => {
+    const prefix = isOnSeveral ? `${cluster}: ` : '';
+    return endLines(revocations, held, now, zone).map((line) => `${prefix}${line}`);
+  });
+}
+
+function uncheckedFacts(containers: readonly string[], sources: readonly RoleSource[]): readonly Fact[] {
+  const facts: Fact[] = [];
+  if (containers.length > 0) {
+    const shown = containers.slice(0, MAX_CONTAINERS_SHOWN);
+    if (containers.length > MAX_CONTAINERS_SHOWN) shown.push(`${containers.length - MAX_CONTAINERS_SHOWN} more`);
+    facts.push({ label: 'Not checked for keys added by hand', value: shown.join(', ') });
+  }
+  for (const { doubt } of sources) if (doubt !== undefined) facts.push({ label: 'Unknown', value: doubt });
+  return facts;
+}
+
+async function planOnCluster(
   id: string,
   place: PlanContext['clusters'][number],
   { kept }: PlanContext,
   what: string,
-): Promise<Part> {
+): Promise<ClusterRevocation> {
   const { held, hidden } = await inSight(await heldBy(id, place.name, kept), place);
-  const endings = await Promise.all(
+  const revocations = await Promise.all(
     held.grants.map((grant) =>
       endingOf(grant, place, {
-        // A line of their own in an account made for them would let a leaver stay.
+        // The account goes even if it has other keys: one that they added themselves would let them stay.
         account: 'ours',
         suffix: `${place.name} ${nameOf(grant)}`,
         queued: waitingFor(held, grant),
@@ -154,16 +172,16 @@ async function partOf(
       }),
     ),
   );
-  return { cluster: place.name, held, endings, hidden };
+  return { cluster: place.name, held, revocations, hidden };
 }
 
-/** The link, and what was decided about their keys. */
-async function notesOf(id: string, { kept }: PlanContext): Promise<readonly KeptRecord[]> {
+/** Reads a person's link, and what was decided about their keys. */
+async function readPersonalRecords(id: string, { kept }: PlanContext): Promise<readonly KeptRecord[]> {
   const shelves = await Promise.all([LINKS, KEPT].map((shelf) => kept.entries(shelf)));
   return shelves.flat().filter(({ value }) => (value as { readonly person?: string } | null)?.person === id);
 }
 
-const forgetNote = (id: string, { shelf, key, value }: KeptRecord): PlannedStep => ({
+const deleteRecordStep = (id: string, { shelf, key, value }: KeptRecord): PlannedStep => ({
   ...recordStep({ shelf, key, value: null }, value, {
     name: key === id ? shelf : `${shelf} ${key}`,
     says: shelf === LINKS ? 'Removing the link to GitHub' : 'Removing what was decided about their keys',
@@ -171,37 +189,33 @@ const forgetNote = (id: string, { shelf, key, value }: KeptRecord): PlannedStep 
   alone: true,
 });
 
-const leftOf = ({ cluster, endings, hidden }: Part): readonly string[] => leftLines(endings, hidden, cluster);
+const notRemovedOnCluster = ({ cluster, revocations, hidden }: ClusterRevocation): readonly string[] =>
+  leftLines(revocations, hidden, cluster);
 
-const linkOf = (notes: readonly KeptRecord[]): string | undefined =>
-  (notes.find(({ shelf }) => shelf === LINKS)?.value as { readonly login?: string } | undefined)?.login;
+const linkedLogin = (records: readonly KeptRecord[]): string | undefined =>
+  (records.find(({ shelf }) => shelf === LINKS)?.value as { readonly login?: string } | undefined)?.login;
 
-const SHOWN = 4;
-const listed = (lines: readonly string[]): string =>
-  [...lines.slice(0, SHOWN), ...(lines.length > SHOWN ? [`${lines.length - SHOWN} more`] : [])].join(', ');
-
-/** What this plan cannot do, so that somebody does it. */
-function otherwiseLeft(
+/** Names what this plan cannot remove, so that somebody does it. */
+function notRemovedElsewhere(
   id: string,
   elsewhere: number,
   who: { readonly id: string; readonly github?: string } | undefined,
-  notes: readonly KeptRecord[],
+  records: readonly KeptRecord[],
   sources: readonly RoleSource[],
 ): readonly string[] {
-  const linked = who?.github !== undefined && linkOf(notes)?.toLowerCase() !== who.github.toLowerCase();
-  return [
-    ...(elsewhere > 0
-      ? [`${NOT_REMOVED}access on other clusters, which you may not see or are not in the config`]
-      : []),
-    ...(linked && !sources.some(({ from }) => from === 'config')
-      ? [`${NOT_REMOVED}their entry in the config, under people: ${who.id}. Next: an admin removes it`]
-      : []),
-    ...sources.filter(({ roles }) => roles.length > 0).map((source) => roleLeft(id, source)),
-  ];
+  const isLinkedInConfig =
+    who?.github !== undefined && linkedLogin(records)?.toLowerCase() !== who.github.toLowerCase();
+  const lines: string[] = [];
+  if (elsewhere > 0)
+    lines.push(`${NOT_REMOVED}access on other clusters, which you may not see or are not in the config`);
+  if (isLinkedInConfig && !sources.some(({ from }) => from === 'config'))
+    lines.push(`${NOT_REMOVED}their entry in the config, under people: ${who.id}. Next: an admin removes it`);
+  for (const source of sources) if (source.roles.length > 0) lines.push(remainingRolesLine(id, source));
+  return lines;
 }
 
 /** With a role they go on giving orders to the bot, and approving those of others. */
-function roleLeft(id: string, { from, roles }: RoleSource): string {
+function remainingRolesLine(id: string, { from, roles }: RoleSource): string {
   const role = `their ${roles.length === 1 ? 'role' : 'roles'} ${roles.join(', ')}`;
   if (from === 'config')
     return `${NOT_REMOVED}${role} in the config, under people: ${id}. Next: an admin removes ${roles.length === 1 ? 'it' : 'them'}`;
@@ -211,9 +225,13 @@ function roleLeft(id: string, { from, roles }: RoleSource): string {
 const strayLine = ({ guest, user }: StrayKeys): string =>
   `${guestLabel(guest)}: old keys of ${user} are removed, which came back with a rollback, restore or clone`;
 
-function locksOf(id: string, parts: readonly Part[], strays: readonly StrayKeys[]): readonly string[] {
-  const guests = parts.flatMap(({ cluster, held }) =>
-    [...held.grants, ...held.queued.map(({ grant }) => grant)].map(({ vmid }) => `guest/${cluster}/${vmid}`),
+function removalLocks(
+  id: string,
+  perCluster: readonly ClusterRevocation[],
+  strays: readonly StrayKeys[],
+): readonly string[] {
+  const guests = perCluster.flatMap(({ cluster, held }) =>
+    allGrants(held).map(({ vmid }) => `guest/${cluster}/${vmid}`),
   );
   const others = strays.map(({ cluster, guest }) => `guest/${cluster}/${guest.vmid}`);
   return [...new Set([`link/${id}`, ...guests, ...others])].sort();

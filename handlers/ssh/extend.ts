@@ -5,17 +5,19 @@ import { guestLabel } from '../../src/core/pve/operations.ts';
 import type { Grant } from '../../src/core/records-kept.ts';
 import { span } from '../../src/core/text/format.ts';
 import { said } from '../../src/core/text/said.ts';
+import { toMs } from '../../src/core/time-units.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable, unlocked } from '../parts/checks.ts';
 import { ct, expires, meOrPerson } from '../parts/options.ts';
-import { endsAt, moment, timeLimitOf, untilText } from '../parts/time-limits.ts';
+import { moment, timeLimitOf, untilText } from '../parts/time-limits.ts';
 import { running } from './parts/accounts.ts';
 import { rehearse } from './parts/grant-plan.ts';
 import { changesOf, diffLines, lookAt } from './parts/key-changes.ts';
 import { heldBy, waitingFor } from './parts/revoke-plan.ts';
 import { extendSteps } from './parts/steps.ts';
+import { describeTimeLimit } from './parts/time-limit.ts';
 
-interface Wanted {
+interface ExtendOptions {
   readonly person: string;
   readonly vmid: string;
   readonly expires: number;
@@ -28,7 +30,7 @@ type ExtendIntent = {
   readonly name: string;
   readonly users: readonly string[];
   readonly keys: readonly string[];
-  /** Seconds. */
+  /** The new time limit, in seconds from the approval. */
   readonly lease: number;
   readonly zone: string;
 };
@@ -46,14 +48,13 @@ export const sshExtend = defineCommand({
   preview: (plan) =>
     previewCard(plan, [`It then ends ${span(plan.intent.lease)} after the approval.`, 'Same account, same keys.']),
   result(plan, run) {
-    const { lease, zone } = plan.intent;
-    const end =
-      run.approvedAt === undefined ? `${span(lease)} after the approval` : endsAt(run.approvedAt + lease * 1000, zone);
+    const { lease: timeLimit, zone } = plan.intent;
+    const end = describeTimeLimit(timeLimit, run, zone);
     return resultCard(`SSH access extended: ${plan.intent.name} to ${plan.intent.guest}`, run, [said`Ends ${end}.`]);
   },
 });
 
-async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<ExtendIntent>> {
+async function plan(wanted: ExtendOptions, context: PlanContext): Promise<PlanBody<ExtendIntent>> {
   const { reader, kept, nodes, defaults, clock, zone, findPerson } = context;
   const guest = await reader.findGuest(wanted.vmid, 'lxc');
   const label = guestLabel(guest);
@@ -62,55 +63,64 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Exte
   const what = `SSH access of ${name} to ${label} was not extended`;
   const held = await heldBy(who?.id ?? wanted.person.replace(/^@/, ''), reader.name, kept, guest.vmid);
   const grants = held.grants;
-  const lease = timeLimitOf(wanted.expires, defaults, what);
+  const timeLimit = timeLimitOf(wanted.expires, defaults, what);
   const guards = [await reachable(guest, context, what), unlocked(guest, what), running(guest, what)];
   const detail = await reader.guestDetail(guest);
-  if (grants.length === 0) again(what, `${name} has no access to it`, wanted, context);
-  for (const grant of grants) mayLast(grant, lease, what, wanted, context);
-  const stranger = grants.find((grant) => grant.identity !== detail.mac);
-  if (stranger) again(what, 'Another container has its number now', wanted, context);
+  const [firstGrant] = grants;
+  if (!firstGrant) refuseAndSuggestGrant(what, `${name} has no access to it`, wanted, context);
+  for (const grant of grants) assertExtensible(grant, timeLimit, what, wanted, context);
+  const forEarlierGuest = grants.find((grant) => grant.identity !== detail.mac);
+  if (forEarlierGuest) refuseAndSuggestGrant(what, 'Another container has its number now', wanted, context);
   if (grants.some((grant) => waitingFor(held, grant)?.kind === 'revoke'))
-    again(what, 'Removing that access was approved already, and waits', wanted, context);
+    refuseAndSuggestGrant(what, 'Removing that access was approved already, and waits', wanted, context);
   const users = await nodes.users(guest.node, guest.vmid);
   const missing = grants.find((grant) => !users.some((user) => user.name === grant.user));
-  if (missing) again(what, `The account ${missing.user} no longer exists`, wanted, context);
-  const steps = grants.flatMap((grant) =>
-    extendSteps(grant, guest.node, { seconds: lease }, grants.length > 1 ? { suffix: grant.user } : {}),
-  );
+  if (missing) refuseAndSuggestGrant(what, `The account ${missing.user} no longer exists`, wanted, context);
+  const steps = grants.flatMap((grant) => {
+    const suffix = grants.length > 1 ? grant.user : undefined;
+    return extendSteps(grant, guest.node, { seconds: timeLimit }, { suffix });
+  });
   await rehearse(steps, true, nodes, what);
+  const observations = grants.map((grant) => ({ label: 'Now', value: untilText(grant, clock.now(), zone) }));
+  const risks: Risk[] = [];
+  if (grants.some(({ sudo }) => sudo)) risks.push({ code: 'sudo', says: 'With sudo, as before.' });
+  risks.push(...(await changedKeyRisks(grants, who?.github, context, what)));
   return {
-    target: guestTarget(guest, { ...(detail.mac ? { identity: detail.mac } : {}), protected: detail.protection }),
-    title: `Extend SSH access: ${name} to ${label} for ${span(lease)}`,
+    target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
+    title: `Extend SSH access: ${name} to ${label} for ${span(timeLimit)}`,
     intent: {
       guest: label,
       node: guest.node,
-      person: grants[0]!.person,
+      person: firstGrant.person,
       name,
       users: grants.map(({ user }) => user),
       keys: grants.flatMap(({ fingerprints }) => fingerprints),
-      lease,
+      lease: timeLimit,
       zone,
     },
     guards,
-    observations: grants.map((grant) => ({ label: 'Now', value: untilText(grant, clock.now(), zone) })),
-    risks: [
-      ...(grants.some(({ sudo }) => sudo) ? [{ code: 'sudo', says: 'With sudo, as before.' }] : []),
-      ...(await keysNow(grants, who?.github, context, what)),
-    ],
+    observations,
+    risks,
     steps,
     reserves: [`grant/${reader.name}/${guest.vmid}`],
     locks: [`guest/${reader.name}/${guest.vmid}`],
   };
 }
 
-function mayLast(grant: Grant, lease: number, what: string, wanted: Wanted, context: PlanContext): void {
+function assertExtensible(
+  grant: Grant,
+  timeLimit: number,
+  what: string,
+  wanted: ExtendOptions,
+  context: PlanContext,
+): void {
   const { clock, zone, root } = context;
   const now = clock.now();
-  // What was imported has no end; here it gets one.
+  // An imported grant has no end, and gets one here.
   if (grant.until === undefined) return;
   const end = stampTime(grant.until);
-  if (end <= now) again(what, `It ended ${moment(end, zone)}`, wanted, context);
-  if (end >= now + lease * 1000) {
+  if (end <= now) refuseAndSuggestGrant(what, `It ended ${moment(end, zone)}`, wanted, context);
+  if (end >= now + toMs(timeLimit)) {
     fail('conflict', {
       what,
       why: `It already lasts longer: ${untilText(grant, now, zone)}`,
@@ -119,22 +129,22 @@ function mayLast(grant: Grant, lease: number, what: string, wanted: Wanted, cont
   }
 }
 
-function again(what: string, why: string, wanted: Wanted, { root }: PlanContext): never {
+function refuseAndSuggestGrant(what: string, why: string, wanted: ExtendOptions, { root }: PlanContext): never {
   return fail('conflict', { what, why, next: `${root}ssh grant person:${wanted.person} vmid:${wanted.vmid}` });
 }
 
-/** The keys stay what they were; people should know when GitHub has others by now. */
-async function keysNow(
+/** The keys stay what they were, so people should know when GitHub has others by now. */
+async function changedKeyRisks(
   grants: readonly Grant[],
   login: string | undefined,
   { github, root }: PlanContext,
   what: string,
 ): Promise<readonly Risk[]> {
-  const look = await lookAt(grants, login, github);
-  if (look.state === 'stranger') return fail('conflict', { what, why: look.why, next: look.next });
-  if (look.state === 'unsure')
-    return [{ code: 'stale-keys', says: `GitHub does not answer, so the keys may have changed: ${look.why}.` }];
-  const changes = changesOf(grants, look.seen);
+  const lookup = await lookAt(grants, login, github);
+  if (lookup.state === 'stranger') return fail('conflict', { what, why: lookup.why, next: lookup.next });
+  if (lookup.state === 'unsure')
+    return [{ code: 'stale-keys', says: `GitHub does not answer, so the keys may have changed: ${lookup.why}.` }];
+  const changes = changesOf(grants, lookup.seen);
   if (changes.length === 0) return [];
   return [
     {

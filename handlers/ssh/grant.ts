@@ -1,4 +1,4 @@
-import type { Moment } from '../../src/core/card.ts';
+import type { Moment, Text } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { type Plan, stampTime } from '../../src/core/plan.ts';
 import type { RunRecord } from '../../src/core/request.ts';
@@ -13,6 +13,7 @@ import type { GrantIntent } from './parts/grant-intent.ts';
 import { planGrant } from './parts/grant-plan.ts';
 import { QUEUED_BY } from './parts/queue.ts';
 import { planQueued } from './parts/queued-grant-plan.ts';
+import { describeTimeLimit } from './parts/time-limit.ts';
 
 const stopped = oneOf(['refuse', 'wait'], {
   summary: 'If the container does not run: refuse (default), or wait until it does',
@@ -40,8 +41,10 @@ export const sshGrant = defineCommand({
   action: 'ssh.grant',
   risk: 'disruptive',
   version: 1,
-  plan: (wanted, context) =>
-    context.asker.automation === QUEUED_BY ? planQueued(wanted, context) : planGrant(wanted, context),
+  plan(wanted, context) {
+    if (context.asker.automation === QUEUED_BY) return planQueued(wanted, context);
+    return planGrant(wanted, context);
+  },
   preview,
   result,
 });
@@ -50,28 +53,30 @@ function preview(plan: Plan<GrantIntent>) {
   const { intent } = plan;
   const { keys } = intent;
   if (intent.moot) return previewCard(plan, [`Nothing is changed in the container: ${intent.moot}.`]);
+  const sudo = intent.sudo ? 'WITH sudo' : 'no sudo';
   const card = previewCard(plan, [
     ...linkLines(plan),
-    `Account ${intent.user}, ${count(keys.length, 'key')} of ${intent.login} on GitHub, ${intent.sudo ? 'WITH sudo' : 'no sudo'}, ${endText(plan)}.`,
-    jumpText(plan),
-    accountText(intent),
+    `Account ${intent.user}, ${count(keys.length, 'key')} of ${intent.login} on GitHub, ${sudo}, ${describePlannedEnd(plan)}.`,
+    describeRoute(plan),
+    describeAccountSetup(intent),
   ]);
-  // Whole, for who compares them.
+  // The fingerprints are whole, for people who compare them.
   return { ...card, details: keys.map((key) => `+ ${key}`) };
 }
 
-function accountText({ account, waits }: GrantIntent): string {
+function describeAccountSetup({ account, waits }: GrantIntent): string {
   if (account === 'new') return 'The account is created, without a password.';
-  return waits ? 'The account is created if there is none.' : 'The account exists already. Other keys in it stay.';
+  if (waits) return 'The account is created if there is none.';
+  return 'The account exists already. Other keys in it stay.';
 }
 
-function endText({ intent }: Plan<GrantIntent>): string {
+function describePlannedEnd({ intent }: Plan<GrantIntent>): string {
   const { until, lease = 0, zone = 'UTC' } = intent;
   if (until !== undefined) return `until ${stampText(until, zone)}`;
   return `for ${span(lease)} from the approval`;
 }
 
-function jumpText(plan: Plan<GrantIntent>): string {
+function describeRoute(plan: Plan<GrantIntent>): string {
   const { noJump, address, jump } = plan.intent;
   if (jump === undefined) return `Without a jump host: ${noJump ?? 'none is set up'}.`;
   return `Via jump host ${jump}, only to ${address ?? 'the container'}:22 and only until then.`;
@@ -80,7 +85,7 @@ function jumpText(plan: Plan<GrantIntent>): string {
 function result(plan: Plan<GrantIntent>, run: RunRecord) {
   const { intent } = plan;
   const { name, guest } = intent;
-  const end = endOf(plan, run);
+  const end = describeApprovedEnd(plan, run);
   if (intent.moot) return resultCard(`SSH access NOT granted: ${name} to ${guest}`, run, [`${sentence(intent.moot)}.`]);
   if (intent.waits) {
     return resultCard(`SSH access approved: ${name} to ${guest}, once it runs`, run, [
@@ -88,29 +93,26 @@ function result(plan: Plan<GrantIntent>, run: RunRecord) {
       'Nothing was changed in it yet.',
     ]);
   }
-  const card = resultCard(`SSH access granted: ${name} to ${guest}`, run, [
-    said`Ends ${end}. Open sessions are not closed then.`,
-    ...(intent.links ? [`${name} is linked to ${intent.login} on GitHub now.`] : []),
-    ...(intent.jump === undefined ? [jumpText(plan)] : []),
-  ]);
+  const lines: Text[] = [said`Ends ${end}. Open sessions are not closed then.`];
+  if (intent.links) lines.push(`${name} is linked to ${intent.login} on GitHub now.`);
+  if (intent.jump === undefined) lines.push(describeRoute(plan));
+  const card = resultCard(`SSH access granted: ${name} to ${guest}`, run, lines);
   const keys = count(intent.keys.length, 'key');
   return {
     ...card,
-    code: commands(plan),
+    code: sshCommands(plan),
     details: [`Account ${intent.user}${intent.sudo ? ' with sudo' : ''}, ${keys}`],
   };
 }
 
-function endOf({ intent }: Plan<GrantIntent>, run: RunRecord): string | Moment {
+function describeApprovedEnd({ intent }: Plan<GrantIntent>, run: RunRecord): string | Moment {
   const { until, lease = 0, zone = 'UTC' } = intent;
   if (until !== undefined) return endsAt(stampTime(until), zone);
-  return run.approvedAt === undefined
-    ? `${span(lease)} after the approval`
-    : endsAt(run.approvedAt + lease * 1000, zone);
+  return describeTimeLimit(lease, run, zone);
 }
 
-/** The command to type once, and what to put into ~/.ssh/config to type less. */
-function commands({ intent, target }: Plan<GrantIntent>): readonly string[] {
+/** Gives the ssh command and, with a jump host, a block for ~/.ssh/config that makes it shorter. */
+function sshCommands({ intent, target }: Plan<GrantIntent>): readonly string[] {
   const { user, address, through } = intent;
   const name = target.name || target.id;
   if (address === undefined) return [];

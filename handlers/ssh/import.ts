@@ -25,7 +25,7 @@ const user = option<string>({
       : { problem: `${JSON.stringify(text.slice(0, 40))} is not the name of an account` },
 });
 
-interface Wanted {
+interface ImportOptions {
   readonly vmid: string;
   readonly user?: string | undefined;
   readonly person?: string | undefined;
@@ -34,8 +34,9 @@ interface Wanted {
 type ImportIntent = {
   /** Whose each account is. Plans of earlier versions have only `matches`. */
   readonly accounts?: readonly string[];
-  /** The same with the keys. */
+  /** Whose each account is, with its keys. */
   readonly matches: readonly string[];
+  /** What is not imported, and why. */
   readonly stays: readonly string[];
   readonly node: string;
 };
@@ -51,19 +52,19 @@ export const sshAdopt = defineCommand({
   risk: 'disruptive',
   version: 1,
   plan,
-  preview: (plan) => ({
-    ...previewCard(plan, [
-      ...accounts(plan),
+  preview(plan) {
+    const { matches, stays } = plan.intent;
+    const details = [...matches];
+    if (stays.length > 0) details.push('Not imported:', ...shortened(stays));
+    const card = previewCard(plan, [
+      ...ownerLines(plan),
       'Nobody gains or loses access. From now on the bot checks these keys, and can remove them.',
-    ]),
-    details: [
-      ...plan.intent.matches,
-      ...(plan.intent.stays.length > 0 ? ['Not imported:', ...shortened(plan.intent.stays)] : []),
-    ],
-  }),
+    ]);
+    return { ...card, details };
+  },
   result: (plan, run) => ({
     ...resultCard(`Accounts imported: CT ${plan.target.id} ${plan.target.name}`, run, [
-      ...accounts(plan),
+      ...ownerLines(plan),
       'Their access has no end.',
       'Next: to set one, {root}ssh extend',
     ]),
@@ -71,27 +72,31 @@ export const sshAdopt = defineCommand({
   }),
 });
 
-const SHOWN = 12;
-/** Whose they are; the keys are in the details. */
-const accounts = ({ intent }: Plan<ImportIntent>): readonly string[] => shortened(intent.accounts ?? intent.matches);
-const shortened = (lines: readonly string[]): readonly string[] =>
-  lines.length > SHOWN ? [...lines.slice(0, SHOWN), more(lines.length - SHOWN, 'line')] : lines;
+const MAX_LINES = 12;
 
-async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<ImportIntent>> {
+/** These lines say whose the accounts are. The keys are in the details of the card. */
+const ownerLines = ({ intent }: Plan<ImportIntent>): readonly string[] => shortened(intent.accounts ?? intent.matches);
+
+function shortened(lines: readonly string[]): readonly string[] {
+  if (lines.length <= MAX_LINES) return lines;
+  return [...lines.slice(0, MAX_LINES), more(lines.length - MAX_LINES, 'line')];
+}
+
+async function plan(wanted: ImportOptions, context: PlanContext): Promise<PlanBody<ImportIntent>> {
   const { kept, nodes, root, reader } = context;
   const guest = await reader.findGuest(wanted.vmid, 'lxc');
   const label = guestLabel(guest);
   const what = `No account of ${label} was imported`;
-  const node = await reachable(guest, context, what);
+  const nodeGuard = await reachable(guest, context, what);
   if (guest.status !== 'running')
     fail('conflict', { what, why: `It is ${guest.status}`, next: `start it first: ${root}ct start ${guest.vmid}` });
   const { mac } = await reader.guestDetail(guest);
   if (mac === undefined)
     fail('conflict', { what, why: 'It has no network card, by which the bot would recognise it', next: 'add net0' });
   const users = await nodes.users(guest.node, guest.vmid);
-  const known = await peopleOf(wanted.person, context, what);
-  const all = await readRecords(kept, GRANTS, grantSchema);
-  const grants = all.filter(({ cluster, vmid }) => cluster === reader.name && vmid === guest.vmid);
+  const withKeys = await fetchPeopleWithKeys(wanted.person, context, what);
+  const recorded = await readRecords(kept, GRANTS, grantSchema);
+  const grants = recorded.filter(({ cluster, vmid }) => cluster === reader.name && vmid === guest.vmid);
   const chosen = users.filter(({ name }) => wanted.user === undefined || name === wanted.user);
   if (chosen.length === 0 && wanted.user !== undefined)
     fail('not-found', {
@@ -99,34 +104,37 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Impo
       why: `It has no account ${wanted.user} with keys`,
       next: `accounts with keys: ${users.map(({ name }) => name).join(', ') || 'none'}`,
     });
-  const found = matched(chosen, known.people, new Set(grants.map((grant) => grant.user)));
-  if (found.matches.length === 0) refuseNone(found, known.unsure, what);
-  const steps = found.matches.flatMap((match) => stepsOf(match, guest, mac, reader.name));
+  const found = matched(chosen, withKeys.people, new Set(grants.map((grant) => grant.user)));
+  if (found.matches.length === 0) refuseWithoutMatches(found, withKeys.unconfirmed, what);
+  const steps = found.matches.flatMap((match) => importSteps(match, guest, mac, reader.name));
   await rehearse(steps, true, nodes, what);
   return {
     target: guestTarget(guest, { identity: mac }),
     title: `Import accounts: ${found.matches.map(({ account }) => account.name).join(', ')} of ${label}`,
     intent: {
-      accounts: found.matches.map(accountText),
-      matches: found.matches.map(matchText),
-      stays: [...found.stays, ...known.unsure],
+      accounts: found.matches.map(describeOwner),
+      matches: found.matches.map(describeOwnerWithKeys),
+      stays: [...found.stays, ...withKeys.unconfirmed],
       node: guest.node,
     },
-    guards: [node, { code: 'running', says: 'it runs' }],
+    guards: [nodeGuard, { code: 'running', says: 'it runs' }],
     observations: [],
-    risks: risksOf(found, guest),
+    risks: importRisks(found, guest),
     steps,
     reserves: [],
     locks: [`guest/${reader.name}/${guest.vmid}`],
   };
 }
 
-/** Everybody with a login, or the one who was named, with the keys GitHub confirms now. */
-async function peopleOf(
+/**
+ * Fetches the keys of the person who was named, or else of everybody with a login. `unconfirmed` says whose keys GitHub
+ * did not confirm.
+ */
+async function fetchPeopleWithKeys(
   named: string | undefined,
   { findPerson, github, people, root }: PlanContext,
   what: string,
-): Promise<{ readonly people: readonly Known[]; readonly unsure: readonly string[] }> {
+): Promise<{ readonly people: readonly Known[]; readonly unconfirmed: readonly string[] }> {
   const found = named === undefined ? undefined : await findPerson(named);
   if (named !== undefined && !found?.github)
     fail('not-found', {
@@ -134,62 +142,65 @@ async function peopleOf(
       why: found ? `${found.name} is not linked to a GitHub login` : `Nobody here is called ${named}`,
       next: `link them first: ${root}person add`,
     });
-  const asked = found ? [found] : (await people()).filter((one) => one.github !== undefined);
-  if (asked.length === 0)
+  const candidates = found ? [found] : await people();
+  if (candidates.every((candidate) => candidate.github === undefined))
     fail('not-found', {
       what,
       why: 'Nobody is linked to a GitHub login',
       next: `link people first: ${root}person add`,
     });
-  const known: Known[] = [];
-  const unsure: string[] = [];
-  for (const { id, name, github: login } of asked) {
+  const withKeys: Known[] = [];
+  const unconfirmed: string[] = [];
+  for (const { id, name, github: login } of candidates) {
+    if (login === undefined) continue;
     try {
-      const seen = await github.keys(login!, { mayBeEmpty: true });
-      if (seen.fresh) known.push({ id, name, seen });
-      else unsure.push(`${name}: not compared, ${seen.stale ?? 'GitHub did not confirm the keys'}`);
+      const seen = await github.keys(login, { mayBeEmpty: true });
+      if (seen.fresh) withKeys.push({ id, name, seen });
+      else unconfirmed.push(`${name}: not compared, ${seen.stale ?? 'GitHub did not confirm the keys'}`);
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      unsure.push(`${name}: not compared, ${error.failure.why}`);
+      unconfirmed.push(`${name}: not compared, ${error.failure.why}`);
     }
   }
-  return { people: known, unsure };
+  return { people: withKeys, unconfirmed };
 }
 
-function refuseNone({ stays }: Matched, unsure: readonly string[], what: string): never {
-  const lines = [...stays, ...unsure];
+function refuseWithoutMatches({ stays }: Matched, unconfirmed: readonly string[], what: string): never {
+  const lines = [...stays, ...unconfirmed];
+  if (lines.length === 0)
+    fail('not-found', { what, why: 'No account has keys that the bot does not manage already', next: 'nothing to do' });
   return fail('not-found', {
     what,
-    why: lines.length > 0 ? shortened(lines).join('\n') : 'No account has keys that the bot does not manage already',
-    next: lines.length > 0 ? 'link the people who own these keys, or leave them as they are' : 'nothing to do',
+    why: shortened(lines).join('\n'),
+    next: 'link the people who own these keys, or leave them as they are',
   });
 }
 
-const accountText = ({ account, who }: Match): string =>
+const describeOwner = ({ account, who }: Match): string =>
   `${account.name}${account.sudo ? ' (sudo)' : ''} → ${who.name} (github ${who.seen.login})`;
 
-const matchText = (match: Match): string =>
-  `${accountText(match)}: ${match.keys.map(({ fingerprint, type }) => `${fingerprint} ${shortType(type)}`).join(', ')}`;
+const describeOwnerWithKeys = (match: Match): string =>
+  `${describeOwner(match)}: ${match.keys.map(({ fingerprint, type }) => `${fingerprint} ${shortType(type)}`).join(', ')}`;
 
-function risksOf({ matches, stays }: Matched, guest: Guest): readonly Risk[] {
+function importRisks({ matches, stays }: Matched, guest: Guest): readonly Risk[] {
   const sudo = matches.filter(({ account }) => account.sudo).map(({ account }) => account.name);
-  return [
-    { code: 'no-expiry', says: 'This access has no end until somebody sets one.' },
-    ...(sudo.length > 0 ? [{ code: 'sudo', says: `${sudo.join(', ')} may become root in it.` }] : []),
-    ...(stays.length > 0
-      ? [
-          {
-            code: 'foreign-lines',
-            says: `${count(stays.length, 'other key')} still ${stays.length === 1 ? 'opens' : 'open'} it, and the bot does not manage ${stays.length === 1 ? 'it' : 'them'}.`,
-          },
-        ]
-      : []),
-    ...prodTag(guest),
-  ];
+  const risks: Risk[] = [{ code: 'no-expiry', says: 'This access has no end until somebody sets one.' }];
+  if (sudo.length > 0) risks.push({ code: 'sudo', says: `${sudo.join(', ')} may become root in it.` });
+  if (stays.length > 0) {
+    const [open, them] = stays.length === 1 ? ['opens', 'it'] : ['open', 'them'];
+    const says = `${count(stays.length, 'other key')} still ${open} it, and the bot does not manage ${them}.`;
+    risks.push({ code: 'foreign-lines', says });
+  }
+  return [...risks, ...prodTag(guest)];
 }
 
-/** The account itself stays as somebody made it; only the lines get our mark, where they stand. */
-function stepsOf({ account, who, keys }: Match, guest: Guest, mac: string, cluster: string): readonly PlannedStep[] {
+/** The account itself stays as somebody made it. Only its key lines get the bot's marker, in their place. */
+function importSteps(
+  { account, who, keys }: Match,
+  guest: Guest,
+  mac: string,
+  cluster: string,
+): readonly PlannedStep[] {
   const label = `${account.name} in CT ${guest.vmid}`;
   const call = (foreign: 'adopt' | 'release'): NodeCall => ({
     cluster,

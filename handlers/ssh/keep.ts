@@ -10,6 +10,7 @@ import { inSight } from './parts/revoke-plan.ts';
 
 type KeepIntent = {
   readonly diff: readonly string[];
+  /** The containers and jump hosts that the old keys open, as text. */
   readonly places: string;
   readonly login: string;
 };
@@ -25,23 +26,23 @@ export const sshKeep = defineCommand({
   version: 1,
   plan,
   preview: (plan) =>
-    previewCard(plan, [...plan.intent.diff, `Nobody gains or loses access to ${plan.intent.places}.`, AGAIN]),
-  result: (plan, run) => resultCard(`Old keys kept: ${plan.target.name}`, run, [AGAIN]),
+    previewCard(plan, [...plan.intent.diff, `Nobody gains or loses access to ${plan.intent.places}.`, REPORTED_AGAIN]),
+  result: (plan, run) => resultCard(`Old keys kept: ${plan.target.name}`, run, [REPORTED_AGAIN]),
 });
 
-const AGAIN = 'It is reported again only when the keys on GitHub change again.';
-const WHAT = 'Nothing was changed';
+const REPORTED_AGAIN = 'It is reported again only when the keys on GitHub change again.';
+const NOT_CHANGED = 'Nothing was changed';
 
 async function plan(
   { person: wanted }: { readonly person: string },
   context: PlanContext,
 ): Promise<PlanBody<KeepIntent>> {
   const { kept, root } = context;
-  const holder = await holderOf(wanted, context, WHAT);
-  const { seen, changes } = await surelySeen(holder, context, WHAT);
+  const holder = await holderOf(wanted, context, NOT_CHANGED);
+  const { seen, changes } = await surelySeen(holder, context, NOT_CHANGED);
   if (changes.length === 0) {
     fail('conflict', {
-      what: WHAT,
+      what: NOT_CHANGED,
       why: `The granted keys of ${holder.name} are those on GitHub`,
       next: `nothing to do; ${root}ssh keys person:${holder.id} shows them`,
     });
@@ -49,15 +50,15 @@ async function plan(
   const { hidden } = await inSight({ grants: changes.map(({ grant }) => grant), queued: [] }, context);
   if (hidden > 0)
     fail('forbidden', {
-      what: WHAT,
+      what: NOT_CHANGED,
       why: `The old keys of ${holder.name} also open what you may not see`,
       next: 'ask an admin to decide',
     });
   const before = await kept.entry(KEPT, holder.id);
-  const known = keptSchema.safeParse(before?.value);
-  if (known.success && isKept(known.data, seen))
-    fail('conflict', { what: WHAT, why: 'Somebody has decided that already', next: 'nothing to do' });
-  const looked = keptOf(holder.id, seen);
+  const earlierDecision = keptSchema.safeParse(before?.value);
+  if (earlierDecision.success && isKept(earlierDecision.data, seen))
+    fail('conflict', { what: NOT_CHANGED, why: 'Somebody has decided that already', next: 'nothing to do' });
+  const decision = keptOf(holder.id, seen);
   return {
     target: { kind: 'person', id: holder.id, name: holder.name, identity: String(seen.id) },
     title: `Keep the old keys of ${holder.name} (${seen.login} on GitHub)`,
@@ -66,7 +67,7 @@ async function plan(
     observations: [],
     risks: [],
     steps: [
-      recordStep({ shelf: KEPT, key: holder.id, value: { ...looked } }, before?.value ?? null, {
+      recordStep({ shelf: KEPT, key: holder.id, value: { ...decision } }, before?.value ?? null, {
         name: 'keep',
         says: 'Saving that these keys are kept',
       }),

@@ -1,6 +1,6 @@
 import { defineCommand } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { dateTimeWithZone } from '../../src/core/text/format.ts';
+import { count, dateTimeWithZone } from '../../src/core/text/format.ts';
 import { option, optional } from '../parts/options.ts';
 
 const person = optional(
@@ -24,31 +24,33 @@ export const sshKeys = defineCommand({
   needsCluster: false,
   async answer(options, { asker, findPerson, github, root, zone }) {
     const who = await findPerson(options.person ?? asker.id);
-    if (!who?.github)
+    const what = 'No keys found';
+    if (!who)
       fail('not-found', {
-        what: 'No keys found',
-        why: who
-          ? `${who.name} is not linked to a GitHub login`
-          : `Nobody here is called ${options.person ?? asker.name}`,
-        next: who
-          ? `link them: ${root}person add person:${who.id} github:…`
-          : `mention them, or use their name in the config; ${root}whoami shows yours`,
+        what,
+        why: `Nobody here is called ${options.person ?? asker.name}`,
+        next: `mention them, or use their name in the config; ${root}whoami shows yours`,
+      });
+    if (!who.github)
+      fail('not-found', {
+        what,
+        why: `${who.name} is not linked to a GitHub login`,
+        next: `link them: ${root}person add person:${who.id} github:…`,
       });
     const found = await github.keys(who.github, { mayBeEmpty: true });
-    // Whole fingerprints to compare with `ssh-keygen -lf`; a table would cut them.
+    // People compare whole fingerprints with `ssh-keygen -lf`, and a table would cut them.
     const keys = [
       ...found.keys.map((key) => `${key.fingerprint} ${key.type}${key.bits ? ` ${key.bits}` : ''}`),
       ...found.refused.map((key) => `${key.fingerprint ?? '(no fingerprint)'} ${key.type}: refused, ${key.why}`),
     ];
+    const usable = found.keys.length === 0 ? 'NO usable key' : count(found.keys.length, 'key');
     return {
-      title: `${count(found.keys.length)} on GitHub: ${who.name} (${found.login})`,
+      title: `${usable} on GitHub: ${who.name} (${found.login})`,
       tone: found.keys.length === 0 || !found.fresh ? 'warning' : 'plain',
       lines: found.stale ? [found.stale] : [],
-      ...(keys.length > 0 ? { code: [keys.join('\n')] } : {}),
+      code: keys.length > 0 ? [keys.join('\n')] : undefined,
       footer: `GitHub ${dateTimeWithZone(found.at, zone)} · ${root}whoami`,
       private: true,
     };
   },
 });
-
-const count = (n: number): string => (n === 0 ? 'NO usable key' : n === 1 ? '1 key' : `${n} keys`);

@@ -14,7 +14,7 @@ import { QUEUED_BY, type Queued, queuedOf, queueStep } from './parts/queue.ts';
 import { syncSteps } from './parts/steps.ts';
 import { planQueuedKeys, type SyncIntent } from './parts/sync-queued.ts';
 
-interface Wanted {
+interface SyncOptions {
   readonly person: string;
   readonly vmid?: string | undefined;
   readonly only?: 'removals' | undefined;
@@ -33,9 +33,11 @@ export const sshSync = defineCommand({
   action: 'ssh.sync',
   risk: 'disruptive',
   version: 1,
-  plan: (wanted: Wanted, context: PlanContext) =>
-    context.asker.automation === QUEUED_BY ? planQueuedKeys(wanted, context) : plan(wanted, context),
-  preview: (plan) => previewCard(plan, preview(plan)),
+  plan(wanted: SyncOptions, context: PlanContext) {
+    if (context.asker.automation === QUEUED_BY) return planQueuedKeys(wanted, context);
+    return plan(wanted, context);
+  },
+  preview: (plan) => previewCard(plan, previewLines(plan)),
   result: (plan, run) =>
     resultCard(`GitHub keys applied: ${plan.target.name}`, run, [
       ...plan.intent.diff,
@@ -44,69 +46,67 @@ export const sshSync = defineCommand({
     ]),
 });
 
-function preview(plan: Plan<SyncIntent>): readonly string[] {
-  return [
-    ...plan.intent.diff,
-    `Access to ${plan.intent.places}`,
-    ...(plan.intent.keys === '0' ? ['No key is left: they cannot log in until GitHub shows one.'] : []),
-    ...plan.intent.left,
-  ];
+function previewLines({ intent }: Plan<SyncIntent>): readonly string[] {
+  const lines = [...intent.diff, `Access to ${intent.places}`];
+  if (intent.keys === '0') lines.push('No key is left: they cannot log in until GitHub shows one.');
+  return [...lines, ...intent.left];
 }
 
 /** How the keys of one grant can be changed now. */
-interface Work {
+interface GrantSync {
   readonly change: Change;
   readonly guest: Guest;
-  readonly asked: boolean;
+  /** The container runs, and the bot has SSH access to its node. */
+  readonly reachable: boolean;
   readonly keys: Pick<Grant, 'lines' | 'fingerprints'>;
   readonly steps: readonly PlannedStep[];
 }
 
-async function plan({ person, vmid, only }: Wanted, context: PlanContext): Promise<PlanBody<SyncIntent>> {
+async function plan({ person, vmid, only }: SyncOptions, context: PlanContext): Promise<PlanBody<SyncIntent>> {
   const { reader } = context;
   const what = 'No key was changed';
   const everywhere = await holderOf(person, context, what);
   const chosen = vmid === undefined ? undefined : await reader.findGuest(vmid, 'lxc');
-  const holder = chosen ? here(everywhere, chosen, context, what) : everywhere;
+  const holder = chosen ? restrictToGuest(everywhere, chosen, context, what) : everywhere;
   const { seen, changes } = await surelySeen(holder, context, what);
   const wanted = changes
     .map((change) => (only ? { ...change, added: [] } : change))
     .filter(({ added, removed }) => added.length + removed.length > 0);
-  if (wanted.length === 0) refuseIdle(holder, changes, context, what);
-  const { works: all, left } = await sorted(wanted, seen, only, context);
-  const works = all.filter(({ steps }) => steps.length > 0);
-  const steps = works.flatMap((work) => work.steps);
+  if (wanted.length === 0) refuseWithoutChanges(holder, changes, context, what);
+  const { syncs: all, left } = await planEachGrant(wanted, seen, only, context);
+  const syncs = all.filter(({ steps }) => steps.length > 0);
+  const steps = syncs.flatMap((sync) => sync.steps);
   if (steps.length === 0)
     fail('conflict', {
       what,
       why: left.join('; '),
       next: 'start the containers, or wait until they run; then ask again',
     });
-  const done = works.map(({ change, asked }) => (asked ? change : { ...change, added: [] }));
+  const applied = syncs.map(({ change, reachable }) => (reachable ? change : { ...change, added: [] }));
   return {
     target: { kind: 'person', id: holder.id, name: holder.name, identity: String(seen.id) },
     title: `${only ? 'Remove old' : 'Apply'} GitHub keys: ${holder.name} (${seen.login}) on cluster ${reader.name}`,
     intent: {
       person: holder.id,
       login: seen.login,
-      diff: diffLines(done),
-      places: placesOf(works.map(({ change }) => change.grant)),
-      keys: String(Math.max(...works.map(({ keys }) => keys.lines.length))),
+      diff: diffLines(applied),
+      places: placesOf(syncs.map(({ change }) => change.grant)),
+      keys: String(Math.max(...syncs.map(({ keys }) => keys.lines.length))),
       left,
     },
     guards: [
       { code: `github:${seen.id}`, says: `${seen.login} is still the account that was granted` },
-      ...works.map(guardOf),
+      ...syncs.map(reachabilityGuard),
     ],
     observations: [{ label: 'Keys on GitHub', value: String(seen.keys.length) }],
-    risks: risksOf(done, works),
+    risks: syncRisks(applied, syncs),
     steps,
     reserves: [],
-    locks: [...new Set(works.map(({ guest }) => `guest/${reader.name}/${guest.vmid}`))],
+    locks: [...new Set(syncs.map(({ guest }) => `guest/${reader.name}/${guest.vmid}`))],
   };
 }
 
-function here(holder: Holder, guest: Guest, { root }: PlanContext, what: string): Holder {
+function restrictToGuest(holder: Holder, guest: Guest, { root }: PlanContext, what: string): Holder {
   const grants = holder.grants.filter(({ vmid }) => vmid === guest.vmid);
   if (grants.length > 0) return { ...holder, grants };
   return fail('not-found', {
@@ -116,26 +116,31 @@ function here(holder: Holder, guest: Guest, { root }: PlanContext, what: string)
   });
 }
 
-function refuseIdle(holder: Holder, changes: readonly Change[], { root }: PlanContext, what: string): never {
-  const adds = changes.length > 0;
+function refuseWithoutChanges(holder: Holder, changes: readonly Change[], { root }: PlanContext, what: string): never {
+  if (changes.length > 0)
+    fail('conflict', {
+      what,
+      why: `GitHub shows new keys of ${holder.name}, but none was removed`,
+      next: `to add the new ones, ${root}ssh sync person:${holder.id}`,
+    });
   return fail('conflict', {
     what,
-    why: adds
-      ? `GitHub shows new keys of ${holder.name}, but none was removed`
-      : `The granted keys of ${holder.name} are those on GitHub`,
-    next: adds ? `to add the new ones, ${root}ssh sync person:${holder.id}` : 'nothing to do',
+    why: `The granted keys of ${holder.name} are those on GitHub`,
+    next: 'nothing to do',
   });
 }
 
-/** What can be done now, and in words what cannot. A grant is of one guest, known by its MAC. */
-async function sorted(
+/**
+ * Works out what can be done now, and says in `left` what cannot. A grant is for one guest, known by its MAC address.
+ */
+async function planEachGrant(
   changes: readonly Change[],
   seen: KeysSeen,
-  only: Wanted['only'],
+  only: SyncOptions['only'],
   { kept, everything, nodes, reader }: PlanContext,
-): Promise<{ readonly works: readonly Work[]; readonly left: readonly string[] }> {
+): Promise<{ readonly syncs: readonly GrantSync[]; readonly left: readonly string[] }> {
   const [shown, all] = await Promise.all([reader.guests(), everything.guests()]);
-  const works: Work[] = [];
+  const syncs: GrantSync[] = [];
   const left: string[] = [];
   let hidden = false;
   for (const change of changes) {
@@ -146,51 +151,52 @@ async function sorted(
       else left.push(`CT ${grant.vmid} ${grant.guest} is gone`);
       continue;
     }
-    const asked = guest.status === 'running' && nodes.has(guest.node);
+    const reachable = guest.status === 'running' && nodes.has(guest.node);
     if (guest.status !== 'unknown' && (await reader.guestDetail(guest)).mac !== grant.identity) {
       left.push(`${guestLabel(guest)} is another container now: its number was given again`);
       continue;
     }
-    const keys = keysFor(change, seen, asked && !only);
-    const queued = asked ? undefined : await queuedOf(kept, grant);
-    works.push({ change, guest, asked, keys, steps: stepsOf({ change, guest, asked, keys }, queued) });
-    if (!asked) left.push(notAsked(guest, change, nodes.has(guest.node), queued));
+    const keys = keysToWrite(change, seen, reachable && !only);
+    const queued = reachable ? undefined : await queuedOf(kept, grant);
+    syncs.push({ change, guest, reachable, keys, steps: grantSyncSteps({ change, guest, reachable, keys }, queued) });
+    if (!reachable) left.push(describeUnreachable(guest, change, nodes.has(guest.node), queued));
   }
   if (hidden) left.push('There is more that you may not see: ask an admin to run this');
-  return { works, left };
+  return { syncs, left };
 }
 
-function notAsked(guest: Guest, { grant, added, removed }: Change, has: boolean, queued: Queued | undefined): string {
-  const inside = queued?.kind === 'grant' ? 'need another sync' : 'are removed';
-  const ends = `${grant.jump ? 'jump host access changes now, and ' : ''}old keys ${inside} once it runs`;
-  return [
-    `${guestLabel(guest)} ${has ? `is ${guest.status}` : `is on ${guest.node}, to which the bot has no SSH access`}`,
-    [...(removed.length > 0 ? [ends] : []), ...(added.length > 0 ? ['new keys need another sync then'] : [])].join(
-      '; ',
-    ),
-  ].join(': ');
+function describeUnreachable(guest: Guest, change: Change, hasSsh: boolean, queued: Queued | undefined): string {
+  const why = hasSsh ? `is ${guest.status}` : `is on ${guest.node}, to which the bot has no SSH access`;
+  const consequences: string[] = [];
+  if (change.removed.length > 0) {
+    const jump = change.grant.jump ? 'jump host access changes now, and ' : '';
+    const fate = queued?.kind === 'grant' ? 'need another sync' : 'are removed';
+    consequences.push(`${jump}old keys ${fate} once it runs`);
+  }
+  if (change.added.length > 0) consequences.push('new keys need another sync then');
+  return `${guestLabel(guest)} ${why}: ${consequences.join('; ')}`;
 }
 
-/** GitHub's keys; without `adding` only those of them that were granted before. */
-function keysFor({ grant }: Change, seen: KeysSeen, adding: boolean): Work['keys'] {
+/** Picks the keys from GitHub. Without `adding`, it picks only those that were granted before. */
+function keysToWrite({ grant }: Change, seen: KeysSeen, adding: boolean): GrantSync['keys'] {
   const keys = seen.keys.filter((key) => adding || grant.fingerprints.includes(key.fingerprint));
   return { lines: keys.map(({ line }) => line), fingerprints: keys.map(({ fingerprint }) => fingerprint) };
 }
 
 /**
- * One that fails holds up no other: a key that is to go must go wherever it can, and from a container that cannot be asked
- * once it can. An end that waits for that one already ends those keys too. Access that waits may never be carried out:
- * those keys stay recorded, so that they are looked for once it runs.
+ * A step that fails holds up no other, because an old key must go wherever it can. For a container that cannot be
+ * reached, the removal is queued. A revocation that is queued already removes those keys too. A queued grant may never
+ * be carried out, so there the old keys stay recorded, and are looked for once the container runs.
  */
-function stepsOf(
-  { change: { grant }, guest, asked, keys }: Omit<Work, 'steps'>,
+function grantSyncSteps(
+  { change: { grant }, guest, reachable, keys }: Omit<GrantSync, 'steps'>,
   queued: Queued | undefined,
 ): readonly PlannedStep[] {
-  if (!asked && keys.lines.length === grant.lines.length) return [];
+  if (!reachable && keys.lines.length === grant.lines.length) return [];
   const name = `${grant.vmid} ${grant.user}`;
-  const steps = syncSteps(grant, guest.node, keys, { asked, alone: true, suffix: name });
+  const steps = syncSteps(grant, guest.node, keys, { reachable, alone: true, suffix: name });
   if (queued?.kind === 'grant') return steps.filter(({ call }) => !isKeepRecord(call));
-  if (asked || queued) return steps;
+  if (reachable || queued) return steps;
   const entry = { kind: 'keys', grant: { ...grant, ...keys } as unknown as Json } as const;
   return [
     ...steps,
@@ -198,25 +204,26 @@ function stepsOf(
   ];
 }
 
-const guardOf = ({ guest, asked }: Work): Guard =>
-  asked
-    ? { code: `running:${guest.vmid}@${guest.node}`, says: `${guestLabel(guest)} runs on ${guest.node}` }
-    : { code: `not-asked:${guest.vmid}`, says: `${guestLabel(guest)} cannot be asked` };
+function reachabilityGuard({ guest, reachable }: GrantSync): Guard {
+  if (reachable)
+    return { code: `running:${guest.vmid}@${guest.node}`, says: `${guestLabel(guest)} runs on ${guest.node}` };
+  return { code: `not-asked:${guest.vmid}`, says: `${guestLabel(guest)} cannot be asked` };
+}
 
-function risksOf(changes: readonly Change[], works: readonly Work[]): readonly Risk[] {
+function syncRisks(changes: readonly Change[], syncs: readonly GrantSync[]): readonly Risk[] {
   const adding = changes.filter(({ added }) => added.length > 0).map(({ grant }) => grant);
-  const places = (grants: readonly Grant[]): string => grants.map(({ vmid }) => vmid).join(', ');
+  const listVmids = (grants: readonly Grant[]): string => grants.map(({ vmid }) => vmid).join(', ');
   const sudo = adding.filter((grant) => grant.sudo);
   const endless = adding.filter(({ until }) => until === undefined);
-  const stopped = works.filter(({ asked }) => !asked).map(({ change }) => change.grant);
-  const prod = works.flatMap(({ guest }) => prodTag(guest).map(() => guest.vmid));
-  return [
-    ...(adding.length === 0 ? [{ code: 'only-removals', says: 'Keys are only removed, none is added.' }] : []),
-    ...(sudo.length > 0 ? [{ code: 'sudo', says: `The new keys give sudo in ${places(sudo)}.` }] : []),
-    ...(endless.length > 0 ? [{ code: 'no-expiry', says: `The new keys have no end in ${places(endless)}.` }] : []),
-    ...(stopped.length > 0
-      ? [{ code: 'stopped', says: `${places(stopped)}: old keys in it stay until the bot can reach it.` }]
-      : []),
-    ...(prod.length > 0 ? [{ code: 'prod-tag', says: `${prod.join(', ')} tagged prod: people depend on it.` }] : []),
-  ];
+  const stopped = syncs.filter(({ reachable }) => !reachable).map(({ change }) => change.grant);
+  const prod = syncs.flatMap(({ guest }) => prodTag(guest).map(() => guest.vmid));
+
+  const risks: Risk[] = [];
+  if (adding.length === 0) risks.push({ code: 'only-removals', says: 'Keys are only removed, none is added.' });
+  if (sudo.length > 0) risks.push({ code: 'sudo', says: `The new keys give sudo in ${listVmids(sudo)}.` });
+  if (endless.length > 0) risks.push({ code: 'no-expiry', says: `The new keys have no end in ${listVmids(endless)}.` });
+  if (stopped.length > 0)
+    risks.push({ code: 'stopped', says: `${listVmids(stopped)}: old keys in it stay until the bot can reach it.` });
+  if (prod.length > 0) risks.push({ code: 'prod-tag', says: `${prod.join(', ')} tagged prod: people depend on it.` });
+  return risks;
 }

@@ -6,7 +6,7 @@ import { guestLabel } from '../../src/core/pve/operations.ts';
 import { GRANTS, grantSchema, QUEUE, readRecords } from '../../src/core/records-kept.ts';
 import { count } from '../../src/core/text/format.ts';
 import { bareIp } from '../parts/address.ts';
-import { attempt } from '../parts/guests.ts';
+import { answerOf, attempt } from '../parts/attempt.ts';
 import { ct } from '../parts/options.ts';
 import { untilText } from '../parts/time-limits.ts';
 import { leadsTo, strayKeys, strayText } from './parts/jump-keys.ts';
@@ -32,56 +32,62 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
     ({ cluster, vmid }) => cluster === reader.name && vmid === guest.vmid,
   );
   const detail = await attempt(() => reader.guestDetail(guest));
-  const inside = await usersOf(guest, context);
-  const names = [
-    ...new Set([...grants.map(({ user }) => user), ...(inside.users ?? []).map(({ name }) => name)]),
-  ].sort();
-  const told = await Promise.all(
+  const container = await readAccounts(guest, context);
+  const existingNames = (container.users ?? []).map(({ name }) => name);
+  const names = [...new Set([...grants.map(({ user }) => user), ...existingNames])].sort();
+  const descriptions = await Promise.all(
     names.map(async (name) => {
       const grant = grants.find(({ user }) => user === name);
-      const seen: Seen = {
-        user: inside.users?.find((user) => user.name === name),
-        asked: inside.users !== undefined,
+      const facts: Seen = {
+        user: container.users?.find((user) => user.name === name),
+        wasChecked: container.users !== undefined,
         grant,
         person: grant && ((await findPerson(grant.person))?.name ?? grant.person),
-        stranger: grant !== undefined && 'value' in detail && detail.value.mac !== grant.identity,
-        waits: grant && (await queuedOf(kept, grant))?.kind,
+        isForEarlierGuest: grant !== undefined && 'value' in detail && detail.value.mac !== grant.identity,
+        queuedKind: grant && (await queuedOf(kept, grant))?.kind,
       };
-      return accountText(name, seen, clock.now(), zone);
+      return accountText(name, facts, clock.now(), zone);
     }),
   );
-  const shown = told.filter((account) => account !== undefined);
-  const waiting = (await readRecords(kept, QUEUE, queuedSchema)).filter(
+  const shown = descriptions.filter((account) => account !== undefined);
+  const queuedGrants = (await readRecords(kept, QUEUE, queuedSchema)).filter(
     ({ kind, grant: { cluster, vmid, user } }) =>
-      kind === 'grant' && cluster === reader.name && vmid === guest.vmid && !grants.some((one) => one.user === user),
+      kind === 'grant' &&
+      cluster === reader.name &&
+      vmid === guest.vmid &&
+      !grants.some((granted) => granted.user === user),
   );
-  const through = await strangersTo('value' in detail ? detail.value : undefined, context);
-  const marks = shown.reduce((sum, { marks }) => sum + marks, 0) + through.lines.length;
+  const jumpKeys = await describeJumpKeys(answerOf(detail), context);
+  const warnings = shown.reduce((sum, account) => sum + account.warnings, 0) + jumpKeys.lines.length;
+
+  const lines: string[] = [];
+  if (container.why) lines.push(`The container itself could not be checked: ${container.why}.`);
+  lines.push(...jumpKeys.unseen);
+  for (const { grant } of queuedGrants)
+    lines.push(`${grant.user} (${grant.person}) gets access once it runs, ${untilText(grant, clock.now(), zone)}`);
+  if (warnings > 0) lines.push('Check the lines that begin with !');
+
+  const code = shown.map(({ text }) => text);
+  if (jumpKeys.lines.length > 0)
+    code.push(['keys on the jump host that the bot did not add', ...jumpKeys.lines].join('\n'));
+
+  const accounts = shown.length === 0 ? 'Nobody' : count(shown.length, 'account');
+  const caveat = container.users ? '' : ', as far as the bot knows';
   return {
-    title: `${shown.length === 0 ? 'Nobody' : count(shown.length, 'account')} may log in${inside.users ? '' : ', as far as the bot knows'}: ${guestLabel(guest)}`,
-    tone: marks > 0 || inside.why ? 'warning' : 'plain',
-    lines: [
-      ...(inside.why ? [`The container itself could not be checked: ${inside.why}.`] : []),
-      ...through.unseen,
-      ...waiting.map(
-        ({ grant }) =>
-          `${grant.user} (${grant.person}) gets access once it runs, ${untilText(grant, clock.now(), zone)}`,
-      ),
-      ...(marks > 0 ? ['Check the lines that begin with !'] : []),
-    ],
-    code: [
-      ...shown.map(({ text }) => text),
-      ...(through.lines.length > 0
-        ? [['keys on the jump host that the bot did not add', ...through.lines].join('\n')]
-        : []),
-    ],
+    title: `${accounts} may log in${caveat}: ${guestLabel(guest)}`,
+    tone: warnings > 0 || container.why ? 'warning' : 'plain',
+    lines,
+    code,
     footer: `${root}ssh grant · ${root}ssh revoke · ${root}ssh extend`,
     private: true,
   };
 }
 
-/** Who else is let through to it on a jump node. Without its addresses only those who are let through to everything. */
-async function strangersTo(detail: GuestDetail | undefined, context: ReadContext) {
+/**
+ * Lists the stray keys that a jump host lets through to the container. If its addresses are unknown, only keys that may
+ * connect everywhere count.
+ */
+async function describeJumpKeys(detail: GuestDetail | undefined, context: ReadContext) {
   const { clock, reader, zone } = context;
   const addresses = (detail?.networks ?? []).map((card) => bareIp(card.ip)).filter((ip) => ip !== undefined);
   const { strays, unseen } = await strayKeys(reader.name, context);
@@ -93,13 +99,14 @@ async function strangersTo(detail: GuestDetail | undefined, context: ReadContext
   };
 }
 
-/** The accounts as they are, or why they cannot be read. */
-async function usersOf(
+/** Reads the accounts of a container, or says why they cannot be read. */
+async function readAccounts(
   guest: Guest,
   { nodes }: ReadContext,
 ): Promise<{ readonly users?: readonly CtUser[]; readonly why?: string }> {
   if (guest.status === 'unknown') return { why: `its node ${guest.node} is offline` };
   if (guest.status !== 'running') return { why: `it is ${guest.status}` };
-  const seen = await attempt(() => nodes.users(guest.node, guest.vmid));
-  return 'value' in seen ? { users: seen.value } : { why: seen.failed };
+  const users = await attempt(() => nodes.users(guest.node, guest.vmid));
+  if ('failed' in users) return { why: users.failed };
+  return { users: users.value };
 }

@@ -197,7 +197,7 @@ describe('other keys for a grant', () => {
   });
 
   test('of a container that cannot be asked change the way in and the book', () => {
-    const steps = syncSteps(grant({ jump }), 'ovh2', keys, { asked: false });
+    const steps = syncSteps(grant({ jump }), 'ovh2', keys, { reachable: false });
     expect(steps.map(({ name }) => name)).toEqual(['jump', 'book']);
   });
 

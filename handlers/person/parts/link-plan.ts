@@ -15,7 +15,7 @@ import { option } from '../../parts/options.ts';
 import { keyRisks, keyText, somebody } from '../../ssh/parts/github-login.ts';
 import { linuxName } from '../../ssh/parts/steps.ts';
 
-/** Linking a person to a GitHub login, by itself or with the first access that needs it. */
+/** This file plans the link of a person to a GitHub login, by itself or with the first access that needs it. */
 
 export const github = option<string>({
   summary: 'Their login on GitHub',
@@ -26,9 +26,8 @@ export const github = option<string>({
       .replace(/^(?:https?:\/\/)?(?:www\.)?github\.com\//i, '')
       .replace(/(?:\.(?:keys|gpg))?(?:[/?#].*)?$/i, '')
       .replace(/^@/, '');
-    return /^[a-z0-9](?:[a-z0-9_-]{0,38})$/i.test(login)
-      ? { value: login }
-      : { problem: 'github is a login: letters, digits and hyphens, at most 39' };
+    if (/^[a-z0-9](?:[a-z0-9_-]{0,38})$/i.test(login)) return { value: login };
+    return { problem: 'github is a login: letters, digits and hyphens, at most 39' };
   },
 });
 
@@ -47,10 +46,10 @@ export type LinkIntent = {
   readonly own: boolean;
 };
 
-/** A person who is linked already cannot change that by a proof alone (policies). */
+/** Policies read this risk: a person who is linked already cannot change that by a proof alone. */
 export const RELINK = 'relink';
 
-/** Looks, and throws why they cannot be linked like that. */
+/** Throws when the person cannot be linked like that, and says why. */
 export async function planLink(wanted: WantedLink, context: PlanContext): Promise<PlanBody<LinkIntent>> {
   const { kept, reader, root, asker } = context;
   const who = await somebody(wanted.person, context, `Nobody was linked to ${wanted.github}`);
@@ -60,7 +59,7 @@ export async function planLink(wanted: WantedLink, context: PlanContext): Promis
     readRecords(kept, GRANTS, grantSchema),
   ]);
   const before = links.find(({ person }) => person === who.id);
-  configSays(who, before, wanted, what);
+  assertConfigAllowsLink(who, before, wanted, what);
   const seen = await context.github.keys(wanted.github);
   if (!seen.fresh) {
     fail('unavailable', {
@@ -69,18 +68,14 @@ export async function planLink(wanted: WantedLink, context: PlanContext): Promis
       next: 'try again when GitHub answers',
     });
   }
-  const theirs = (await kept.entries(LINKS)).filter(({ value }) => (value as unknown as Link).person === who.id);
-  const current = theirs.find(({ key }) => key === who.id)?.value ?? null;
-  // Written when they were not listed yet.
-  const formerly = theirs.filter(({ key }) => key !== who.id);
+  const ownLinks = (await kept.entries(LINKS)).filter(({ value }) => (value as unknown as Link).person === who.id);
+  const current = ownLinks.find(({ key }) => key === who.id)?.value ?? null;
+  // A link has another key if it was written before the person was listed.
+  const formerLinks = ownLinks.filter(({ key }) => key !== who.id);
   const user = linuxName(seen.login, wanted.name);
-  await nobodyElses({ login: seen.login, id: seen.id, user, person: who.id }, links, grants, context, what);
-  const link: Link = {
-    person: who.id,
-    login: seen.login,
-    githubId: seen.id,
-    ...(user === seen.login.toLowerCase() ? {} : { name: user }),
-  };
+  await assertNotTaken({ login: seen.login, id: seen.id, user, person: who.id }, links, grants, context, what);
+  let link: Link = { person: who.id, login: seen.login, githubId: seen.id };
+  if (user !== seen.login.toLowerCase()) link = { ...link, name: user };
   if (before && before.login === link.login && before.githubId === link.githubId && before.name === link.name)
     fail('conflict', {
       what,
@@ -102,9 +97,9 @@ export async function planLink(wanted: WantedLink, context: PlanContext): Promis
       label: 'Key not used',
       value: `${fingerprint ?? type}: ${why}`,
     })),
-    risks: [...relinked(before, link, grants), ...keyRisks(seen)],
+    risks: [...relinkRisks(before, link, grants), ...keyRisks(seen)],
     steps: [
-      ...formerly.map(({ shelf, key, value }) =>
+      ...formerLinks.map(({ shelf, key, value }) =>
         recordStep({ shelf, key, value: null }, value, { name: `unlink ${key}`, says: `Removing the link of ${key}` }),
       ),
       recordStep({ shelf: LINKS, key: who.id, value: { ...link } }, current, {
@@ -113,34 +108,35 @@ export async function planLink(wanted: WantedLink, context: PlanContext): Promis
       }),
     ],
     reserves: [`person/${reader.name}/${who.id}`, `login/${reader.name}/${seen.login.toLowerCase()}`],
-    // On any cluster: a login and a Linux name are one person's.
+    // These locks hold across clusters, since a login and a Linux name belong to one person.
     locks: [`link/${who.id}`, `login/${seen.id}`, `name/${user}`],
   };
 }
 
 /** The config wins over what was linked in chat, so a link beside it would do nothing. */
-function configSays(
+function assertConfigAllowsLink(
   who: { readonly id: string; readonly name: string; readonly github?: string },
   before: Link | undefined,
   wanted: WantedLink,
   what: string,
 ): void {
   if (who.github === undefined || who.github.toLowerCase() === before?.login.toLowerCase()) return;
-  if (who.github.toLowerCase() === wanted.github.toLowerCase() && wanted.name !== undefined) return;
-  const same = who.github.toLowerCase() === wanted.github.toLowerCase();
-  fail('conflict', {
-    what,
-    why: same
-      ? 'The config links them like that already'
-      : `The config links ${who.name} to ${who.github}, and the config wins`,
-    next: same
-      ? 'nothing to do; to change the name of their Linux accounts, add name:'
-      : `an admin changes github: in the config, under people: ${who.id}:`,
-  });
+  if (who.github.toLowerCase() !== wanted.github.toLowerCase())
+    fail('conflict', {
+      what,
+      why: `The config links ${who.name} to ${who.github}, and the config wins`,
+      next: `an admin changes github: in the config, under people: ${who.id}:`,
+    });
+  if (wanted.name === undefined)
+    fail('conflict', {
+      what,
+      why: 'The config links them like that already',
+      next: 'nothing to do; to change the name of their Linux accounts, add name:',
+    });
 }
 
 /** A login, an account and a Linux name belong to one person each. */
-async function nobodyElses(
+async function assertNotTaken(
   wanted: { readonly login: string; readonly id: number; readonly user: string; readonly person: string },
   links: readonly Link[],
   grants: readonly Grant[],
@@ -159,8 +155,9 @@ async function nobodyElses(
       next: `call both, do not ask in chat: one of them is wrong. ${root}person remove removes a link`,
     });
   }
-  const nameOf = (id: string, login: string) => linked.find(({ person }) => person === id)?.name ?? login.toLowerCase();
-  const namesake = others.find(({ id, github }) => github !== undefined && nameOf(id, github) === wanted.user);
+  const accountNameOf = (id: string, login: string) =>
+    linked.find(({ person }) => person === id)?.name ?? login.toLowerCase();
+  const namesake = others.find(({ id, github }) => github !== undefined && accountNameOf(id, github) === wanted.user);
   if (namesake) {
     fail('conflict', {
       what,
@@ -170,15 +167,15 @@ async function nobodyElses(
   }
 }
 
-function relinked(before: Link | undefined, link: Link, grants: readonly Grant[]): readonly Risk[] {
-  const other = grants.find(({ person, githubId }) => person === link.person && githubId !== link.githubId);
-  const was = before ?? other;
-  if (!was || (was.githubId === link.githubId && before?.name === link.name && !other)) return [];
+function relinkRisks(before: Link | undefined, link: Link, grants: readonly Grant[]): readonly Risk[] {
+  const otherAccountGrant = grants.find(({ person, githubId }) => person === link.person && githubId !== link.githubId);
+  const earlier = before ?? otherAccountGrant;
+  if (!earlier || (earlier.githubId === link.githubId && before?.name === link.name && !otherAccountGrant)) return [];
   const name = before?.name ? `, as ${before.name}` : '';
   return [
     {
       code: RELINK,
-      says: `They were ${was.login} before (account ${was.githubId})${name}. Access that was granted then stays until it is removed.`,
+      says: `They were ${earlier.login} before (account ${earlier.githubId})${name}. Access that was granted then stays until it is removed.`,
     },
   ];
 }

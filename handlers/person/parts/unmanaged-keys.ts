@@ -6,83 +6,98 @@ import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { GRANTS, grantSchema, readRecords } from '../../../src/core/records-kept.ts';
 import { markerOf, type StrayKeys } from '../../ssh/parts/steps.ts';
 
-/** Keys of a leaver that no grant knows, so ending grants does not end them: added by hand, or come back with old disks. */
+/**
+ * A person who leaves may have keys that no grant knows, so revoking their grants does not remove them. They were added
+ * by hand, or came back with old disks.
+ */
 
 export interface ByHand {
   /** One line for each account they would still get into. */
   readonly left: readonly string[];
-  /** Lines with our mark that a container which was rolled back, restored or cloned brought along. */
+  /** Lines with the bot's marker that came along when a container was rolled back, restored or cloned. */
   readonly strays: readonly StrayKeys[];
   /** Containers that could not be checked. */
   readonly unseen: readonly string[];
 }
 
-/** Looks into so many containers of one node at a time. */
+/** So many containers of one node are checked at a time. */
 const AT_ONCE = 3;
 
 export async function leftByHand(
   person: string,
   login: string | undefined,
-  place: PlanContext['clusters'][number],
+  cluster: PlanContext['clusters'][number],
   { kept, github }: Pick<PlanContext, 'kept' | 'github'>,
 ): Promise<ByHand> {
-  const all = await readRecords(kept, GRANTS, grantSchema);
-  const grants = all.filter((grant) => grant.person === person);
-  const keys = new Set([...grants.flatMap(({ fingerprints }) => fingerprints), ...(await onGithub(login, github))]);
-  if (keys.size === 0) return { left: [], strays: [], unseen: [] };
+  const recorded = await readRecords(kept, GRANTS, grantSchema);
+  const grants = recorded.filter((grant) => grant.person === person);
+  const theirFingerprints = new Set([
+    ...grants.flatMap(({ fingerprints }) => fingerprints),
+    ...(await fetchFingerprints(login, github)),
+  ]);
+  if (theirFingerprints.size === 0) return { left: [], strays: [], unseen: [] };
   const left: [vmid: number, line: string][] = [];
   const strays: StrayKeys[] = [];
   const unseen: [vmid: number, line: string][] = [];
-  const theirs = (user: CtUser) => user.keys.filter(({ fingerprint }) => keys.has(fingerprint ?? ''));
-  const look = async (guest: Guest) => {
+  const theirKeysIn = (user: CtUser) => user.keys.filter(({ fingerprint }) => theirFingerprints.has(fingerprint ?? ''));
+  const checkContainer = async (guest: Guest) => {
     const label = guestLabel(guest);
-    if (guest.status !== 'running') return void unseen.push([guest.vmid, `${label} (${guest.status})`]);
+    if (guest.status !== 'running') {
+      unseen.push([guest.vmid, `${label} (${guest.status})`]);
+      return;
+    }
     try {
-      const users = (await place.nodes.users(guest.node, guest.vmid)).filter((user) => theirs(user).length > 0);
+      const users = (await cluster.nodes.users(guest.node, guest.vmid)).filter((user) => theirKeysIn(user).length > 0);
       if (users.length === 0) return;
-      const { mac } = await place.reader.guestDetail(guest);
-      const granted = all.filter(
-        (one) => one.cluster === place.name && one.vmid === guest.vmid && one.identity === mac,
+      const { mac } = await cluster.reader.guestDetail(guest);
+      const granted = recorded.filter(
+        (grant) => grant.cluster === cluster.name && grant.vmid === guest.vmid && grant.identity === mac,
       );
       for (const user of users) {
-        // Accounts of a grant are named with it.
-        if (granted.some((one) => one.person === person && one.user === user.name)) continue;
-        const markers = new Set(theirs(user).map((key) => markerIn(key, user)));
+        // The revocation of a grant already names what stays in its account.
+        if (granted.some((grant) => grant.person === person && grant.user === user.name)) continue;
+        const markers = new Set(theirKeysIn(user).map((key) => removableMarker(key, user)));
         if (markers.has(undefined))
           left.push([guest.vmid, `a key of theirs that was added by hand to ${user.name} in ${label}`]);
         for (const marker of markers)
-          if (marker && mac && !granted.some((one) => markerOf(one) === marker))
-            strays.push({ cluster: place.name, guest, mac, user: user.name, marker });
+          if (marker && mac && !granted.some((grant) => markerOf(grant) === marker))
+            strays.push({ cluster: cluster.name, guest, mac, user: user.name, marker });
       }
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       unseen.push([guest.vmid, `${label} (${error.failure.why})`]);
     }
   };
-  const guests = (await containersOf(place)).filter(({ node }) => place.nodes.has(node));
-  await Promise.all(
-    [...Map.groupBy(guests, ({ node }) => node).values()].flatMap((own) => {
-      const waiting = own.values();
-      return Array.from({ length: AT_ONCE }, async () => {
-        for (const guest of waiting) await look(guest);
-      });
-    }),
-  );
-  const sorted = (rows: readonly [number, string][]) => rows.toSorted(([a], [b]) => a - b).map(([, line]) => line);
-  const order = ({ guest, user, marker }: StrayKeys) => `${guest.vmid} ${user} ${marker}`;
+  const guests = (await listContainers(cluster)).filter(({ node }) => cluster.nodes.has(node));
+  await forEachByNode(guests, checkContainer);
+  const linesByVmid = (rows: readonly [number, string][]) => rows.toSorted(([a], [b]) => a - b).map(([, line]) => line);
+  const sortKey = ({ guest, user, marker }: StrayKeys) => `${guest.vmid} ${user} ${marker}`;
   return {
-    left: sorted(left),
-    strays: strays.toSorted((a, b) => order(a).localeCompare(order(b))),
-    unseen: sorted(unseen),
+    left: linesByVmid(left),
+    strays: strays.toSorted((a, b) => sortKey(a).localeCompare(sortKey(b))),
+    unseen: linesByVmid(unseen),
   };
 }
 
-/** Our mark on a line that the bot can take out again; undefined: somebody wrote it by hand. */
-const markerIn = ({ ours, marker, file }: CtUser['keys'][number], { home }: CtUser): string | undefined =>
+async function forEachByNode(guests: readonly Guest[], check: (guest: Guest) => Promise<void>): Promise<void> {
+  const workers: Promise<void>[] = [];
+  for (const onNode of Map.groupBy(guests, ({ node }) => node).values()) {
+    // The workers of a node share one iterator, so each guest is checked once.
+    const waiting = onNode.values();
+    const work = async () => {
+      for (const guest of waiting) await check(guest);
+    };
+    workers.push(...Array.from({ length: AT_ONCE }, work));
+  }
+  await Promise.all(workers);
+}
+
+/** Gives the marker of a line that the bot can remove, or undefined for one that somebody wrote by hand. */
+const removableMarker = ({ ours, marker, file }: CtUser['keys'][number], { home }: CtUser): string | undefined =>
   ours && marker && file === `${home}/.ssh/authorized_keys` ? marker : undefined;
 
-/** Where nobody can check now, what was granted ends all the same. */
-async function containersOf({ reader }: PlanContext['clusters'][number]): Promise<readonly Guest[]> {
+/** When the guests cannot be listed, the grants must still be revoked, so this does not fail. */
+async function listContainers({ reader }: PlanContext['clusters'][number]): Promise<readonly Guest[]> {
   try {
     return (await reader.guests()).filter(({ type }) => type === 'lxc');
   } catch (error) {
@@ -91,8 +106,8 @@ async function containersOf({ reader }: PlanContext['clusters'][number]): Promis
   }
 }
 
-/** Also those too weak to be granted: somebody may have put them there all the same. */
-async function onGithub(login: string | undefined, github: PlanContext['github']): Promise<readonly string[]> {
+/** Keys that are too weak to be granted count too, since somebody may have added them by hand. */
+async function fetchFingerprints(login: string | undefined, github: PlanContext['github']): Promise<readonly string[]> {
   if (login === undefined) return [];
   try {
     const { keys, refused } = await github.keys(login, { mayBeEmpty: true });

@@ -1,7 +1,10 @@
 import { fail } from '../../../src/core/failure.ts';
 
-/** Accounts and groups of Debian, Ubuntu and Red Hat; useradd makes a group of the same name, and some of those give rights. */
-const TAKEN = new Set(
+/**
+ * These are accounts and groups of Debian, Ubuntu and Red Hat. Groups count too, because useradd makes a group with the
+ * account's name, and some of those give rights.
+ */
+const SYSTEM_NAMES = new Set(
   `root daemon bin sys sync games man lp mail news uucp proxy www-data backup list irc gnats nobody nogroup _apt sshd
   messagebus polkitd polkituser tcpdump tss landscape syslog uuidd pollinate usbmux dnsmasq avahi rtkit ntp chrony
   statd rpc postfix postdrop dbus halt shutdown operator ftp apache nginx mysql postgres redis mongodb rabbitmq git
@@ -10,20 +13,22 @@ const TAKEN = new Set(
   ansible vagrant bascule bascule-jump all none default`.split(/\s+/),
 );
 
-/** What useradd and the node agent take: no dot, since sudo skips files with one in sudoers.d. */
-const NAME = /^[a-z_][a-z0-9_-]{0,31}$/;
+/** useradd and the node program accept these names. A dot is left out, since sudo skips files with one in sudoers.d. */
+const VALID_NAME = /^[a-z_][a-z0-9_-]{0,31}$/;
 
-/** Why a text cannot be the name of somebody's Linux account; undefined when it can. */
+/** Says why a text cannot be the name of a person's Linux account, or returns undefined when it can. */
 export function nameFlaw(name: string): string | undefined {
   if (name.length > 32) return `${name} has ${name.length} characters, Linux takes 32`;
   if (/^[0-9-]/.test(name)) return `${name} begins with ${name.charAt(0)}, and an account begins with a letter or _`;
-  if (!NAME.test(name)) return 'an account name has lower-case letters, digits, _ and -';
+  if (!VALID_NAME.test(name)) return 'an account name has lower-case letters, digits, _ and -';
   if (!/[a-z]/.test(name)) return `${name} has no letter`;
-  if (TAKEN.has(name) || name.startsWith('systemd')) return `${name} is an account or group of the system`;
+  if (SYSTEM_NAMES.has(name) || name.startsWith('systemd')) return `${name} is an account or group of the system`;
   return undefined;
 }
 
-/** The account of a GitHub login: the login in lower case, or the alias. Throws bad-input when that is no name for one. */
+/**
+ * An account is named by the alias, or else by the GitHub login in lower case. Throws bad-input for an unusable name.
+ */
 export function linuxName(login: string, alias?: string): string {
   const name = alias ?? login.toLowerCase();
   const flaw = nameFlaw(name);

@@ -9,63 +9,65 @@ import { count } from '../../../src/core/text/format.ts';
 import { bareIp } from '../../parts/address.ts';
 import { markerOf } from './key-lines.ts';
 
-/** What a grant must know about its container. */
+/** These functions check what a grant needs of its container: an identity, a route to it, and a usable account. */
 
-/** MAC of net0, by which a guest is known again. Throws conflict when it has no network. */
+/** The MAC address of net0 tells a guest from a later one with its vmid. Throws conflict when it has no network. */
 export function identityOf(detail: GuestDetail, what: string): string {
-  return (
-    detail.mac ??
-    fail('conflict', {
-      what,
-      why: 'It has no network card net0, so nobody could log in to it',
-      next: 'add one first',
-    })
-  );
-}
-
-/** Only a container that runs can be worked in. */
-export function running(guest: Guest, what: string, wait?: string): Guard {
-  if (guest.status === 'running') return { code: 'running', says: 'it runs' };
+  if (detail.mac !== undefined) return detail.mac;
   return fail('conflict', {
     what,
-    why: `${guestLabel(guest)} is ${guest.status}, and its accounts can be changed only while it runs`,
-    next: [`start it first: {root}ct start ${guest.vmid}`, ...(wait ? [wait] : [])].join('; or '),
+    why: 'It has no network card net0, so nobody could log in to it',
+    next: 'add one first',
   });
 }
 
-/** `address`: for people who reach it without the jump host. */
+/** Throws conflict unless the container runs. `alternative` is what people can do instead of starting it. */
+export function running(guest: Guest, what: string, alternative?: string): Guard {
+  if (guest.status === 'running') return { code: 'running', says: 'it runs' };
+  let next = `start it first: {root}ct start ${guest.vmid}`;
+  if (alternative) next += `; or ${alternative}`;
+  return fail('conflict', {
+    what,
+    why: `${guestLabel(guest)} is ${guest.status}, and its accounts can be changed only while it runs`,
+    next,
+  });
+}
+
+/** How people reach a container. Without a jump host, `none` says why, and they connect to `address` directly. */
 export type Way = { readonly jump: NonNullable<Grant['jump']> } | { readonly none: string; readonly address?: string };
 
 /**
- * Access via the jump host. sshd's permitopen names an address, so a container without a fixed one gets none: that is
- * said, and people connect directly. Throws when the config names a jump host that cannot be reached.
+ * Chooses the jump host where that is possible. sshd's permitopen names an address, so a container without a fixed one
+ * gets no jump host: the card says so, and people connect directly. Throws when the configured jump host cannot be
+ * reached.
  */
-export async function wayInto(detail: GuestDetail, context: PlanContext, what: string, wanted = true): Promise<Way> {
+export async function wayInto(detail: GuestDetail, context: PlanContext, what: string, wantsJump = true): Promise<Way> {
   const { defaults, nodes, reader } = context;
   const { jump } = defaults.ssh;
   const address = detail.networks.map((card) => bareIp(card.ip)).find((ip) => ip !== undefined);
-  if (!jump) return { none: 'the config names none (house.ssh.jump)', ...(address ? { address } : {}) };
+  if (!jump) return { none: 'the config names none (house.ssh.jump)', address };
   if (address === undefined) return { none: 'the container has no fixed IPv4 address' };
-  if (!wanted) return { none: 'as asked for (jump:no)', address };
-  const without = `ask with jump:no, if they can reach ${address} without it`;
-  if ((await reader.nodes()).some(({ name, online }) => name === jump.node && !online))
+  if (!wantsJump) return { none: 'as asked for (jump:no)', address };
+  const withoutJump = `ask with jump:no, if they can reach ${address} without it`;
+  const isOffline = (await reader.nodes()).some(({ name, online }) => name === jump.node && !online);
+  if (isOffline)
     fail('unavailable', {
       what,
       why: `The jump host ${jump.node} is offline`,
-      next: `wait until it is back; or ${without}`,
+      next: `wait until it is back; or ${withoutJump}`,
     });
   if (!nodes.has(jump.node)) {
     fail('unavailable', {
       what,
       why: `The bot has no SSH access to the jump host ${jump.node}`,
-      next: `an admin gives it access (bascule setup node prints how), or removes house.ssh.jump from the config; or ${without}`,
+      next: `an admin gives it access (bascule setup node prints how), or removes house.ssh.jump from the config; or ${withoutJump}`,
     });
   }
   return { jump: { node: jump.node, account: jump.account, address } };
 }
 
 export interface Account {
-  /** Undefined: there is none of that name. */
+  /** It is undefined when the container has no account of that name. */
   readonly user?: CtUser;
   readonly risks: readonly Risk[];
 }
@@ -73,14 +75,15 @@ export interface Account {
 /** What a grant wants of an account, and what is recorded of it. */
 export interface Fitting {
   readonly guest: Guest;
+  /** The recorded grant that the new one replaces. */
   readonly before?: Grant;
   readonly person: string;
-  /** Fingerprints. */
+  /** The fingerprints of the keys that are granted. */
   readonly keys: readonly string[];
   readonly sudo: boolean;
 }
 
-/** An account is one person's, as long as their grant is recorded. Throws conflict. */
+/** An account belongs to one person as long as their grant is recorded. Throws conflict for anybody else. */
 export function nobodyElsesIn(
   before: Grant | undefined,
   person: string,
@@ -97,8 +100,8 @@ export function nobodyElsesIn(
 }
 
 /**
- * The account of that name as it is. Throws conflict when somebody else made it and it was not imported, or when it
- * cannot be used.
+ * Finds the account of that name, with the risks of using it. Throws conflict when somebody else made it and it was not
+ * imported, or when it cannot be used.
  */
 export function accountIn(
   users: readonly CtUser[],
@@ -112,7 +115,7 @@ export function accountIn(
   if (!user.ours && !before?.adopted) {
     fail('conflict', {
       what,
-      why: `${guestLabel(guest)} already has an account ${name}, and the bot did not make it${keysThere(user)}`,
+      why: `${guestLabel(guest)} already has an account ${name}, and the bot did not make it${keyCountSuffix(user)}`,
       next: `check whose it is and import it: ${root}ssh import vmid:${guest.vmid}; or give the person another account name: ${root}person add … name:…`,
     });
   }
@@ -124,51 +127,55 @@ export function accountIn(
       next: `on ${guest.node}: pct exec ${guest.vmid} -- usermod --expiredate '' ${name}`,
     });
   }
-  return {
-    user,
-    risks: [...(sudo ? [] : sudoByGroup(user)), ...foreignLines(user, keys, before), ...troubles(user)],
-  };
+  const risks: Risk[] = [];
+  if (!sudo) risks.push(...rootGroupRisks(user));
+  risks.push(...foreignKeyRisks(user, keys, before));
+  if (user.troubles.length > 0)
+    risks.push({
+      code: 'keys-may-not-work',
+      says: `The keys of ${user.name} may not work: ${user.troubles.join('; ')}.`,
+    });
+  return { user, risks };
 }
 
-const ADMINS: ReadonlySet<string> = new Set(['sudo', 'wheel', 'admin', 'root']);
+const ADMIN_GROUPS: ReadonlySet<string> = new Set(['sudo', 'wheel', 'admin', 'root']);
 
-/** Groups by which an account may become root, whatever we write. */
+/** Through these groups an account may become root, whatever the bot writes. */
 export const rootGroups = ({ groups }: Pick<CtUser, 'groups'>): readonly string[] =>
-  groups.filter((group) => ADMINS.has(group));
+  groups.filter((group) => ADMIN_GROUPS.has(group));
 
-function sudoByGroup(user: CtUser): readonly Risk[] {
+function rootGroupRisks(user: CtUser): readonly Risk[] {
   const [group] = rootGroups(user);
   if (group === undefined) return [];
   return [{ code: 'sudo', says: `${user.name} may become root anyway: it is in the group ${group}.` }];
 }
 
-const keysThere = ({ keys }: CtUser): string =>
-  keys.length === 0 ? '' : ` (${keys.length} key ${keys.length === 1 ? 'line' : 'lines'})`;
-
-/** Lines that are not of this grant stay, and go on working after any time limit; sshd takes the first line of a key. */
-function foreignLines(user: CtUser, granted: readonly string[], before?: Pick<Grant, 'id'>): readonly Risk[] {
-  // Anybody can write our mark; only the one that is recorded is replaced.
-  const foreign = user.keys.filter((key) => !key.ours || key.marker !== (before && markerOf(before)));
-  if (foreign.length === 0) return [];
-  const same = foreign.filter(({ fingerprint }) => fingerprint !== undefined && granted.includes(fingerprint));
-  const lines = foreign.map(({ fingerprint, unreadable }) => fingerprint ?? `(no key: ${unreadable ?? '?'})`);
-  return [
-    {
-      code: 'foreign-lines',
-      says: `${count(foreign.length, 'other key')} of ${user.name} ${foreign.length === 1 ? 'stays' : 'stay'}, with no end: ${lines.join(', ')}.`,
-    },
-    ...(same.length > 0
-      ? [
-          {
-            code: 'key-without-lease',
-            says: `${same.map((key) => key.fingerprint).join(', ')} was also added by hand: it still works after the end.`,
-          },
-        ]
-      : []),
-  ];
+function keyCountSuffix({ keys }: CtUser): string {
+  if (keys.length === 0) return '';
+  return ` (${count(keys.length, 'key line')})`;
 }
 
-const troubles = (user: CtUser): readonly Risk[] =>
-  user.troubles.length === 0
-    ? []
-    : [{ code: 'keys-may-not-work', says: `The keys of ${user.name} may not work: ${user.troubles.join('; ')}.` }];
+/** Lines that are not of this grant stay, and go on working after any time limit: sshd takes the first line of a key. */
+function foreignKeyRisks(user: CtUser, granted: readonly string[], before?: Pick<Grant, 'id'>): readonly Risk[] {
+  // Anybody can write the bot's marker, so only the recorded one is replaced.
+  const recordedMarker = before && markerOf(before);
+  const foreign = user.keys.filter((key) => !key.ours || key.marker !== recordedMarker);
+  if (foreign.length === 0) return [];
+
+  const names = foreign.map(({ fingerprint, unreadable }) => fingerprint ?? `(no key: ${unreadable ?? '?'})`);
+  const stay = foreign.length === 1 ? 'stays' : 'stay';
+  const risks: Risk[] = [
+    {
+      code: 'foreign-lines',
+      says: `${count(foreign.length, 'other key')} of ${user.name} ${stay}, with no end: ${names.join(', ')}.`,
+    },
+  ];
+  const duplicates = foreign.filter(({ fingerprint }) => fingerprint !== undefined && granted.includes(fingerprint));
+  if (duplicates.length > 0) {
+    risks.push({
+      code: 'key-without-lease',
+      says: `${duplicates.map((key) => key.fingerprint).join(', ')} was also added by hand: it still works after the end.`,
+    });
+  }
+  return risks;
+}

@@ -6,10 +6,14 @@ import { ctLines } from './key-lines.ts';
 import { accessOf, markerOf } from './steps.ts';
 
 /**
- * What is in the containers against what was granted.
- * lost: ours and missing. wrong: ours and not as granted. unknown: our mark, but not recorded. foreign: not ours,
- * reported and never changed. ended: access has ended and lines are left. gone: the granted container is gone.
- * unseen: it could not be checked.
+ * How the keys in a container or on a jump host differ from what was granted.
+ * - `lost`: a granted key or account is missing.
+ * - `wrong`: a line of the bot is not as it was granted.
+ * - `unknown`: a line has the bot's marker, but is not recorded.
+ * - `foreign`: a line is not the bot's. It is reported and never changed.
+ * - `ended`: the access has ended, and lines are left.
+ * - `gone`: the granted container is gone.
+ * - `unseen`: it could not be checked.
  */
 export type FindingKind = 'lost' | 'wrong' | 'unknown' | 'foreign' | 'ended' | 'gone' | 'unseen';
 
@@ -17,7 +21,7 @@ export interface Finding {
   readonly kind: FindingKind;
   /** A vmid, or the jump account it is about. */
   readonly place: number | string;
-  /** The same for the same finding in every round. */
+  /** The same finding has the same id in every round. */
   readonly id: string;
   readonly says: string;
   readonly grant?: Grant;
@@ -29,30 +33,34 @@ export function finding(
   says: string,
   { grant, mark = says }: { readonly grant?: Grant; readonly mark?: string } = {},
 ): Finding {
-  return { kind, place, id: `${place}/${kind}/${mark}`, says, ...(grant ? { grant } : {}) };
+  return { kind, place, id: `${place}/${kind}/${mark}`, says, grant };
 }
 
-/** Of one container that could be checked. */
+/** Compares the accounts of one container, as they were read just now, with the grants for it. */
 export function insideOf(
   vmid: number,
   users: readonly CtUser[],
   grants: readonly Grant[],
   now: number,
 ): readonly Finding[] {
-  return [
-    ...users.flatMap((user) => user.keys.flatMap((key) => ofLine(vmid, user, key, grants, now))),
-    ...grants.flatMap((grant) =>
-      ofGrant(
-        grant,
-        users.find(({ name }) => name === grant.user),
-        now,
-      ),
-    ),
-  ];
+  const findings = users.flatMap((user) => user.keys.flatMap((key) => checkKeyLine(vmid, user, key, grants, now)));
+  for (const grant of grants) {
+    const user = users.find(({ name }) => name === grant.user);
+    findings.push(...checkGrant(grant, user, now));
+  }
+  return findings;
 }
 
-function ofLine(vmid: number, user: CtUser, key: CtKey, grants: readonly Grant[], now: number): readonly Finding[] {
-  const line = `${vmid} ${user.name}: ${key.fingerprint ?? `"${key.unreadable ?? ''}"`}${key.type ? ` ${shortType(key.type)}` : ''}`;
+function checkKeyLine(
+  vmid: number,
+  user: CtUser,
+  key: CtKey,
+  grants: readonly Grant[],
+  now: number,
+): readonly Finding[] {
+  const keyName = key.fingerprint ?? `"${key.unreadable ?? ''}"`;
+  const type = key.type ? ` ${shortType(key.type)}` : '';
+  const line = `${vmid} ${user.name}: ${keyName}${type}`;
   if (!key.ours || !key.marker) {
     const comment = key.comment ? ` (${key.comment})` : '';
     return [
@@ -61,26 +69,28 @@ function ofLine(vmid: number, user: CtUser, key: CtKey, grants: readonly Grant[]
       }),
     ];
   }
-  const grant = grants.find((one) => one.user === user.name && markerOf(one) === key.marker);
+  const grant = grants.find((candidate) => candidate.user === user.name && markerOf(candidate) === key.marker);
   if (!grant) return [finding('unknown', vmid, `${line} has the mark ${key.marker}, which the bot does not know`)];
-  // Reported once, for the whole grant.
+  // Access that has ended is reported once for the whole grant, by checkGrant.
   if (!holds(grant, now)) return [];
   if (!grant.fingerprints.includes(key.fingerprint ?? ''))
     return [finding('wrong', vmid, `${line} was not granted, but has the mark ${key.marker}`, { grant })];
-  const wanted = optionsOf(grant);
-  if ((key.options ?? '') === wanted) return [];
-  const how =
-    key.options?.includes('expiry-time=') || wanted === '' ? `has ${key.options || 'no options'}` : 'has no end';
-  return [finding('wrong', vmid, `${line} ${how}, granted was ${wanted || 'no end'}`, { grant })];
+  const granted = grantedOptions(grant);
+  if ((key.options ?? '') === granted) return [];
+  const lacksEnd = granted !== '' && !key.options?.includes('expiry-time=');
+  const how = lacksEnd ? 'has no end' : `has ${key.options || 'no options'}`;
+  return [finding('wrong', vmid, `${line} ${how}, granted was ${granted || 'no end'}`, { grant })];
 }
 
 /** The options every line of this grant has inside its container. */
-function optionsOf(grant: Grant): string {
-  const [first = ''] = ctLines(accessOf(grant, ''));
-  return grant.lines[0] === undefined ? '' : first.slice(0, first.indexOf(grant.lines[0])).trim();
+function grantedOptions(grant: Grant): string {
+  const [key] = grant.lines;
+  if (key === undefined) return '';
+  const [line = ''] = ctLines(accessOf(grant, ''));
+  return line.slice(0, line.indexOf(key)).trim();
 }
 
-function ofGrant(grant: Grant, user: CtUser | undefined, now: number): readonly Finding[] {
+function checkGrant(grant: Grant, user: CtUser | undefined, now: number): readonly Finding[] {
   const { vmid, person } = grant;
   const label = `${vmid} ${grant.user}`;
   const ours = user?.keys.filter(({ marker }) => marker === markerOf(grant)) ?? [];
@@ -92,7 +102,7 @@ function ofGrant(grant: Grant, user: CtUser | undefined, now: number): readonly 
   }
   if (!user) return [finding('lost', vmid, `${label}: the account of ${person} is missing`, { grant })];
   const troubles = user.troubles.map((why) => finding('unseen', vmid, `${label}: ${why}`, { grant }));
-  // What sshd would refuse was read all the same; any other trouble means that lines may have gone unseen.
+  // A file that sshd would refuse was read all the same. After any other trouble, lines may have gone unread.
   if (user.troubles.some((why) => !why.endsWith('so sshd takes no key'))) return troubles;
   const lost = grant.fingerprints
     .filter((fingerprint) => !ours.some((key) => key.fingerprint === fingerprint))

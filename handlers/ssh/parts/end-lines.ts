@@ -4,60 +4,66 @@ import type { Grant } from '../../../src/core/records-kept.ts';
 import { stampText } from '../../parts/time-limits.ts';
 import { type Ending, type Held, onlyQueued } from './revoke-plan.ts';
 
-/** What becomes of each grant that ends, one line each. */
+/** These lines tell people what becomes of each grant that is revoked. */
 
 export const nameOf = ({ vmid, user }: Pick<Grant, 'vmid' | 'user'>): string => `${vmid} ${user}`;
 
-export const labelOf = ({ guest, grant }: Pick<Ending, 'guest' | 'grant'>): string =>
-  guest ? guestLabel(guest) : `CT ${grant.vmid} ${grant.guest}`;
+export function labelOf({ guest, grant }: Pick<Ending, 'guest' | 'grant'>): string {
+  if (guest) return guestLabel(guest);
+  return `CT ${grant.vmid} ${grant.guest}`;
+}
 
-export function endLines(endings: readonly Ending[], held: Held, now: number, zone: string): readonly string[] {
+export function endLines(revocations: readonly Ending[], held: Held, now: number, zone: string): readonly string[] {
   return [
-    ...endings.map((ending) => endLine(ending, now, zone)),
+    ...revocations.map((revocation) => describeRevocation(revocation, now, zone)),
     ...onlyQueued(held).map(
       ({ grant }) => `CT ${grant.vmid} ${grant.guest}: the approved access that waits for it is dropped`,
     ),
   ];
 }
 
-function endLine(ending: Ending, now: number, zone: string): string {
-  const { wayStays } = ending;
-  const line = insideLine(ending, now, zone);
-  return wayStays === undefined ? line : `${line}; jump host access ends once ${wayStays} can be reached`;
+function describeRevocation(revocation: Ending, now: number, zone: string): string {
+  const line = describeInContainer(revocation, now, zone);
+  if (revocation.unreachableJump === undefined) return line;
+  return `${line}; jump host access ends once ${revocation.unreachableJump} can be reached`;
 }
 
-function insideLine(ending: Ending, now: number, zone: string): string {
-  const { when, why, remove, rootGroup } = ending;
-  const { jump, ...grant } = ending.grant;
-  const way = jump !== undefined && ending.wayStays === undefined;
-  const label = labelOf(ending);
-  if (when === 'gone') return `${label}: ${why ?? 'it is out of reach'}${way ? '; jump host access ends' : ''}`;
+function describeInContainer(revocation: Ending, now: number, zone: string): string {
+  const { grant, when, why = 'it is out of reach', remove, rootGroup } = revocation;
+  const label = labelOf(revocation);
+  const endsJump = grant.jump !== undefined && revocation.unreachableJump === undefined;
+  const jumpNote = endsJump ? '; jump host access ends' : '';
+
+  if (when === 'gone') return `${label}: ${why}${jumpNote}`;
   if (when === 'later') {
-    const latest = grant.until !== undefined && stampTime(grant.until) > now;
-    const end = latest ? `, at the latest ${stampText(grant.until!, zone)}` : '';
-    return `${label}: ${why ?? 'it is out of reach'}. ${way ? 'Jump host access ends now, the' : 'The'} keys of ${grant.user} end once it runs${end}`;
+    const opening = endsJump ? 'Jump host access ends now, the' : 'The';
+    const line = `${label}: ${why}. ${opening} keys of ${grant.user} end once it runs`;
+    if (grant.until !== undefined && stampTime(grant.until) > now)
+      return `${line}, at the latest ${stampText(grant.until, zone)}`;
+    return line;
   }
-  if (ending.absent)
-    return `${label}: the account ${grant.user} no longer exists${way ? '; jump host access ends' : ''}`;
-  const account = remove ? `the account ${grant.user} is removed` : `the account ${grant.user} stays`;
-  const sudo = grant.sudo && !remove ? ', sudo too' : '';
-  const root = rootGroup === undefined ? '' : `, and stays in the group ${rootGroup}`;
-  return `${label}: keys${way ? ' and jump host access' : ''} end${rootGroup === undefined ? sudo : ''}; ${account}${root}`;
+  if (revocation.absent) return `${label}: the account ${grant.user} no longer exists${jumpNote}`;
+
+  const ended = endsJump ? 'keys and jump host access end' : 'keys end';
+  const account = `the account ${grant.user} ${remove ? 'is removed' : 'stays'}`;
+  if (rootGroup !== undefined) return `${label}: ${ended}; ${account}, and stays in the group ${rootGroup}`;
+  if (grant.sudo && !remove) return `${label}: ${ended}, sudo too; ${account}`;
+  return `${label}: ${ended}; ${account}`;
 }
 
-/** Begins each line about what a plan cannot remove, so that somebody does. */
+/** Each line about what a plan cannot remove begins with this, so that somebody removes it by hand. */
 export const NOT_REMOVED = 'NOT removed: ';
-export function leftLines(endings: readonly Ending[], hidden: number, cluster: string): readonly string[] {
-  return [
-    ...endings.flatMap(({ left }) => (left === undefined ? [] : [`${NOT_REMOVED}${left}`])),
-    ...(hidden > 0 ? [`${NOT_REMOVED}access on cluster ${cluster} that you may not see`] : []),
-  ];
+
+export function leftLines(revocations: readonly Ending[], hidden: number, cluster: string): readonly string[] {
+  const remaining = revocations.map(({ left }) => left).filter((left) => left !== undefined);
+  if (hidden > 0) remaining.push(`access on cluster ${cluster} that you may not see`);
+  return remaining.map((left) => `${NOT_REMOVED}${left}`);
 }
 
-/** Whether a part of it could not be done yet. */
+/** Whether a part of the revocation has to wait until its container or jump host can be reached. */
 export const someWaits = ({ risks }: Plan): boolean => risks.some(({ code }) => code === 'stopped');
 
-export const laterRisk = (ending: Ending) => ({
+export const laterRisk = (revocation: Ending) => ({
   code: 'stopped',
-  says: `The keys in ${labelOf(ending)} stay until the bot can reach it (${ending.why ?? 'it is out of reach'}).`,
+  says: `The keys in ${labelOf(revocation)} stay until the bot can reach it (${revocation.why ?? 'it is out of reach'}).`,
 });

@@ -5,11 +5,11 @@ import { type LinkIntent, planLink } from '../../person/parts/link-plan.ts';
 import { type Linked, linkedPerson, somebody } from './github-login.ts';
 import type { GrantIntent } from './grant-intent.ts';
 
-/** Who gets access for the first time may have no GitHub login here yet: the same request then links them. */
+/** A person who gets access for the first time may not be linked to a GitHub login yet. The same request links them. */
 
 export interface Holder {
   readonly who: Linked;
-  /** Links them; undefined: they are. */
+  /** The plan that links them. It is undefined when they are linked already. */
   readonly link?: PlanBody<LinkIntent>;
 }
 
@@ -18,15 +18,15 @@ export async function holderOf(
   context: PlanContext,
   what: string,
 ): Promise<Holder> {
-  const { github: known, id, name } = await somebody(wanted.person, context, what);
+  const { github: linkedLogin, id, name } = await somebody(wanted.person, context, what);
   const { github } = wanted;
-  if (known !== undefined) {
-    if (github !== undefined && github.toLowerCase() !== known.toLowerCase())
+  if (linkedLogin !== undefined) {
+    if (github !== undefined && github.toLowerCase() !== linkedLogin.toLowerCase())
       fail('conflict', {
         what,
-        why: `${name} is linked to ${known} on GitHub, not to ${github}`,
+        why: `${name} is linked to ${linkedLogin} on GitHub, not to ${github}`,
         next: `leave github: out; or change the link first: ${context.root}person add person:${id} github:${github}`,
-        parameters: { github: `${name} is linked to ${known}. Leave this empty to use it` },
+        parameters: { github: `${name} is linked to ${linkedLogin}. Leave this empty to use it` },
       });
     return { who: await linkedPerson(wanted.person, context, what) };
   }
@@ -41,18 +41,18 @@ export async function holderOf(
   return { who: { id, name, login: link.intent.login }, link };
 }
 
-/** One plan for both: the link comes first, and is undone when the access fails. Whoever approves it reads both. */
+/** Joins both plans, so that approvers read both. The link comes first, and is undone when the access fails. */
 export function withLink(link: PlanBody<LinkIntent> | undefined, grant: PlanBody<GrantIntent>): PlanBody<GrantIntent> {
   if (!link) return grant;
   const { login } = link.intent;
   const { id } = link.target;
-  const codes = new Set(grant.risks.map(({ code }) => code));
+  const grantRiskCodes = new Set(grant.risks.map(({ code }) => code));
   return {
     ...grant,
     title: `${grant.title}, and link them to ${login} on GitHub`,
     intent: { ...grant.intent, links: true },
     guards: [...link.guards, ...grant.guards],
-    risks: [...link.risks.filter(({ code }) => !codes.has(code)), ...grant.risks],
+    risks: [...link.risks.filter(({ code }) => !grantRiskCodes.has(code)), ...grant.risks],
     steps: [...link.steps, ...grant.steps],
     reserves: [...link.reserves, ...grant.reserves],
     locks: [...new Set([...link.locks, ...grant.locks])],
@@ -60,11 +60,11 @@ export function withLink(link: PlanBody<LinkIntent> | undefined, grant: PlanBody
   };
 }
 
-/** What those who approve have to know of the link. */
-export const linkLines = ({ intent }: Plan<GrantIntent>): readonly string[] =>
-  intent.links
-    ? [
-        `${intent.name} is linked to ${intent.login} on GitHub with it: the keys of that login open everything they may use.`,
-        `Next: before you approve, call ${intent.name} and ask for their login, do not ask in chat.`,
-      ]
-    : [];
+/** Those who approve have to know that the request also links the person. */
+export function linkLines({ intent }: Plan<GrantIntent>): readonly string[] {
+  if (!intent.links) return [];
+  return [
+    `${intent.name} is linked to ${intent.login} on GitHub with it: the keys of that login open everything they may use.`,
+    `Next: before you approve, call ${intent.name} and ask for their login, do not ask in chat.`,
+  ];
+}

@@ -3,9 +3,9 @@ import { fail } from '../../../src/core/failure.ts';
 import type { Github, GithubKey, KeysSeen } from '../../../src/core/github.ts';
 import type { Risk } from '../../../src/core/plan.ts';
 import { LINKS, type Link, linkSchema, readRecords } from '../../../src/core/records-kept.ts';
-import { shortType } from './key-changes.ts';
+import { keyTypeWithBits } from './key-changes.ts';
 
-/** People, their GitHub login and its keys. */
+/** These functions find a person, their GitHub login and its keys. */
 
 export interface Linked {
   readonly id: string;
@@ -15,26 +15,25 @@ export interface Linked {
   readonly link?: Link;
 }
 
-type Reader = Pick<PlanContext, 'findPerson' | 'kept' | 'root'>;
+type PeopleContext = Pick<PlanContext, 'findPerson' | 'kept' | 'root'>;
 
-/** Throws not-found when nobody is called so. */
+/** Throws not-found when nobody has that name. */
 export async function somebody(
   text: string,
-  { findPerson, root }: Pick<Reader, 'findPerson' | 'root'>,
+  { findPerson, root }: Pick<PeopleContext, 'findPerson' | 'root'>,
   what: string,
 ): Promise<NonNullable<Awaited<ReturnType<PlanContext['findPerson']>>>> {
-  return (
-    (await findPerson(text)) ??
-    fail('not-found', {
-      what,
-      why: `Nobody here is called ${text}`,
-      next: `mention them, or use their name in the config; ${root}whoami shows yours`,
-    })
-  );
+  const person = await findPerson(text);
+  if (person) return person;
+  return fail('not-found', {
+    what,
+    why: `Nobody here is called ${text}`,
+    next: `mention them, or use their name in the config; ${root}whoami shows yours`,
+  });
 }
 
-/** Somebody with a GitHub login. Throws not-found with how to link one. */
-export async function linkedPerson(text: string, context: Reader, what: string): Promise<Linked> {
+/** Finds a person who has a GitHub login. Otherwise it throws not-found, and says how to link one. */
+export async function linkedPerson(text: string, context: PeopleContext, what: string): Promise<Linked> {
   const { github, ...found } = await somebody(text, context, what);
   if (github === undefined) {
     return fail('not-found', {
@@ -45,10 +44,12 @@ export async function linkedPerson(text: string, context: Reader, what: string):
   }
   const links = await readRecords(context.kept, LINKS, linkSchema);
   const link = links.find(({ person }) => person === found.id);
-  return { ...found, login: github, ...(link ? { link } : {}) };
+  return { ...found, login: github, link };
 }
 
-/** GitHub's keys of somebody, of the very account that was linked. Old ones are a risk that people see. */
+/**
+ * Fetches a person's keys from GitHub. Throws conflict when the login now belongs to another account than was linked.
+ */
 export async function keysFor(
   { login, link, name }: Pick<Linked, 'login' | 'link' | 'name'>,
   github: Pick<Github, 'keys'>,
@@ -65,26 +66,20 @@ export async function keysFor(
   return seen;
 }
 
-const RSA_STRONG = 3072;
+const STRONG_RSA_BITS = 3072;
 
-/** What is not as good as it could be about these keys. */
+/** Warns of keys that are weak, or that may be out of date because GitHub does not answer. */
 export function keyRisks(seen: KeysSeen): readonly Risk[] {
-  const weak = seen.keys.filter(({ type, bits }) => type === 'ssh-rsa' && (bits ?? 0) < RSA_STRONG);
-  return [
-    ...(seen.stale
-      ? [{ code: 'stale-keys', says: `GitHub does not answer, so the keys may be old: ${seen.stale}.` }]
-      : []),
-    ...(weak.length > 0
-      ? [
-          {
-            code: 'weak-keys',
-            says: `Weak keys, RSA below ${RSA_STRONG} bits: ${weak.map((key) => key.fingerprint).join(', ')}.`,
-          },
-        ]
-      : []),
-  ];
+  const risks: Risk[] = [];
+  if (seen.stale)
+    risks.push({ code: 'stale-keys', says: `GitHub does not answer, so the keys may be old: ${seen.stale}.` });
+  const weak = seen.keys.filter(({ type, bits }) => type === 'ssh-rsa' && (bits ?? 0) < STRONG_RSA_BITS);
+  if (weak.length > 0) {
+    const fingerprints = weak.map((key) => key.fingerprint).join(', ');
+    risks.push({ code: 'weak-keys', says: `Weak keys, RSA below ${STRONG_RSA_BITS} bits: ${fingerprints}.` });
+  }
+  return risks;
 }
 
-/** `SHA256:… ed25519`, whole, to compare with `ssh-keygen -lf`. */
-export const keyText = ({ fingerprint, type, bits }: GithubKey): string =>
-  `${fingerprint} ${shortType(type)}${type === 'ssh-rsa' && bits ? `-${bits}` : ''}`;
+/** Gives `SHA256:… ed25519`. The fingerprint is whole, so that people can compare it with `ssh-keygen -lf`. */
+export const keyText = (key: GithubKey): string => `${key.fingerprint} ${keyTypeWithBits(key)}`;

@@ -1,4 +1,4 @@
-/** The intent of `ssh grant`, also where it carries out or drops what waited. */
+/** The intent of `ssh grant`, also where it carries out or drops a queued grant. */
 export type GrantIntent = WayIntent & {
   readonly guest: string;
   readonly node: string;
@@ -9,7 +9,7 @@ export type GrantIntent = WayIntent & {
   readonly user: string;
   readonly keys: readonly string[];
   readonly sudo: boolean;
-  /** Seconds from the approval. What waited has its end in `until` instead, as a stamp. */
+  /** The time limit, in seconds from the approval. A queued grant has its end in `until` instead, as a stamp. */
   readonly lease?: number;
   readonly until?: string;
   readonly zone?: string;
@@ -18,14 +18,15 @@ export type GrantIntent = WayIntent & {
   readonly waits?: true;
   /** The same request links the person to that login. */
   readonly links?: true;
-  /** Why what waited is no longer wanted. */
+  /** Why a queued grant is no longer wanted. */
   readonly moot?: string;
 };
 
 export type WayIntent = {
   readonly address?: string;
-  /** The node that is the jump host, and `-J` of the ssh command. */
+  /** The node that is the jump host. */
   readonly jump?: string;
+  /** The argument of `-J` in the ssh command. */
   readonly through?: string;
   /** Why there is no jump host. */
   readonly noJump?: string;

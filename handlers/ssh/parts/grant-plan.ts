@@ -1,3 +1,4 @@
+import type { Fact } from '../../../src/core/card.ts';
 import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
@@ -12,10 +13,10 @@ import {
 } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { GRANTS, type Grant, grantKey, grantSchema } from '../../../src/core/records-kept.ts';
-import { span } from '../../../src/core/text/format.ts';
+import { count, span } from '../../../src/core/text/format.ts';
+import { refusedAs } from '../../parts/attempt.ts';
 import { guestTarget } from '../../parts/cards.ts';
 import { reachable, unlocked } from '../../parts/checks.ts';
-import { refusedAs } from '../../parts/guests.ts';
 import { timeLimitOf, untilText } from '../../parts/time-limits.ts';
 import type { LinkIntent } from '../../person/parts/link-plan.ts';
 import { accountIn, identityOf, nobodyElsesIn, running, type Way, wayInto } from './accounts.ts';
@@ -31,15 +32,16 @@ export interface Wanted {
   readonly vmid: string;
   /** Their login on GitHub, where they are not linked to one yet. */
   readonly github?: string | undefined;
-  /** Seconds. */
+  /** The time limit, in seconds. */
   readonly expires?: number | undefined;
   readonly sudo?: boolean | undefined;
   readonly stopped?: 'refuse' | 'wait' | undefined;
-  /** False: not via the jump host. */
+  /** When it is false, the access does not go via the jump host. */
   readonly jump?: boolean | undefined;
 }
 
-interface Ground {
+/** Everything that was read and decided for a grant, whether its container runs or not. */
+interface GrantFacts {
   readonly guest: Guest;
   readonly detail: GuestDetail;
   readonly guards: readonly Guard[];
@@ -47,47 +49,54 @@ interface Ground {
   readonly link?: PlanBody<LinkIntent>;
   readonly seen: KeysSeen;
   readonly access: Access;
-  readonly way: Way;
-  /** What is recorded, and the same if it is of this very guest. */
+  readonly route: Way;
+  /** The recorded grant for this vmid and account, which may be that of an earlier guest with the vmid. */
   readonly before?: Grant;
-  readonly known?: Grant;
-  readonly keepWay: boolean;
+  /** The same grant, if it is for this very guest. */
+  readonly sameGuestGrant?: Grant;
+  /** The jump host of the earlier access cannot be reached, so its lines stay. */
+  readonly keepJump: boolean;
   readonly what: string;
 }
 
-/** Gives somebody access, or (to a container that does not run) saves everything for when it does. */
+/** Plans access for a person. For a stopped container it can queue the grant until the container runs. */
 export async function planGrant(wanted: Wanted, context: PlanContext): Promise<PlanBody<GrantIntent>> {
-  const ground = await groundOf(wanted, context);
-  const { guest, what } = ground;
-  const waits = guest.status === 'stopped' && wanted.stopped === 'wait';
-  if (waits) return withLink(ground.link, await waiting(ground, context));
-  const again = 'ask again with stopped:wait, and they get access once it runs';
-  const runs = running(guest, what, guest.status === 'stopped' ? again : undefined);
-  return withLink(ground.link, await inside(ground, runs, context));
+  const facts = await readGrantFacts(wanted, context);
+  const { guest, link, what } = facts;
+  const isStopped = guest.status === 'stopped';
+  if (isStopped && wanted.stopped === 'wait') return withLink(link, await planForLater(facts, context));
+  const alternative = isStopped ? 'ask again with stopped:wait, and they get access once it runs' : undefined;
+  const runningGuard = running(guest, what, alternative);
+  return withLink(link, await planForNow(facts, runningGuard, context));
 }
 
-async function groundOf(wanted: Wanted, context: PlanContext): Promise<Ground> {
+async function readGrantFacts(wanted: Wanted, context: PlanContext): Promise<GrantFacts> {
   const { reader, defaults, github, kept } = context;
   const guest = await reader.findGuest(wanted.vmid, 'lxc');
-  const first = `No SSH access to ${guestLabel(guest)} was granted`;
-  const { link, who } = await holderOf(wanted, context, first);
+  const { link, who } = await holderOf(wanted, context, `No SSH access to ${guestLabel(guest)} was granted`);
   const what = `SSH access of ${who.name} to ${guestLabel(guest)} was not granted`;
   const user = linuxName(who.login, who.alias);
-  const lease = timeLimitOf(wanted.expires, defaults, what);
+  const timeLimit = timeLimitOf(wanted.expires, defaults, what);
   const sudo = wanted.sudo ?? false;
   if (sudo && !defaults.ssh.sudo)
     fail('forbidden', { what, why: 'The config allows no sudo (house.ssh.sudo)', next: 'ask without sudo:yes' });
   const guards = [await reachable(guest, context, what), unlocked(guest, what)];
   const [detail, seen] = await Promise.all([reader.guestDetail(guest), keysFor(who, github, what)]);
   const identity = identityOf(detail, what);
-  const [before, way] = [
-    await grantOf(kept, grantKey(reader.name, guest.vmid, user)),
-    await wayInto(detail, context, what, wanted.jump),
-  ];
-  const known = before && before.identity === identity ? before : undefined;
-  const left = 'none' in way ? await wayLeft(known, context) : undefined;
+  const before = await grantOf(kept, grantKey(reader.name, guest.vmid, user));
+  let route = await wayInto(detail, context, what, wanted.jump);
+  const sameGuestGrant = before?.identity === identity ? before : undefined;
+  let keepJump = false;
+  if ('none' in route) {
+    const unreachable = await wayLeft(sameGuestGrant, context);
+    if (unreachable !== undefined) {
+      keepJump = true;
+      route = { ...route, none: `${route.none}; the earlier access via ${unreachable} keeps its end` };
+    }
+  }
+  // It is recorded, and `approval show` lists every key of a record, so a key without a value stays out.
   const access: Access = {
-    id: known?.id ?? NEW_ID,
+    id: sameGuestGrant?.id ?? NEW_ID,
     cluster: reader.name,
     vmid: guest.vmid,
     identity,
@@ -99,135 +108,131 @@ async function groundOf(wanted: Wanted, context: PlanContext): Promise<Ground> {
     sudo,
     lines: seen.keys.map((key) => key.line),
     fingerprints: seen.keys.map((key) => key.fingerprint),
-    ...('jump' in way ? { jump: way.jump } : {}),
-    ...(known?.adopted ? { adopted: true } : {}),
+    ...('jump' in route ? { jump: route.jump } : {}),
+    ...(sameGuestGrant?.adopted ? { adopted: true } : {}),
     from: '{stamp}',
     node: guest.node,
-    ends: { seconds: lease },
+    ends: { seconds: timeLimit },
   };
-  return {
-    guest,
-    detail,
-    guards,
-    who,
-    seen,
-    access,
-    way:
-      'none' in way && left !== undefined
-        ? { ...way, none: `${way.none}; the earlier access via ${left} keeps its end` }
-        : way,
-    keepWay: left !== undefined,
-    ...(link ? { link } : {}),
-    ...(before ? { before } : {}),
-    ...(known ? { known } : {}),
-    what,
-  };
+  return { guest, detail, guards, who, seen, access, route, keepJump, link, before, sameGuestGrant, what };
 }
 
-/** The jump host of earlier access that cannot be reached to end it now. */
-export async function wayLeft(known: Grant | undefined, place: Place): Promise<string | undefined> {
-  const node = known?.jump?.node;
-  return node === undefined || (await canEnd(node, place)) ? undefined : node;
+/** Names the jump host of an earlier grant, if it cannot be reached to end that access now. */
+export async function wayLeft(grant: Grant | undefined, place: Place): Promise<string | undefined> {
+  const node = grant?.jump?.node;
+  if (node === undefined || (await canEnd(node, place))) return undefined;
+  return node;
 }
 
-/** The recorded grant; one that is not as this Bascule writes it counts as none, and the step that replaces it says so. */
+/**
+ * Reads a recorded grant. One in a format that this version does not write counts as none, and the step that replaces
+ * it says so.
+ */
 export async function grantOf(kept: PlanContext['kept'], key: string): Promise<Grant | undefined> {
-  const read = grantSchema.safeParse((await kept.entry(GRANTS, key))?.value);
-  return read.success ? read.data : undefined;
+  const parsed = grantSchema.safeParse((await kept.entry(GRANTS, key))?.value);
+  return parsed.success ? parsed.data : undefined;
 }
 
-async function inside(ground: Ground, runs: Guard, context: PlanContext): Promise<PlanBody<GrantIntent>> {
-  const { guest, access, before, known, keepWay, what, who } = ground;
+async function planForNow(
+  facts: GrantFacts,
+  runningGuard: Guard,
+  context: PlanContext,
+): Promise<PlanBody<GrantIntent>> {
+  const { guest, access, before, sameGuestGrant, keepJump, what, who } = facts;
   const { nodes, kept, root } = context;
   const users = await nodes.users(guest.node, guest.vmid);
   const { user, risks } = accountIn(
     users,
     access.user,
-    { guest, person: who.id, keys: access.fingerprints, sudo: access.sudo, ...(known ? { before: known } : {}) },
+    { guest, person: who.id, keys: access.fingerprints, sudo: access.sudo, before: sameGuestGrant },
     what,
     root,
   );
-  const steps = grantSteps(access, {
-    ...(user ? { account: user, adopt: !user.ours } : {}),
-    ...(before ? { before } : {}),
-    keepWay,
-  });
+  const steps = [...grantSteps(access, { account: user, adopt: user && !user.ours, before, keepJump })];
   await rehearse(steps, user !== undefined, nodes, what);
   const queued = await queuedOf(kept, access);
+  if (queued) steps.push(dequeueStep(access, queued, 'queue'));
   return {
-    ...planBase(ground, context),
-    title: `Give SSH access: ${who.name} to ${guestLabel(guest)} for ${span(leaseSeconds(access))}`,
-    intent: { ...intentOf(ground, context), account: user ? 'is there' : 'new' },
-    guards: [...ground.guards, runs],
-    risks: [...risksOf(ground), ...risks],
-    steps: [...steps, ...(queued ? [dequeueStep(access, queued, 'queue')] : [])],
+    ...commonPlanFields(facts, context),
+    title: `Give SSH access: ${who.name} to ${guestLabel(guest)} for ${span(timeLimitSeconds(access))}`,
+    intent: { ...grantIntent(facts, context), account: user ? 'is there' : 'new' },
+    guards: [...facts.guards, runningGuard],
+    risks: [...grantRisks(facts), ...risks],
+    steps,
   };
 }
 
-/** What the node agents would refuse they refuse here, before anybody approves: sudo, vmids, verbs, the jump account. */
+/**
+ * Lets the node program refuse now, before anybody approves, what it would refuse in the run: sudo, vmids, verbs or the
+ * jump account.
+ */
 export async function rehearse(
   steps: readonly PlannedStep[],
-  accountThere: boolean,
+  accountExists: boolean,
   nodes: PlanContext['nodes'],
   what: string,
 ): Promise<void> {
   const calls = steps.map(({ call }) => call).filter((call): call is NodeCall => isNodeCall(call));
   for (const call of calls) {
-    // The node agent looks for the account whose keys it would write.
-    if (call.verb === 'ct.keys.set' && !accountThere) continue;
+    // The node program looks for the account whose keys it would write, and would not find a new one yet.
+    if (call.verb === 'ct.keys.set' && !accountExists) continue;
     await refusedAs(what, () => nodes.dryRun(call));
   }
 }
 
-/** Nothing is changed now; the time limit runs from the approval all the same. */
-async function waiting(ground: Ground, context: PlanContext): Promise<PlanBody<GrantIntent>> {
-  const { guest, access, known, who, what } = ground;
+/** The plan changes nothing in the container. The time limit runs from the approval all the same. */
+async function planForLater(facts: GrantFacts, context: PlanContext): Promise<PlanBody<GrantIntent>> {
+  const { guest, access, sameGuestGrant, who, what } = facts;
   const before = await queuedOf(context.kept, access);
-  for (const other of [known, before?.grant]) nobodyElsesIn(other, who.id, guest, what, context.root);
+  for (const other of [sameGuestGrant, before?.grant]) nobodyElsesIn(other, who.id, guest, what, context.root);
   if (before && before.kind !== 'grant') {
+    const removed = before.kind === 'keys' ? 'some keys from it' : 'access to it';
     fail('conflict', {
       what,
-      why: `Removing ${before.kind === 'keys' ? 'some keys from it' : 'access to it'} was approved, and waits until it runs`,
+      why: `Removing ${removed} was approved, and waits until it runs`,
       next: `start it with ${context.root}ct start ${guest.vmid}, and ask again once that is done`,
     });
   }
   return {
-    ...planBase(ground, context),
+    ...commonPlanFields(facts, context),
     title: `Give SSH access: ${who.name} to ${guestLabel(guest)}, once it runs`,
-    intent: { ...intentOf(ground, context), waits: true },
-    guards: [...ground.guards, { code: 'stopped', says: 'it is stopped' }],
+    intent: { ...grantIntent(facts, context), waits: true },
+    guards: [...facts.guards, { code: 'stopped', says: 'it is stopped' }],
     risks: [
-      ...risksOf(ground),
+      ...grantRisks(facts),
       { code: 'stopped', says: 'It is stopped: they get access once it runs. The time limit starts at the approval.' },
     ],
     steps: [queueStep(access, { kind: 'grant', grant: recordValue(access) }, before, 'queue')],
   };
 }
 
-function planBase(
-  { guest, detail, seen, known, who }: Ground,
+function commonPlanFields(
+  { guest, detail, seen, sameGuestGrant, who }: GrantFacts,
   { reader, clock, zone }: PlanContext,
 ): Pick<Plan, 'target' | 'observations' | 'reserves' | 'locks'> {
   const refused = seen.refused.map(({ fingerprint, type, why }) => `${fingerprint ?? type}: ${why}`);
+  const observations: Fact[] = [];
+  if (sameGuestGrant)
+    observations.push({ label: 'Access now', value: describeCurrentAccess(sameGuestGrant, clock.now(), zone) });
+  if (refused.length > 0) observations.push({ label: 'Keys not used', value: refused.join('; ') });
   return {
-    target: guestTarget(guest, { ...(detail.mac ? { identity: detail.mac } : {}), protected: detail.protection }),
-    observations: [
-      ...(known ? [{ label: 'Access now', value: nowText(known, clock.now(), zone) }] : []),
-      ...(refused.length > 0 ? [{ label: 'Keys not used', value: refused.join('; ') }] : []),
-    ],
+    target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
+    observations,
     reserves: [`grant/${reader.name}/${guest.vmid}`],
     // Nobody gets access here while another run removes all of theirs.
     locks: [`guest/${reader.name}/${guest.vmid}`, `link/${who.id}`],
   };
 }
 
-const nowText = (grant: Grant, now: number, zone: string): string =>
-  `${untilText(grant, now, zone)}${grant.sudo ? ', sudo' : ''}, ${grant.lines.length} ${grant.lines.length === 1 ? 'key' : 'keys'}`;
+function describeCurrentAccess(grant: Grant, now: number, zone: string): string {
+  const sudo = grant.sudo ? ', sudo' : '';
+  return `${untilText(grant, now, zone)}${sudo}, ${count(grant.lines.length, 'key')}`;
+}
 
-const leaseSeconds = ({ ends }: Access): number => (ends && 'seconds' in ends ? ends.seconds : 0);
+const timeLimitSeconds = ({ ends }: Access): number => (ends && 'seconds' in ends ? ends.seconds : 0);
 
-/** Everything people rely on; the zone only tells how its end is shown. */
-function intentOf({ guest, who, seen, access, way }: Ground, { zone, defaults }: PlanContext): GrantIntent {
+/** The intent holds everything that people rely on. Its zone only says how the end is shown. */
+function grantIntent({ guest, who, seen, access, route }: GrantFacts, { zone, defaults }: PlanContext): GrantIntent {
   return {
     guest: guestLabel(guest),
     node: guest.node,
@@ -238,24 +243,28 @@ function intentOf({ guest, who, seen, access, way }: Ground, { zone, defaults }:
     user: access.user,
     keys: seen.keys.map(keyText),
     sudo: access.sudo,
-    lease: leaseSeconds(access),
-    ...wayIntent(way, defaults),
+    lease: timeLimitSeconds(access),
+    ...wayIntent(route, defaults),
     zone,
   };
 }
 
-export function wayIntent(way: Way, { ssh }: PlanContext['defaults']): WayIntent {
-  if ('none' in way) return { noJump: way.none, ...(way.address ? { address: way.address } : {}) };
-  return { jump: way.jump.node, address: way.jump.address, through: through(ssh.jump) };
+export function wayIntent(route: Way, { ssh }: PlanContext['defaults']): WayIntent {
+  if ('jump' in route)
+    return { jump: route.jump.node, address: route.jump.address, through: proxyJumpArgument(ssh.jump) };
+  if (route.address) return { noJump: route.none, address: route.address };
+  return { noJump: route.none };
 }
 
-/** `-J` of the ssh command. */
-const through = (jump: PlanContext['defaults']['ssh']['jump']): string =>
-  jump ? `${jump.account}@${jump.host}${jump.port === 22 ? '' : `:${jump.port}`}` : '';
+/** Builds the argument of `-J` in the ssh command. */
+function proxyJumpArgument(jump: PlanContext['defaults']['ssh']['jump']): string {
+  if (!jump) return '';
+  const login = `${jump.account}@${jump.host}`;
+  return jump.port === 22 ? login : `${login}:${jump.port}`;
+}
 
-function risksOf({ seen, access }: Ground): readonly Risk[] {
-  return [
-    ...(access.sudo ? [{ code: 'sudo', says: `${access.user} may become root with sudo, without a password.` }] : []),
-    ...keyRisks(seen),
-  ];
+function grantRisks({ seen, access }: GrantFacts): readonly Risk[] {
+  const risks: Risk[] = [];
+  if (access.sudo) risks.push({ code: 'sudo', says: `${access.user} may become root with sudo, without a password.` });
+  return [...risks, ...keyRisks(seen)];
 }

@@ -7,23 +7,23 @@ import { type Change, changesOf, holds, lookAt } from './key-changes.ts';
 export interface Holder {
   readonly id: string;
   readonly name: string;
-  /** Linked now; a person who has left may have grants still. */
+  /** The login that is linked now. A person who has left may have none, and still have grants. */
   readonly login?: string;
-  /** Of this cluster, not ended, by vmid. */
+  /** Their grants on this cluster that have not ended, sorted by vmid. */
   readonly grants: readonly Grant[];
 }
 
-/** Somebody and what they hold here. Throws not-found when there is nobody of that name, or they hold nothing. */
+/** Finds a person with their grants. Throws not-found when nobody has that name, or when they have no access here. */
 export async function holderOf(text: string, context: PlanContext, what: string): Promise<Holder> {
   const { kept, clock, findPerson, root, reader } = context;
-  const found = await findPerson(text);
-  const all = await readRecords(kept, GRANTS, grantSchema);
-  const id = found?.id ?? text.replace(/^@/, '');
-  const grants = all
-    .filter(({ person, cluster }) => person === id && cluster === reader.name)
+  const person = await findPerson(text);
+  const recorded = await readRecords(kept, GRANTS, grantSchema);
+  const id = person?.id ?? text.replace(/^@/, '');
+  const grants = recorded
+    .filter((grant) => grant.person === id && grant.cluster === reader.name)
     .filter((grant) => holds(grant, clock.now()))
     .toSorted((a, b) => a.vmid - b.vmid);
-  if (!found && grants.length === 0) {
+  if (!person && grants.length === 0) {
     fail('not-found', {
       what,
       why: `Nobody here is called ${text}`,
@@ -33,27 +33,27 @@ export async function holderOf(text: string, context: PlanContext, what: string)
   if (grants.length === 0) {
     fail('not-found', {
       what,
-      why: `${found?.name ?? id} has no SSH access on cluster ${reader.name}`,
+      why: `${person?.name ?? id} has no SSH access on cluster ${reader.name}`,
       next: `to give it, ${root}ssh grant person:${id} vmid:…`,
     });
   }
-  return { id, name: found?.name ?? id, ...(found?.github ? { login: found.github } : {}), grants };
+  return { id, name: person?.name ?? id, login: person?.github || undefined, grants };
 }
 
-/** GitHub's keys of now of somebody, sure and of the very account that was granted. Throws otherwise. */
+/** Fetches a person's keys. Throws unless GitHub confirms them now, for the very account that was granted. */
 export async function surelySeen(
   holder: Holder,
   { github, root }: Pick<PlanContext, 'github' | 'root'>,
   what: string,
 ): Promise<{ readonly seen: KeysSeen; readonly changes: readonly Change[] }> {
-  const look = await lookAt(holder.grants, holder.login, github);
-  if (look.state === 'unsure')
+  const lookup = await lookAt(holder.grants, holder.login, github);
+  if (lookup.state === 'unsure')
     return fail('unavailable', {
       what,
-      why: `GitHub must confirm the keys first: ${look.why}`,
+      why: `GitHub must confirm the keys first: ${lookup.why}`,
       next: 'try again later',
     });
-  if (look.state === 'stranger')
-    return fail('conflict', { what, why: look.why, next: `${look.next}; ${root}ssh revoke person:${holder.id}` });
-  return { seen: look.seen, changes: changesOf(holder.grants, look.seen) };
+  if (lookup.state === 'stranger')
+    return fail('conflict', { what, why: lookup.why, next: `${lookup.next}; ${root}ssh revoke person:${holder.id}` });
+  return { seen: lookup.seen, changes: changesOf(holder.grants, lookup.seen) };
 }

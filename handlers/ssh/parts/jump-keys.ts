@@ -1,16 +1,16 @@
 import type { ReadContext } from '../../../src/core/command.ts';
 import type { JumpKey } from '../../../src/core/nodes.ts';
 import { GRANTS, type Grant, grantSchema, readRecords } from '../../../src/core/records-kept.ts';
-import { attempt } from '../../parts/guests.ts';
+import { attempt } from '../../parts/attempt.ts';
 import { shortType } from './key-changes.ts';
 import { jumpMarker } from './key-lines.ts';
 
-/** Keys on the jump hosts that the bot did not add. Each gives somebody access; none is ever changed. */
+/** A stray key is one on a jump host that the bot did not add. Each gives somebody access, and none is ever changed. */
 
 export interface Stray {
   readonly jump: string;
   readonly key: JumpKey;
-  /** `10.1.0.103:22`; undefined: whatever the jump host reaches. */
+  /** Where the key may connect to, as `10.1.0.103:22`. Undefined means everything that the jump host reaches. */
   readonly opens?: readonly string[];
 }
 
@@ -20,40 +20,40 @@ export interface Strays {
   readonly unseen: readonly { readonly jump: string; readonly why: string }[];
 }
 
-type Around = Pick<ReadContext, 'kept' | 'defaults' | 'nodes'>;
+type JumpContext = Pick<ReadContext, 'kept' | 'defaults' | 'nodes'>;
 
-/** Of the jump account in the config and of those that grants of this cluster still go through. */
-export async function strayKeys(cluster: string, { kept, defaults, nodes }: Around): Promise<Strays> {
-  const before = await readRecords(kept, GRANTS, grantSchema);
-  const ways = before.flatMap((grant) => (grant.cluster === cluster && grant.jump ? [grant.jump] : []));
-  const accounts = new Map(
-    [...(defaults.ssh.jump ? [defaults.ssh.jump] : []), ...ways].map((way) => [`${way.account} of ${way.node}`, way]),
-  );
-  const seen = await Promise.all(
+/** Reads the jump account of the config, and those that grants of this cluster still go through. */
+export async function strayKeys(cluster: string, { kept, defaults, nodes }: JumpContext): Promise<Strays> {
+  const grantsBefore = await readRecords(kept, GRANTS, grantSchema);
+  const grantedJumps = grantsBefore.filter((grant) => grant.cluster === cluster).map((grant) => grant.jump);
+  const jumps = [defaults.ssh.jump, ...grantedJumps].filter((jump) => jump !== undefined);
+  const accounts = new Map(jumps.map((jump) => [`${jump.account} of ${jump.node}`, jump]));
+  const answers = await Promise.all(
     [...accounts].map(async ([jump, { node, account }]) => ({
       jump,
-      read: await attempt(() => nodes.jumpKeys(node, account)),
+      keys: await attempt(() => nodes.jumpKeys(node, account)),
     })),
   );
-  // Read after the lines: what was granted meanwhile is no stray.
-  const known = new Set(
-    [...before, ...(await readRecords(kept, GRANTS, grantSchema))].map((grant) => jumpMarker(grant)),
-  );
-  return {
-    strays: seen.flatMap(({ jump, read }) =>
-      'value' in read
-        ? read.value
-            .filter(({ marker }) => !marker || !known.has(marker))
-            .map((key) => ({ jump, key, ...openedBy(key) }))
-        : [],
-    ),
-    unseen: seen.flatMap(({ jump, read }) => ('value' in read ? [] : [{ jump, why: read.failed }])),
-  };
+  // The grants are read again after the keys, so that one granted meanwhile does not count as stray.
+  const grantsAfter = await readRecords(kept, GRANTS, grantSchema);
+  const recordedMarkers = new Set([...grantsBefore, ...grantsAfter].map(jumpMarker));
+
+  const strays: Stray[] = [];
+  const unseen: { jump: string; why: string }[] = [];
+  for (const { jump, keys } of answers) {
+    if ('failed' in keys) {
+      unseen.push({ jump, why: keys.failed });
+      continue;
+    }
+    for (const key of keys.value)
+      if (!key.marker || !recordedMarkers.has(key.marker)) strays.push({ jump, key, opens: permittedTargets(key) });
+  }
+  return { strays, unseen };
 }
 
-function openedBy({ options }: JumpKey): Pick<Stray, 'opens'> {
-  const opens = [...(options ?? '').matchAll(/(?:^|,)permitopen="([^"]*)"/g)].map(([, open = '']) => open);
-  return opens.length > 0 ? { opens } : {};
+function permittedTargets({ options }: JumpKey): Stray['opens'] {
+  const targets = [...(options ?? '').matchAll(/(?:^|,)permitopen="([^"]*)"/g)].map(([, target = '']) => target);
+  return targets.length > 0 ? targets : undefined;
 }
 
 /** Whether it gives access to a container with these addresses. */
@@ -68,5 +68,5 @@ export function strayText({ key, opens }: Stray): string {
   return `${key.fingerprint} ${shortType(key.type ?? '')}${comment} opens ${opens?.join(', ') ?? 'every address'}`;
 }
 
-/** The run that wrote it, where it is one of ours. */
+/** The id of the run that wrote the key, if it has a marker of the bot. */
 export const runOf = ({ key }: Stray): Grant['id'] | undefined => key.marker?.split(':')[1];

@@ -10,55 +10,65 @@ export interface Who {
   readonly id: string;
   readonly name: string;
   readonly login?: string;
-  /** When it was first seen, epoch milliseconds. */
+  /** When the change was first seen, in epoch milliseconds. */
   readonly at: number;
   readonly zone: string;
 }
 
 type NoticeCard = Notice['card'];
 
-const SHOWN = 4;
+const MAX_CONTAINERS_SHOWN = 4;
 
-/** `103 nutrition, 110 metabase` */
-function containers(grants: readonly Grant[]): string {
-  const names = [...new Set(grants.toSorted((a, b) => a.vmid - b.vmid).map(({ vmid, guest }) => `${vmid} ${guest}`))];
-  return [...names.slice(0, SHOWN), ...(names.length > SHOWN ? [`${names.length - SHOWN} more`] : [])].join(', ');
+/** Gives `103 nutrition, 110 metabase`. */
+function listContainers(grants: readonly Grant[]): string {
+  const byVmid = grants.toSorted((a, b) => a.vmid - b.vmid);
+  const names = [...new Set(byVmid.map(({ vmid, guest }) => `${vmid} ${guest}`))];
+  const shown = names.slice(0, MAX_CONTAINERS_SHOWN);
+  if (names.length > MAX_CONTAINERS_SHOWN) shown.push(`${names.length - MAX_CONTAINERS_SHOWN} more`);
+  return shown.join(', ');
 }
 
-const seenAt = ({ at, login, zone }: Who): string =>
-  `Seen ${dateTimeWithZone(at, zone)}${login ? `, ${login} on GitHub` : ''}`;
+function firstSeenLine({ at, login, zone }: Who): string {
+  const seen = `Seen ${dateTimeWithZone(at, zone)}`;
+  return login ? `${seen}, ${login} on GitHub` : seen;
+}
 
 /** Accounts made by hand may have had fewer keys from the start: that is no change on GitHub. */
-const neverHad = (changes: readonly Change[]): boolean =>
+const onlyImportedWithFewerKeys = (changes: readonly Change[]): boolean =>
   changes.every(({ grant, removed }) => grant.adopted === true && removed.length === 0);
 
 /** GitHub deletes SSH keys after a year without use (docs.github.com, Deleted or missing SSH keys). */
 const PERHAPS_UNUSED = 'GitHub also deletes keys that were not used for a year: it need not be their doing.';
 
-/** `note`: what the bot does about it by itself. */
+/** `note` says what the bot does about the change by itself. */
 export function changedCard(who: Who, changes: readonly Change[], note?: string): NoticeCard {
-  const [added, removed] = [keysOf(changes, 'added'), keysOf(changes, 'removed')];
-  const fewer = note === undefined && neverHad(changes);
-  const counts = [
-    ...(removed.length > 0 ? [`${count(removed.length, 'key')} removed`] : []),
-    ...(added.length > 0 ? [`${count(added.length, 'key')} ${fewer ? 'not used here' : 'added'}`] : []),
-  ].join(', ');
-  const open = containers(changes.filter((change) => change.removed.length > 0).map(({ grant }) => grant));
+  const added = keysOf(changes, 'added');
+  const removed = keysOf(changes, 'removed');
+  const isOnlyUnused = note === undefined && onlyImportedWithFewerKeys(changes);
+
+  const counts: string[] = [];
+  if (removed.length > 0) counts.push(`${count(removed.length, 'key')} removed`);
+  if (added.length > 0) counts.push(`${count(added.length, 'key')} ${isOnlyUnused ? 'not used here' : 'added'}`);
+
+  const lines: string[] = [];
+  if (note !== undefined) {
+    lines.push(note);
+  } else if (removed.length > 0) {
+    const stillOpen = changes.filter((change) => change.removed.length > 0).map(({ grant }) => grant);
+    const keysOpen = removed.length === 1 ? 'key still opens' : 'keys still open';
+    lines.push(`The removed ${keysOpen} ${listContainers(stillOpen)}.`);
+  }
+  if (removed.some(({ refused }) => refused === undefined)) lines.push(PERHAPS_UNUSED);
+  if (added.length > 0) lines.push(`The new ${added.length === 1 ? 'key does' : 'keys do'} not work here yet.`);
+  if (note === undefined || added.length > 0)
+    lines.push(`Next: call ${who.name}, do not ask in chat. If they confirm it, apply.`);
+
+  const headline = isOnlyUnused ? 'More keys on GitHub' : 'GitHub keys CHANGED';
   return {
-    title: `${fewer ? 'More keys on GitHub' : 'GitHub keys CHANGED'}: ${who.name}, ${counts}`,
+    title: `${headline}: ${who.name}, ${counts.join(', ')}`,
     tone: 'warning',
-    lines: [
-      ...(removed.length > 0 && note === undefined
-        ? [`The removed ${removed.length === 1 ? 'key still opens' : 'keys still open'} ${open}.`]
-        : []),
-      ...(note === undefined ? [] : [note]),
-      ...(removed.some(({ refused }) => refused === undefined) ? [PERHAPS_UNUSED] : []),
-      ...(added.length > 0 ? [`The new ${added.length === 1 ? 'key does' : 'keys do'} not work here yet.`] : []),
-      ...(note !== undefined && added.length === 0
-        ? []
-        : [`Next: call ${who.name}, do not ask in chat. If they confirm it, apply.`]),
-    ],
-    details: [...diffLines(changes), `Access to ${placesOf(changes.map(({ grant }) => grant))}`, seenAt(who)],
+    lines,
+    details: [...diffLines(changes), `Access to ${placesOf(changes.map(({ grant }) => grant))}`, firstSeenLine(who)],
   };
 }
 
@@ -72,10 +82,10 @@ export function strangerCard(
     tone: 'bad',
     lines: [
       `${sentence(why)}.`,
-      `The old keys still open ${containers(grants)}. No new key was added.`,
+      `The old keys still open ${listContainers(grants)}. No new key was added.`,
       `Next: call ${who.name}, do not ask in chat.`,
     ],
-    details: [sentence(next), `Access to ${placesOf(grants)}`, seenAt(who)],
+    details: [sentence(next), `Access to ${placesOf(grants)}`, firstSeenLine(who)],
   };
 }
 
@@ -89,14 +99,15 @@ const OFFERS = {
   revoke: { label: 'Remove all access', style: 'danger', command: 'ssh revoke' },
 } as const;
 
-/** `only`: the cluster, where the person has access on others too: each removes its own. */
-export const offersFor = (
+/** `cluster` is given when the person has access on other clusters too, since each cluster removes only its own. */
+export function offersFor(
   person: string,
-  which: readonly (keyof typeof OFFERS)[],
-  only: string | undefined,
-): readonly Offer[] =>
-  which.map((name) => ({
-    ...OFFERS[name],
-    ...(name === 'revoke' && only !== undefined ? { label: `Remove all access on ${only}` } : {}),
-    options: { person },
-  }));
+  names: readonly (keyof typeof OFFERS)[],
+  cluster: string | undefined,
+): readonly Offer[] {
+  return names.map((name) => {
+    const offer = { ...OFFERS[name], options: { person } };
+    if (name === 'revoke' && cluster !== undefined) return { ...offer, label: `Remove all access on ${cluster}` };
+    return offer;
+  });
+}

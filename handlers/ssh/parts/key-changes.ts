@@ -5,14 +5,14 @@ import type { Github, GithubKey, KeysSeen } from '../../../src/core/github.ts';
 import { stampTime } from '../../../src/core/plan.ts';
 import type { Grant } from '../../../src/core/records-kept.ts';
 
-/** What GitHub shows of somebody's keys against what was granted. */
+/** These functions compare a person's keys on GitHub with those that were granted. */
 
-/** The keys GitHub had when somebody decided to leave the granted ones as they are. */
+/** `ssh keep` records the keys that GitHub had when somebody decided to leave the granted ones as they are. */
 export const keptSchema = z.strictObject({
   person: z.string(),
   login: z.string(),
   githubId: z.number(),
-  /** Sorted. */
+  /** They are sorted. */
   fingerprints: z.array(z.string()).readonly(),
 });
 export type Kept = z.infer<typeof keptSchema>;
@@ -21,7 +21,7 @@ export interface KeyNote {
   readonly fingerprint: string;
   /** `ed25519`, `rsa-3072`. */
   readonly type: string;
-  /** It is on GitHub still, but no longer good enough. */
+  /** Why the key is no longer good enough, although it is still on GitHub. */
   readonly refused?: string;
 }
 
@@ -31,125 +31,141 @@ export interface Change {
   readonly removed: readonly KeyNote[];
 }
 
-/** Grants whose lines differ from GitHub's keys; none: nothing has changed. */
+/** Lists the grants whose keys differ from those on GitHub. */
 export function changesOf(grants: readonly Grant[], seen: KeysSeen): readonly Change[] {
-  const refused = new Map(seen.refused.map((key) => [key.fingerprint, key.why]));
-  const there = new Set(seen.keys.map((key) => key.fingerprint));
-  return grants
-    .map((grant) => ({
-      grant,
-      added: seen.keys.filter((key) => !grant.fingerprints.includes(key.fingerprint)).map(noteOf),
-      removed: grant.fingerprints
-        .map((fingerprint, n) => ({
-          fingerprint,
-          type: shortType(grant.lines[n] ?? ''),
-          ...(refused.has(fingerprint) ? { refused: refused.get(fingerprint)! } : {}),
-        }))
-        .filter(({ fingerprint }) => !there.has(fingerprint)),
-    }))
-    .filter(({ added, removed }) => added.length + removed.length > 0);
+  const refusals = new Map(seen.refused.map((key) => [key.fingerprint, key.why]));
+  const onGithub = new Set(seen.keys.map((key) => key.fingerprint));
+  const changes: Change[] = [];
+  for (const grant of grants) {
+    const added = seen.keys
+      .filter((key) => !grant.fingerprints.includes(key.fingerprint))
+      .map((key) => ({ fingerprint: key.fingerprint, type: keyTypeWithBits(key) }));
+    const removed: KeyNote[] = [];
+    for (const [index, fingerprint] of grant.fingerprints.entries()) {
+      if (onGithub.has(fingerprint)) continue;
+      removed.push({ fingerprint, type: shortType(grant.lines[index] ?? ''), refused: refusals.get(fingerprint) });
+    }
+    if (added.length + removed.length > 0) changes.push({ grant, added, removed });
+  }
+  return changes;
 }
 
-const noteOf = ({ fingerprint, type, bits }: GithubKey): KeyNote => ({
-  fingerprint,
-  type: `${shortType(type)}${type === 'ssh-rsa' && bits ? `-${bits}` : ''}`,
-});
+/** Gives `ed25519` or `rsa-3072`: only the type of an RSA key does not say how strong it is. */
+export function keyTypeWithBits({ type, bits }: GithubKey): string {
+  if (type === 'ssh-rsa' && bits) return `${shortType(type)}-${bits}`;
+  return shortType(type);
+}
 
-/** `ed25519`, `sk-ed25519`, `ecdsa-256`, `rsa` of a key or of its type. */
+/** Gives `ed25519`, `sk-ed25519`, `ecdsa-256` or `rsa`, for a whole key or for its type. */
 export function shortType(key: string): string {
-  const type = key.split(' ')[0]!.replace('@openssh.com', '');
-  return type.replace(/^(sk-)?ssh-/, '$1').replace('ecdsa-sha2-nistp', 'ecdsa-');
+  const [type = key] = key.split(' ');
+  return type
+    .replace('@openssh.com', '')
+    .replace(/^(sk-)?ssh-/, '$1')
+    .replace('ecdsa-sha2-nistp', 'ecdsa-');
 }
 
-/** Each key once, in the order met. */
+/** Lists each added or removed key once, with the grants that it concerns, in the order of its first appearance. */
 export function keysOf(
   changes: readonly Change[],
   which: 'added' | 'removed',
 ): readonly (KeyNote & { readonly grants: readonly Grant[] })[] {
-  const met = new Map<string, KeyNote & { grants: Grant[] }>();
+  const byFingerprint = new Map<string, KeyNote & { grants: Grant[] }>();
   for (const change of changes) {
     for (const key of change[which]) {
-      const known = met.get(key.fingerprint);
-      if (known) known.grants.push(change.grant);
-      else met.set(key.fingerprint, { ...key, grants: [change.grant] });
+      const listed = byFingerprint.get(key.fingerprint);
+      if (listed) listed.grants.push(change.grant);
+      else byFingerprint.set(key.fingerprint, { ...key, grants: [change.grant] });
     }
   }
-  return [...met.values()];
+  return [...byFingerprint.values()];
 }
 
-/** `+ SHA256:… ed25519` and `− SHA256:… rsa`, the way a change is shown everywhere. */
+/** A change is shown like this everywhere: `+ SHA256:… ed25519` and `− SHA256:… rsa`. */
 export function diffLines(changes: readonly Change[]): readonly string[] {
-  const all = changes.map(({ grant }) => grant);
-  const line = (sign: string) => (key: ReturnType<typeof keysOf>[number]) =>
-    [
-      `${sign} ${key.fingerprint} ${key.type}`,
-      ...(key.refused ? [`still on GitHub, but too weak: ${key.refused}`] : []),
-      ...(key.grants.length < all.length ? [`only ${key.grants.map(({ vmid }) => vmid).join(', ')}`] : []),
-    ].join('; ');
-  return [...keysOf(changes, 'added').map(line('+')), ...keysOf(changes, 'removed').map(line('−'))];
+  const describe = (sign: string, key: ReturnType<typeof keysOf>[number]): string => {
+    let line = `${sign} ${key.fingerprint} ${key.type}`;
+    if (key.refused) line += `; still on GitHub, but too weak: ${key.refused}`;
+    if (key.grants.length < changes.length) line += `; only ${key.grants.map(({ vmid }) => vmid).join(', ')}`;
+    return line;
+  };
+  const added = keysOf(changes, 'added').map((key) => describe('+', key));
+  const removed = keysOf(changes, 'removed').map((key) => describe('−', key));
+  return [...added, ...removed];
 }
 
-/** `103 (sudo), 110, jump ovh1` */
+/** Gives `103 (sudo), 110, jump ovh1`. */
 export function placesOf(grants: readonly Grant[]): string {
-  const jumps = new Set(grants.flatMap(({ jump }) => (jump ? [`jump ${jump.node}`] : [])));
-  const places = grants.toSorted((a, b) => a.vmid - b.vmid).map(placeOf);
-  return [...places, ...jumps].join(', ');
+  const jumps = new Set<string>();
+  for (const { jump } of grants) if (jump) jumps.add(`jump ${jump.node}`);
+  const containers = grants.toSorted((a, b) => a.vmid - b.vmid).map(describeContainerAccess);
+  return [...containers, ...jumps].join(', ');
 }
 
-const placeOf = ({ vmid, user, login, sudo }: Grant): string => {
-  const notes = [...(user === login.toLowerCase() ? [] : [user]), ...(sudo ? ['sudo'] : [])];
-  return notes.length > 0 ? `${vmid} (${notes.join(', ')})` : String(vmid);
-};
+function describeContainerAccess({ vmid, user, login, sudo }: Grant): string {
+  const notes: string[] = [];
+  if (user !== login.toLowerCase()) notes.push(user);
+  if (sudo) notes.push('sudo');
+  if (notes.length === 0) return String(vmid);
+  return `${vmid} (${notes.join(', ')})`;
+}
 
-/** Access that has not ended. */
+/** Whether the access has not ended yet. */
 export const holds = ({ until }: Pick<Grant, 'until'>, now: number): boolean =>
   until === undefined || stampTime(until) > now;
 
-const sorted = (keys: readonly { readonly fingerprint: string }[]): readonly string[] =>
+const sortedFingerprints = (keys: readonly { readonly fingerprint: string }[]): readonly string[] =>
   keys.map(({ fingerprint }) => fingerprint).sort();
 
-/** What to remember of GitHub's keys of now, to leave the granted ones as they are. */
 export const keptOf = (person: string, seen: KeysSeen): Kept => ({
   person,
   login: seen.login,
   githubId: seen.id,
-  fingerprints: sorted(seen.keys),
+  fingerprints: sortedFingerprints(seen.keys),
 });
 
-/** Somebody has looked at these very keys and decided to leave the granted ones. */
+/** Whether somebody has seen these very keys on GitHub, and decided to leave the granted ones. */
 export const isKept = (kept: Kept | undefined, seen: KeysSeen): boolean =>
-  kept !== undefined && stateOf(kept.githubId, kept.fingerprints) === stateOf(seen.id, sorted(seen.keys));
+  kept !== undefined && stateOf(kept.githubId, kept.fingerprints) === stateOf(seen.id, sortedFingerprints(seen.keys));
 
-/** The same for the same keys of the same account. */
+/** The same keys of the same GitHub account give the same hash, in any order. */
 export const stateOf = (id: number, fingerprints: readonly string[]): string =>
   createHash('sha256')
     .update([id, ...fingerprints.toSorted()].join('\n'))
     .digest('hex')
     .slice(0, 16);
 
-export const seenState = (seen: KeysSeen): string => stateOf(seen.id, sorted(seen.keys));
+export const seenState = (seen: KeysSeen): string => stateOf(seen.id, sortedFingerprints(seen.keys));
 
-/** seen: GitHub has confirmed it just now. unsure: nothing can be concluded. stranger: it may be somebody else's account. */
+/**
+ * What GitHub said about a person's keys.
+ * - `seen`: GitHub has confirmed them just now.
+ * - `unsure`: nothing can be concluded.
+ * - `stranger`: the login may belong to somebody else now.
+ */
 export type Look =
   | { readonly state: 'seen'; readonly seen: KeysSeen }
   | { readonly state: 'unsure'; readonly why: string }
   | { readonly state: 'stranger'; readonly why: string; readonly next: string };
 
-/** The keys of the account that these grants (of one person) were made for. `login`: the one linked now, if any. */
+/**
+ * Fetches the keys of the account that one person's grants were made for. `linkedLogin` is the one linked now, if any.
+ */
 export async function lookAt(
   grants: readonly Grant[],
-  login: string | undefined,
+  linkedLogin: string | undefined,
   github: Pick<Github, 'keys'>,
 ): Promise<Look> {
-  const asked = login ?? grants[0]!.login;
+  const login = linkedLogin ?? grants[0]?.login;
+  if (login === undefined) throw new Error('There is neither a linked login nor a grant to take one from');
   try {
-    const seen = await github.keys(asked, { mayBeEmpty: true });
+    const seen = await github.keys(login, { mayBeEmpty: true });
     if (!seen.fresh) return { state: 'unsure', why: seen.stale ?? 'GitHub did not confirm them' };
-    const other = grants.find(({ githubId }) => githubId !== seen.id);
-    if (!other) return { state: 'seen', seen };
+    const otherAccountGrant = grants.find(({ githubId }) => githubId !== seen.id);
+    if (!otherAccountGrant) return { state: 'seen', seen };
     return {
       state: 'stranger',
-      why: `${seen.login} is GitHub account ${seen.id}, but CT ${other.vmid} was granted to account ${other.githubId} (${other.login})`,
+      why: `${seen.login} is GitHub account ${seen.id}, but CT ${otherAccountGrant.vmid} was granted to account ${otherAccountGrant.githubId} (${otherAccountGrant.login})`,
       next: 'call the person, do not ask in chat; then remove the access of the other account, and grant it again',
     };
   } catch (error) {

@@ -1,41 +1,44 @@
 import { type Json, MARKER } from '../../../src/core/plan.ts';
 import type { Grant } from '../../../src/core/records-kept.ts';
 
-/** What a grant is while it is planned, and the key lines it is made of. */
+/** This file describes a grant while it is planned, and writes its lines for authorized_keys. */
 
-/** When access ends: so many seconds after the approval, at a stamp, or (imported accounts) when somebody revokes it. */
+/**
+ * Access ends so many seconds after the approval, or at a stamp. An imported account has no end until it is revoked.
+ */
 export type Ends = { readonly seconds: number } | { readonly until: string } | undefined;
 
-/** A grant before its run, its id and clock times still holes. */
+/** A grant before its run. Its id and times may still be holes, such as `{stamp}`, which the run fills in. */
 export interface Access extends Omit<Grant, 'until'> {
   /** Where the container is now. */
   readonly node: string;
   readonly ends: Ends;
 }
 
-/** `bascule:<id>`, the last word of each line in the container and the GECOS mark of its account. */
+/** `bascule:<id>` is the last word of each line in the container, and marks the account in its GECOS field. */
 export const markerOf = ({ id }: Pick<Grant, 'id'>): string => `bascule:${id}`;
 
 /** A run may make several grants and they share one file on the jump node, so there the marker names the grant. */
 export const jumpMarker = ({ id, vmid, user }: Pick<Grant, 'id' | 'vmid' | 'user'>): string =>
   `bascule:${id}:${vmid}:${user}`;
 
-/** What a new grant's id is while its plan is made. */
+/** A new grant has this hole as its id while its plan is made. */
 export const NEW_ID = MARKER.replace('bascule:', '');
 
-/** The end of access as sshd's option; the clock starts at the approval. */
-function endOption(ends: Ends): readonly string[] {
-  if (ends === undefined) return [];
-  return [`expiry-time="${'seconds' in ends ? `{expiry:${ends.seconds}}` : ends.until.replace('T', '')}"`];
+/** Writes the end of access as sshd's option. A time limit starts at the approval. */
+function expiryOption(ends: NonNullable<Ends>): string {
+  if ('seconds' in ends) return `expiry-time="{expiry:${ends.seconds}}"`;
+  return `expiry-time="${ends.until.replace('T', '')}"`;
 }
 
-/** The end that a line's options have, as a stamp; undefined: none, or none in UTC. */
+/** Reads the end from a line's options, as a stamp. It is undefined when there is none, or none in UTC. */
 export function endIn(options = ''): string | undefined {
   const [, day, time] = /expiry-time="(\d{8})(\d{6}Z)"/.exec(options) ?? [];
-  return day && `${day}T${time!}`;
+  if (day === undefined || time === undefined) return undefined;
+  return `${day}T${time}`;
 }
 
-/** `[options] type base64 marker`, as the node agent takes it. `key` is `type base64`. */
+/** Writes `[options] type base64 marker`, as the node program takes it. `key` is `type base64`. */
 export function keyLine(
   key: string,
   {
@@ -44,18 +47,19 @@ export function keyLine(
     options = [],
   }: { readonly ends: Ends; readonly marker: string; readonly options?: readonly string[] },
 ): string {
-  const all = [...options, ...endOption(ends)];
-  return [...(all.length > 0 ? [all.join(',')] : []), key, marker].join(' ');
+  const allOptions = [...options];
+  if (ends !== undefined) allOptions.push(expiryOption(ends));
+  if (allOptions.length === 0) return `${key} ${marker}`;
+  return `${allOptions.join(',')} ${key} ${marker}`;
 }
 
 export type Lines = Pick<Access, 'id' | 'vmid' | 'user' | 'lines' | 'jump' | 'ends'>;
 
-/** The lines of a grant inside its container. */
 export function ctLines(access: Pick<Lines, 'id' | 'lines' | 'ends'>): readonly string[] {
   return access.lines.map((key) => keyLine(key, { ends: access.ends, marker: markerOf(access) }));
 }
 
-/** The lines of a grant on the jump host. None without an end: an imported account keeps the access that it has. */
+/** A grant without an end gets no lines on the jump host: an imported account keeps the access that it has. */
 export function jumpLines(access: Lines): readonly string[] {
   const { jump, ends } = access;
   if (!jump || ends === undefined) return [];
@@ -63,15 +67,14 @@ export function jumpLines(access: Lines): readonly string[] {
   return access.lines.map((key) => keyLine(key, { ends, marker: jumpMarker(access), options }));
 }
 
-/** A grant as it is recorded, for planning with it. */
+/** Turns a recorded grant into the form that steps are planned from. */
 export function accessOf({ until, ...grant }: Grant, node: string): Access {
   return { ...grant, node, ends: until === undefined ? undefined : { until } };
 }
 
-/** What will be recorded of it, holes and all. */
+/** Gives what will be recorded of a grant, with the holes that the run fills in. */
 export function recordValue({ ends, node: _node, ...grant }: Access): Json {
-  return {
-    ...grant,
-    ...(ends === undefined ? {} : { until: 'seconds' in ends ? `{until:${ends.seconds}}` : ends.until }),
-  } as unknown as Json;
+  if (ends === undefined) return grant as unknown as Json;
+  const until = 'seconds' in ends ? `{until:${ends.seconds}}` : ends.until;
+  return { ...grant, until } as unknown as Json;
 }

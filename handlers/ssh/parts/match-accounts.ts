@@ -2,7 +2,7 @@ import type { GithubKey, KeysSeen } from '../../../src/core/github.ts';
 import type { CtKey, CtUser } from '../../../src/core/nodes.ts';
 import { shortType } from './key-changes.ts';
 
-/** Whose the accounts are that somebody made by hand: told by keys, never by names. */
+/** The owner of an account that was made by hand is recognised by its keys, never by its name. */
 
 export interface Known {
   readonly id: string;
@@ -10,7 +10,7 @@ export interface Known {
   readonly seen: KeysSeen;
 }
 
-/** An account with keys of exactly one person that can be imported. */
+/** An account that can be imported, because its keys are those of exactly one person. */
 export interface Match {
   readonly account: CtUser;
   readonly who: Known;
@@ -19,63 +19,72 @@ export interface Match {
 
 export interface Matched {
   readonly matches: readonly Match[];
-  /** Lines that stay as they are, and why, in words. */
+  /** Each key line that is not imported, with the reason, for people to read. */
   readonly stays: readonly string[];
 }
 
-/** Accounts of the system are uids below 1000; the node agent changes none of them. */
-const isPerson = ({ uid }: CtUser): boolean => uid >= 1000 && uid < 65_534;
+/** Accounts of the system have uids below 1000. The node program changes none of them. */
+const isPersonalAccount = ({ uid }: CtUser): boolean => uid >= 1000 && uid < 65_534;
 
-/** `taken`: accounts that a grant is of already. */
-export function matched(users: readonly CtUser[], people: readonly Known[], taken: ReadonlySet<string>): Matched {
+/** `managed` names the accounts that already have a grant. */
+export function matched(users: readonly CtUser[], people: readonly Known[], managed: ReadonlySet<string>): Matched {
   const matches: Match[] = [];
   const stays: string[] = [];
   for (const account of users) {
-    const foreign = account.keys.filter(({ ours }) => !ours);
-    const fits = foreign.map((key) => fit(key, account, people));
-    const owners = [...new Map(fits.flatMap(({ owner }) => (owner ? [[owner.id, owner] as const] : []))).values()];
-    const [who] = owners;
-    const why = refusal(account, owners, taken);
-    if (who && why === undefined) {
-      const keys = new Map(fits.flatMap(({ key }) => (key ? [[key.fingerprint, key] as const] : [])));
-      matches.push({ account, who, keys: [...keys.values()] });
+    const foreignLines = account.keys.filter(({ ours }) => !ours);
+    const results = foreignLines.map((line) => ({ line, match: matchLine(line, account, people) }));
+
+    const owners = new Map<string, Known>();
+    const keys = new Map<string, GithubKey>();
+    for (const { match } of results) {
+      if ('why' in match) continue;
+      owners.set(match.owner.id, match.owner);
+      keys.set(match.key.fingerprint, match.key);
     }
-    for (const [n, { why: own }] of fits.entries()) {
-      const reason = own ?? why;
-      if (reason !== undefined) stays.push(`${account.name}: ${lineText(foreign[n]!)}: ${reason}`);
+    const [who] = owners.values();
+    const accountRefusal = whyNotImportable(account, [...owners.values()], managed);
+    if (who && accountRefusal === undefined) matches.push({ account, who, keys: [...keys.values()] });
+
+    for (const { line, match } of results) {
+      const reason = 'why' in match ? match.why : accountRefusal;
+      if (reason !== undefined) stays.push(`${account.name}: ${describeLine(line)}: ${reason}`);
     }
   }
   return { matches, stays };
 }
 
-function refusal(account: CtUser, owners: readonly Known[], taken: ReadonlySet<string>): string | undefined {
-  if (!isPerson(account)) return 'an account of the system';
-  if (taken.has(account.name)) return 'the bot manages this account already; to change that, {root}ssh revoke first';
+function whyNotImportable(account: CtUser, owners: readonly Known[], managed: ReadonlySet<string>): string | undefined {
+  if (!isPersonalAccount(account)) return 'an account of the system';
+  if (managed.has(account.name)) return 'the bot manages this account already; to change that, {root}ssh revoke first';
   if (owners.length > 1)
     return `keys of ${owners.map(({ name }) => name).join(' and ')} in one account: choose one with person:`;
   return undefined;
 }
 
-interface Fit {
-  readonly owner?: Known;
-  readonly key?: GithubKey;
-  readonly why?: string;
-}
+type LineMatch = { readonly owner: Known; readonly key: GithubKey } | { readonly why: string };
 
-/** Only lines as mkuser wrote them: a key in the usual file, without options, that one person has on GitHub now. */
-function fit(line: CtKey, { home }: CtUser, people: readonly Known[]): Fit {
+/**
+ * A line matches only as mkuser wrote it: in the usual file, without options, with a key that one person has on GitHub.
+ */
+function matchLine(line: CtKey, { home }: CtUser, people: readonly Known[]): LineMatch {
   if (line.fingerprint === undefined) return { why: 'no key' };
-  const owners = people.filter(({ seen }) => seen.keys.some(({ fingerprint }) => fingerprint === line.fingerprint));
-  const [owner] = owners;
-  if (!owner) return { why: weak(line, people) ?? 'nobody who is linked here has it on GitHub' };
+  const candidates: { owner: Known; key: GithubKey }[] = [];
+  for (const person of people) {
+    const key = person.seen.keys.find(({ fingerprint }) => fingerprint === line.fingerprint);
+    if (key) candidates.push({ owner: person, key });
+  }
+  const [match] = candidates;
+  if (!match) return { why: whyTooWeak(line, people) ?? 'nobody who is linked here has it on GitHub' };
+  const { owner } = match;
+  const owners = candidates.map((candidate) => candidate.owner);
   if (owners.length > 1)
     return { why: `${owners.map(({ name }) => name).join(' and ')} both have it on GitHub: choose one with person:` };
   if (line.options) return { why: `${owner.name}'s, but it has options: ${line.options}` };
   if (line.file !== `${home}/.ssh/authorized_keys`) return { why: `${owner.name}'s, but in ${line.file}` };
-  return { owner, key: owner.seen.keys.find(({ fingerprint }) => fingerprint === line.fingerprint)! };
+  return match;
 }
 
-function weak({ fingerprint }: CtKey, people: readonly Known[]): string | undefined {
+function whyTooWeak({ fingerprint }: CtKey, people: readonly Known[]): string | undefined {
   for (const { name, seen } of people) {
     const refused = seen.refused.find((key) => key.fingerprint === fingerprint);
     if (refused) return `${name}'s, but too weak: ${refused.why}`;
@@ -83,7 +92,8 @@ function weak({ fingerprint }: CtKey, people: readonly Known[]): string | undefi
   return undefined;
 }
 
-const lineText = ({ fingerprint, type, comment, unreadable }: CtKey): string =>
-  fingerprint === undefined
-    ? `"${unreadable ?? ''}"`
-    : `${fingerprint} ${shortType(type ?? '')}${comment ? ` (${comment})` : ''}`;
+function describeLine({ fingerprint, type, comment, unreadable }: CtKey): string {
+  if (fingerprint === undefined) return `"${unreadable ?? ''}"`;
+  const key = `${fingerprint} ${shortType(type ?? '')}`;
+  return comment ? `${key} (${comment})` : key;
+}

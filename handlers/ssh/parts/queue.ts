@@ -5,31 +5,33 @@ import { recordStep } from '../../../src/core/pve/node-operations.ts';
 import { type Grant, grantKey, grantSchema, type KeptRecords, QUEUE } from '../../../src/core/records-kept.ts';
 
 /**
- * What was approved for a container that did not run: carried out by `Automation::queued-grants` once it does, which asks
- * `ssh grant`, `ssh revoke` or (keys that were taken away) `ssh sync` with the person and the vmid; their plan is then
- * exactly what the entry holds.
+ * The queue holds what was approved for a container that did not run. Once it runs, the schedule
+ * `Automation::queued-grants` asks for `ssh grant`, `ssh revoke` or, for keys that were removed, `ssh sync`, with the
+ * person and the vmid. Their plan is then exactly what the entry holds.
  */
 
-/** The schedule that carries it out. */
+/** The name of the schedule that carries out the queue. */
 export const QUEUED_BY = 'queued-grants';
 
 export const queuedSchema = z.strictObject({
   kind: z.enum(['grant', 'revoke', 'keys']),
-  /** As approved; its end counts from the approval, not from when the container runs. */
+  /** The grant as it was approved. Its end counts from the approval, not from when the container runs. */
   grant: grantSchema,
-  /** Of a revoke: what becomes of the account; `ours`: removed where we made it. Nothing: as when nobody says. */
+  /**
+   * What a revoke does with the account. `ours` removes it if the bot made it. Without a value, the default applies.
+   */
   account: z.enum(['keep', 'remove', 'ours']).optional(),
 });
 export type Queued = z.infer<typeof queuedSchema>;
 
-type Key = Pick<Grant, 'cluster' | 'vmid' | 'user'>;
+type QueueKey = Pick<Grant, 'cluster' | 'vmid' | 'user'>;
 
-/** What waits under a key; throws internal when it is not what this Bascule writes. */
-export async function queuedOf(kept: KeptRecords, { cluster, vmid, user }: Key): Promise<Queued | undefined> {
+/** Reads what is queued for an account. Throws internal for a format that this version does not write. */
+export async function queuedOf(kept: KeptRecords, { cluster, vmid, user }: QueueKey): Promise<Queued | undefined> {
   const entry = await kept.entry(QUEUE, grantKey(cluster, vmid, user));
   if (entry === undefined || entry.value === null) return undefined;
-  const read = queuedSchema.safeParse(entry.value);
-  if (read.success) return read.data;
+  const parsed = queuedSchema.safeParse(entry.value);
+  if (parsed.success) return parsed.data;
   return fail('internal', {
     what: 'What waits for this container cannot be read',
     why: `Entry ${entry.key} has a format that this version of Bascule does not know`,
@@ -37,28 +39,27 @@ export async function queuedOf(kept: KeptRecords, { cluster, vmid, user }: Key):
   });
 }
 
-const callOf = ({ cluster, vmid, user }: Key, value: Json): KeepRecord => ({
+const queueWrite = ({ cluster, vmid, user }: QueueKey, value: Json): KeepRecord => ({
   shelf: QUEUE,
   key: grantKey(cluster, vmid, user),
   value,
 });
 
-/** Puts something into the queue. `value` may hold holes. */
+/** `value` may hold holes, which the run fills in. */
 export function queueStep(
-  key: Key,
+  key: QueueKey,
   value: { readonly kind: Queued['kind']; readonly grant: Json; readonly account?: Queued['account'] },
   before: Queued | undefined,
   name: string,
 ): PlannedStep {
-  return recordStep(callOf(key, value as unknown as Json), asJson(before), {
+  return recordStep(queueWrite(key, value as unknown as Json), asJson(before), {
     name,
     says: `Saving it until CT ${key.vmid} runs`,
   });
 }
 
-/** Takes an entry out of the queue. */
-export function dequeueStep(key: Key, before: Queued, name: string): PlannedStep {
-  return recordStep(callOf(key, null), asJson(before), { name, says: 'Removing it from what waits' });
+export function dequeueStep(key: QueueKey, before: Queued, name: string): PlannedStep {
+  return recordStep(queueWrite(key, null), asJson(before), { name, says: 'Removing it from what waits' });
 }
 
 const asJson = (queued: Queued | undefined): Json => (queued ?? null) as unknown as Json;

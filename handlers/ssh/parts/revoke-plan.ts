@@ -1,79 +1,91 @@
 import type { ClusterReader, Guest } from '../../../src/core/cluster.ts';
-import { Failed, fail } from '../../../src/core/failure.ts';
+import { fail } from '../../../src/core/failure.ts';
 import type { CtUser, NodeReader } from '../../../src/core/nodes.ts';
 import type { Json, PlannedStep, Risk } from '../../../src/core/plan.ts';
 import type { KeptRecords } from '../../../src/core/records-kept.ts';
 import { GRANTS, type Grant, grantSchema, QUEUE, readRecords } from '../../../src/core/records-kept.ts';
 import { count } from '../../../src/core/text/format.ts';
+import { attempt } from '../../parts/attempt.ts';
 import { rootGroups } from './accounts.ts';
+import { markerOf } from './key-lines.ts';
 import { dequeueStep, type Queued, queuedSchema, queueStep } from './queue.ts';
 import { revokeSteps } from './steps.ts';
 
-/** Ending grants: as far as each container can be reached now, and the rest when it can. */
+/** Grants are revoked as far as each container can be reached now. The rest is queued until it can be. */
 
-/** Of one person on one cluster: what was granted, and what waits. */
+/** What one person was granted on one cluster, and what is queued for them there. */
 export interface Held {
   readonly grants: readonly Grant[];
   readonly queued: readonly Queued[];
 }
 
 export async function heldBy(person: string, cluster: string, kept: KeptRecords, vmid?: number): Promise<Held> {
-  const fits = (grant: Grant) =>
+  const isTheirs = (grant: Grant) =>
     grant.person === person && grant.cluster === cluster && (vmid === undefined || grant.vmid === vmid);
   const byVmid = (a: Grant, b: Grant) => a.vmid - b.vmid;
   return {
-    grants: (await readRecords(kept, GRANTS, grantSchema)).filter(fits).toSorted(byVmid),
-    queued: (await readRecords(kept, QUEUE, queuedSchema)).filter(({ grant }) => fits(grant)),
+    grants: (await readRecords(kept, GRANTS, grantSchema)).filter(isTheirs).toSorted(byVmid),
+    queued: (await readRecords(kept, QUEUE, queuedSchema)).filter(({ grant }) => isTheirs(grant)),
   };
 }
 
-/** How many grants, and what waits for others, on any but these clusters. */
+/** Counts a person's accounts, granted or queued, on all clusters but these. */
 export async function heldElsewhere(person: string, clusters: ReadonlySet<string>, kept: KeptRecords): Promise<number> {
-  const theirs = (grant: Grant) => grant.person === person && !clusters.has(grant.cluster);
-  const grants = (await readRecords(kept, GRANTS, grantSchema)).filter(theirs);
-  const queued = (await readRecords(kept, QUEUE, queuedSchema)).filter(({ grant }) => theirs(grant));
-  const keys = [...grants, ...queued.map(({ grant }) => grant)].map((g) => `${g.cluster}/${g.vmid}/${g.user}`);
-  return new Set(keys).size;
+  const isTheirs = (grant: Grant) => grant.person === person && !clusters.has(grant.cluster);
+  const grants = (await readRecords(kept, GRANTS, grantSchema)).filter(isTheirs);
+  const queued = (await readRecords(kept, QUEUE, queuedSchema)).filter(({ grant }) => isTheirs(grant));
+  const accounts = allGrants({ grants, queued }).map(({ cluster, vmid, user }) => `${cluster}/${vmid}/${user}`);
+  return new Set(accounts).size;
 }
 
-/** What of it the asker may see: containers that are shown to them, and those that are no more. */
+/** The asker may see access to containers that are shown to them, and to those that no longer exist. */
 export async function inSight(
   held: Held,
   { reader }: Pick<Place, 'reader'>,
 ): Promise<{ readonly held: Held; readonly hidden: number }> {
-  const guests = await seen(() => reader.guests());
-  // Where nobody can check now, access via the jump host ends all the same.
-  if ('why' in guests) return { held, hidden: 0 };
-  const shown = new Map(guests.value.map(({ vmid }) => [vmid, true]));
+  const guests = await attempt(() => reader.guests());
+  // When the guests cannot be listed, access via the jump host must end all the same.
+  if ('failed' in guests) return { held, hidden: 0 };
+  const isVisible = new Map(guests.value.map(({ vmid }) => [vmid, true]));
   // Without the right to see a guest, Proxmox answers as if there were none: only a free number surely has no guest.
-  for (const { vmid } of [...held.grants, ...held.queued.map(({ grant }) => grant)])
-    if (!shown.has(vmid)) shown.set(vmid, await reader.vmidFree(vmid));
-  const grants = held.grants.filter(({ vmid }) => shown.get(vmid));
-  const queued = held.queued.filter(({ grant }) => shown.get(grant.vmid));
-  return { held: { grants, queued }, hidden: alone(held) - alone({ grants, queued }) };
+  for (const { vmid } of allGrants(held)) if (!isVisible.has(vmid)) isVisible.set(vmid, await reader.vmidFree(vmid));
+  const grants = held.grants.filter(({ vmid }) => isVisible.get(vmid));
+  const queued = held.queued.filter(({ grant }) => isVisible.get(grant.vmid));
+  return { held: { grants, queued }, hidden: countAccounts(held) - countAccounts({ grants, queued }) };
 }
 
-/** Grants and, where there is none for it, what waits. */
-const alone = (held: Held): number => held.grants.length + onlyQueued(held).length;
+/** Lists the recorded grants, and after them those in the queue. */
+export const allGrants = ({ grants, queued }: Held): readonly Grant[] => [
+  ...grants,
+  ...queued.map(({ grant }) => grant),
+];
 
-/** What waits for a container where nothing was granted yet. */
+const countAccounts = (held: Held): number => held.grants.length + onlyQueued(held).length;
+
+/** Lists what is queued for accounts that have no recorded grant yet. */
 export const onlyQueued = ({ grants, queued }: Held): readonly Queued[] =>
-  queued.filter(({ grant }) => !grants.some((its) => its.vmid === grant.vmid && its.user === grant.user));
+  queued.filter(({ grant }) => !grants.some((granted) => granted.vmid === grant.vmid && granted.user === grant.user));
 
+/** How one grant is revoked. */
 export interface Ending {
   readonly grant: Grant;
-  /** now: everything ends. later: access via the jump host ends now, keys and account when the container can be reached. gone: there is no such container. */
+  /**
+   * - `now`: everything ends now.
+   * - `later`: access via the jump host ends now; keys and account follow when the container can be reached.
+   * - `gone`: there is no such container.
+   */
   readonly when: 'now' | 'later' | 'gone';
-  /** Why not now, for people. */
+  /** Why it is not `now`, for people to read. */
   readonly why?: string;
   /** The jump host that cannot be reached now: access via it ends once it can be. */
-  readonly wayStays?: string;
+  readonly unreachableJump?: string;
+  /** Whether the account is removed. */
   readonly remove: boolean;
   /** The container runs, and the account is not in it any more. */
   readonly absent?: true;
-  /** Group by which the account may become root all the same. */
+  /** A group through which the account may become root all the same. */
   readonly rootGroup?: string;
-  /** What goes on letting somebody in, for people. */
+  /** What still lets somebody in afterwards, for people to read. */
   readonly left?: string;
   readonly risks: readonly Risk[];
   readonly steps: readonly PlannedStep[];
@@ -87,130 +99,138 @@ export interface Place {
 
 export interface EndingWish {
   /**
-   * What becomes of accounts; `ours`: removed where we made them, whoever wrote lines into them; undefined: removed where
-   * we made them and no other line is in them.
+   * What becomes of the account. `ours` removes it if the bot made it, whoever wrote lines into it. Without a value, it
+   * is removed if the bot made it and no other line is in it.
    */
   readonly account?: Queued['account'];
-  /** Behind the names of steps: unique within the plan. */
+  /** It follows the name of each step, and must be unique within the plan. */
   readonly suffix: string;
   readonly queued?: Queued | undefined;
   readonly what: string;
 }
 
-type Wish = EndingWish & { readonly wayStays?: string };
+type OptionsWithJump = EndingWish & { readonly unreachableJump?: string };
 
-/** How one grant that is {@link inSight} ends. */
-export async function endingOf(grant: Grant, place: Place, wish: EndingWish): Promise<Ending> {
+/** Plans the revocation of one grant. The caller has checked that the asker may see it. */
+export async function endingOf(grant: Grant, readers: Place, options: EndingWish): Promise<Ending> {
   const { jump } = grant;
-  if (!jump || (await canEnd(jump.node, place))) return insideOf(grant, place, wish);
-  const ending = await insideOf(grant, place, { ...wish, wayStays: jump.node });
+  if (!jump || (await canEnd(jump.node, readers))) return planInContainer(grant, readers, options);
+  const revocation = await planInContainer(grant, readers, { ...options, unreachableJump: jump.node });
   const says = `Jump host access to ${grant.vmid} stays until ${jump.node} can be reached.`;
-  return { ...ending, wayStays: jump.node, risks: [...ending.risks, { code: 'stopped', says }] };
+  return { ...revocation, unreachableJump: jump.node, risks: [...revocation.risks, { code: 'stopped', says }] };
 }
 
-/** Whether lines on that jump host can be changed now. Where that is unknown, it is tried. */
+/** Whether lines on that jump host can be changed now. Where that is unknown, the bot tries. */
 export async function canEnd(jump: string, { reader, nodes }: Place): Promise<boolean> {
-  const all = await seen(() => reader.nodes());
-  const online = 'why' in all || (all.value.find(({ name }) => name === jump)?.online ?? true);
-  return online && nodes.has(jump);
+  const members = await attempt(() => reader.nodes());
+  const isOnline = 'failed' in members || (members.value.find(({ name }) => name === jump)?.online ?? true);
+  return isOnline && nodes.has(jump);
 }
 
-async function insideOf(grant: Grant, place: Place, wish: Wish): Promise<Ending> {
-  const guests = await seen(() => place.reader.guests());
-  if ('why' in guests) return later(grant, undefined, guests.why, wish);
+/** A node that does not answer only defers its own part, so that the rest can still be revoked. */
+async function planInContainer(grant: Grant, readers: Place, options: OptionsWithJump): Promise<Ending> {
+  const guests = await attempt(() => readers.reader.guests());
+  if ('failed' in guests) return revokeLater(grant, undefined, guests.failed, options);
   const guest = guests.value.find(({ vmid }) => vmid === grant.vmid);
-  if (guest?.type !== 'lxc')
-    return gone(grant, wish, guest ? 'a VM has its number now' : 'the container no longer exists');
-  const cannot = await whyNotNow(guest, place);
-  if (cannot !== undefined) return later(grant, guest, cannot, wish);
-  if ((await place.reader.guestDetail(guest)).mac !== grant.identity)
-    return gone(grant, wish, 'another container has its number now, and is not changed');
-  const users = await seen(() => place.nodes.users(guest.node, guest.vmid));
-  if ('why' in users) return later(grant, guest, users.why, wish);
-  return now(
-    grant,
-    guest,
-    users.value.find(({ name }) => name === grant.user),
-    wish,
-  );
+  if (!guest) return revokeGone(grant, options, 'the container no longer exists');
+  if (guest.type !== 'lxc') return revokeGone(grant, options, 'a VM has its number now');
+
+  const obstacle = await whyNotNow(guest, readers);
+  if (obstacle !== undefined) return revokeLater(grant, guest, obstacle, options);
+  const { mac } = await readers.reader.guestDetail(guest);
+  if (mac !== grant.identity)
+    return revokeGone(grant, options, 'another container has its number now, and is not changed');
+
+  const users = await attempt(() => readers.nodes.users(guest.node, guest.vmid));
+  if ('failed' in users) return revokeLater(grant, guest, users.failed, options);
+  const user = users.value.find(({ name }) => name === grant.user);
+  return revokeNow(grant, guest, user, options);
 }
 
 async function whyNotNow(guest: Guest, { reader, nodes }: Place): Promise<string | undefined> {
   const online = (await reader.nodes()).find(({ name }) => name === guest.node)?.online ?? true;
   if (!online) return `its node ${guest.node} is offline`;
   if (guest.status !== 'running') return `it is ${guest.status}`;
-  return nodes.has(guest.node) ? undefined : `the bot has no SSH access to its node ${guest.node}`;
+  if (!nodes.has(guest.node)) return `the bot has no SSH access to its node ${guest.node}`;
+  return undefined;
 }
 
-/** A node that does not answer keeps nobody from ending the rest. */
-async function seen<T>(look: () => Promise<T>): Promise<{ readonly value: T } | { readonly why: string }> {
-  try {
-    return { value: await look() };
-  } catch (error) {
-    if (!(error instanceof Failed)) throw error;
-    return { why: error.failure.why };
-  }
+function revokeGone(grant: Grant, options: OptionsWithJump, why: string): Ending {
+  return {
+    grant,
+    when: 'gone',
+    why,
+    remove: false,
+    risks: [],
+    steps: stepsWithQueue(grant, '', options, 'gone', false),
+  };
 }
 
-function gone(grant: Grant, wish: Wish, why: string): Ending {
-  return { grant, when: 'gone', why, remove: false, risks: [], steps: stepsOf(grant, '', wish, 'gone', false) };
+function revokeLater(grant: Grant, guest: Guest | undefined, why: string, options: OptionsWithJump): Ending {
+  const steps = stepsWithQueue(grant, guest?.node ?? '', options, undefined, false);
+  return { grant, guest, when: 'later', why, remove: false, risks: [], steps };
 }
 
-function later(grant: Grant, guest: Guest | undefined, why: string, wish: Wish): Ending {
-  const steps = stepsOf(grant, guest?.node ?? '', wish, undefined, false);
-  return { grant, ...(guest ? { guest } : {}), when: 'later', why, remove: false, risks: [], steps };
-}
-
-/** All that can be done now; the rest waits in the queue, with the jump host access where that is part of it. */
-function stepsOf(
+/** The steps do all that can be done now. The rest is queued, with the jump host access if that cannot end yet. */
+function stepsWithQueue(
   grant: Grant,
   node: string,
-  wish: Wish,
+  options: OptionsWithJump,
   account: CtUser | 'gone' | undefined,
   remove: boolean,
 ): readonly PlannedStep[] {
-  const { suffix, queued } = wish;
-  const keepWay = wish.wayStays !== undefined;
-  const keepEntry = keepWay || account === undefined;
-  const steps = revokeSteps(grant, node, { account, remove, keepEntry, keepWay, suffix, alone: true });
-  if (!keepEntry) return [...steps, ...dequeue(grant, wish, steps)];
-  const { jump: _jump, ...rest } = grant;
-  const entry = {
-    kind: 'revoke',
-    grant: (keepWay ? grant : rest) as unknown as Json,
-    ...(wish.account ? { account: wish.account } : {}),
-  } as const;
-  // What waits already includes the jump host access until that has ended.
-  const needs = queued?.kind === 'revoke' ? { needs: steps.map(({ name }) => name) } : {};
-  return [...steps, { ...queueStep(grant, entry, queued, `queue ${suffix}`), alone: true, ...needs }];
+  const { suffix, queued } = options;
+  const keepJump = options.unreachableJump !== undefined;
+  const keepEntry = keepJump || account === undefined;
+  const steps = revokeSteps(grant, node, { account, remove, keepEntry, keepJump, suffix, alone: true });
+  if (!keepEntry) return [...steps, ...dequeueAfter(grant, options, steps)];
+
+  const { jump: _jump, ...withoutJump } = grant;
+  const remaining = keepJump ? grant : withoutJump;
+  let entry: Parameters<typeof queueStep>[1] = { kind: 'revoke', grant: remaining as unknown as Json };
+  if (options.account) entry = { ...entry, account: options.account };
+  const enqueue: PlannedStep = { ...queueStep(grant, entry, queued, `queue ${suffix}`), alone: true };
+  if (queued?.kind !== 'revoke') return [...steps, enqueue];
+  // The entry that is queued already includes the jump host access, and must stay until that has ended.
+  return [...steps, { ...enqueue, needs: steps.map(({ name }) => name) }];
 }
 
-function now(grant: Grant, guest: Guest, user: CtUser | undefined, wish: Wish): Ending {
-  const foreign = user?.keys.filter((key) => !key.ours || key.marker !== `bascule:${grant.id}`) ?? [];
-  const remove = user !== undefined && removes(grant, user, foreign.length > 0, wish);
-  const lines = `${count(foreign.length, 'other key')} of ${grant.user} in CT ${grant.vmid}`;
-  const one = foreign.length === 1;
-  const says = remove
-    ? `${lines} ${one ? 'is' : 'are'} removed with the account`
-    : `${lines} ${one ? 'stays and still gives' : 'stay and still give'} access`;
-  const [rootGroup] = user && !remove ? rootGroups(user) : [];
-  return {
+function revokeNow(grant: Grant, guest: Guest, user: CtUser | undefined, options: OptionsWithJump): Ending {
+  if (!user) {
+    const steps = stepsWithQueue(grant, guest.node, options, 'gone', false);
+    return { grant, guest, when: 'now', remove: false, absent: true, risks: [], steps };
+  }
+  const foreign = user.keys.filter((key) => !key.ours || key.marker !== markerOf(grant));
+  const remove = shouldRemoveAccount(grant, user, foreign.length > 0, options);
+  const revocation: Ending = {
     grant,
     guest,
     when: 'now',
     remove,
-    ...(user ? {} : { absent: true }),
-    ...(rootGroup === undefined ? {} : { rootGroup }),
-    ...(foreign.length > 0 && !remove ? { left: says } : {}),
-    risks: foreign.length === 0 ? [] : [{ code: 'foreign-lines', says: `${says}.` }],
-    steps: stepsOf(grant, guest.node, wish, user ?? 'gone', remove),
+    rootGroup: remove ? undefined : rootGroups(user)[0],
+    risks: [],
+    steps: stepsWithQueue(grant, guest.node, options, user, remove),
   };
+  if (foreign.length === 0) return revocation;
+
+  const otherKeys = `${count(foreign.length, 'other key')} of ${grant.user} in CT ${grant.vmid}`;
+  if (remove) {
+    const says = `${otherKeys} ${foreign.length === 1 ? 'is' : 'are'} removed with the account.`;
+    return { ...revocation, risks: [{ code: 'foreign-lines', says }] };
+  }
+  const left = `${otherKeys} ${foreign.length === 1 ? 'stays and still gives' : 'stay and still give'} access`;
+  return { ...revocation, left, risks: [{ code: 'foreign-lines', says: `${left}.` }] };
 }
 
-function removes(grant: Grant, user: CtUser, foreign: boolean, { account, what }: EndingWish): boolean {
+function shouldRemoveAccount(
+  grant: Grant,
+  user: CtUser,
+  hasForeignKeys: boolean,
+  { account, what }: EndingWish,
+): boolean {
   if (account === 'keep') return false;
   if (account === 'ours') return user.ours;
-  if (account === undefined) return user.ours && !foreign;
+  if (account === undefined) return user.ours && !hasForeignKeys;
   if (user.ours || grant.adopted) return true;
   return fail('conflict', {
     what,
@@ -219,13 +239,17 @@ function removes(grant: Grant, user: CtUser, foreign: boolean, { account, what }
   });
 }
 
-/** What waited is done with it, once all of it worked. */
-function dequeue(grant: Grant, { queued, suffix }: EndingWish, steps: readonly PlannedStep[]): readonly PlannedStep[] {
+/** A queued entry for the grant is taken out once all the steps have worked. */
+function dequeueAfter(
+  grant: Grant,
+  { queued, suffix }: EndingWish,
+  steps: readonly PlannedStep[],
+): readonly PlannedStep[] {
   if (!queued) return [];
   return [{ ...dequeueStep(grant, queued, `queue ${suffix}`), alone: true, needs: steps.map(({ name }) => name) }];
 }
 
-/** A grant that only waits is taken out of the queue. */
+/** A grant that is only queued is revoked by taking it out of the queue. */
 export function forgetSteps(held: Held, suffix = ''): readonly PlannedStep[] {
   return onlyQueued(held).map((entry) => ({
     ...dequeueStep(entry.grant, entry, `queue ${suffix}${entry.grant.vmid} ${entry.grant.user}`),
@@ -233,6 +257,5 @@ export function forgetSteps(held: Held, suffix = ''): readonly PlannedStep[] {
   }));
 }
 
-/** What waits for the very grant. */
 export const waitingFor = ({ queued }: Held, { vmid, user }: Grant): Queued | undefined =>
   queued.find(({ grant }) => grant.vmid === vmid && grant.user === user);

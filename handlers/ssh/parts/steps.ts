@@ -1,9 +1,9 @@
 import type { Guest } from '../../../src/core/cluster.ts';
-import { asText } from '../../../src/core/json.ts';
 import type { CtUser } from '../../../src/core/nodes.ts';
 import { isKeepRecord, type Json, type NodeCall, type PlannedStep, type UndoCall } from '../../../src/core/plan.ts';
 import { nodeStep, nodeUndo, recordStep } from '../../../src/core/pve/node-operations.ts';
 import { GRANTS, type Grant, grantKey } from '../../../src/core/records-kept.ts';
+import { count } from '../../../src/core/text/format.ts';
 import {
   type Access,
   accessOf,
@@ -11,7 +11,6 @@ import {
   type Ends,
   jumpLines,
   jumpMarker,
-  type Lines,
   markerOf,
   recordValue,
 } from './key-lines.ts';
@@ -20,38 +19,37 @@ export { linuxName, nameFlaw } from './account-names.ts';
 export * from './key-lines.ts';
 
 /**
- * People's access to containers as steps of a plan. One grant is: an account inside the container, key lines there,
- * key lines on the jump host, and a record of ours. sshd itself ends the access: every line carries its end.
+ * These functions build the steps that give, change and end access. One grant is an account inside the container, key
+ * lines there, key lines on the jump host, and a record of the bot. sshd itself ends the access, since every line
+ * carries its end.
  */
 
-/** A number is given again to another container; its network card is not. */
-const within = ({ vmid, identity }: Access) => ({ vmid, mac: identity });
+/** A vmid may be given to another container later, but the MAC address of its network card is not. */
+const containerArgs = ({ vmid, identity }: Access) => ({ vmid, mac: identity });
 
-const userCall = (access: Access, sudo: boolean, adopt = false): NodeCall => ({
-  cluster: access.cluster,
-  node: access.node,
-  verb: 'ct.user.ensure',
-  args: { ...within(access), user: access.user, marker: markerOf(access), sudo, ...(adopt ? { adopt } : {}) },
-});
+function ensureUserCall(access: Access, sudo: boolean, adopt = false): NodeCall {
+  let args: NodeCall['args'] = { ...containerArgs(access), user: access.user, marker: markerOf(access), sudo };
+  if (adopt) args = { ...args, adopt };
+  return { cluster: access.cluster, node: access.node, verb: 'ct.user.ensure', args };
+}
 
 /** The home folder stays: what is in it may be all that is left of somebody's work. */
-const removeCall = (access: Access, adopt = false): NodeCall => ({
-  cluster: access.cluster,
-  node: access.node,
-  verb: 'ct.user.remove',
-  args: { ...within(access), user: access.user, home: 'keep', ...(adopt ? { adopt } : {}) },
-});
+function removeUserCall(access: Access, adopt = false): NodeCall {
+  let args: NodeCall['args'] = { ...containerArgs(access), user: access.user, home: 'keep' };
+  if (adopt) args = { ...args, adopt };
+  return { cluster: access.cluster, node: access.node, verb: 'ct.user.remove', args };
+}
 
-const keysCall = (access: Access, lines: readonly string[]): NodeCall => ({
+const setKeysCall = (access: Access, lines: readonly string[]): NodeCall => ({
   cluster: access.cluster,
   node: access.node,
   verb: 'ct.keys.set',
-  args: { ...within(access), user: access.user, marker: markerOf(access), lines },
+  args: { ...containerArgs(access), user: access.user, marker: markerOf(access), lines },
 });
 
-function jumpCall(access: Lines & { readonly cluster: string }, lines: readonly string[]): NodeCall | undefined {
-  const { jump } = access;
-  if (!jump) return undefined;
+type Jump = NonNullable<Grant['jump']>;
+
+function setJumpKeysCall(access: Access, jump: Jump, lines: readonly string[]): NodeCall {
   return {
     cluster: access.cluster,
     node: jump.node,
@@ -60,194 +58,223 @@ function jumpCall(access: Lines & { readonly cluster: string }, lines: readonly 
   };
 }
 
-const recordCall = (access: Access, value: Json) => ({
+const grantWrite = (access: Access, value: Json) => ({
   shelf: GRANTS,
   key: grantKey(access.cluster, access.vmid, access.user),
   value,
 });
 
 export interface Around {
-  /** Behind each step's name where a plan has several grants: `keys 103`. */
+  /** It follows each step's name where a plan has several grants: `keys 103`. */
   readonly suffix?: string;
-  /** Set on every step ({@link PlannedStep}). */
+  /** This and `goesWith` are set on every step; see {@link PlannedStep}. */
   readonly alone?: true;
   readonly goesWith?: string;
 }
 
-const named = (name: string, { suffix }: Around): string => (suffix === undefined ? name : `${name} ${suffix}`);
+const stepName = (name: string, { suffix }: Around): string => (suffix === undefined ? name : `${name} ${suffix}`);
 
-function all(steps: readonly (PlannedStep | undefined)[], { alone, goesWith }: Around): readonly PlannedStep[] {
-  const more = { ...(alone ? { alone } : {}), ...(goesWith === undefined ? {} : { goesWith }) };
-  const done = steps.filter((step) => step !== undefined).map((step) => ({ ...step, ...more }));
-  // Where a failure stops nothing, no record may be made of keys that were not written or still give access.
-  return done.map((step, n) =>
-    alone && isKeepRecord(step.call) && n > 0 ? { ...step, needs: done.slice(0, n).map(({ name }) => name) } : step,
-  );
+function applyStepOptions(steps: readonly PlannedStep[], { alone, goesWith }: Around): readonly PlannedStep[] {
+  return steps.map((plain, index) => {
+    let step = plain;
+    if (alone) step = { ...step, alone };
+    if (goesWith !== undefined) step = { ...step, goesWith };
+    // Where a failure stops nothing, no record may be made of keys that were not written or still give access.
+    if (alone && isKeepRecord(step.call) && index > 0)
+      step = { ...step, needs: steps.slice(0, index).map(({ name }) => name) };
+    return step;
+  });
 }
 
-/** The key file in the home folder, for people who check by hand. */
-const byHand = ({ node, vmid, user }: Access): readonly string[] => [
+/** This command shows the bot's lines in the key file, for people who check by hand. */
+const showKeysByHand = ({ node, vmid, user }: Access): readonly string[] => [
   `ssh root@${node} pct exec ${vmid} -- grep -n bascule: /home/${user}/.ssh/authorized_keys`,
 ];
 
 export interface Granting extends Around {
-  /** The account as it is in the container now; undefined: there is none, so it is ours to create and to remove. */
+  /** The account as it is in the container now. If there is none, the bot creates it, and an undo removes it. */
   readonly account?: Pick<CtUser, 'ours' | 'sudo'>;
-  /** The grant it replaces, with the same id; undefined: there is none. */
+  /** The grant that this one replaces, with the same id, if there is one. */
   readonly before?: Grant;
-  /** Import an account that somebody made by hand. */
+  /** Whether it imports an account that somebody made by hand. */
   readonly adopt?: boolean;
   /** The jump host of earlier access cannot be reached now: its lines keep their own end, and stay recorded. */
-  readonly keepWay?: boolean;
+  readonly keepJump?: boolean;
 }
 
-/** Account, keys, jump host, record: whatever fails, what was done before it is undone. */
-export function grantSteps(access: Access, granting: Granting = {}): readonly PlannedStep[] {
-  const { before, keepWay } = granting;
+/** The steps are account, keys, jump host and record. Whichever fails, those before it are undone. */
+export function grantSteps(access: Access, options: Granting = {}): readonly PlannedStep[] {
+  const { before, keepJump } = options;
   const old = before && accessOf(before, access.node);
   const label = `${access.user} in CT ${access.vmid}`;
-  const jump = jumpCall(access, jumpLines(access));
-  const oldJump = old && (keepWay ? undefined : jumpCall(old, jumpLines(old)));
-  // The old access went through another jump host: it must not stay.
-  const moved = oldJump && (jump === undefined || where(oldJump) !== where(jump)) ? jumpCall(old, []) : undefined;
-  const keptJump = old && oldJump && !moved ? jumpLines(old) : [];
-  const booked = keepWay && old?.jump ? { ...access, jump: old.jump } : access;
-  return all(
-    [
-      nodeStep(userCall(access, access.sudo, granting.adopt), {
-        name: named('account', granting),
-        says: `Setting up ${label}${access.sudo ? ' with sudo' : ''}`,
-        undo: [accountUndo(access, granting, label)],
-      }),
-      nodeStep(keysCall(access, ctLines(access)), {
-        name: named('keys', granting),
-        says: `Writing ${access.lines.length} ${access.lines.length === 1 ? 'key' : 'keys'} of ${label}`,
-        // Lines of another id are of another guest that had this number.
-        undo: [
-          nodeUndo(keysCall(access, old?.id === access.id ? ctLines(old) : []), `Putting the keys of ${label} back`),
-        ],
-        byHand: byHand(access),
-      }),
-      moved &&
-        nodeStep(moved, {
-          name: named('old jump', granting),
-          says: `Ending the old access via jump host ${moved.node}`,
-          undo: [nodeUndo(oldJump!, `Restoring the old access via jump host ${moved.node}`)],
-        }),
-      jump &&
-        nodeStep(jump, {
-          name: named('jump', granting),
-          says: `Opening access via jump host ${jump.node}`,
-          undo: [nodeUndo(jumpCall(access, keptJump)!, `Putting access via jump host ${jump.node} back as it was`)],
-        }),
-      recordStep(recordCall(access, recordValue(booked)), (before ?? null) as unknown as Json, {
-        name: named('book', granting),
-        says: 'Saving who may log in',
-      }),
-    ],
-    granting,
-  );
+  // Lines with another id are those of another guest that had this vmid.
+  const oldLines = old?.id === access.id ? ctLines(old) : [];
+  const recorded = keepJump && old?.jump ? { ...access, jump: old.jump } : access;
+  const steps = [
+    nodeStep(ensureUserCall(access, access.sudo, options.adopt), {
+      name: stepName('account', options),
+      says: `Setting up ${label}${access.sudo ? ' with sudo' : ''}`,
+      undo: [accountUndo(access, options, label)],
+    }),
+    nodeStep(setKeysCall(access, ctLines(access)), {
+      name: stepName('keys', options),
+      says: `Writing ${count(access.lines.length, 'key')} of ${label}`,
+      undo: [nodeUndo(setKeysCall(access, oldLines), `Putting the keys of ${label} back`)],
+      byHand: showKeysByHand(access),
+    }),
+    ...jumpHostSteps(access, old, options),
+    recordStep(grantWrite(access, recordValue(recorded)), (before ?? null) as unknown as Json, {
+      name: stepName('book', options),
+      says: 'Saving who may log in',
+    }),
+  ];
+  return applyStepOptions(steps, options);
 }
 
-const where = ({ node, args }: NodeCall): string => `${node}/${asText(args['user'])}/${asText(args['marker'])}`;
+/** Opens access via the jump host. Earlier access that the new lines do not overwrite is ended first. */
+function jumpHostSteps(access: Access, old: Access | undefined, options: Granting): readonly PlannedStep[] {
+  const steps: PlannedStep[] = [];
+  let overwrittenLines: readonly string[] = [];
+  if (old?.jump && !options.keepJump) {
+    const { node } = old.jump;
+    if (overwritesJumpLines(access, old)) {
+      overwrittenLines = jumpLines(old);
+    } else {
+      steps.push(
+        nodeStep(setJumpKeysCall(old, old.jump, []), {
+          name: stepName('old jump', options),
+          says: `Ending the old access via jump host ${node}`,
+          undo: [
+            nodeUndo(setJumpKeysCall(old, old.jump, jumpLines(old)), `Restoring the old access via jump host ${node}`),
+          ],
+        }),
+      );
+    }
+  }
+  const { jump } = access;
+  if (jump) {
+    const putBack = setJumpKeysCall(access, jump, overwrittenLines);
+    steps.push(
+      nodeStep(setJumpKeysCall(access, jump, jumpLines(access)), {
+        name: stepName('jump', options),
+        says: `Opening access via jump host ${jump.node}`,
+        undo: [nodeUndo(putBack, `Putting access via jump host ${jump.node} back as it was`)],
+      }),
+    );
+  }
+  return steps;
+}
+
+function overwritesJumpLines(access: Access, old: Access): boolean {
+  if (!access.jump || !old.jump) return false;
+  const isSameAccount = access.jump.node === old.jump.node && access.jump.account === old.jump.account;
+  return isSameAccount && jumpMarker(access) === jumpMarker(old);
+}
 
 /** An account that was there before stays, with the sudo it had. A home that somebody left is never deleted. */
 function accountUndo(access: Access, { account, before }: Granting, label: string): UndoCall {
-  if (!account) return nodeUndo(removeCall(access), `Removing ${label}`);
+  if (!account) return nodeUndo(removeUserCall(access), `Removing ${label}`);
   const sudo = before?.sudo ?? (account.ours && account.sudo);
-  return nodeUndo(userCall(access, sudo, !account.ours), `Putting ${label} back as it was`);
+  return nodeUndo(ensureUserCall(access, sudo, !account.ours), `Putting ${label} back as it was`);
 }
 
 export interface Revoking extends Around {
-  /** The account as it is now; `gone`: there is none; undefined: the container cannot be reached, only the jump host access ends. */
+  /**
+   * The account as it is now, or `gone` when there is none. It is undefined when the container cannot be reached: only
+   * the jump host access ends then.
+   */
   readonly account: Pick<CtUser, 'ours'> | 'gone' | undefined;
-  /** What becomes of the account. */
+  /** Whether the account is removed. */
   readonly remove: boolean;
-  /** What becomes of the record: removed, or (where not all can be reached now) kept until it can be. */
+  /** Whether the record stays, because not everything can be reached now. */
   readonly keepEntry?: boolean;
   /** The jump host cannot be reached now. */
-  readonly keepWay?: boolean;
+  readonly keepJump?: boolean;
 }
 
-/** Jump host first, then keys, account and record. What ends can be put back, except an account that is removed. */
-export function revokeSteps(grant: Grant, node: string, revoking: Revoking): readonly PlannedStep[] {
+/** The steps are jump host, keys, account and record. Each can be undone, except the removal of an account. */
+export function revokeSteps(grant: Grant, node: string, options: Revoking): readonly PlannedStep[] {
   const access = accessOf(grant, node);
-  const { account, remove, keepEntry, keepWay } = revoking;
-  const label = `${grant.user} in CT ${grant.vmid}`;
-  const there = account !== undefined && account !== 'gone';
-  const jump = keepWay ? undefined : jumpCall(access, []);
-  return all(
-    [
-      jump &&
-        nodeStep(jump, {
-          name: named('jump', revoking),
-          says: `Ending access via jump host ${jump.node}`,
-          undo: [nodeUndo(jumpCall(access, jumpLines(access))!, `Restoring access via jump host ${jump.node}`)],
-        }),
-      there
-        ? nodeStep(keysCall(access, []), {
-            name: named('keys', revoking),
-            says: `Removing the keys of ${label}`,
-            undo: [nodeUndo(keysCall(access, ctLines(access)), `Putting the keys of ${label} back`)],
-            byHand: byHand(access),
-          })
-        : undefined,
-      there && !remove && grant.sudo
-        ? nodeStep(userCall(access, false, !account.ours), {
-            name: named('sudo', revoking),
-            says: `Removing sudo from ${label}`,
-            undo: [nodeUndo(userCall(access, true, !account.ours), `Giving ${label} sudo again`)],
-          })
-        : undefined,
-      there && remove
-        ? nodeStep(removeCall(access, !account.ours), {
-            name: named('account', revoking),
-            says: `Removing ${label}; its home folder stays`,
-          })
-        : undefined,
-      keepEntry
-        ? jump &&
-          recordStep(recordCall(access, recordValue(withoutJump(access))), grant as unknown as Json, {
-            name: named('book', revoking),
-            says: 'Saving that access via the jump host has ended',
-          })
-        : recordStep(recordCall(access, null), grant as unknown as Json, {
-            name: named('book', revoking),
-            says: 'Saving that it has ended',
-          }),
-    ],
-    revoking,
-  );
+  const { account, keepEntry, keepJump } = options;
+  const jump = keepJump ? undefined : access.jump;
+  const steps: PlannedStep[] = [];
+  if (jump) {
+    steps.push(
+      nodeStep(setJumpKeysCall(access, jump, []), {
+        name: stepName('jump', options),
+        says: `Ending access via jump host ${jump.node}`,
+        undo: [
+          nodeUndo(setJumpKeysCall(access, jump, jumpLines(access)), `Restoring access via jump host ${jump.node}`),
+        ],
+      }),
+    );
+  }
+  if (account !== undefined && account !== 'gone') steps.push(...revokeAccountSteps(access, !account.ours, options));
+
+  const record = (value: Json, says: string) =>
+    recordStep(grantWrite(access, value), grant as unknown as Json, { name: stepName('book', options), says });
+  if (!keepEntry) steps.push(record(null, 'Saving that it has ended'));
+  else if (jump) steps.push(record(recordValue(withoutJump(access)), 'Saving that access via the jump host has ended'));
+  return applyStepOptions(steps, options);
+}
+
+function revokeAccountSteps(access: Access, madeByHand: boolean, options: Revoking): readonly PlannedStep[] {
+  const label = `${access.user} in CT ${access.vmid}`;
+  const steps: PlannedStep[] = [
+    nodeStep(setKeysCall(access, []), {
+      name: stepName('keys', options),
+      says: `Removing the keys of ${label}`,
+      undo: [nodeUndo(setKeysCall(access, ctLines(access)), `Putting the keys of ${label} back`)],
+      byHand: showKeysByHand(access),
+    }),
+  ];
+  if (options.remove) {
+    steps.push(
+      nodeStep(removeUserCall(access, madeByHand), {
+        name: stepName('account', options),
+        says: `Removing ${label}; its home folder stays`,
+      }),
+    );
+  } else if (access.sudo) {
+    steps.push(
+      nodeStep(ensureUserCall(access, false, madeByHand), {
+        name: stepName('sudo', options),
+        says: `Removing sudo from ${label}`,
+        undo: [nodeUndo(ensureUserCall(access, true, madeByHand), `Giving ${label} sudo again`)],
+      }),
+    );
+  }
+  return steps;
 }
 
 const withoutJump = ({ jump: _jump, ...access }: Access): Access => access;
 
-/** The same keys with another end. */
-export function extendSteps(grant: Grant, node: string, ends: Ends, around: Around = {}): readonly PlannedStep[] {
-  return rewriteSteps(grant, { ...accessOf(grant, node), ends }, 'end', around);
+/** Writes the same keys with another end. */
+export function extendSteps(grant: Grant, node: string, ends: Ends, options: Around = {}): readonly PlannedStep[] {
+  return rewriteSteps(grant, { ...accessOf(grant, node), ends }, 'end', options);
 }
 
-/** Other keys with the same end. `asked` false: the container cannot be, so its own lines stay. */
+/** Writes other keys with the same end. A container that is not `reachable` keeps its own lines. */
 export function syncSteps(
   grant: Grant,
   node: string,
   keys: Pick<Grant, 'lines' | 'fingerprints'>,
-  { asked = true, ...around }: Around & { readonly asked?: boolean } = {},
+  { reachable = true, ...options }: Around & { readonly reachable?: boolean } = {},
 ): readonly PlannedStep[] {
-  return rewriteSteps(grant, { ...accessOf(grant, node), ...keys }, 'keys', around, asked);
+  return rewriteSteps(grant, { ...accessOf(grant, node), ...keys }, 'keys', options, reachable);
 }
 
-/** Its container gets the keys that are recorded: others of this grant are gone from it then. */
+/** Writes the recorded keys into the container, which removes all other keys of this grant from it. */
 export function recordedKeysStep(grant: Grant, node: string): PlannedStep {
   const access = accessOf(grant, node);
-  return nodeStep(keysCall(access, ctLines(access)), {
+  return nodeStep(setKeysCall(access, ctLines(access)), {
     name: 'keys',
     says: `Removing old keys of ${grant.user} in CT ${grant.vmid}`,
-    byHand: byHand(access),
+    byHand: showKeysByHand(access),
   });
 }
 
-/** Lines with our mark that are not recorded. */
+/** Lines that have the bot's marker, but are not recorded. */
 export interface StrayKeys {
   readonly cluster: string;
   readonly guest: Guest;
@@ -266,35 +293,41 @@ export function strayKeysStep({ cluster, guest, mac, user, marker }: StrayKeys):
 function rewriteSteps(
   grant: Grant,
   access: Access,
-  what: 'end' | 'keys',
-  around: Around,
-  inside = true,
+  changed: 'end' | 'keys',
+  options: Around,
+  reachable = true,
 ): readonly PlannedStep[] {
   const old = accessOf(grant, access.node);
   const label = `${grant.user} in CT ${grant.vmid}`;
-  const jump = jumpCall(access, jumpLines(access));
-  const before = what === 'end' ? 'the old end' : 'the old keys';
-  return all(
-    [
-      inside
-        ? nodeStep(keysCall(access, ctLines(access)), {
-            name: named('keys', around),
-            says: what === 'end' ? `Extending the keys of ${label}` : `Writing the keys of ${label} as GitHub has them`,
-            undo: [nodeUndo(keysCall(old, ctLines(old)), `Putting ${before} of ${label} back`)],
-            byHand: byHand(access),
-          })
-        : undefined,
-      jump &&
-        nodeStep(jump, {
-          name: named('jump', around),
-          says: `${what === 'end' ? 'Extending' : 'Writing the keys of'} the access via jump host ${jump.node}`,
-          undo: [nodeUndo(jumpCall(old, jumpLines(old))!, `Putting ${before} on jump host ${jump.node} back`)],
-        }),
-      recordStep(recordCall(access, recordValue(access)), grant as unknown as Json, {
-        name: named('book', around),
-        says: `Saving the new ${what}`,
+  const extending = changed === 'end';
+  const steps: PlannedStep[] = [];
+  if (reachable) {
+    steps.push(
+      nodeStep(setKeysCall(access, ctLines(access)), {
+        name: stepName('keys', options),
+        says: extending ? `Extending the keys of ${label}` : `Writing the keys of ${label} as GitHub has them`,
+        undo: [nodeUndo(setKeysCall(old, ctLines(old)), `Putting the old ${changed} of ${label} back`)],
+        byHand: showKeysByHand(access),
       }),
-    ],
-    around,
+    );
+  }
+  const { jump } = grant;
+  if (jump) {
+    const doing = extending ? 'Extending' : 'Writing the keys of';
+    const putBack = setJumpKeysCall(old, jump, jumpLines(old));
+    steps.push(
+      nodeStep(setJumpKeysCall(access, jump, jumpLines(access)), {
+        name: stepName('jump', options),
+        says: `${doing} the access via jump host ${jump.node}`,
+        undo: [nodeUndo(putBack, `Putting the old ${changed} on jump host ${jump.node} back`)],
+      }),
+    );
+  }
+  steps.push(
+    recordStep(grantWrite(access, recordValue(access)), grant as unknown as Json, {
+      name: stepName('book', options),
+      says: `Saving the new ${changed}`,
+    }),
   );
+  return applyStepOptions(steps, options);
 }

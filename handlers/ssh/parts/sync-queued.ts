@@ -1,4 +1,6 @@
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import type { CtKey } from '../../../src/core/nodes.ts';
+import type { PlannedStep } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { grantKey } from '../../../src/core/records-kept.ts';
 import { grantOf } from './grant-plan.ts';
@@ -14,12 +16,15 @@ export type SyncIntent = {
   readonly places: string;
   /** How many keys are left, as text. */
   readonly keys?: string;
+  /** What cannot be done now, for people to read. */
   readonly left: readonly string[];
-  /** Why nothing is left to do of what waited. */
+  /** Why nothing of the queued removal is left to do. */
   readonly moot?: string;
 };
 
-/** Keys that were removed while the container could not be reached: they are removed from it now, and nothing else changes. */
+/**
+ * Some keys were removed while the container could not be reached. This removes them from it, and changes nothing else.
+ */
 export async function planQueuedKeys(
   wanted: { readonly person: string; readonly vmid?: string | undefined },
   context: PlanContext,
@@ -28,28 +33,33 @@ export async function planQueuedKeys(
   const vmid = Number(wanted.vmid);
   const what = `What waited for CT ${vmid} was not done`;
   const entry = await queuedFor('keys', { person: wanted.person, vmid }, context, what);
-  const { person, guest: called } = entry.grant;
-  const guest = (await reader.guests()).find((one) => one.vmid === vmid && one.type === 'lxc');
+  const { person, guest: guestName } = entry.grant;
+  const guest = (await reader.guests()).find((candidate) => candidate.vmid === vmid && candidate.type === 'lxc');
   const grant = await grantOf(kept, grantKey(reader.name, vmid, entry.grant.user));
-  const same = guest && grant && (await reader.guestDetail(guest)).mac === grant.identity;
-  const left =
-    same && holds(grant, clock.now())
-      ? (await nodes.users(guest.node, vmid))
-          .filter(({ name }) => name === grant.user)
-          .flatMap(({ keys }) => keys)
-          .filter((key) => key.marker === markerOf(grant) && !grant.fingerprints.includes(key.fingerprint ?? ''))
-      : [];
-  const steps = left.length > 0 ? [recordedKeysStep(grant!, guest!.node)] : [];
+
+  let oldKeys: readonly CtKey[] = [];
+  const steps: PlannedStep[] = [];
+  if (guest && grant && (await reader.guestDetail(guest)).mac === grant.identity && holds(grant, clock.now())) {
+    const users = await nodes.users(guest.node, vmid);
+    oldKeys = users
+      .filter(({ name }) => name === grant.user)
+      .flatMap(({ keys }) => keys)
+      .filter((key) => key.marker === markerOf(grant) && !grant.fingerprints.includes(key.fingerprint ?? ''));
+    if (oldKeys.length > 0) steps.push(recordedKeysStep(grant, guest.node));
+  }
+
+  let intent: SyncIntent = {
+    person,
+    diff: oldKeys.map(({ fingerprint, type }) => `− ${fingerprint ?? 'a line'} ${shortType(type ?? '')}`),
+    places: String(vmid),
+    left: [],
+  };
+  if (oldKeys.length === 0) intent = { ...intent, moot: 'none of these keys is in it any more' };
+  const label = guest ? guestLabel(guest) : `CT ${vmid} ${guestName}`;
   return {
     target: { kind: 'person', id: person, name: person },
-    title: `Remove old keys: ${person} in ${guest ? guestLabel(guest) : `CT ${vmid} ${called}`}, which runs now`,
-    intent: {
-      person,
-      diff: left.map(({ fingerprint, type }) => `− ${fingerprint ?? 'a line'} ${shortType(type ?? '')}`),
-      places: String(vmid),
-      left: [],
-      ...(left.length === 0 ? { moot: 'none of these keys is in it any more' } : {}),
-    },
+    title: `Remove old keys: ${person} in ${label}, which runs now`,
+    intent,
     guards: [],
     observations: [],
     risks: [{ code: 'queued', says: 'Approved while the container did not run.' }],

@@ -6,103 +6,115 @@ import { shortType } from './key-changes.ts';
 import type { Queued } from './queue.ts';
 import { endIn, markerOf } from './steps.ts';
 
-/** One account of a container, as people read it. */
+/** `ssh who` describes each account of a container like this. A line that somebody should check begins with `!`. */
 
 export interface Seen {
   readonly user: CtUser | undefined;
-  /** The container was checked; otherwise only our records are known. */
-  readonly asked: boolean;
+  /** Whether the container itself was checked. Otherwise only the bot's records are known. */
+  readonly wasChecked: boolean;
   readonly grant: Grant | undefined;
-  /** Name of the person it was granted to. */
+  /** The name of the person it was granted to. */
   readonly person: string | undefined;
   /** The grant was for another guest of that number. */
-  readonly stranger: boolean;
-  readonly waits: Queued['kind'] | undefined;
+  readonly isForEarlierGuest: boolean;
+  readonly queuedKind: Queued['kind'] | undefined;
 }
 
 export interface Told {
   readonly text: string;
-  /** Lines that somebody should check. */
-  readonly marks: number;
+  /** How many of its lines somebody should check. */
+  readonly warnings: number;
 }
 
-/** Undefined: nobody can log in with it, and nobody was granted it. */
-export function accountText(name: string, seen: Seen, now: number, zone: string): Told | undefined {
-  const { user, grant } = seen;
-  if (!grant && (user === undefined || (user.keys.length === 0 && (user.locked || user.uid === 0)))) return undefined;
-  const lines = [
-    headline(name, seen),
-    ...(grant ? grantLines(grant, seen, now, zone) : []),
-    ...(user ? userLines(user, grant, now, zone) : []),
-    ...(user ? [] : (grant?.fingerprints ?? []).map((print, n) => `  ${print} ${shortType(grant?.lines[n] ?? '')}`)),
-  ];
-  return { text: lines.join('\n'), marks: lines.filter((line) => line.startsWith('!')).length };
+/** Returns undefined when nobody can log in with the account, and nobody was granted it. */
+export function accountText(name: string, facts: Seen, now: number, zone: string): Told | undefined {
+  const { user, grant } = facts;
+  const allowsLogin = user !== undefined && (user.keys.length > 0 || hasPassword(user));
+  if (!grant && !allowsLogin) return undefined;
+  const lines = [headline(name, facts)];
+  if (grant) lines.push(...grantLines(grant, facts, now, zone));
+  if (user) lines.push(...userLines(user, grant, now, zone));
+  else if (grant) lines.push(...recordedKeyLines(grant));
+  return { text: lines.join('\n'), warnings: lines.filter((line) => line.startsWith('!')).length };
 }
+
+/** The password of root is not reported. */
+const hasPassword = ({ locked, uid }: CtUser): boolean => !locked && uid !== 0;
+
+const recordedKeyLines = ({ fingerprints, lines }: Grant): readonly string[] =>
+  fingerprints.map((fingerprint, index) => `  ${fingerprint} ${shortType(lines[index] ?? '')}`);
 
 function headline(name: string, { user, grant, person }: Seen): string {
-  const whose = grant
-    ? `: ${person ?? grant.login} (github ${grant.login})`
-    : user?.ours
-      ? ': made by Bascule'
-      : ': made by hand';
-  const sudo = user ? user.sudo : (grant?.sudo ?? false);
-  return `${name}${name === 'root' ? '' : whose}${sudo && name !== 'root' ? ', SUDO' : ''}`;
+  if (name === 'root') return name;
+  const hasSudo = user ? user.sudo : grant?.sudo;
+  const sudo = hasSudo ? ', SUDO' : '';
+  if (grant) return `${name}: ${person ?? grant.login} (github ${grant.login})${sudo}`;
+  if (user?.ours) return `${name}: made by Bascule${sudo}`;
+  return `${name}: made by hand${sudo}`;
 }
 
-function grantLines(grant: Grant, seen: Seen, now: number, zone: string): readonly string[] {
+function grantLines(grant: Grant, facts: Seen, now: number, zone: string): readonly string[] {
   const ended = grant.until !== undefined && stampTime(grant.until) <= now;
-  return [
+  let route = 'without the jump host';
+  if (grant.jump) route = `via jump host ${grant.jump.node} to ${grant.jump.address}`;
+  if (grant.adopted) route += '; imported';
+  const lines = [
     `${ended ? '!' : ' '} since ${stampText(grant.from, zone)}, ${untilText(grant, now, zone)}`,
-    `  ${grant.jump ? `via jump host ${grant.jump.node} to ${grant.jump.address}` : 'without the jump host'}${grant.adopted ? '; imported' : ''}`,
-    ...(seen.stranger ? ['! granted for another guest that had this number before'] : []),
-    ...(seen.waits === 'revoke' ? ['! removing it is approved, and waits until the bot can reach it'] : []),
-    ...(seen.waits === 'keys' ? ['! old keys stay in it until it runs'] : []),
-    ...(seen.waits === 'grant' ? ['  new access waits until the container runs'] : []),
-    ...(seen.asked && !seen.user && seen.waits !== 'revoke' ? ['! the account is missing: somebody removed it'] : []),
-    ...missing(grant, seen.user),
+    `  ${route}`,
   ];
+  if (facts.isForEarlierGuest) lines.push('! granted for another guest that had this number before');
+  if (facts.queuedKind === 'revoke') lines.push('! removing it is approved, and waits until the bot can reach it');
+  if (facts.queuedKind === 'keys') lines.push('! old keys stay in it until it runs');
+  if (facts.queuedKind === 'grant') lines.push('  new access waits until the container runs');
+  if (facts.wasChecked && !facts.user && facts.queuedKind !== 'revoke')
+    lines.push('! the account is missing: somebody removed it');
+  return [...lines, ...missingKeyLines(grant, facts.user)];
 }
 
-/** Keys that were granted and do not stand there. */
-function missing(grant: Grant, user: CtUser | undefined): readonly string[] {
+function missingKeyLines(grant: Grant, user: CtUser | undefined): readonly string[] {
   if (!user) return [];
-  const there = new Set(user.keys.filter((key) => key.marker === markerOf(grant)).map((key) => key.fingerprint));
+  const present = new Set(user.keys.filter((key) => key.marker === markerOf(grant)).map((key) => key.fingerprint));
   return grant.fingerprints
-    .filter((print) => !there.has(print))
-    .map((print) => `! ${print} was granted, but is missing`);
+    .filter((fingerprint) => !present.has(fingerprint))
+    .map((fingerprint) => `! ${fingerprint} was granted, but is missing`);
 }
 
 function userLines(user: CtUser, grant: Grant | undefined, now: number, zone: string): readonly string[] {
-  return [
-    ...(user.expired ? ['! the account has expired: no key works'] : []),
-    ...(user.locked || user.uid === 0 ? [] : ['! it has a password']),
-    ...user.troubles.map((trouble) => `! ${trouble}`),
-    ...user.keys.map((key) => keyLine(key, grant, now, zone)),
-    ...(user.keys.length === 0 ? ['  no key'] : []),
-  ];
+  const lines: string[] = [];
+  if (user.expired) lines.push('! the account has expired: no key works');
+  if (hasPassword(user)) lines.push('! it has a password');
+  for (const trouble of user.troubles) lines.push(`! ${trouble}`);
+  for (const key of user.keys) lines.push(describeKey(key, grant, now, zone));
+  if (user.keys.length === 0) lines.push('  no key');
+  return lines;
 }
 
-function keyLine(key: CtKey, grant: Grant | undefined, now: number, zone: string): string {
-  const what = key.fingerprint
-    ? `${key.fingerprint} ${shortType(key.type ?? '')}`
-    : `line ${key.line} of ${key.file}: ${key.unreadable ?? 'no key'}`;
-  const end = endOf(key);
+function describeKey(key: CtKey, grant: Grant | undefined, now: number, zone: string): string {
+  const name = keyName(key);
+  const end = expiresAt(key);
   const ends = endsText(key, now, zone);
-  if (!key.ours) return `! ${what}${key.comment ? ` (${key.comment})` : ''}: added by hand, ${ends}`;
+  if (!key.ours) return `! ${name}${key.comment ? ` (${key.comment})` : ''}: added by hand, ${ends}`;
   if (!grant || key.marker !== markerOf(grant))
-    return `! ${what}: marked as ours (${key.marker ?? 'without a name'}), but not in our records; ${ends}`;
-  const agreed = grant.until === undefined ? undefined : stampTime(grant.until);
-  return agreed === end ? `  ${what}` : `! ${what}: ${ends}, but something else was granted`;
+    return `! ${name}: marked as ours (${key.marker ?? 'without a name'}), but not in our records; ${ends}`;
+  const grantedEnd = grant.until === undefined ? undefined : stampTime(grant.until);
+  if (grantedEnd === end) return `  ${name}`;
+  return `! ${name}: ${ends}, but something else was granted`;
 }
 
-/** `until Sat …`, `ENDED Sat …` or `no end`, as the line itself says. */
+function keyName(key: CtKey): string {
+  if (key.fingerprint) return `${key.fingerprint} ${shortType(key.type ?? '')}`;
+  return `line ${key.line} of ${key.file}: ${key.unreadable ?? 'no key'}`;
+}
+
+/** Gives `until Sat …`, `ENDED Sat …` or `no end`, going by the line's own options. */
 export function endsText(key: Pick<CtKey, 'options'>, now: number, zone: string): string {
-  const end = endOf(key);
-  return end === undefined ? 'no end' : `${end > now ? 'until' : 'ENDED'} ${moment(end, zone)}`;
+  const end = expiresAt(key);
+  if (end === undefined) return 'no end';
+  return `${end > now ? 'until' : 'ENDED'} ${moment(end, zone)}`;
 }
 
-/** When sshd ends it, epoch ms. */
-function endOf({ options }: Pick<CtKey, 'options'>): number | undefined {
+/** When sshd stops accepting the key, in epoch milliseconds. */
+function expiresAt({ options }: Pick<CtKey, 'options'>): number | undefined {
   const end = endIn(options);
   return end === undefined ? undefined : stampTime(end);
 }
