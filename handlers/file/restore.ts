@@ -1,14 +1,16 @@
+import type { Card } from '../../src/core/card.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { FilePath, FileVersion } from '../../src/core/nodes.ts';
-import type { NodeCall, Plan, Risk } from '../../src/core/plan.ts';
+import type { Guard, NodeCall, Plan, Risk } from '../../src/core/plan.ts';
 import { nodeStep, nodeUndo } from '../../src/core/pve/node-operations.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { count, dateTime, fileSize, span } from '../../src/core/text/format.ts';
+import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
+import { refusedAs } from '../parts/attempt.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
-import { refusedAs } from '../parts/guests.ts';
 import { ct, from, optional, overwrite, path } from '../parts/options.ts';
 import { asked, shownPath, split, typedPath } from '../parts/paths.ts';
 import { seeBackups } from '../parts/privileges.ts';
@@ -18,7 +20,7 @@ import { copyMayBeLoaded, whyCopyStaysOpen } from './parts/copy-beside.ts';
 import { containerOf } from './parts/find-versions.ts';
 import { lookByHand, type Restorable, type RestoreIntent, restorable, restoredNames } from './parts/restorable.ts';
 
-interface Wanted {
+interface RestoreOptions {
   readonly vmid: string;
   readonly path: FilePath;
   readonly from: string;
@@ -40,29 +42,34 @@ export const fileRestore = defineCommand({
   risk: 'routine',
   version: 1,
   plan,
-  preview: (plan) =>
-    previewCard(plan, [
-      whereTo(plan.intent),
-      ...inBindMount(plan.intent),
-      `${plan.intent.keeps}.`,
-      ...rootOnly(plan.intent),
-      ...(plan.intent.replaces ? [RESTART] : []),
-      `Nothing is deleted. For 24 h, {root}file undo undoes it, while the container stays on ${plan.intent.node}.`,
-    ]),
-  result: (plan, run) =>
-    resultCard(`Restored: ${plan.intent.path} in ${plan.intent.guest}, from ${plan.intent.from}`, run, [
-      ...resultLines(plan, run),
-      ...copyMayBeLoaded(plan),
-      ...(plan.intent.replaces ? [RESTART] : []),
-    ]),
+  preview,
+  result,
 });
 
-const RESTART = 'A service that uses the old one needs a restart to see the restored one.';
+const NEEDS_RESTART = 'A service that uses the old one needs a restart to see the restored one.';
 
-/** The node agent copies for at most half an hour and puts it in place after. */
-const SECONDS = 2400;
+/** The node program copies for at most half an hour, and then puts the copy in place. */
+const TIMEOUT = 40 * MINUTE;
 
-async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<RestoreIntent>> {
+function preview(plan: Plan<RestoreIntent>): Card {
+  const { intent } = plan;
+  const lines = [describePlacement(intent)];
+  if (intent.onNode !== undefined)
+    lines.push(`It is in a bind mount: this changes ${intent.onNode} of ${intent.node} itself.`);
+  lines.push(`${intent.keeps}.`, ...rootOnlyLines(intent));
+  if (intent.replaces) lines.push(NEEDS_RESTART);
+  lines.push(`Nothing is deleted. For 24 h, {root}file undo undoes it, while the container stays on ${intent.node}.`);
+  return previewCard(plan, lines);
+}
+
+function result(plan: Plan<RestoreIntent>, run: RunRecord): Card {
+  const { intent } = plan;
+  const lines = [...resultLines(plan, run), ...copyMayBeLoaded(plan)];
+  if (intent.replaces) lines.push(NEEDS_RESTART);
+  return resultCard(`Restored: ${intent.path} in ${intent.guest}, from ${intent.from}`, run, lines);
+}
+
+async function plan(wanted: RestoreOptions, context: PlanContext): Promise<PlanBody<RestoreIntent>> {
   const { reader, nodes } = context;
   const shown = shownPath(wanted.path);
   const what = `${shown} was not restored`;
@@ -82,13 +89,13 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Rest
       why: `${shown} has not changed since ${version.from}`,
       next: 'choose another version: {root}file versions',
     });
-  const here = { cluster: reader.name, node: guest.node };
-  const call: NodeCall = { ...here, ...callOf(found, guest.vmid, wanted.path, inPlace) };
+  const location = { cluster: reader.name, node: guest.node };
+  const call: NodeCall = { ...location, ...restoreCall(found, guest.vmid, wanted.path, inPlace) };
   const detail = await reader.guestDetail(guest);
-  await refusedAs(what, () => nodes.dryRun(call), live ? undefined : folderGone(wanted.path));
-  const aside = inPlace ? live : { type: version.type };
-  const closed = aside !== undefined && (await whyCopyStaysOpen(aside, guest.node, nodes)) === undefined;
-  const undo: NodeCall = { ...here, verb: 'file.undo', args: { vmid: guest.vmid, run: '{run}' } };
+  await refusedAs(what, () => nodes.dryRun(call), live ? undefined : missingFolderHint(wanted.path));
+  const leftBeside = inPlace ? live : { type: version.type };
+  const isRootOnly = leftBeside !== undefined && (await whyCopyStaysOpen(leftBeside, guest.node, nodes)) === undefined;
+  const undo: NodeCall = { ...location, verb: 'file.undo', args: { vmid: guest.vmid, run: '{run}' } };
   return {
     refusal: what,
     target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
@@ -100,26 +107,16 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Rest
       from: version.from,
       ...(archive ? {} : { guid: version.guid }),
       ...(found.bind ? { onNode: found.bind.path } : {}),
-      keeps: keepsOf(found, closed && !inPlace),
+      keeps: describeKeptMetadata(found, isRootOnly && !inPlace),
       type: version.type,
       inPlace,
       replaces,
-      rootOnly: closed,
-      ...(closed && !inPlace ? { owner: takenFrom(version) } : {}),
+      rootOnly: isRootOnly,
+      ...(isRootOnly && !inPlace ? { owner: lostOwnerAndMode(version) } : {}),
     },
-    guards: [
-      archive
-        ? { code: `archive:${archive.sha256}`, says: `${version.from} holds the same as when it was read` }
-        : {
-            code: `snapshot:${version.from}@${version.guid}`,
-            says: `snapshot ${version.from} is the one that was seen`,
-          },
-      replaces || !inPlace
-        ? { code: 'target-as-seen', says: `${shown} is as it was seen: ${live ? 'there' : 'not there'}` }
-        : { code: 'target-free', says: `there is no ${shown} now` },
-    ],
-    observations: observed(found, guest.status, context),
-    risks: risksOf(holdsSecrets(wanted.path, found), replaces, shown, prodTag(guest)),
+    guards: [sourceGuard(found), targetGuard(shown, inPlace, live !== undefined)],
+    observations: restoreObservations(found, guest.status, context),
+    risks: restoreRisks(holdsSecrets(wanted.path, found), replaces, shown, prodTag(guest)),
     steps: [
       nodeStep(call, {
         name: 'restore',
@@ -133,121 +130,121 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Rest
   };
 }
 
-/** Verb and arguments for the container's node. */
-function callOf(
+function sourceGuard({ version, archive }: Restorable): Guard {
+  if (archive) return { code: `archive:${archive.sha256}`, says: `${version.from} holds the same as when it was read` };
+  return {
+    code: `snapshot:${version.from}@${version.guid}`,
+    says: `snapshot ${version.from} is the one that was seen`,
+  };
+}
+
+function targetGuard(shown: string, inPlace: boolean, exists: boolean): Guard {
+  if (inPlace && !exists) return { code: 'target-free', says: `there is no ${shown} now` };
+  return { code: 'target-as-seen', says: `${shown} is as it was seen: ${exists ? 'there' : 'not there'}` };
+}
+
+function restoreCall(
   { version, archive }: Restorable,
   vmid: number,
   path: FilePath,
   overwrite: boolean,
 ): Omit<NodeCall, 'cluster' | 'node'> {
+  const file = { vmid, run: '{run}', ...asked(path), from: version.from };
+  const placement = { overwrite, stamp: '{stamp}' };
+  if (!archive) return { verb: 'file.restore', args: { ...file, guid: version.guid, ...placement }, seconds: TIMEOUT };
   return {
-    verb: archive ? 'file.unpack' : 'file.restore',
-    args: {
-      vmid,
-      run: '{run}',
-      ...asked(path),
-      from: version.from,
-      ...(archive ? { bytes: archive.bytes, sha256: archive.sha256 } : { guid: version.guid }),
-      overwrite,
-      stamp: '{stamp}',
-    },
-    ...(archive ? { archive: archive.source } : {}),
-    seconds: SECONDS,
+    verb: 'file.unpack',
+    args: { ...file, bytes: archive.bytes, sha256: archive.sha256, ...placement },
+    archive: archive.source,
+    seconds: TIMEOUT,
   };
 }
 
-/** Its folder may be gone with it. */
-function folderGone(path: FilePath): string | undefined {
-  const above = split(path);
-  return above && `if its folder is gone too, restore that: path:${typedPath(above.folder)}`;
+/** The folder of a deleted file may be gone with it. */
+function missingFolderHint(path: FilePath): string | undefined {
+  const parent = split(path);
+  return parent && `if its folder is gone too, restore that: path:${typedPath(parent.folder)}`;
 }
 
-/** A single file that is closed to others has nothing left of its owner and mode. */
-function keepsOf({ version, archive }: Restorable, closed: boolean): string {
-  if (closed && version.type === 'file') return 'Its content and time are restored';
+/** A single file that only root may read has nothing left of its owner and mode. */
+function describeKeptMetadata({ version, archive }: Restorable, isRootOnly: boolean): string {
+  if (isRootOnly && version.type === 'file') return 'Its content and time are restored';
   return archive?.keeps ?? 'Owner, mode, times, ACLs and links are restored too';
 }
 
-function rootOnly({ inPlace, owner, rootOnly: closed }: RestoreIntent): readonly string[] {
-  if (!closed) return [];
+function rootOnlyLines({ inPlace, owner, rootOnly: isRootOnly }: RestoreIntent): readonly string[] {
+  if (!isRootOnly) return [];
   if (inPlace) return ['Only root can read the one that is kept. An undo gives it its owner and mode back.'];
   return [`Only root can read the copy. Before it is used, give it ${owner ?? 'its owner and mode'}.`];
 }
 
-const inBindMount = ({ node, onNode }: RestoreIntent): readonly string[] =>
-  onNode === undefined ? [] : [`It is in a bind mount: this changes ${onNode} of ${node} itself.`];
-
-function whereTo({ path, inPlace, replaces }: RestoreIntent): string {
+function describePlacement({ path, inPlace, replaces }: RestoreIntent): string {
   if (!inPlace) return `The current one stays. The restored one is put beside it: ${path}.restored-<time of approval>`;
   if (!replaces) return `Puts it back in its place: there is no ${path} now.`;
   return `The current one is kept as ${path}.before-restore-<time of approval>`;
 }
 
-function risksOf(isSecret: boolean, replaces: boolean, shown: string, prod: readonly Risk[]): readonly Risk[] {
-  return [
-    ...(replaces ? [{ code: 'overwrites', says: `REPLACES the current ${shown}.` }, ...prod] : []),
-    ...(isSecret
-      ? [
-          {
-            code: 'protected-data',
-            says: 'It holds passwords or keys: old ones work again, newer ones may stop working.',
-          },
-        ]
-      : []),
-  ];
+function restoreRisks(isSecret: boolean, replaces: boolean, shown: string, prod: readonly Risk[]): readonly Risk[] {
+  const risks: Risk[] = [];
+  if (replaces) risks.push({ code: 'overwrites', says: `REPLACES the current ${shown}.` }, ...prod);
+  if (isSecret)
+    risks.push({
+      code: 'protected-data',
+      says: 'It holds passwords or keys: old ones work again, newer ones may stop working.',
+    });
+  return risks;
 }
 
-function observed(
+function restoreObservations(
   { version, live, weight, archive }: Restorable,
   status: string,
   { clock, zone }: PlanContext,
 ): Plan['observations'] {
-  const taken = version.taken;
-  return [
-    {
-      label: 'Version',
-      value:
-        version.class === 'live'
-          ? `as it is on ${version.from.split(':')[0]!}, changed ${dateTime(version.mtime * 1000, zone)}`
-          : `${dateTime(taken * 1000, zone)}, ${span(clock.now() / 1000 - taken)} old`,
-    },
-    { label: 'Type', value: describe(version, weight) },
+  const current = live ? `${describeType(live)}, changed ${dateTime(toMs(live.mtime), zone)}` : 'none';
+  const facts = [
+    { label: 'Version', value: describeAge(version, clock.now(), zone) },
+    { label: 'Type', value: describeType(version, weight) },
     { label: 'Owner', value: ownerText(version) },
-    {
-      label: 'Current one',
-      value: live ? `${describe(live)}, changed ${dateTime(live.mtime * 1000, zone)}` : 'none',
-    },
-    ...(archive ? [{ label: 'Comes from', value: archive.way }] : []),
-    {
-      label: 'Container',
-      value:
-        status === 'running' && !archive
-          ? status
-          : `${status}: ${archive ? 'unpacked' : 'copied'} on its node, in a sandbox`,
-    },
+    { label: 'Current one', value: current },
   ];
+  if (archive) facts.push({ label: 'Comes from', value: archive.way });
+  let container = status;
+  if (archive) container += ': unpacked on its node, in a sandbox';
+  else if (status !== 'running') container += ': copied on its node, in a sandbox';
+  return [...facts, { label: 'Container', value: container }];
+}
+
+function describeAge(version: FileVersion, now: number, zone: string): string {
+  if (version.class === 'live') {
+    const [node = version.from] = version.from.split(':');
+    return `as it is on ${node}, changed ${dateTime(toMs(version.mtime), zone)}`;
+  }
+  return `${dateTime(toMs(version.taken), zone)}, ${span(toSeconds(now) - version.taken)} old`;
 }
 
 const ownerText = ({ uid, gid, mode }: FileVersion): string => `uid ${uid}, gid ${gid}, mode ${mode}`;
 
-/** What a copy loses by being left to root alone. */
-const takenFrom = (version: FileVersion): string =>
+/** A copy that only root may read loses this. */
+const lostOwnerAndMode = (version: FileVersion): string =>
   version.uid === 0 && version.gid === 0 ? `mode ${version.mode}` : ownerText(version);
 
-function describe({ type, size }: Pick<FileVersion, 'type' | 'size'>, weight?: Restorable['weight']): string {
-  if (type !== 'directory') return type === 'file' ? `file, ${fileSize(size)}` : type;
+function describeType({ type, size }: Pick<FileVersion, 'type' | 'size'>, weight?: Restorable['weight']): string {
+  if (type === 'file') return `file, ${fileSize(size)}`;
+  if (type !== 'directory') return type;
   if (!weight) return 'folder';
-  return `folder, ${weight.complete === false ? 'more than ' : ''}${count(weight.entries ?? 0, 'name')}, ${fileSize(weight.bytes ?? 0)}`;
+  const moreThan = weight.complete === false ? 'more than ' : '';
+  return `folder, ${moreThan}${count(weight.entries ?? 0, 'name')}, ${fileSize(weight.bytes ?? 0)}`;
 }
 
 function resultLines(plan: Plan<RestoreIntent>, run: RunRecord): readonly string[] {
   const names = restoredNames(plan, run);
   if (!names) return [];
-  const until = new Date(names.undoUntil * 1000).toISOString().slice(0, 16).replace('T', ' ');
+  const until = new Date(toMs(names.undoUntil)).toISOString().slice(0, 16).replace('T', ' ');
+  const lines = [`The restored one is ${names.restored}`];
+  if (names.kept) lines.push(`The previous one is ${names.kept}`);
   return [
-    `The restored one is ${names.restored}`,
-    ...(names.kept ? [`The previous one is ${names.kept}`] : []),
-    ...rootOnly(plan.intent),
+    ...lines,
+    ...rootOnlyLines(plan.intent),
     `To undo it, until ${until} UTC and while it stays on ${plan.intent.node}: {root}file undo run:${run.id}`,
   ];
 }

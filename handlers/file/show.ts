@@ -1,11 +1,13 @@
 import type { Card, Fact } from '../../src/core/card.ts';
+import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { FilePath } from '../../src/core/nodes.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { count, dateTime, fileSize } from '../../src/core/text/format.ts';
 import { Masker } from '../../src/core/text/mask-secrets.ts';
 import { visible } from '../../src/core/text/untrusted.ts';
-import { attempt, refusedAs } from '../parts/guests.ts';
+import { toMs } from '../../src/core/time-units.ts';
+import { attempt, refusedAs } from '../parts/attempt.ts';
 import { ct, from, optional, path } from '../parts/options.ts';
 import { isProtected, quoted, shownPath, typedPath } from '../parts/paths.ts';
 import { seeBackups } from '../parts/privileges.ts';
@@ -31,117 +33,117 @@ export const fileShow = defineCommand({
   answer: (options, context) => answer(options.vmid, options.path, options.from ?? 'live', context),
 });
 
-const NAMES = 60;
+const MAX_NAMES = 60;
 
 async function answer(wanted: string, path: FilePath, from: string, context: ReadContext): Promise<Card> {
   const what = `${shownPath(path)} was not shown`;
   const guest = await containerOf(wanted, what, context);
   const mayRead = !isProtected(path) && context.may('file.contents', guest);
-  const versions = `${context.root}file versions vmid:${guest.vmid} path:${typedPath(path)}`;
-  const { picked, seen } = await mindingBindMounts({ guest, path, from, what }, context, async () => {
+  const versionsCommand = `${context.root}file versions vmid:${guest.vmid} path:${typedPath(path)}`;
+  const { picked, file } = await mindingBindMounts({ guest, path, from, what }, context, async () => {
     const chosen = await pick(guest, path, from, what, context);
-    const look = () => see(guest, chosen, path, mayRead, context);
-    return { picked: chosen, seen: await refusedAs(what, look, `${versions} lists what there is`) };
+    const read = () => see(guest, chosen, path, mayRead, context);
+    return { picked: chosen, file: await refusedAs(what, read, `${versionsCommand} lists what there is`) };
   });
-  const hidden = holdsSecrets(path, seen);
-  const contents = mayRead && !hidden;
+  const isSecret = holdsSecrets(path, file);
+  const showsContents = mayRead && !isSecret;
   const masker = new Masker();
-  const compared = contents ? await compare(guest, picked, path, seen, masker, context) : { lines: [], code: [] };
-  const body = contents ? bodyOf(seen, masker) : { lines: [], code: [] };
-  const notes = [
-    ...(hidden ? ['Its contents are never shown: it may hold passwords or keys.'] : []),
-    ...(!hidden && !contents && seen.type === 'file' ? ['You may not see its contents (file.contents).'] : []),
-    ...(masker.count > 0 ? [`${count(masker.count, 'secret')} hidden; the same number is the same secret.`] : []),
-  ];
+  const sections: Section[] = [];
+  if (showsContents)
+    sections.push(await compareWithCurrent(guest, picked, path, file, masker, context), contentSection(file, masker));
+
+  const notes: string[] = [];
+  if (isSecret) notes.push('Its contents are never shown: it may hold passwords or keys.');
+  else if (!showsContents && file.type === 'file') notes.push('You may not see its contents (file.contents).');
+  if (masker.count > 0) notes.push(`${count(masker.count, 'secret')} hidden; the same number is the same secret.`);
+
+  const code = sections.flatMap((section) => section.code);
+  const version = picked.source === 'live' ? '' : `, ${from}`;
+  let footer = versionsCommand;
+  if (picked.source === 'snapshot' || picked.source === 'replica')
+    footer = `${context.root}file restore vmid:${guest.vmid} path:${typedPath(path)} from:${quoted(from)}`;
   return {
-    title: `${shownPath(path)} in ${guestLabel(guest)}${picked.source === 'live' ? '' : `, ${from}`}`,
-    tone: hidden ? 'warning' : 'plain',
-    lines: [...notes, ...compared.lines, ...body.lines],
-    facts: factsOf(seen, context.zone),
-    ...(compared.code.length + body.code.length > 0 ? { code: [...compared.code, ...body.code] } : {}),
-    footer:
-      picked.source === 'snapshot' || picked.source === 'replica'
-        ? `${context.root}file restore vmid:${guest.vmid} path:${typedPath(path)} from:${quoted(from)}`
-        : versions,
+    title: `${shownPath(path)} in ${guestLabel(guest)}${version}`,
+    tone: isSecret ? 'warning' : 'plain',
+    lines: [...notes, ...sections.flatMap((section) => section.lines)],
+    facts: fileFacts(file, context.zone),
+    code: code.length > 0 ? code : undefined,
+    footer,
     private: true,
   };
 }
 
-function factsOf(seen: Seen, zone: string): readonly Fact[] {
-  const { type, size, mode, uid, gid, mtime, links, entries, bytes, complete, target } = seen;
-  const some = complete === false ? 'more than ' : '';
-  return [
-    { label: 'Type', value: type },
-    ...(target === undefined ? [] : [{ label: 'Link to', value: visible(target) }]),
-    ...(type === 'file' && size !== undefined ? [{ label: 'Size', value: fileSize(size) }] : []),
-    ...(entries === undefined
-      ? []
-      : [{ label: 'Contains', value: `${some}${entries} names, ${fileSize(bytes ?? 0)}` }]),
-    ...(mode === undefined ? [] : [{ label: 'Mode', value: mode }]),
-    ...(uid === undefined ? [] : [{ label: 'Owner', value: `uid ${uid}, gid ${gid ?? 'unknown'}` }]),
-    ...(mtime === undefined ? [] : [{ label: 'Changed', value: dateTime(mtime * 1000, zone) }]),
-    ...(type === 'file' && (links ?? 1) > 1 ? [{ label: 'Hard links', value: String(links) }] : []),
-  ];
+function fileFacts(file: Seen, zone: string): readonly Fact[] {
+  const { type, size, mode, uid, gid, mtime, links, entries, bytes, complete, target } = file;
+  const moreThan = complete === false ? 'more than ' : '';
+  const facts: Fact[] = [{ label: 'Type', value: type }];
+  if (target !== undefined) facts.push({ label: 'Link to', value: visible(target) });
+  if (type === 'file' && size !== undefined) facts.push({ label: 'Size', value: fileSize(size) });
+  if (entries !== undefined)
+    facts.push({ label: 'Contains', value: `${moreThan}${entries} names, ${fileSize(bytes ?? 0)}` });
+  if (mode !== undefined) facts.push({ label: 'Mode', value: mode });
+  if (uid !== undefined) facts.push({ label: 'Owner', value: `uid ${uid}, gid ${gid ?? 'unknown'}` });
+  if (mtime !== undefined) facts.push({ label: 'Changed', value: dateTime(toMs(mtime), zone) });
+  if (type === 'file' && (links ?? 1) > 1) facts.push({ label: 'Hard links', value: String(links) });
+  return facts;
 }
 
-interface Part {
+interface Section {
   readonly lines: readonly string[];
   readonly code: readonly string[];
 }
 
-function bodyOf(seen: Seen, masker: Masker): Part {
-  if (seen.names) return folder(seen.names, seen.whole !== false);
-  if (seen.type !== 'file') return { lines: [], code: [] };
-  if (seen.binary) return { lines: ['It is not a text file.'], code: [] };
-  if (seen.text === undefined) return { lines: ['It is too large to show.'], code: [] };
-  if (seen.text === '') return { lines: ['It is empty'], code: [] };
-  const first = beginning(masker.mask(seen.text));
-  const lines =
-    first.more > 0 || seen.whole === false
-      ? [`Only its first ${count(first.text.split('\n').length, 'line')} are shown.`]
-      : [];
-  return { lines, code: [first.text] };
+function contentSection(file: Seen, masker: Masker): Section {
+  if (file.names) return folderSection(file.names, file.whole !== false);
+  if (file.type !== 'file') return { lines: [], code: [] };
+  if (file.binary) return { lines: ['It is not a text file.'], code: [] };
+  if (file.text === undefined) return { lines: ['It is too large to show.'], code: [] };
+  if (file.text === '') return { lines: ['It is empty'], code: [] };
+  const first = beginning(masker.mask(file.text));
+  const code = [first.text];
+  if (first.more === 0 && file.whole !== false) return { lines: [], code };
+  return { lines: [`Only its first ${count(first.text.split('\n').length, 'line')} are shown.`], code };
 }
 
-function folder(names: NonNullable<Seen['names']>, whole: boolean): Part {
+function folderSection(names: NonNullable<Seen['names']>, whole: boolean): Section {
   if (names.length === 0) return { lines: ['It is empty'], code: [] };
-  const rows = names.slice(0, NAMES).map(({ name, type, size }) => {
-    const end = type === 'directory' ? '/' : type === 'file' ? `  ${fileSize(size)}` : `  (${type})`;
-    return `${visible(name)}${end}`;
+  const rows = names.slice(0, MAX_NAMES).map(({ name, type, size }) => {
+    if (type === 'directory') return `${visible(name)}/`;
+    if (type === 'file') return `${visible(name)}  ${fileSize(size)}`;
+    return `${visible(name)}  (${type})`;
   });
-  const left = names.length - rows.length;
-  const lines = left > 0 || !whole ? [`${whole ? left : `At least ${left}`} more names are not shown.`] : [];
-  return { lines, code: [rows.join('\n')] };
+  const code = [rows.join('\n')];
+  const notShown = names.length - rows.length;
+  if (!whole) return { lines: [`At least ${notShown} more names are not shown.`], code };
+  if (notShown > 0) return { lines: [`${notShown} more names are not shown.`], code };
+  return { lines: [], code };
 }
 
-/** How it differs from the current one; both sides are masked by the same masker. */
-async function compare(
-  guest: Parameters<typeof see>[0],
+/** One masker masks both sides, so that the same secret reads the same in both. */
+async function compareWithCurrent(
+  guest: Guest,
   picked: Picked,
   path: FilePath,
-  seen: Seen,
+  file: Seen,
   masker: Masker,
   context: ReadContext,
-): Promise<Part> {
-  if (picked.source === 'live' || seen.text === undefined) return { lines: [], code: [] };
-  const now = await attempt(() =>
+): Promise<Section> {
+  if (picked.source === 'live' || file.text === undefined) return { lines: [], code: [] };
+  const current = await attempt(() =>
     see(guest, { source: 'live', node: guest.node, from: 'live', path }, path, true, context),
   );
-  if ('failed' in now) return { lines: [`Not compared with the current one: ${now.failed}`], code: [] };
-  if (now.value.text === undefined)
-    return { lines: [`Not compared: the current one is not a small text file (${now.value.type}).`], code: [] };
-  if (now.value.text === seen.text)
-    return {
-      lines: [
-        seen.whole === false ? 'Its beginning is the same as in the current one.' : 'Same content as the current one.',
-      ],
-      code: [],
-    };
-  const found = difference(masker.mask(seen.text), masker.mask(now.value.text));
-  if (!found) return { lines: ['Too many lines have changed since then to show them.'], code: [] };
-  const more = found.more > 0 ? `, ${count(found.more, 'line')} not shown` : '';
+  if ('failed' in current) return { lines: [`Not compared with the current one: ${current.failed}`], code: [] };
+  if (current.value.text === undefined)
+    return { lines: [`Not compared: the current one is not a small text file (${current.value.type}).`], code: [] };
+  if (current.value.text === file.text) {
+    if (file.whole === false) return { lines: ['Its beginning is the same as in the current one.'], code: [] };
+    return { lines: ['Same content as the current one.'], code: [] };
+  }
+  const diff = difference(masker.mask(file.text), masker.mask(current.value.text));
+  if (!diff) return { lines: ['Too many lines have changed since then to show them.'], code: [] };
+  const more = diff.more > 0 ? `, ${count(diff.more, 'line')} not shown` : '';
   return {
-    lines: [`Changed since then: ${count(found.added, 'line')} added (+), ${found.removed} removed (-)${more}.`],
-    code: [found.text],
+    lines: [`Changed since then: ${count(diff.added, 'line')} added (+), ${diff.removed} removed (-)${more}.`],
+    code: [diff.text],
   };
 }

@@ -8,9 +8,10 @@ import { nodeStep } from '../../src/core/pve/node-operations.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import type { RequestRecord, RunRecord } from '../../src/core/request.ts';
 import { dateTime } from '../../src/core/text/format.ts';
+import { toMs, toSeconds } from '../../src/core/time-units.ts';
+import { refusedAs } from '../parts/attempt.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
-import { refusedAs } from '../parts/guests.ts';
 import { option } from '../parts/options.ts';
 import { stateText } from '../parts/requests.ts';
 import { copyMayBeLoaded } from './parts/copy-beside.ts';
@@ -20,10 +21,10 @@ const run = option<string>({
   summary: 'Id of the restore, as its card shows it',
   example: 'run:2sjvpvxb',
   completes: 'request',
-  read: (text) =>
-    /^[A-Za-z0-9][A-Za-z0-9_.:-]{0,63}$/.test(text)
-      ? { value: text }
-      : { problem: `"${text.slice(0, 40).replaceAll(/[^\x20-\x7e]/g, '?')}" is not the id of a run` },
+  read(text) {
+    if (/^[A-Za-z0-9][A-Za-z0-9_.:-]{0,63}$/.test(text)) return { value: text };
+    return { problem: `"${text.slice(0, 40).replaceAll(/[^\x20-\x7e]/g, '?')}" is not the id of a run` };
+  },
 });
 
 type UndoIntent = {
@@ -32,6 +33,7 @@ type UndoIntent = {
   readonly run: string;
   readonly path: string;
   readonly restored: string;
+  /** The name under which the restore kept the previous one, if it replaced one. */
   readonly kept: string | null;
   /** It is a folder, and the program on the node does not look into it. */
   readonly unchecked?: true;
@@ -47,20 +49,21 @@ export const fileUndo = defineCommand({
   risk: 'routine',
   version: 1,
   plan,
-  preview: (plan) =>
-    previewCard(plan, [
-      ...(plan.intent.kept ? [`${plan.intent.kept} becomes ${plan.intent.path} again.`] : []),
-      `The restored one is kept as ${plan.intent.path}.undone-<time of the restore>`,
-      ...promise(plan.intent),
-    ]),
-  result: (plan, done) =>
-    resultCard(`The restore of ${plan.intent.path} in ${plan.intent.guest} is undone`, done, [
-      ...moved(done),
+  preview(plan) {
+    const { kept, path } = plan.intent;
+    const lines: string[] = [];
+    if (kept) lines.push(`${kept} becomes ${path} again.`);
+    lines.push(`The restored one is kept as ${path}.undone-<time of the restore>`, ...safetyLines(plan.intent));
+    return previewCard(plan, lines);
+  },
+  result: (plan, runRecord) =>
+    resultCard(`The restore of ${plan.intent.path} in ${plan.intent.guest} is undone`, runRecord, [
+      ...movedFileLines(runRecord),
       ...copyMayBeLoaded(plan),
     ]),
 });
 
-function promise({ unchecked, node }: UndoIntent): readonly string[] {
+function safetyLines({ unchecked, node }: UndoIntent): readonly string[] {
   if (!unchecked) return ['Nothing is deleted. If the restored one has changed since then, nothing is done.'];
   return [
     'Nothing is deleted, but changes inside the folder are NOT noticed: new work moves aside with it.',
@@ -71,8 +74,8 @@ function promise({ unchecked, node }: UndoIntent): readonly string[] {
 async function plan({ run: wanted }: { readonly run: string }, context: PlanContext): Promise<PlanBody<UndoIntent>> {
   const { reader, nodes, zone } = context;
   const what = `The restore ${wanted} was not undone`;
-  const { request, restore, call, names } = await undoable(wanted, context, what);
-  const guest = await sameContainer(request, call, context, what, byHand(names));
+  const { request, restore, call, names } = await findUndoableRestore(wanted, context, what);
+  const guest = await findRestoredContainer(request, call, context, what, manualUndoHint(names));
   const label = guestLabel(guest);
   await reachable(guest, context, what);
   const undo: NodeCall = {
@@ -81,13 +84,13 @@ async function plan({ run: wanted }: { readonly run: string }, context: PlanCont
     verb: 'file.undo',
     args: { vmid: guest.vmid, run: request.id },
   };
-  const would = await refusedAs(what, () => nodes.dryRun(undo));
-  if (nothingToDo(would)) fail('conflict', { what, why: 'It was undone already', next: 'nothing to do' });
+  const dryRun = await refusedAs(what, () => nodes.dryRun(undo));
+  if (hasNothingToDo(dryRun)) fail('conflict', { what, why: 'It was undone already', next: 'nothing to do' });
   const unchecked = restore.type === 'directory' && !(await refusedAs(what, () => nodes.checksFolders(guest.node)));
   const { identity, protected: isProtected } = guest;
   return {
     refusal: what,
-    target: guestTarget(guest, { ...(identity ? { identity } : {}), protected: isProtected }),
+    target: guestTarget(guest, { identity, protected: isProtected }),
     title: `Undo the restore of ${restore.path} in ${label}`,
     intent: {
       guest: label,
@@ -121,21 +124,21 @@ async function plan({ run: wanted }: { readonly run: string }, context: PlanCont
   };
 }
 
-interface Undoable {
+interface UndoableRestore {
   readonly request: RequestRecord;
   readonly restore: RestoreIntent;
-  /** What restored it. */
+  /** The call that restored it. */
   readonly call: NodeCall;
   readonly names: Restored;
 }
 
 const isRestore = (plan: Plan): plan is Plan<RestoreIntent> => plan.command === 'file restore';
 
-const byHand = ({ kept, restored }: Restored): string =>
+const manualUndoHint = ({ kept, restored }: Restored): string =>
   `move the files by hand: ${restored}${kept ? ` and ${kept}` : ''}`;
 
-/** The restore, if it is one, was done and can still be undone. */
-async function undoable(wanted: string, context: PlanContext, what: string): Promise<Undoable> {
+/** Finds the restore. Throws unless the request is one, was done, and can still be undone. */
+async function findUndoableRestore(wanted: string, context: PlanContext, what: string): Promise<UndoableRestore> {
   const { clock, reader, records, root, zone } = context;
   const request = await records.request(wanted);
   const { plan: restored } = request;
@@ -165,35 +168,35 @@ async function undoable(wanted: string, context: PlanContext, what: string): Pro
       why: 'The result of that restore is unknown, and other changes to the container wait for it',
       next: `check the file, close the restore with ${root}run cancel id:${request.id}, then undo it if it was done`,
     });
-  const done = await records.run(request.id);
-  const names = restoredNames(restored, done);
-  // Its result was unknown and a person closed it: its node knows whether there is something to undo.
-  const closed = request.state === 'failed' && done.steps[0]?.state === 'in-doubt';
-  if ((request.state !== 'done' && !closed) || !names)
+  const runRecord = await records.run(request.id);
+  const names = restoredNames(restored, runRecord);
+  // If its result was unknown and a person closed it, its node knows whether there is something to undo.
+  const wasClosedByHand = request.state === 'failed' && runRecord.steps[0]?.state === 'in-doubt';
+  if ((request.state !== 'done' && !wasClosedByHand) || !names)
     return fail('conflict', {
       what,
       why: `That restore is ${stateText(request.state)}, so there is nothing to undo`,
       next: `see what it did: ${root}run show id:${request.id}`,
     });
-  if (clock.now() / 1000 >= names.undoUntil)
+  if (toSeconds(clock.now()) >= names.undoUntil)
     return fail('conflict', {
       what,
-      why: `It could be undone until ${dateTime(names.undoUntil * 1000, zone)}`,
-      next: byHand(names),
+      why: `It could be undone until ${dateTime(toMs(names.undoUntil), zone)}`,
+      next: manualUndoHint(names),
     });
   return { request, restore: restored.intent, call, names };
 }
 
-type Same = Guest & { readonly identity?: string | undefined; readonly protected: boolean };
+type IdentifiedGuest = Guest & { readonly identity?: string | undefined; readonly protected: boolean };
 
-/** The container that was restored into, on the node that did it: another one of that number is not meant. */
-async function sameContainer(
+/** Finds the container that was restored into. Throws if another one has its vmid now, or if it has left that node. */
+async function findRestoredContainer(
   { plan }: RequestRecord,
   call: NodeCall,
   { reader }: PlanContext,
   what: string,
   next: string,
-): Promise<Same> {
+): Promise<IdentifiedGuest> {
   const guest = await reader.findGuest(asText(call.args['vmid']), 'lxc');
   const label = guestLabel(guest);
   const { mac, protection } = await reader.guestDetail(guest);
@@ -212,16 +215,16 @@ async function sameContainer(
   return { ...guest, identity: mac, protected: protection };
 }
 
-/** The node would run no command at all. */
-function nothingToDo(answer: unknown): boolean {
+/** Whether the dry run says that the node would run no command at all. */
+function hasNothingToDo(answer: unknown): boolean {
   const would = (answer as { readonly would?: unknown } | null)?.would;
   return Array.isArray(would) && would.length === 0;
 }
 
-function moved(done: RunRecord): readonly string[] {
-  const names = done.steps[0]?.result as { readonly back?: unknown; readonly aside?: unknown } | undefined;
-  return [
-    ...(typeof names?.back === 'string' ? [`${names.back} is the previous one again`] : []),
-    ...(typeof names?.aside === 'string' ? [`The restored one is now ${names.aside}`] : []),
-  ];
+function movedFileLines(runRecord: RunRecord): readonly string[] {
+  const names = runRecord.steps[0]?.result as { readonly back?: unknown; readonly aside?: unknown } | undefined;
+  const lines: string[] = [];
+  if (typeof names?.back === 'string') lines.push(`${names.back} is the previous one again`);
+  if (typeof names?.aside === 'string') lines.push(`The restored one is now ${names.aside}`);
+  return lines;
 }

@@ -4,13 +4,14 @@ import { type Answered, defineCommand, type ReadContext } from '../../src/core/c
 import type { FilePath } from '../../src/core/nodes.ts';
 import { guestLabel } from '../../src/core/pve/operations.ts';
 import { count, dateTime, dayNear, fileSize } from '../../src/core/text/format.ts';
+import { toMs, toSeconds } from '../../src/core/time-units.ts';
 import { askedMoment } from '../parts/moment.ts';
 import { ct, moment, optional, path } from '../parts/options.ts';
 import { quoted, shownPath, typedPath } from '../parts/paths.ts';
 import { seeBackups } from '../parts/privileges.ts';
 import { bindMountLines, holdsSecrets, mindingBindMounts } from './parts/bind-mounts.ts';
 import { containerOf, everyVersion, type Found, nowhere, olderOnes } from './parts/find-versions.ts';
-import { contentNames, eachContent, notCompared, shorten, type Version } from './parts/group-versions.ts';
+import { contentNames, eachContent, notCompared, shorten, type Version, withLabels } from './parts/group-versions.ts';
 
 export const fileVersions = defineCommand({
   name: 'file versions',
@@ -25,19 +26,19 @@ export const fileVersions = defineCommand({
   answer: (options, context) => answer(options, context),
 });
 
-interface Wanted {
+interface VersionsOptions {
   readonly vmid: string;
   readonly path: FilePath;
   readonly before?: string | undefined;
 }
 
-/** Rows a card bears; the rest is counted. */
-const ROWS = 24;
+/** A card lists so many versions, and only counts the rest. */
+const MAX_LISTED = 24;
 
-async function answer({ vmid, path, before }: Wanted, context: ReadContext): Promise<Answered> {
+async function answer({ vmid, path, before }: VersionsOptions, context: ReadContext): Promise<Answered> {
   const what = 'No versions found';
   const guest = await containerOf(vmid, what, context);
-  const end = before === undefined ? undefined : askedMoment('before', before, what, context) / 1000;
+  const end = before === undefined ? undefined : toSeconds(askedMoment('before', before, what, context));
   const found = await mindingBindMounts(
     { guest, path, what: 'Versions not checked' },
     context,
@@ -45,116 +46,138 @@ async function answer({ vmid, path, before }: Wanted, context: ReadContext): Pro
     ({ failure }) => failure,
   );
   const versions = found.versions.filter(({ source, taken }) => !end || (source !== 'live' && taken < end));
-  const limit = end === undefined ? '' : ` before ${dateTime(end * 1000, context.zone)}`;
+  const limit = end === undefined ? '' : ` before ${dateTime(toMs(end), context.zone)}`;
   if (versions.length === 0) nowhere(found, path, what, context, limit);
-  const marks = contentNames(versions);
-  const different = new Set(marks.filter((mark) => mark !== '' && !mark.endsWith('?'))).size;
-  const { kept, alike } = shorten(marks, ROWS);
-  const left = versions.length - kept.length - alike;
-  const cut = left > 0 ? versions[kept.at(-1)! + 1]?.taken : undefined;
-  const next = Math.max(cut ?? 0, found.unopened ?? 0);
-  const contents = context.may('file.contents', guest) && !holdsSecrets(path, found);
-  // A hash lets people guess what is in a small file.
-  const hashes = contents && versions.some((each) => each.sha256);
-  const listed = kept.map((at) => versions[at]!);
-  const each = eachContent(
-    listed,
-    kept.map((at) => marks[at]!),
+
+  const labels = contentNames(versions);
+  const { kept, alike } = shorten(labels, MAX_LISTED);
+  const listed = withLabels(versions, labels).filter((_, index) => kept.includes(index));
+  const listedVersions = listed.map(([version]) => version);
+  const perContent = eachContent(
+    listedVersions,
+    listed.map(([, label]) => label),
   );
-  const file = `${shownPath(path)} in ${guestLabel(guest)}${limit}`;
+  const tooOld = versions.length - kept.length - alike;
+  const firstTooOld = tooOld > 0 ? versions[Math.max(...kept) + 1] : undefined;
+  const newestLeftOut = Math.max(firstTooOld?.taken ?? 0, found.unopened ?? 0);
+  const lines = [...searchLines(found), ...notCompared(listedVersions, perContent)];
+  if (newestLeftOut > 0) lines.push(`Older versions: ${olderOnes(guest, path, newestLeftOut + 1, context)}`);
+
+  const mayReadContents = context.may('file.contents', guest) && !holdsSecrets(path, found);
+  // A hash lets people guess what is in a small file.
+  const showsHashes = mayReadContents && versions.some((version) => version.sha256);
+  const details = listed.map(([version, label]) => detailLine(version, label, showsHashes, context.zone));
+  if (alike + tooOld > 0) details.push(`Not listed: ${describeUnlisted(alike, tooOld)}`);
+  if (found.absent > 0)
+    details.push(`Without it: ${count(found.absent, 'snapshot')} or ${found.absent === 1 ? 'backup' : 'backups'}`);
+
   return {
-    title:
-      different > 0
-        ? `${count(different, 'version')} of ${file}`
-        : `${count(versions.length, 'possible version')} of ${file}`,
+    title: `${countVersions(labels)} of ${shownPath(path)} in ${guestLabel(guest)}${limit}`,
     tone: found.missing.length > 0 || found.versions[0]?.source !== 'live' ? 'warning' : 'plain',
-    lines: [
-      ...(gone(found) ? ['There is no current version.'] : []),
-      ...bindMountLines(found),
-      ...found.troubles.slice(0, 3).map(({ from, why, real }) => `${from}: ${why}${real ? `, real path ${real}` : ''}`),
-      ...found.missing.map((line) => `Not checked: ${line}`),
-      ...notCompared(listed, each),
-      ...(next > 0 ? [`Older versions: ${olderOnes(guest, path, next + 1, context)}`] : []),
-    ],
+    lines,
     table: {
       columns: ['Version', 'Changed', 'Size', 'From'],
-      rows: each.map(([version, mark]) => row(version, mark, context)),
+      rows: perContent.map(([version, label]) => tableRow(version, label, context)),
     },
-    details: [
-      ...kept.map((at) => detail(versions[at]!, marks[at]!, hashes, context.zone)),
-      ...(alike + left > 0 ? [`Not listed: ${rest(alike, left)}`] : []),
-      ...(found.absent > 0
-        ? [`Without it: ${count(found.absent, 'snapshot')} or ${found.absent === 1 ? 'backup' : 'backups'}`]
-        : []),
-    ],
-    footer: `${context.root}file show vmid:${guest.vmid} path:${typedPath(path)} from:${quoted(example(versions))}`,
-    offers: offersFor(each, { guest, path, contents }, context),
+    details,
+    footer: `${context.root}file show vmid:${guest.vmid} path:${typedPath(path)} from:${quoted(suggestedVersion(versions, labels))}`,
+    offers: versionOffers(perContent, { guest, path, mayReadContents }, context),
     private: true,
   };
 }
 
-/** Older contents that have buttons: there may be many, and the newest are asked for most. */
-const OFFERED = 2;
+/** Counts the contents that surely differ or, when none could be compared, all versions. */
+function countVersions(labels: readonly string[]): string {
+  const different = new Set(labels.filter((label) => label !== '' && !label.endsWith('?'))).size;
+  if (different > 0) return count(different, 'version');
+  return count(labels.length, 'possible version');
+}
 
-/** To compare and to restore the newest older contents, as far as the asker may and the bot can. */
-function offersFor(
-  each: readonly (readonly [Version, string])[],
-  { guest, path, contents }: { readonly guest: Guest; readonly path: FilePath; readonly contents: boolean },
+/** These lines say what the search ran into, and what it could not check. */
+function searchLines(found: Found): readonly string[] {
+  const lines: string[] = [];
+  if (isDeleted(found)) lines.push('There is no current version.');
+  lines.push(...bindMountLines(found));
+  for (const { from, why, real } of found.troubles.slice(0, 3)) {
+    const realPath = real ? `, real path ${real}` : '';
+    lines.push(`${from}: ${why}${realPath}`);
+  }
+  for (const source of found.missing) lines.push(`Not checked: ${source}`);
+  return lines;
+}
+
+/** So many older contents get buttons. There may be many, and the newest are asked for most. */
+const MAX_OFFERED = 2;
+
+/** The buttons compare and restore the newest older contents, as far as the asker may and the bot can. */
+function versionOffers(
+  perContent: readonly (readonly [Version, string])[],
+  {
+    guest,
+    path,
+    mayReadContents,
+  }: { readonly guest: Guest; readonly path: FilePath; readonly mayReadContents: boolean },
   { mayRun, nodes }: ReadContext,
 ): readonly Offer[] {
-  const [current] = each;
-  const older = each.filter(([{ source, type }, mark]) => source !== 'live' && type !== 'unread' && mark !== '');
-  const canCompare = contents && current?.[0].source === 'live';
+  const [current] = perContent;
+  const older = perContent.filter(
+    ([{ source, type }, label]) => source !== 'live' && type !== 'unread' && label !== '',
+  );
+  const canCompare = mayReadContents && current?.[0].source === 'live';
   const canRestore = nodes.has(guest.node) && mayRun('file restore');
-  return older.slice(0, OFFERED).flatMap(([{ name }, mark]) => {
-    const version = older.length > 1 ? ` ${mark.replace('?', '')}` : '';
+  return older.slice(0, MAX_OFFERED).flatMap(([{ name }, label]) => {
+    const version = older.length > 1 ? ` ${label.replace('?', '')}` : '';
     const options = {
       vmid: String(guest.vmid),
       path: 'path' in path ? path.path : `base64:${path.pathBase64}`,
       from: name,
     };
-    return [
-      ...(canCompare
-        ? [{ label: version ? `Compare${version}` : 'Show difference', command: 'file show', options }]
-        : []),
-      ...(canRestore ? [{ label: `Restore${version}…`, command: 'file restore', options }] : []),
-    ];
+    const offers: Offer[] = [];
+    if (canCompare)
+      offers.push({ label: version ? `Compare${version}` : 'Show difference', command: 'file show', options });
+    if (canRestore) offers.push({ label: `Restore${version}…`, command: 'file restore', options });
+    return offers;
   });
 }
 
-/** One row for each content, with where to take it from; versions that nobody could compare stand for themselves. */
-function row(version: Version, mark: string, { clock, zone }: ReadContext): readonly string[] {
+/** Each content has one row, which says where to take it from. A version that cannot be compared has its own. */
+function tableRow(version: Version, label: string, { clock, zone }: ReadContext): readonly string[] {
   const { mtime, source } = version;
   return [
-    mark || unnamed(version),
-    mtime === undefined ? '' : dayNear(mtime * 1000, clock.now(), zone),
+    label || fallbackLabel(version),
+    mtime === undefined ? '' : dayNear(toMs(mtime), clock.now(), zone),
     sizeOf(version),
     source === 'live' ? '' : version.name,
   ];
 }
 
-/** `by-hand older 1, saved …, snapshot`; when its content changed is in the table. */
-function detail(version: Version, mark: string, hashes: boolean, zone: string): string {
+/** Gives `by-hand older 1, saved …, snapshot`. The table says when the content changed. */
+function detailLine(version: Version, label: string, showsHashes: boolean, zone: string): string {
   const { name, taken, mtime, kind, sha256, source } = version;
-  const hash = hashes && sha256 ? [`SHA-256 ${sha256.slice(0, 8)}`] : [];
-  if (source === 'live')
-    return `current ${[mtime === undefined ? unnamed(version) : `changed ${dateTime(mtime * 1000, zone)}`, ...hash].join(', ')}`;
-  const saved = taken > 0 ? [`saved ${dateTime(taken * 1000, zone)}`] : [];
-  return `${name} ${[mark || unnamed(version), ...saved, kind, ...hash].join(', ')}`;
+  const hash = showsHashes && sha256 ? `, SHA-256 ${sha256.slice(0, 8)}` : '';
+  if (source === 'live') {
+    if (mtime === undefined) return `current ${fallbackLabel(version)}${hash}`;
+    return `current changed ${dateTime(toMs(mtime), zone)}${hash}`;
+  }
+  const saved = taken > 0 ? `, saved ${dateTime(toMs(taken), zone)}` : '';
+  return `${name} ${label || fallbackLabel(version)}${saved}, ${kind}${hash}`;
 }
 
-const unnamed = ({ type }: Version): string => (type === 'unread' ? 'not checked' : type === 'file' ? '?' : type);
+function fallbackLabel({ type }: Version): string {
+  if (type === 'unread') return 'not checked';
+  return type === 'file' ? '?' : type;
+}
 
 const sizeOf = ({ size, type }: Version): string => (size === undefined || type === 'directory' ? '' : fileSize(size));
 
-const rest = (alike: number, left: number): string =>
-  [
-    ...(alike > 0 ? [`${alike} with the same content as those before and after them`] : []),
-    ...(left > 0 ? [`${left} ${alike > 0 ? 'even ' : ''}older`] : []),
-  ].join(', ');
+function describeUnlisted(alike: number, tooOld: number): string {
+  if (alike === 0) return `${tooOld} older`;
+  const same = `${alike} with the same content as those before and after them`;
+  return tooOld > 0 ? `${same}, ${tooOld} even older` : same;
+}
 
-/** Its node was asked, and has no current one. */
-function gone({ versions, failure, troubles }: Found): boolean {
+/** Whether the container's node was asked, and has no current version. */
+function isDeleted({ versions, failure, troubles }: Found): boolean {
   return (
     failure === undefined &&
     !troubles.some(({ from }) => from === 'live') &&
@@ -163,10 +186,10 @@ function gone({ versions, failure, troubles }: Found): boolean {
   );
 }
 
-/** A version worth looking at: the newest that differs from the current one, or the newest there is. */
-function example(versions: readonly Version[]): string {
-  const marks = contentNames(versions);
-  const other = versions.findIndex((each, at) => each.source !== 'live' && marks[at] !== marks[0]);
-  const { name } = (versions[other] ?? versions.at(-1))!;
-  return name === 'live' ? 'current' : name;
+/** The footer suggests the newest version that differs from the first, or else the last in the list. */
+function suggestedVersion(versions: readonly Version[], labels: readonly string[]): string {
+  const differing = versions.find(({ source }, index) => source !== 'live' && labels[index] !== labels[0]);
+  const version = differing ?? versions.at(-1);
+  if (!version) throw new Error('There is no version to suggest');
+  return version.name === 'live' ? 'current' : version.name;
 }

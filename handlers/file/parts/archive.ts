@@ -11,26 +11,26 @@ import {
 import type { ArchiveSource, BackupSource } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { count, dateTime, fileSize } from '../../../src/core/text/format.ts';
-import { refusedAs } from '../../parts/guests.ts';
+import { toMs } from '../../../src/core/time-units.ts';
+import { refusedAs } from '../../parts/attempt.ts';
 import { asked, bytesOf, shownPath, typedPath } from '../../parts/paths.ts';
 import { backupName, isHardLink } from './backups.ts';
 import type { Version } from './group-versions.ts';
 import type { Picked } from './pick-version.ts';
 
-/** Versions that are not on the container's own node: the bot copies them there as an archive. */
+/** A version that is not on the container's own node is copied there by the bot, as an archive. */
 
 export interface Travelling {
   readonly source: ArchiveSource;
   readonly bytes: number;
   readonly sha256: string;
-  /** What it brings along, and what this source cannot give: said before anybody approves. */
+  /** What is restored besides the content, and what this source cannot give. People read it before they approve. */
   readonly keeps: string;
-  /** Where it comes from, for people. */
+  /** Where it comes from, for people to read. */
   readonly way: string;
 }
 
-/** As a plan needs it. */
-interface Elsewhere {
+interface ArchivedVersion {
   readonly version: FileVersion;
   readonly archive: Travelling;
   readonly weight?: Pick<FileFacts, 'entries' | 'bytes' | 'complete'>;
@@ -38,49 +38,49 @@ interface Elsewhere {
 
 export async function fromBackup(
   { version }: Extract<Picked, { source: 'backup' }>,
-  own: FileVersions,
+  ownVersions: FileVersions,
   guest: Guest,
   path: FilePath,
   what: string,
   context: PlanContext,
-): Promise<Elsewhere> {
+): Promise<ArchivedVersion> {
   const { reader } = context;
   const shown = shownPath(path);
   const name = backupName({ volid: version.from });
   const { type, size, mtime = 0, node, storage = '', from: volid } = version;
-  if (isHardLink(version) || (type !== 'directory' && type !== 'file'))
+  const refuseType = (actual: string, next: string): never =>
+    fail('conflict', { what, why: `${shown} in ${name} is ${actual}, and Proxmox sends only files and folders`, next });
+  if (isHardLink(version)) return refuseType('a hard link to another file', 'restore it by its other name');
+  if (type !== 'directory' && type !== 'file') return refuseType(`a ${type}`, 'restore the folder it is in');
+  const refuseTooLarge = (amount: string): never =>
     fail('conflict', {
       what,
-      why: `${shown} in ${name} is ${type === 'file' ? 'a hard link to another file' : `a ${type}`}, and Proxmox sends only files and folders`,
-      next: type === 'file' ? 'restore it by its other name' : 'restore the folder it is in',
+      why: `${shown} has ${amount}; Bascule copies at most ${fileSize(ARCHIVE_LIMIT)}`,
+      next: `restore parts of it one by one, or by hand ${manualRestoreSteps(version, guest, path, context)}`,
     });
-  const tooLarge = (has: string): never =>
-    fail('conflict', {
-      what,
-      why: `${shown} has ${has}; Bascule copies at most ${fileSize(ARCHIVE_LIMIT)}`,
-      next: `restore parts of it one by one, or by hand ${byHand(version, guest, path, context)}`,
-    });
-  if ((size ?? 0) > ARCHIVE_LIMIT) tooLarge(fileSize(size ?? 0));
-  const owner = type === 'file' ? ownerFor(own) : undefined;
-  const source: BackupSource = {
-    kind: 'backup',
-    node,
-    storage,
-    volid,
-    pathBase64: bytesOf(path).toString('base64'),
-    ...(owner
-      ? { file: { size: size ?? 0, mtime, uid: owner.uid, gid: owner.gid, mode: Number.parseInt(owner.mode, 8) } }
-      : {}),
-  };
-  const { bytes, sha256, entries, empty, whole, owner: its } = await refusedAs(what, () => reader.weighBackup(source));
-  if (bytes > ARCHIVE_LIMIT) tooLarge(`more than ${fileSize(ARCHIVE_LIMIT)}`);
+  if ((size ?? 0) > ARCHIVE_LIMIT) refuseTooLarge(fileSize(size ?? 0));
+  const owner = type === 'file' ? inheritedOwner(ownVersions) : undefined;
+  let source: BackupSource = { kind: 'backup', node, storage, volid, pathBase64: bytesOf(path).toString('base64') };
+  if (owner) {
+    const mode = Number.parseInt(owner.mode, 8);
+    source = { ...source, file: { size: size ?? 0, mtime, uid: owner.uid, gid: owner.gid, mode } };
+  }
+  const {
+    bytes,
+    sha256,
+    entries,
+    empty,
+    whole,
+    owner: folderOwner,
+  } = await refusedAs(what, () => reader.weighBackup(source));
+  if (bytes > ARCHIVE_LIMIT) refuseTooLarge(`more than ${fileSize(ARCHIVE_LIMIT)}`);
   if (!whole)
     fail('unavailable', {
       what,
       why: `Proxmox stopped while it packed ${shown}, as it does for folders with hard links`,
       next: `restore its files one by one; the log of the task pbs-download on ${node} may say more`,
     });
-  const told: FileVersion = {
+  const fileVersion: FileVersion = {
     from: name,
     class: 'backup',
     guid: '',
@@ -89,60 +89,66 @@ export async function fromBackup(
     type,
     size: size ?? 0,
     mtime,
-    mode: owner?.mode ?? its.mode.toString(8).padStart(4, '0'),
-    uid: owner?.uid ?? its.uid,
-    gid: owner?.gid ?? its.gid,
+    mode: owner?.mode ?? folderOwner.mode.toString(8).padStart(4, '0'),
+    uid: owner?.uid ?? folderOwner.uid,
+    gid: owner?.gid ?? folderOwner.gid,
     identity: '',
   };
-  const links =
-    empty > 0
-      ? `; ${count(empty, 'file')} in it ${empty === 1 ? 'is' : 'are'} empty, perhaps because of hard links to files outside of it`
-      : '';
-  const keeps = owner
-    ? `Proxmox sends only the content and time of a file. Owner and mode are ${owner.whose}. ACLs, extended attributes and capabilities are LOST`
-    : `Owner, mode, times and links are restored too. ACLs, extended attributes, capabilities and sockets are LOST: Proxmox does not send them${links}`;
+  const keeps = owner ? describeFileRestore(owner.whose) : describeFolderRestore(empty);
   const archive = { source, bytes, sha256, keeps, way: `${storage}, through ${node} and Bascule, ${fileSize(bytes)}` };
+  if (owner) return { version: fileVersion, archive };
   // The folder itself is the first of its entries.
-  return { version: told, archive, ...(owner ? {} : { weight: { entries: entries - 1, bytes, complete: true } }) };
+  return { version: fileVersion, archive, weight: { entries: entries - 1, bytes, complete: true } };
 }
 
-/** Owner and mode for a file whose source does not tell them: as it has them now, or had them last. */
-function ownerFor({ versions }: FileVersions) {
-  const like = versions.find((each) => each.type === 'file');
-  if (!like) return { uid: 0, gid: 0, mode: '0600', whose: 'root and 0600, since no other version has them' };
-  const { uid, gid, mode, from } = like;
+const describeFileRestore = (ownerAndMode: string): string =>
+  `Proxmox sends only the content and time of a file. Owner and mode are ${ownerAndMode}. ACLs, extended attributes and capabilities are LOST`;
+
+function describeFolderRestore(emptyFiles: number): string {
+  const keeps =
+    'Owner, mode, times and links are restored too. ACLs, extended attributes, capabilities and sockets are LOST: Proxmox does not send them';
+  if (emptyFiles === 0) return keeps;
+  const are = emptyFiles === 1 ? 'is' : 'are';
+  return `${keeps}; ${count(emptyFiles, 'file')} in it ${are} empty, perhaps because of hard links to files outside of it`;
+}
+
+/** A backup does not give the owner and mode of a single file, so it gets those that it has now, or had last. */
+function inheritedOwner({ versions }: FileVersions) {
+  const latest = versions.find((candidate) => candidate.type === 'file');
+  if (!latest) return { uid: 0, gid: 0, mode: '0600', whose: 'root and 0600, since no other version has them' };
+  const { uid, gid, mode, from } = latest;
   const whose = `uid ${uid}, gid ${gid} and ${mode}, as in ${from === 'live' ? 'the current one' : from}`;
   return { uid, gid, mode, whose };
 }
 
 export async function fromReplica(
-  { node, from, path: within, volume }: Extract<Picked, { source: 'replica' }>,
-  meant: FileVersion,
+  { node, from, path: pathInVolume, volume }: Extract<Picked, { source: 'replica' }>,
+  version: FileVersion,
   guest: Guest,
   what: string,
   { nodes }: PlanContext,
-): Promise<Elsewhere> {
-  const of = { vmid: guest.vmid, volume, from, ...(from === 'live' ? {} : { guid: meant.guid }), ...asked(within) };
-  const { bytes, sha256, sockets } = await refusedAs(what, () => nodes.packed(node, of));
-  const weight =
-    meant.type === 'directory'
-      ? await refusedAs(what, () => nodes.stat(node, guest.vmid, within, from, volume))
-      : undefined;
-  const left = sockets > 0 ? `; ${count(sockets, 'socket')} in it cannot be copied` : '';
+): Promise<ArchivedVersion> {
+  const guid: { readonly guid?: string } = from === 'live' ? {} : { guid: version.guid };
+  const packArgs = { vmid: guest.vmid, volume, from, ...guid, ...asked(pathInVolume) };
+  const { bytes, sha256, sockets } = await refusedAs(what, () => nodes.packed(node, packArgs));
+  let weight: ArchivedVersion['weight'];
+  if (version.type === 'directory')
+    weight = await refusedAs(what, () => nodes.stat(node, guest.vmid, pathInVolume, from, volume));
+  const socketNote = sockets > 0 ? `; ${count(sockets, 'socket')} in it cannot be copied` : '';
   return {
-    version: { ...meant, from: `${node}:${from}` },
-    ...(weight ? { weight } : {}),
+    version: { ...version, from: `${node}:${from}` },
+    weight,
     archive: {
-      source: { kind: 'node', node, args: { ...of, bytes } },
+      source: { kind: 'node', node, args: { ...packArgs, bytes } },
       bytes,
       sha256,
-      keeps: `Owner, mode, times, ACLs, attributes and links are restored too${left}`,
+      keeps: `Owner, mode, times, ACLs, attributes and links are restored too${socketNote}`,
       way: `${node}, through Bascule, ${fileSize(bytes)}`,
     },
   };
 }
 
-/** Without access to the node of the container a backup can still be had, by hand. */
+/** Without SSH access to the container's node, people can still fetch the file from a backup by hand. */
 export function noWay(
   { version }: Extract<Picked, { source: 'backup' }>,
   guest: Guest,
@@ -153,14 +159,14 @@ export function noWay(
   return fail('unavailable', {
     what,
     why: `The bot has no SSH access to ${guest.node}, which a restore needs`,
-    next: `an admin gives it access (bascule setup node prints how); or by hand ${byHand(version, guest, path, context)}`,
+    next: `an admin gives it access (bascule setup node prints how); or by hand ${manualRestoreSteps(version, guest, path, context)}`,
   });
 }
 
-/** What to do about a backup that the bot does not carry. */
-function byHand({ storage, taken }: Version, guest: Guest, path: FilePath, { zone }: PlanContext): string {
+/** Says how to fetch a file from a backup that the bot cannot copy. */
+function manualRestoreSteps({ storage, taken }: Version, guest: Guest, path: FilePath, { zone }: PlanContext): string {
   return (
-    `in the GUI: storage ${storage ?? 'of the backup'}, Backups, ${guestLabel(guest)} of ${dateTime(taken * 1000, zone)}, File Restore, download ${typedPath(path)}; ` +
+    `in the GUI: storage ${storage ?? 'of the backup'}, Backups, ${guestLabel(guest)} of ${dateTime(toMs(taken), zone)}, File Restore, download ${typedPath(path)}; ` +
     `copy it to ${guest.node} and, there, pct push ${guest.vmid} <file> ${shownPath(path)}.restored`
   );
 }

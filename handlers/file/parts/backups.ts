@@ -6,33 +6,34 @@ import { count } from '../../../src/core/text/format.ts';
 import { bytesOf, shownPath, split } from '../../parts/paths.ts';
 import type { Version } from './group-versions.ts';
 
-/** A file in the backups of its container on PBS: the API tells type, size and time, and gives the text. */
+/** These functions find a file in its container's backups on PBS. The API gives its type, size, time and content. */
 
 type Reader = Pick<ReadContext, 'reader'>;
 
-/** Each takes Proxmox a second or so to open, and a PBS has other work. */
-const MOST = 8;
-const AT_ONCE = 2;
+/** Proxmox takes a second or so to open each backup, and a PBS has other work. */
+const MAX_BACKUPS_OPENED = 8;
+const OPENED_AT_ONCE = 2;
 
 export interface InBackups {
   readonly versions: readonly Version[];
+  /** How many backups do not hold the file. */
   readonly absent: number;
-  /** What could not be looked at, and why. */
+  /** What could not be checked, and why. */
   readonly missing: readonly string[];
-  /** When the newest was made that was not opened, since there are so many. Epoch seconds. */
+  /** Only the latest backups are opened. This is when the newest of the others was made, in epoch seconds. */
   readonly unopened?: number;
 }
 
 /** `pbs:2026-11-12T01:00:01Z`: the time is in the volume's own name, in UTC. */
 export const backupName = ({ volid }: Pick<Backup, 'volid'>): string => `pbs:${/\/([^/]+)$/.exec(volid)?.[1] ?? volid}`;
 
-/** A node to ask about backups: a PBS is reached from any, also when the container's own is down. */
+/** Any node reaches a PBS, so another one is asked when the container's own is down. */
 export async function reachedFrom(guest: Guest, { reader }: Reader): Promise<string> {
   const online = (await reader.nodes()).filter((node) => node.online).map(({ name }) => name);
   return online.includes(guest.node) ? guest.node : (online[0] ?? guest.node);
 }
 
-/** Backups of the container on PBS, newest first. */
+/** The newest comes first. */
 export async function pbsBackups(guest: Guest, context: Reader): Promise<readonly Backup[]> {
   const { reader } = context;
   const node = await reachedFrom(guest, context);
@@ -41,7 +42,7 @@ export async function pbsBackups(guest: Guest, context: Reader): Promise<readonl
   return backups.filter((backup) => pbs.has(backup.storage)).toSorted((a, b) => b.at - a.at);
 }
 
-/** `before`: epoch seconds. */
+/** Only backups from before `before`, in epoch seconds, are opened. */
 export async function inBackups(
   guest: Guest,
   path: FilePath,
@@ -55,8 +56,8 @@ export async function inBackups(
   const missing: string[] = [];
   const versions: Version[] = [];
   let absent = 0;
-  const asked = backups.slice(0, MOST);
-  await fewAtATime(asked, AT_ONCE, async (backup) => {
+  const opened = backups.slice(0, MAX_BACKUPS_OPENED);
+  await forEachLimited(opened, OPENED_AT_ONCE, async (backup) => {
     try {
       const version = await backupVersion(guest, backup, path, context);
       if (version) versions.push(version);
@@ -66,12 +67,12 @@ export async function inBackups(
       missing.push(`${backupName(backup)}: ${error.failure.why}`);
     }
   });
-  const next = backups[MOST];
-  if (next) missing.push(`${count(backups.length - MOST, 'older backup')}: not opened`);
-  return { versions, absent, missing: missing.sort(), ...(next ? { unopened: next.at } : {}) };
+  const next = backups[MAX_BACKUPS_OPENED];
+  if (next) missing.push(`${count(backups.length - MAX_BACKUPS_OPENED, 'older backup')}: not opened`);
+  return { versions, absent, missing: missing.sort(), unopened: next?.at };
 }
 
-/** Undefined when the backup does not hold it. */
+/** Returns undefined when the backup does not hold the path. */
 export async function backupVersion(
   guest: Guest,
   backup: Backup,
@@ -79,12 +80,12 @@ export async function backupVersion(
   context: Reader,
 ): Promise<Version | undefined> {
   const { reader } = context;
-  const above = split(path);
-  if (!above || 'pathBase64' in above.folder) return undefined;
+  const parent = split(path);
+  if (!parent || 'pathBase64' in parent.folder) return undefined;
   const { storage, volid, at } = backup;
   const node = await reachedFrom(guest, context);
-  const found = await reader.backupFiles(node, storage, volid, above.folder.path).catch(nothingThere);
-  const entry = found.find(({ name }) => Buffer.from(name).equals(above.name));
+  const found = await reader.backupFiles(node, storage, volid, parent.folder.path).catch(emptyIfNotFound);
+  const entry = found.find(({ name }) => Buffer.from(name).equals(parent.name));
   if (!entry) return undefined;
   return {
     name: backupName(backup),
@@ -96,22 +97,22 @@ export async function backupVersion(
     storage,
     volid,
     type: entry.type,
-    ...(entry.size === undefined ? {} : { size: entry.size }),
-    ...(entry.mtime === undefined ? {} : { mtime: entry.mtime }),
+    size: entry.size,
+    mtime: entry.mtime,
   };
 }
 
-/** The folder is not in the backup either. */
-function nothingThere(error: unknown): readonly [] {
+/** A folder that is not in the backup holds no files. */
+function emptyIfNotFound(error: unknown): readonly [] {
   if (error instanceof Failed && error.failure.kind === 'not-found') return [];
   throw error;
 }
 
-/** A further name of a file: Proxmox lists it without a size, and sends an empty archive for it. */
+/** Proxmox lists a further name of a file without a size, and sends an empty archive for it. */
 export const isHardLink = ({ type, size }: Pick<Version, 'type' | 'size'>): boolean =>
   type === 'file' && size === undefined;
 
-/** The bytes of a version in a backup, at most `limit`. */
+/** Reads at most `limit` bytes. */
 export async function backupBytes(
   version: Version,
   path: FilePath,
@@ -127,7 +128,7 @@ export async function backupBytes(
   return reader.backupFile(version.node, version.storage ?? '', version.from, bytesOf(path).toString(), limit);
 }
 
-/** As the node agent tells text from the rest. */
+/** Returns undefined for binary data, which it recognises as the node program does. */
 export function textOf(bytes: Uint8Array, whole: boolean): string | undefined {
   if (bytes.includes(0)) return undefined;
   try {
@@ -138,10 +139,10 @@ export function textOf(bytes: Uint8Array, whole: boolean): string | undefined {
   }
 }
 
-async function fewAtATime<T>(items: readonly T[], most: number, work: (item: T) => Promise<void>): Promise<void> {
-  const left = [...items];
+async function forEachLimited<T>(items: readonly T[], limit: number, work: (item: T) => Promise<void>): Promise<void> {
+  const queue = [...items];
   const worker = async (): Promise<void> => {
-    for (let item = left.shift(); item !== undefined; item = left.shift()) await work(item);
+    for (let item = queue.shift(); item !== undefined; item = queue.shift()) await work(item);
   };
-  await Promise.all(Array.from({ length: most }, worker));
+  await Promise.all(Array.from({ length: limit }, worker));
 }

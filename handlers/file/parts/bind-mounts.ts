@@ -3,44 +3,49 @@ import { Failed, type Failure, fail } from '../../../src/core/failure.ts';
 import type { FilePath, Sharing } from '../../../src/core/nodes.ts';
 import { type BindMount, insidePath, rawBindMount } from '../../../src/core/pve/bind-mounts.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
-import { attempt } from '../../parts/guests.ts';
+import { attempt } from '../../parts/attempt.ts';
 import { isProtected, mountOf, shownPath } from '../../parts/paths.ts';
 import type { Reader } from './find-versions.ts';
 import { isOnOwnNode } from './pick-version.ts';
 
 /** A bind mount is a folder of the node. Only the snapshots of its own data set hold its files. */
 
-interface Asked {
+interface FileQuery {
   readonly guest: Guest;
   readonly path: FilePath;
-  /** As it was typed. */
+  /** The option `from:`, as it was typed. */
   readonly from?: string;
   readonly what: string;
 }
 
 /**
- * What `look` finds, unless the path is in a bind mount that cannot be looked into: what it finds or misses then says
- * nothing about the files. Both are asked side by side. `failureIn` is for a look that goes on after the node's refusal.
+ * Returns what `search` finds, unless the path is in a bind mount that the bot cannot look into: what the search finds
+ * or misses then says nothing about the files. The search and the check run side by side. `failureIn` is for a search
+ * that goes on after the node has refused.
  */
 export async function mindingBindMounts<T>(
-  asked: Asked,
+  query: FileQuery,
   context: Reader,
-  look: () => Promise<T>,
+  search: () => Promise<T>,
   failureIn: (found: T) => Failure | undefined = () => undefined,
 ): Promise<T> {
-  const looking = look();
-  const configured = attempt(() => context.reader.guestDetail(asked.guest));
-  const [detail] = await Promise.all([configured, Promise.allSettled([looking])]);
-  const mount = 'value' in detail ? bindMountOf(detail.value, asked.path) : undefined;
-  if (!mount) return looking;
-  await mustBeInReach(mount, asked, context);
-  const found = await looking;
+  const searching = search();
+  const configured = attempt(() => context.reader.guestDetail(query.guest));
+  const [detail] = await Promise.all([configured, Promise.allSettled([searching])]);
+  const mount = 'value' in detail ? findBindMount(detail.value, query.path) : undefined;
+  if (!mount) return searching;
+  await assertCanLookInto(mount, query, context);
+  const found = await searching;
   const refusal = failureIn(found);
-  if (refusal) throw new Failed({ ...refusal, what: asked.what });
+  if (refusal) throw new Failed({ ...refusal, what: query.what });
   return found;
 }
 
-async function mustBeInReach(mount: BindMount, { guest, path, from, what }: Asked, context: Reader): Promise<void> {
+async function assertCanLookInto(
+  mount: BindMount,
+  { guest, path, from, what }: FileQuery,
+  context: Reader,
+): Promise<void> {
   const { node, vmid } = guest;
   const where = `${shownPath(path)} is in a bind mount of ${guestLabel(guest)}: ${mount.source} of ${node} (${mount.key})`;
   const refuse = (why: string, next: string): never => fail('unavailable', { what, why: `${where}. ${why}`, next });
@@ -58,36 +63,37 @@ async function mustBeInReach(mount: BindMount, { guest, path, from, what }: Aske
     refuse(`The program on ${node} is too old to look into bind mounts, so it may well exist`, next);
 }
 
-function bindMountOf({ volumes, rawLines = [] }: GuestDetail, path: FilePath): BindMount | undefined {
+function findBindMount({ volumes, rawLines = [] }: GuestDetail, path: FilePath): BindMount | undefined {
   // LXC mounts its own lines last, over what Proxmox has mounted.
   const raw = mountOf(rawLines.flatMap(rawBindMount), path);
   if (raw) return raw.volume;
-  const points = volumes.flatMap(({ key, volid, mountpoint }) =>
-    mountpoint === undefined ? [] : [{ key, source: volid, mountpoint: insidePath(mountpoint) }],
-  );
+  const points: BindMount[] = [];
+  for (const { key, volid, mountpoint } of volumes)
+    if (mountpoint !== undefined) points.push({ key, source: volid, mountpoint: insidePath(mountpoint) });
   // They are mounted in the order of their numbers, so a later one covers what is below it.
   const uncovered = points.filter(
-    ({ mountpoint }, at) => !points.slice(at + 1).some((later) => `${mountpoint}/`.startsWith(`${later.mountpoint}/`)),
+    ({ mountpoint }, index) =>
+      !points.slice(index + 1).some((later) => `${mountpoint}/`.startsWith(`${later.mountpoint}/`)),
   );
   const mount = mountOf(uncovered, path)?.volume;
-  return mount?.source.startsWith('/') && !mount.source.startsWith('/dev/') ? mount : undefined;
+  const isNodeFolder = mount?.source.startsWith('/') && !mount.source.startsWith('/dev/');
+  return isNodeFolder ? mount : undefined;
 }
 
 /**
- * Whether its contents are never shown, under this path or any other that the same data has. A folder of the node may
- * hold the root of a system at any depth: a guest's volume, or a copy of one.
+ * Whether the contents are never shown, because of this path or any other that the same data has. A folder of the node
+ * may hold the root of a system at any depth, such as a guest's volume or a copy of one.
  */
 export function holdsSecrets(path: FilePath, { bind, sharers = [] }: Sharing): boolean {
   const parts = bind?.path.split('/') ?? [];
-  const endings = parts.slice(1).map((_, at) => `/${parts.slice(at + 1).join('/')}`);
-  const others = [...endings, ...sharers.map((sharer) => sharer.path)];
+  const suffixes = parts.slice(1).map((_, index) => `/${parts.slice(index + 1).join('/')}`);
+  const others = [...suffixes, ...sharers.map((sharer) => sharer.path)];
   return isProtected(path) || others.some((other) => isProtected({ path: other }));
 }
 
-/** What a card about a file in a bind mount says of it. */
-export const bindMountLines = ({ bind }: Sharing): readonly string[] =>
-  bind
-    ? [
-        `It is in the bind mount ${bind.key}: only snapshots of ${bind.dataset} hold it, no replica or backup of Proxmox.`,
-      ]
-    : [];
+export function bindMountLines({ bind }: Sharing): readonly string[] {
+  if (!bind) return [];
+  return [
+    `It is in the bind mount ${bind.key}: only snapshots of ${bind.dataset} hold it, no replica or backup of Proxmox.`,
+  ];
+}

@@ -4,38 +4,36 @@ import type { FileFacts, FilePath, FileShown } from '../../../src/core/nodes.ts'
 import { backupBytes, textOf } from './backups.ts';
 import type { Picked } from './pick-version.ts';
 
-/** As much of a file as is ever looked at. */
-const MOST = 64 * 1024;
+/** No more of a file than this is ever read. */
+const MAX_BYTES = 64 * 1024;
 
-/** What is known of one version; from a backup, little. */
+/** What is known of one version. A backup gives only a little of it. */
 export type Seen = Partial<FileFacts> &
   Pick<FileFacts, 'type'> &
   Partial<Pick<FileShown, 'text' | 'binary' | 'target' | 'names' | 'whole'>>;
 
-/** `contents` false: nothing of the text leaves the node. */
+/** Without `withContents`, nothing of the text leaves the node. */
 export async function see(
   guest: Guest,
   picked: Picked,
   path: FilePath,
-  contents: boolean,
+  withContents: boolean,
   { nodes, reader }: Pick<ReadContext, 'nodes' | 'reader'>,
 ): Promise<Seen> {
   if (picked.source === 'backup') {
     const { version } = picked;
-    const facts: Seen = {
-      type: version.type,
-      ...(version.size === undefined ? {} : { size: version.size }),
-      ...(version.mtime === undefined ? {} : { mtime: version.mtime }),
-    };
-    if (!contents || version.type !== 'file' || (version.size ?? 0) > MOST) return facts;
-    const text = textOf(await backupBytes(version, path, { reader }, MOST), true);
-    return text === undefined ? { ...facts, binary: true } : { ...facts, text, whole: true };
+    const facts: Seen = { type: version.type, size: version.size, mtime: version.mtime };
+    if (!withContents || version.type !== 'file' || (version.size ?? 0) > MAX_BYTES) return facts;
+    const text = textOf(await backupBytes(version, path, { reader }, MAX_BYTES), true);
+    if (text === undefined) return { ...facts, binary: true };
+    return { ...facts, text, whole: true };
   }
   const { node, from } = picked;
   const volume = picked.source === 'replica' ? picked.volume : undefined;
   const stat = () => nodes.stat(node, guest.vmid, picked.path, from, volume);
-  if (!contents) return stat();
+  if (!withContents) return stat();
   const shown = await nodes.show(node, guest.vmid, picked.path, from, volume);
-  // Only stat weighs what is below a folder.
-  return shown.type === 'directory' ? { ...shown, ...(await stat()) } : shown;
+  if (shown.type !== 'directory') return shown;
+  // Only stat counts the names and bytes below a folder.
+  return { ...shown, ...(await stat()) };
 }

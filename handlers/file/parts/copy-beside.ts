@@ -1,7 +1,9 @@
 import type { FileVersion, NodeReader } from '../../../src/core/nodes.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 
-/** Why a version that is left beside another keeps its owner and mode. It is undefined where only root can read it. */
+/**
+ * Says why a version that is left beside another keeps its owner and mode. It is undefined when only root can read it.
+ */
 export async function whyCopyStaysOpen(
   { type, links = 1 }: Pick<FileVersion, 'type' | 'links'>,
   node: string,
@@ -13,6 +15,6 @@ export async function whyCopyStaysOpen(
   return `the program on ${node} is of an earlier release (bascule setup node updates it)`;
 }
 
-/** The result says it again, since only then is there a copy to move away. */
+/** The result repeats this risk of the plan, since only then is there a copy to move away. */
 export const copyMayBeLoaded = ({ risks }: Pick<Plan, 'risks'>): readonly string[] =>
   risks.filter(({ code }) => code === 'copy-loaded').map(({ says }) => says);

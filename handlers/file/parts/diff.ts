@@ -1,45 +1,48 @@
 import { structuredPatch } from 'diff';
 
-const LINES = 80;
-const WIDTH = 300;
-/** Changed lines beyond which it is not worth looking: the time for it grows with their square. */
-const EDITS = 1500;
+const MAX_DIFF_LINES = 80;
+const MAX_LINE_LENGTH = 300;
+/** The diff gives up beyond so many changed lines, because its time grows with their square. */
+const MAX_EDITS = 1500;
 
 export interface Difference {
-  /** Unified, without a header. */
+  /** The unified diff, without a header. */
   readonly text: string;
   readonly added: number;
   readonly removed: number;
-  /** Lines of it that are not in `text`. */
+  /** How many lines of the diff are left out of `text`. */
   readonly more: number;
 }
 
-/** What it takes to get from the old text to the new one; undefined when they differ in too much. */
-export function difference(old: string, now: string): Difference | undefined {
-  const patch = structuredPatch('old', 'new', old, now, undefined, undefined, { context: 3, maxEditLength: EDITS });
+/** Returns undefined when the texts differ in too many lines. */
+export function difference(oldText: string, newText: string): Difference | undefined {
+  const patch = structuredPatch('old', 'new', oldText, newText, undefined, undefined, {
+    context: 3,
+    maxEditLength: MAX_EDITS,
+  });
   if (!patch) return undefined;
   const lines = patch.hunks.flatMap((hunk) => [
     `@@ -${hunk.oldStart},${hunk.oldLines} +${hunk.newStart},${hunk.newLines} @@`,
     ...hunk.lines,
   ]);
   return {
-    text: lines.slice(0, LINES).map(narrow).join('\n'),
+    text: lines.slice(0, MAX_DIFF_LINES).map(cutLine).join('\n'),
     added: lines.filter((line) => line.startsWith('+')).length,
     removed: lines.filter((line) => line.startsWith('-')).length,
-    more: Math.max(0, lines.length - LINES),
+    more: Math.max(0, lines.length - MAX_DIFF_LINES),
   };
 }
 
-/** The first lines of a text, as many as a card bears. */
+/** `more` counts the lines that do not fit on a card. */
 export function beginning(text: string): { readonly text: string; readonly more: number } {
   const lines = text.replace(/\n$/, '').split('\n');
   return {
     text: lines
-      .slice(0, LINES / 2)
-      .map(narrow)
+      .slice(0, MAX_DIFF_LINES / 2)
+      .map(cutLine)
       .join('\n'),
-    more: Math.max(0, lines.length - LINES / 2),
+    more: Math.max(0, lines.length - MAX_DIFF_LINES / 2),
   };
 }
 
-const narrow = (line: string): string => (line.length > WIDTH ? `${line.slice(0, WIDTH)}…` : line);
+const cutLine = (line: string): string => (line.length > MAX_LINE_LENGTH ? `${line.slice(0, MAX_LINE_LENGTH)}…` : line);

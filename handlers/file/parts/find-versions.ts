@@ -4,34 +4,36 @@ import { Failed, type Failure, fail } from '../../../src/core/failure.ts';
 import type { FilePath, FileVersions, Sharing } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/operations.ts';
 import { configuredDisks } from '../../../src/core/pve/zfs-volumes.ts';
-import { attempt } from '../../parts/guests.ts';
+import { toMs } from '../../../src/core/time-units.ts';
+import { attempt } from '../../parts/attempt.ts';
 import { type OnVolume, onVolume, shownPath, typedPath } from '../../parts/paths.ts';
 import { withNode } from '../../parts/reasons.ts';
 import { madeBy } from '../../parts/snapshots.ts';
 import { type InBackups, inBackups } from './backups.ts';
 import { inOrder, onlyThere, type Replica, type Version, versionOf } from './group-versions.ts';
 
-/** Where versions of a container's file are, and what could not be asked. */
+/** These functions find the versions of a container's file, and say which sources could not be asked. */
 
 export type Reader = Pick<ReadContext, 'reader' | 'nodes' | 'root'>;
 
 export interface Found extends Sharing {
   readonly guest: Guest;
   readonly versions: readonly Version[];
-  /** Snapshots and backups without the file. */
+  /** How many snapshots and backups do not hold the file. */
   readonly absent: number;
-  /** A snapshot in which the path leads elsewhere, and where. */
+  /** Snapshots in which the path leads elsewhere, and where. */
   readonly troubles: FileVersions['troubles'];
-  /** Sources that could not be looked at, and why. */
+  /** Sources that could not be checked, and why. */
   readonly missing: readonly string[];
+  /** When the newest backup was made that was not opened, in epoch seconds. */
   readonly unopened?: number | undefined;
   /** Whether any source could be looked into at all. */
-  readonly looked: boolean;
+  readonly anyChecked: boolean;
   /** The refusal of the guest's own node. */
   readonly failure?: Failure;
 }
 
-/** The container; throws for a VM, whose disks nobody opens for a file. */
+/** Finds a container. Throws for a VM, whose disks the bot does not open. */
 export async function containerOf(wanted: string, what: string, { reader }: Reader): Promise<Guest> {
   const guest = await reader.findGuest(wanted);
   if (guest.type === 'lxc') return guest;
@@ -43,61 +45,60 @@ export async function containerOf(wanted: string, what: string, { reader }: Read
 }
 
 /**
- * Everything there is of a path: one question to each node and few to the backups, all at the same time. `before`: only
- * backups from before then (epoch seconds).
+ * Asks each node once and opens a few backups, all at the same time. `before`, in epoch seconds, leaves out later
+ * backups.
  */
 export async function everyVersion(guest: Guest, path: FilePath, context: Reader, before?: number): Promise<Found> {
   const [own, replicas, backups] = await Promise.all([
-    ownVersions(guest, path, context),
-    replicaVersions(guest, path, context),
+    readOwnNode(guest, path, context),
+    readReplicas(guest, path, context),
     attempt(() => inBackups(guest, path, context, before)),
   ]);
-  const told = own.told;
-  if (told?.bind) return inBindMount(guest, told);
-  const there: InBackups =
+  const listing = own.listing;
+  if (listing?.bind) return bindMountVersions(guest, listing);
+  const backupResult: InBackups =
     'value' in backups ? backups.value : { versions: [], absent: 0, missing: [`backups: ${backups.failed}`] };
+  const onOwnNode = listing ? listing.versions.map((version) => versionOf(version, guest.node, false)) : own.unread;
+  const onReplicas = onlyThere(listing?.versions ?? [], replicas.found);
   return {
     guest,
-    sharers: told?.sharers,
-    versions: inOrder([
-      ...(told ? told.versions.map((version) => versionOf(version, guest.node, false)) : own.unread),
-      ...onlyThere(told?.versions ?? [], replicas.found),
-      ...there.versions,
-    ]),
-    absent: (told?.absent ?? 0) + there.absent,
-    troubles: told?.troubles ?? [],
-    missing: [...own.missing, ...replicas.missing, ...there.missing],
-    unopened: there.unopened,
-    looked: told !== undefined || replicas.found.length > 0 || there.versions.length + there.absent > 0,
-    ...(own.failure ? { failure: own.failure } : {}),
+    sharers: listing?.sharers,
+    versions: inOrder([...onOwnNode, ...onReplicas, ...backupResult.versions]),
+    absent: (listing?.absent ?? 0) + backupResult.absent,
+    troubles: listing?.troubles ?? [],
+    missing: [...own.missing, ...replicas.missing, ...backupResult.missing],
+    unopened: backupResult.unopened,
+    anyChecked:
+      listing !== undefined || replicas.found.length > 0 || backupResult.versions.length + backupResult.absent > 0,
+    failure: own.failure,
   };
 }
 
-/** What a replica or backup has under that path is only what the mount covers. */
-function inBindMount(guest: Guest, { versions, absent, troubles, bind, sharers }: FileVersions): Found {
+/** Replicas and backups are left out: under that path they have only what the mount covers. */
+function bindMountVersions(guest: Guest, { versions, absent, troubles, bind, sharers }: FileVersions): Found {
   const own = inOrder(versions.map((version) => versionOf(version, guest.node, false)));
-  return { guest, versions: own, absent, troubles, bind, sharers, missing: [], looked: true };
+  return { guest, versions: own, absent, troubles, bind, sharers, missing: [], anyChecked: true };
 }
 
-interface Own {
-  readonly told?: FileVersions;
-  /** Without access to the node: snapshots Proxmox knows, which may hold the file or not. */
+interface OwnNodeResult {
+  readonly listing?: FileVersions;
+  /** Without SSH access to the node, these are the snapshots that Proxmox knows. They may hold the file or not. */
   readonly unread: readonly Version[];
   readonly missing: readonly string[];
   readonly failure?: Failure;
 }
 
-async function ownVersions(guest: Guest, path: FilePath, context: Reader): Promise<Own> {
+async function readOwnNode(guest: Guest, path: FilePath, context: Reader): Promise<OwnNodeResult> {
   const { nodes, reader } = context;
   try {
     if (nodes.has(guest.node))
-      return { told: await nodes.versions(guest.node, guest.vmid, path), unread: [], missing: [] };
+      return { listing: await nodes.versions(guest.node, guest.vmid, path), unread: [], missing: [] };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     return { unread: [], missing: [withNode({ node: guest.node, why: error.failure.why })], failure: error.failure };
   }
   const list = await attempt(() => reader.snapshots(guest));
-  if ('failed' in list) return { unread: [], missing: [noAccess(guest.node), `snapshots: ${list.failed}`] };
+  if ('failed' in list) return { unread: [], missing: [noSshAccessLine(guest.node), `snapshots: ${list.failed}`] };
   const unread = list.value.all.map((snapshot): Version => {
     const { name, at } = snapshot;
     return {
@@ -110,14 +111,13 @@ async function ownVersions(guest: Guest, path: FilePath, context: Reader): Promi
       type: 'unread',
     };
   });
-  return { unread, missing: [noAccess(guest.node)] };
+  return { unread, missing: [noSshAccessLine(guest.node)] };
 }
 
-/** What SSH access would give, said once per node. */
-const noAccess = (node: string): string =>
+const noSshAccessLine = (node: string): string =>
   `${node}: the bot has no SSH access to it, so it cannot look into snapshots (bascule setup node)`;
 
-async function replicaVersions(guest: Guest, path: FilePath, { reader, nodes }: Reader) {
+async function readReplicas(guest: Guest, path: FilePath, { reader, nodes }: Reader) {
   const none = { found: [] as Replica[], missing: [] as string[] };
   const jobs = await attempt(() => reader.replicationJobs());
   if ('failed' in jobs) return { ...none, missing: [`replicas: ${jobs.failed}`] };
@@ -128,16 +128,16 @@ async function replicaVersions(guest: Guest, path: FilePath, { reader, nodes }: 
   const missing: string[] = [];
   await Promise.all(
     targets.map(async (node) => {
-      const looked = await attempt(() => oneReplica(node, guest, path, { reader, nodes }));
-      if ('failed' in looked) missing.push(`${node} (replica): ${looked.failed}`);
-      else found.push(looked.value);
+      const replica = await attempt(() => readReplica(node, guest, path, { reader, nodes }));
+      if ('failed' in replica) missing.push(`${node} (replica): ${replica.failed}`);
+      else found.push(replica.value);
     }),
   );
   const byNode = (a: Replica, b: Replica): number => (a.node < b.node ? -1 : 1);
   return { found: found.sort(byNode), missing: missing.sort() };
 }
 
-async function oneReplica(node: string, guest: Guest, path: FilePath, context: Asking): Promise<Replica> {
+async function readReplica(node: string, guest: Guest, path: FilePath, context: ClusterAccess): Promise<Replica> {
   const what = `The replica on ${node} was not checked`;
   if (!context.nodes.has(node))
     return fail('unavailable', { what, why: 'the bot has no SSH access to this node', next: 'bascule setup node' });
@@ -145,19 +145,19 @@ async function oneReplica(node: string, guest: Guest, path: FilePath, context: A
   return { node, versions: (await context.nodes.versions(node, guest.vmid, place.path, place.name)).versions };
 }
 
-type Asking = Pick<Reader, 'reader' | 'nodes'>;
+type ClusterAccess = Pick<Reader, 'reader' | 'nodes'>;
 
-/** Where a path lies in the replicas of a container. Throws Failed when there is none of it. */
+/** Finds the volume and the path within it, on a replica of the container. Throws Failed when no replica holds it. */
 export async function onReplica(
   node: string,
   guest: Guest,
   path: FilePath,
   what: string,
-  { reader, nodes }: Asking,
+  { reader, nodes }: ClusterAccess,
 ): Promise<Pick<OnVolume, 'name' | 'path'>> {
   const disks = await attempt(() => configuredDisks(guest, node, { reader, nodes }));
   if ('failed' in disks) {
-    // Its configuration cannot be read; of a container with one volume there is no doubt.
+    // Its configuration cannot be read, but a container with one volume leaves no doubt.
     const [only, ...others] = (await nodes.zfsSnapshots(node, guest.vmid)).volumes;
     if (only && others.length === 0)
       return { name: only.storage ? `${only.storage}:${only.volume}` : only.volume, path };
@@ -182,22 +182,22 @@ export async function onReplica(
   });
 }
 
-/** What to type for versions from before then, epoch seconds. */
+/** Gives what to type for the versions from before `before`, in epoch seconds. */
 export const olderOnes = ({ vmid }: Guest, path: FilePath, before: number, { root }: Pick<Reader, 'root'>): string =>
-  `${root}file versions vmid:${vmid} path:${typedPath(path)} before:${new Date(before * 1000).toISOString().slice(0, 19)}Z`;
+  `${root}file versions vmid:${vmid} path:${typedPath(path)} before:${new Date(toMs(before)).toISOString().slice(0, 19)}Z`;
 
-/** The refusal for a path that nothing holds, or nothing within `limit`: ` before 2026-12-01 00:00:00`. */
+/** Refuses a path that no source holds, or none within `limit`, which reads ` before 2026-12-01 00:00:00`. */
 export function nowhere(found: Found, path: FilePath, what: string, context: Reader, limit = ''): never {
   const { guest, troubles, missing, unopened, failure } = found;
-  const led = troubles.find((trouble) => trouble.real) ?? troubles[0];
-  if (led)
+  const redirect = troubles.find((trouble) => trouble.real) ?? troubles[0];
+  if (redirect)
     return fail('bad-input', {
       what,
-      why: `${shownPath(path)}: ${led.why}`,
-      next: led.real ? `use the real path: path:${led.real}` : 'check it inside the container',
+      why: `${shownPath(path)}: ${redirect.why}`,
+      next: redirect.real ? `use the real path: path:${redirect.real}` : 'check it inside the container',
     });
   if (failure && failure.kind !== 'unavailable') throw new Failed({ ...failure, what });
-  if (!found.looked)
+  if (!found.anyChecked)
     return fail('unavailable', {
       what,
       why: [`Nothing could be checked, so ${shownPath(path)} may well exist`, ...missing].join('\n'),
@@ -209,15 +209,14 @@ export function nowhere(found: Found, path: FilePath, what: string, context: Rea
       why: [`The container itself could not be checked, so ${shownPath(path)} may well exist`, ...missing].join('\n'),
       next: failure.next,
     });
+  let next = `check the spelling; ${context.root}file show vmid:${guest.vmid} path:/ shows what there is`;
+  if (unopened !== undefined) next = `search older backups: ${olderOnes(guest, path, unopened + 1, context)}`;
   return fail('not-found', {
     what,
     why: [
       `${guestLabel(guest)} has no ${shownPath(path)}${limit || ', now or in what could be checked'}`,
       ...missing,
     ].join('\n'),
-    next:
-      unopened === undefined
-        ? `check the spelling; ${context.root}file show vmid:${guest.vmid} path:/ shows what there is`
-        : `search older backups: ${olderOnes(guest, path, unopened + 1, context)}`,
+    next,
   });
 }

@@ -6,17 +6,17 @@ export interface Version {
   /** What `from:` takes: `live`, a snapshot's name, `ovh3:<snapshot>`, `pbs:<time>`. */
   readonly name: string;
   readonly source: 'live' | 'snapshot' | 'replica' | 'backup';
-  /** Where it is to be read. */
+  /** The node on which it can be read. */
   readonly node: string;
-  /** Name on its node. */
+  /** Its name on that node. */
   readonly from: string;
   readonly kind: string;
-  /** Epoch seconds; 0: unknown. */
+  /** When it was saved, in epoch seconds; 0 when that is unknown. */
   readonly taken: number;
-  /** `unread`: the snapshot is there, and nobody looked whether it holds the file. */
+  /** It is `unread` when the snapshot exists, but nobody could check whether it holds the file. */
   readonly type: string;
   readonly size?: number;
-  /** Epoch seconds. */
+  /** When the file was last changed, in epoch seconds. */
   readonly mtime?: number;
   readonly mode?: string;
   readonly uid?: number;
@@ -24,24 +24,26 @@ export interface Version {
   readonly sha256?: string;
   readonly identity?: string;
   readonly guid?: string;
-  /** Of a backup. */
+  /** Only a backup has a storage and a volid. */
   readonly storage?: string;
   readonly volid?: string;
 }
 
 export const meansCurrent = (from: string): boolean => ['current', 'live', 'now'].includes(from.toLowerCase());
 
-/** What a node told of one version. `replica`: the node is not the guest's own. */
-export function versionOf(told: FileVersion, node: string, replica: boolean): Version {
-  const { from, guid, taken, type, size, mtime, mode, uid, gid, sha256, identity } = told;
+/** Converts a version as a node listed it. `replica` says that the node is not the guest's own. */
+export function versionOf(listed: FileVersion, node: string, replica: boolean): Version {
+  const { from, guid, taken, type, size, mtime, mode, uid, gid, sha256, identity } = listed;
   // A snapshot may be called `now`. With its node before it, that is not taken for the current version.
   const needsNode = replica || (from !== 'live' && meansCurrent(from));
+  let source: Version['source'] = from === 'live' ? 'live' : 'snapshot';
+  if (replica) source = 'replica';
   return {
     name: needsNode ? `${node}:${from}` : from,
-    source: replica ? 'replica' : from === 'live' ? 'live' : 'snapshot',
+    source,
     node,
     from,
-    kind: kindOf(told),
+    kind: describeKind(listed),
     taken: taken ?? 0,
     type,
     size,
@@ -50,47 +52,50 @@ export function versionOf(told: FileVersion, node: string, replica: boolean): Ve
     uid,
     gid,
     identity,
-    ...(guid ? { guid } : {}),
-    ...(sha256 ? { sha256 } : {}),
+    // An empty guid or hash is none, and must not make two versions look alike.
+    guid: guid || undefined,
+    sha256: sha256 || undefined,
   };
 }
 
-const AUTO = /^auto([a-z]+)\d{12}$/;
-const SANOID = /^autosnap_[\d_:-]+_([a-z]+)$/;
+const AUTOSNAP_NAME = /^auto([a-z]+)\d{12}$/;
+const SANOID_NAME = /^autosnap_[\d_:-]+_([a-z]+)$/;
 
-function kindOf({ from, class: kind, hidden }: Pick<FileVersion, 'from' | 'class' | 'hidden'>): string {
+function describeKind({ from, class: kind, hidden }: Pick<FileVersion, 'from' | 'class' | 'hidden'>): string {
   if (from === 'live') return 'now';
-  const rhythm = SANOID.exec(from)?.[1];
-  if (rhythm) return `sanoid, ${rhythm}`;
-  if (kind === 'autosnap') return AUTO.exec(from)?.[1] ?? kind;
+  const interval = SANOID_NAME.exec(from)?.[1];
+  if (interval) return `sanoid, ${interval}`;
+  if (kind === 'autosnap') return AUTOSNAP_NAME.exec(from)?.[1] ?? kind;
   if (kind === 'manual') return hidden ? 'zfs, not in the GUI' : 'snapshot';
   return kind;
 }
 
 export interface Replica {
   readonly node: string;
-  /** As the node listed them: live first, then newest first. */
+  /** They are in the node's order: the current one first, then newest first. */
   readonly versions: readonly FileVersion[];
 }
 
 /**
- * What replicas hold and nobody else: most of their snapshots are the very ones of the guest's own node (same guid).
- * The newest state that replication brought is shown for each node all the same, since it is what a failover would
- * start from. Their `live` is that state once more.
+ * Picks the versions that only replicas hold: most of their snapshots are those of the guest's own node, with the same
+ * guid. The newest state that replication brought is kept for each node all the same, since a failover would start from
+ * it. A replica's `live` is that state once more.
  */
 export function onlyThere(own: readonly FileVersion[], replicas: readonly Replica[]): readonly Version[] {
-  const known = new Set(own.map((version) => version.guid).filter(Boolean));
+  const knownGuids = new Set(own.map((version) => version.guid).filter(Boolean));
   return replicas.flatMap(({ node, versions }) => {
     const snapshots = versions.filter((version) => version.from !== 'live');
     const newest = snapshots.find((version) => version.class === 'replication');
-    const told = snapshots.filter((version) => version === newest || !version.guid || !known.has(version.guid));
-    for (const { guid } of told) if (guid) known.add(guid);
-    const kept = snapshots.length === 0 ? versions : told;
+    const distinct = snapshots.filter(
+      (version) => version === newest || !version.guid || !knownGuids.has(version.guid),
+    );
+    for (const { guid } of distinct) if (guid) knownGuids.add(guid);
+    const kept = snapshots.length === 0 ? versions : distinct;
     return kept.map((version) => versionOf(version, node, true));
   });
 }
 
-/** Live first, then newest first. */
+/** The current version comes first, then the newest. */
 export function inOrder(versions: readonly Version[]): readonly Version[] {
   return versions.toSorted(
     (a, b) =>
@@ -98,140 +103,183 @@ export function inOrder(versions: readonly Version[]): readonly Version[] {
   );
 }
 
-/** `current`, `older 1` for the newest content that differs, `older 2`; `older 1?` where only size and time say so. */
+/**
+ * Labels each version by its content: `current`, `older 1` for the newest content that differs, `older 2`. A label such
+ * as `older 1?` rests only on size and time, and an empty one means that the version cannot be compared.
+ */
 export function contentNames(versions: readonly Version[]): readonly string[] {
-  const groups = new Map<string, number>();
-  /** Where the number of a group that was found to be another one leads. */
-  const leads: number[] = [];
-  const lead = (number: number): number => {
-    let at = number;
-    while (leads[at] !== at) {
-      leads[at] = leads[leads[at]!]!;
-      at = leads[at]!;
-    }
-    return at;
+  const keys = contentKeys(versions);
+  const groups = new ContentGroups();
+  for (const sameContent of keys.values()) groups.join(sameContent);
+  const groupOf = (version: Version): string => {
+    const [key] = keys.get(version) ?? [];
+    if (key === undefined) throw new Error(`The content of version ${version.name} has no key`);
+    return groups.find(key);
   };
-  /** Every name this content is known by leads to one group. */
-  const group = (keys: readonly string[]): number => {
-    const found = keys.map((key) => groups.get(key)).filter((number) => number !== undefined);
-    const number = found.length > 0 ? Math.min(...found.map(lead)) : leads.push(leads.length) - 1;
-    for (const other of found) leads[lead(other)] = number;
-    for (const key of keys) groups.set(key, number);
-    return number;
-  };
-  const read = versions.filter((version) => comparable(version) && version.source !== 'backup');
-  const guessed = versions.filter((version) => comparable(version) && version.source === 'backup');
-  const disputed = disputedIdentities(read);
-  const keys = new Map(read.map((version) => [version, namesOf(version, disputed)]));
-  for (const backup of guessed) {
-    const like = nearestLike(backup, read);
-    keys.set(backup, like ? keys.get(like)! : [looks(backup)]);
-  }
-  for (const each of keys.values()) group(each);
-  const numberOf = (version: Version): number => lead(groups.get(keys.get(version)![0]!)!);
-  const names = new Map<number, string>();
-  const live = versions.find((version) => version.source === 'live' && comparable(version));
-  if (live) names.set(numberOf(live), 'current');
+
+  const labels = new Map<string, string>();
+  const live = versions.find((version) => version.source === 'live' && isComparable(version));
+  if (live) labels.set(groupOf(live), 'current');
   let older = 0;
   return versions.map((version) => {
-    if (!comparable(version)) return '';
-    const number = numberOf(version);
-    if (!names.has(number)) {
+    if (!isComparable(version)) return '';
+    const group = groupOf(version);
+    let label = labels.get(group);
+    if (label === undefined) {
       older += 1;
-      names.set(number, `older ${older}`);
+      label = `older ${older}`;
+      labels.set(group, label);
     }
-    return `${names.get(number)!}${version.source === 'backup' ? '?' : ''}`;
+    return version.source === 'backup' ? `${label}?` : label;
   });
+}
+
+/** Lists the keys by which each comparable version's content is known. A backup borrows those of a version like it. */
+function contentKeys(versions: readonly Version[]): ReadonlyMap<Version, readonly string[]> {
+  const read = versions.filter((version) => isComparable(version) && version.source !== 'backup');
+  const backups = versions.filter((version) => isComparable(version) && version.source === 'backup');
+  const disputed = disputedIdentities(read);
+  const keys = new Map(read.map((version) => [version, hashKeys(version, disputed)]));
+  for (const backup of backups) {
+    const like = nearestAlike(backup, read);
+    keys.set(backup, like ? hashKeys(like, disputed) : [sizeAndTimeKey(backup)]);
+  }
+  return keys;
+}
+
+/** This is a union-find over keys: all keys of one content lead to the same root. */
+class ContentGroups {
+  readonly #parents = new Map<string, string>();
+
+  join(keys: readonly string[]): void {
+    const [root, ...others] = new Set(keys.map((key) => this.find(key)));
+    if (root === undefined) return;
+    for (const other of others) this.#parents.set(other, root);
+  }
+
+  find(key: string): string {
+    const passed: string[] = [];
+    let root = key;
+    for (let parent = this.#parents.get(root); parent !== undefined; parent = this.#parents.get(root)) {
+      passed.push(root);
+      root = parent;
+    }
+    // The next search for one of these keys takes a single step.
+    for (const member of passed) this.#parents.set(member, root);
+    return root;
+  }
 }
 
 /**
- * Each content once, with the newest version that surely has it, rather not one of replication, which is deleted within
- * minutes. What has no name is like nothing else.
+ * Lists each content once, with the newest version that surely has it. It avoids snapshots of replication, which are
+ * deleted within minutes. A version without a label is like no other.
  */
 export function eachContent(
   versions: readonly Version[],
-  marks: readonly string[],
+  labels: readonly string[],
 ): readonly (readonly [Version, string])[] {
-  const found = new Map<string, readonly [Version, string]>();
-  const rank = (version: Version, mark: string): number =>
-    version.source === 'live' ? 3 : version.kind === 'replication' ? 1 : mark.endsWith('?') ? 0 : 2;
-  versions.forEach((version, at) => {
-    const mark = marks[at]!;
-    const key = mark === '' ? `only ${at}` : mark.replace('?', '');
-    const known = found.get(key);
-    if (!known || rank(version, mark) > rank(...known)) found.set(key, [version, mark]);
-  });
-  return [...found.values()];
+  const best = new Map<string, readonly [Version, string]>();
+  for (const [index, [version, label]] of withLabels(versions, labels).entries()) {
+    const key = label === '' ? `only ${index}` : label.replace('?', '');
+    const rival = best.get(key);
+    if (!rival || preference(version, label) > preference(...rival)) best.set(key, [version, label]);
+  }
+  return [...best.values()];
 }
 
-/** Folders are not compared, and of backups' links nothing is known. */
-function comparable({ type, source, sha256, identity, size, mtime }: Version): boolean {
+/** Pairs each version with its label from {@link labelContents}. */
+export function withLabels(
+  versions: readonly Version[],
+  labels: readonly string[],
+): readonly (readonly [Version, string])[] {
+  return versions.map((version, index) => {
+    const label = labels[index];
+    if (label === undefined) throw new Error(`Version ${version.name} has no label`);
+    return [version, label];
+  });
+}
+
+function preference({ source, kind }: Version, label: string): number {
+  if (source === 'live') return 3;
+  if (kind === 'replication') return 1;
+  return label.endsWith('?') ? 0 : 2;
+}
+
+/** Folders are not compared, and nothing is known of a link in a backup. */
+function isComparable({ type, source, sha256, identity, size, mtime }: Version): boolean {
   if (source === 'backup') return type === 'file' && size !== undefined && mtime !== undefined;
   return (type === 'file' || type === 'symlink') && (sha256 !== undefined || identity !== undefined);
 }
 
-/** Identities that came with two hashes, as when a file is written while it is read. They prove nothing. */
+/** An identity that came with two hashes, as when a file is written while it is read, proves nothing. */
 function disputedIdentities(versions: readonly Version[]): ReadonlySet<string | undefined> {
   const hashed = Map.groupBy(
     versions.filter(({ sha256 }) => sha256),
     ({ identity }) => identity,
   );
-  const disputed = [...hashed].filter(([, alike]) => alike.some(({ sha256 }) => sha256 !== alike[0]!.sha256));
+  const disputed = [...hashed].filter(([, alike]) => new Set(alike.map(({ sha256 }) => sha256)).size > 1);
   return new Set(disputed.map(([identity]) => identity));
 }
 
-function namesOf({ sha256, identity }: Version, disputed: ReadonlySet<string | undefined>): readonly string[] {
+function hashKeys({ sha256, identity }: Version, disputed: ReadonlySet<string | undefined>): readonly string[] {
   if (!sha256) return [`identity ${identity ?? ''}`];
-  return identity && !disputed.has(identity) ? [`sha ${sha256}`, `identity ${identity}`] : [`sha ${sha256}`];
+  if (!identity || disputed.has(identity)) return [`sha ${sha256}`];
+  return [`sha ${sha256}`, `identity ${identity}`];
 }
 
-/** Backups tell whole seconds. */
-const looks = ({ size, mtime }: Version): string => `looks ${size ?? 'unknown'} ${Math.floor(mtime ?? 0)}`;
+/** The time is cut to whole seconds, since backups give no more. */
+const sizeAndTimeKey = ({ size, mtime }: Version): string => `looks ${size ?? 'unknown'} ${Math.floor(mtime ?? 0)}`;
 
 /** Several contents can share a size and a time. A backup most likely holds the one that was saved nearest to it. */
-function nearestLike(backup: Version, read: readonly Version[]): Version | undefined {
+function nearestAlike(backup: Version, read: readonly Version[]): Version | undefined {
   const distance = ({ source, taken }: Version): number =>
     source === 'live' ? Number.MAX_SAFE_INTEGER : Math.abs(taken - backup.taken);
   return read
-    .filter((other) => other.type === 'file' && looks(other) === looks(backup))
+    .filter((other) => other.type === 'file' && sizeAndTimeKey(other) === sizeAndTimeKey(backup))
     .toSorted((a, b) => distance(a) - distance(b))[0];
 }
 
-/** What the rows of {@link eachContent} cannot say: where nobody has read the content, and size and time are the same. */
+/**
+ * These lines add what the rows of {@link oneVersionPerContent} cannot say: where size and time are the same, but
+ * nobody has read the content.
+ */
 export function notCompared(
   versions: readonly Version[],
   rows: readonly (readonly [Version, string])[],
 ): readonly string[] {
   const shown = rows.map(([version]) => version).filter(({ type }) => type === 'file');
-  const folded = versions.filter((each) => each.source === 'backup' && comparable(each) && !shown.includes(each));
-  const isUnsure = (one: Version): boolean =>
-    shown.some((other) => other !== one && looks(other) === looks(one) && !(one.sha256 && other.sha256));
-  const unsure = rows.filter(([version, mark]) => mark !== '' && shown.includes(version) && isUnsure(version));
-  return [
-    ...(unsure.length > 0
-      ? [`Same size and time, content not compared: ${unsure.map(([, mark]) => mark).join(', ')}`]
-      : []),
-    ...(folded.length > 0
-      ? [`${count(folded.length, 'backup')} matched by size and time only; the content may differ.`]
-      : []),
-  ];
+  const folded = versions.filter(
+    (backup) => backup.source === 'backup' && isComparable(backup) && !shown.includes(backup),
+  );
+  const isAmbiguous = (version: Version): boolean =>
+    shown.some(
+      (other) =>
+        other !== version && sizeAndTimeKey(other) === sizeAndTimeKey(version) && !(version.sha256 && other.sha256),
+    );
+  const ambiguous = rows.filter(([version, label]) => label !== '' && shown.includes(version) && isAmbiguous(version));
+  const lines: string[] = [];
+  if (ambiguous.length > 0)
+    lines.push(`Same size and time, content not compared: ${ambiguous.map(([, label]) => label).join(', ')}`);
+  if (folded.length > 0)
+    lines.push(`${count(folded.length, 'backup')} matched by size and time only; the content may differ.`);
+  return lines;
 }
 
 /**
- * At most `most` of them: those that are like both their neighbours go first, the oldest of them before the others,
- * and then the oldest.
+ * Picks the indexes of at most `limit` versions. Those that are like both their neighbours are dropped first, from the
+ * oldest on, and `alike` counts them. After that the oldest are dropped.
  */
 export function shorten(
-  marks: readonly string[],
-  most: number,
+  labels: readonly string[],
+  limit: number,
 ): { readonly kept: readonly number[]; readonly alike: number } {
-  const kept = marks.map((_, at) => at);
+  const rows = labels.map((label, index) => ({ label, index }));
   let alike = 0;
-  for (let at = kept.length - 2; at > 0 && kept.length > most; at -= 1) {
-    const mark = marks[kept[at]!];
-    if (!mark || marks[kept[at - 1]!] !== mark || marks[kept[at + 1]!] !== mark) continue;
-    kept.splice(at, 1);
+  for (let at = rows.length - 2; at > 0 && rows.length > limit; at -= 1) {
+    const [newer, label, older] = rows.slice(at - 1, at + 2).map((row) => row.label);
+    if (!label || newer !== label || older !== label) continue;
+    rows.splice(at, 1);
     alike += 1;
   }
-  return { kept: kept.slice(0, most), alike };
+  return { kept: rows.slice(0, limit).map(({ index }) => index), alike };
 }

@@ -20,9 +20,9 @@ export type Picked =
     }
   | { readonly source: 'backup'; readonly version: Version };
 
-const BACKUP = /^pbs:\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/;
+const BACKUP_NAME = /^pbs:\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/;
 
-/** Throws not-found for a backup that is not there; whether a snapshot is, its node says when it is asked. */
+/** Throws not-found for a backup that does not exist. Whether a snapshot exists, its node says when it is asked. */
 export async function pick(
   guest: Guest,
   path: FilePath,
@@ -31,25 +31,25 @@ export async function pick(
   context: Reader,
 ): Promise<Picked> {
   if (meansCurrent(wanted)) return { source: 'live', node: guest.node, from: 'live', path };
-  if (BACKUP.test(wanted) || wanted.includes('/')) return pickBackup(guest, path, wanted, what, context);
-  const [, before = '', after = ''] = /^([^:]+):(.+)$/.exec(wanted) ?? [];
-  const node = before === '' ? undefined : await nodeNamed(before, context);
-  if (node === undefined || node === guest.node)
-    return { source: 'snapshot', node: guest.node, from: node === undefined ? wanted : after, path };
+  if (BACKUP_NAME.test(wanted) || wanted.includes('/')) return pickBackup(guest, path, wanted, what, context);
+  const [, prefix = '', snapshot = ''] = /^([^:]+):(.+)$/.exec(wanted) ?? [];
+  const node = prefix === '' ? undefined : await findNode(prefix, context);
+  if (node === undefined) return { source: 'snapshot', node: guest.node, from: wanted, path };
+  if (node === guest.node) return { source: 'snapshot', node, from: snapshot, path };
   const place = await onReplica(node, guest, path, what, context);
-  return { source: 'replica', node, from: after, path: place.path, volume: place.name };
+  return { source: 'replica', node, from: snapshot, path: place.path, volume: place.name };
 }
 
 /** Whether `from:` means the current one or a snapshot, and no replica or backup. */
 export async function isOnOwnNode(guest: Guest, wanted: string, context: Reader): Promise<boolean> {
-  if (BACKUP.test(wanted) || wanted.includes('/')) return false;
-  const [, before] = /^([^:]+):./.exec(wanted) ?? [];
-  const node = before === undefined ? undefined : await nodeNamed(before, context);
+  if (BACKUP_NAME.test(wanted) || wanted.includes('/')) return false;
+  const [, prefix] = /^([^:]+):./.exec(wanted) ?? [];
+  const node = prefix === undefined ? undefined : await findNode(prefix, context);
   return node === undefined || node === guest.node;
 }
 
-/** Snapshots of ZFS may have a colon in their names too. */
-async function nodeNamed(name: string, { reader }: Reader): Promise<string | undefined> {
+/** What stands before a colon need not be a node: the name of a ZFS snapshot may have a colon too. */
+async function findNode(name: string, { reader }: Reader): Promise<string | undefined> {
   return (await reader.nodes()).find((node) => node.name.toLowerCase() === name.toLowerCase())?.name;
 }
 
@@ -60,26 +60,29 @@ async function pickBackup(
   what: string,
   context: Reader,
 ): Promise<Picked> {
-  const all = await pbsBackups(guest, context);
-  const fitting = all.filter((backup) => backup.volid === wanted || backupName(backup) === wanted);
-  const [backup] = fitting;
+  const backups = await pbsBackups(guest, context);
+  const matching = backups.filter((backup) => backup.volid === wanted || backupName(backup) === wanted);
+  const [backup] = matching;
   if (!backup)
     return fail('not-found', {
       what,
       why: `${guestLabel(guest)} has no such backup on PBS that the bot may read`,
-      next: all[0] ? `the newest is from:${backupName(all[0])}` : `see what there is: ${context.root}file versions`,
+      next: backups[0]
+        ? `the newest is from:${backupName(backups[0])}`
+        : `see what there is: ${context.root}file versions`,
     });
-  if (fitting.length > 1)
+  if (matching.length > 1)
     return fail('conflict', {
       what,
-      why: `${fitting.map(({ storage }) => storage).join(' and ')} both have a backup of that time`,
-      next: `name one: ${fitting.map(({ volid }) => `from:${volid}`).join(' or ')}`,
+      why: `${matching.map(({ storage }) => storage).join(' and ')} both have a backup of that time`,
+      next: `name one: ${matching.map(({ volid }) => `from:${volid}`).join(' or ')}`,
     });
   // Both are asked side by side, but whose backup it is counts first.
-  const [isIts, looked] = [mustBeOf(guest, backup, what, context), backupVersion(guest, backup, path, context)];
-  await Promise.allSettled([isIts, looked]);
-  await isIts;
-  const version = await looked;
+  const ownerCheck = assertBackupOfGuest(guest, backup, what, context);
+  const search = backupVersion(guest, backup, path, context);
+  await Promise.allSettled([ownerCheck, search]);
+  await ownerCheck;
+  const version = await search;
   if (version) return { source: 'backup', version };
   return fail('not-found', {
     what,
@@ -88,15 +91,15 @@ async function pickBackup(
   });
 }
 
-/** Numbers are given again: a backup of that number may hold the files of somebody else's container. */
-async function mustBeOf(guest: Guest, backup: Backup, what: string, { reader }: Reader): Promise<void> {
-  const its = await reader.backupOwner(await reachedFrom(guest, { reader }), backup.volid);
-  if (its.name === guest.name) return;
+/** Vmids are used again, so a backup with this vmid may hold the files of somebody else's container. */
+async function assertBackupOfGuest(guest: Guest, backup: Backup, what: string, { reader }: Reader): Promise<void> {
+  const owner = await reader.backupOwner(await reachedFrom(guest, { reader }), backup.volid);
+  if (owner.name === guest.name) return;
   const { mac } = await reader.guestDetail(guest);
-  if (mac !== undefined && mac === its.mac) return;
+  if (mac !== undefined && mac === owner.mac) return;
   fail('changed', {
     what,
-    why: `${backupName(backup)} is of another container, ${its.name ?? 'without a name'}, which had the number ${guest.vmid} then`,
+    why: `${backupName(backup)} is of another container, ${owner.name ?? 'without a name'}, which had the number ${guest.vmid} then`,
     next: 'if you may see its files, use Proxmox: storage, Backups, File Restore',
   });
 }

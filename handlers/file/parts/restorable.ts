@@ -5,19 +5,20 @@ import { Failed, fail } from '../../../src/core/failure.ts';
 import type { FileFacts, FilePath, FileVersion, FileVersions, Sharing } from '../../../src/core/nodes.ts';
 import { type Plan, stamp } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
-import { refusedAs } from '../../parts/guests.ts';
+import { DAY, toSeconds } from '../../../src/core/time-units.ts';
+import { refusedAs } from '../../parts/attempt.ts';
 import { quoted, shownPath, split, typedPath } from '../../parts/paths.ts';
 import { fromBackup, fromReplica, noWay, type Travelling } from './archive.ts';
 import { type Picked, pick } from './pick-version.ts';
 
-/** What can be brought back, and why the rest cannot. */
+/** These functions find the version that a restore would bring back, or say why it cannot be restored. */
 
 export interface Restorable extends Sharing {
   readonly version: FileVersion;
   /** How it comes to the container's own node, when it is not there. */
   readonly archive?: Travelling;
   readonly live?: FileVersion;
-  /** Of a folder. */
+  /** How much a folder holds. */
   readonly weight?: Pick<FileFacts, 'entries' | 'bytes' | 'complete'>;
 }
 
@@ -30,6 +31,7 @@ export type RestoreIntent = {
   readonly guid?: string;
   /** Where the node has it, if it is in a bind mount. */
   readonly onNode?: string;
+  /** What is restored besides the content, for people to read. */
   readonly keeps: string;
   readonly type: string;
   readonly inPlace: boolean;
@@ -40,15 +42,14 @@ export type RestoreIntent = {
   readonly owner?: string;
 };
 
-/** Where to check when the result of a restore is unknown: what its node wrote down, and the folder itself. */
+/** When the result of a restore is unknown, these commands show what its node recorded, and the folder itself. */
 export function lookByHand({ node, vmid, status }: Guest, path: FilePath, run: string): readonly string[] {
   const folder = shownPath(split(path)?.folder ?? path);
-  // Only what no shell reads as anything else; of a stopped container the record says enough.
-  const plain = status === 'running' && /^[\w./@:+-]+$/.test(folder);
-  return [
-    `ssh root@${node} cat /var/lib/bascule-node/restores/${vmid}-${run}.json`,
-    ...(plain ? [`ssh root@${node} pct exec ${vmid} -- ls -la ${folder}`] : []),
-  ];
+  const commands = [`ssh root@${node} cat /var/lib/bascule-node/restores/${vmid}-${run}.json`];
+  // The folder is named only if no shell reads it as anything else. For a stopped container the record says enough.
+  if (status === 'running' && /^[\w./@:+-]+$/.test(folder))
+    commands.push(`ssh root@${node} pct exec ${vmid} -- ls -la ${folder}`);
+  return commands;
 }
 
 export async function restorable(
@@ -67,107 +68,108 @@ export async function restorable(
       next: 'choose an older one: {root}file versions lists them',
     });
   if (picked.source === 'backup' && !nodes.has(guest.node)) noWay(picked, guest, path, what, context);
-  const own = await refusedAs(what, () => nodes.versions(guest.node, guest.vmid, path));
-  const live = own.versions.find((each) => each.from === 'live');
-  const found = await chosen(picked, own, guest, path, what, context);
-  return { ...found, bind: own.bind, sharers: own.sharers, ...(live ? { live } : {}) };
+  const ownVersions = await refusedAs(what, () => nodes.versions(guest.node, guest.vmid, path));
+  const live = ownVersions.versions.find((candidate) => candidate.from === 'live');
+  const found = await resolveVersion(picked, ownVersions, guest, path, what, context);
+  return { ...found, bind: ownVersions.bind, sharers: ownVersions.sharers, live };
 }
 
-async function chosen(
+async function resolveVersion(
   picked: Exclude<Picked, { source: 'live' }>,
-  own: FileVersions,
+  ownVersions: FileVersions,
   guest: Guest,
   path: FilePath,
   what: string,
   context: PlanContext,
 ): Promise<Omit<Restorable, 'live'>> {
-  if (picked.source === 'backup') return fromBackup(picked, own, guest, path, what, context);
-  const there = picked.source === 'replica' ? await onlyOnReplica(picked, own, guest, what, context) : picked.from;
-  if (typeof there === 'object') return there;
-  const version =
-    own.versions.find((each) => each.from === there) ?? (await notThere(there, own, guest, path, what, context));
+  if (picked.source === 'backup') return fromBackup(picked, ownVersions, guest, path, what, context);
+  let snapshot = picked.from;
+  if (picked.source === 'replica') {
+    const resolved = await resolveReplicaVersion(picked, ownVersions, guest, what, context);
+    if (typeof resolved === 'object') return resolved;
+    snapshot = resolved;
+  }
+  const version = ownVersions.versions.find((candidate) => candidate.from === snapshot);
+  if (!version) return refuseMissingVersion(snapshot, ownVersions, guest, path, what, context);
   if (version.type !== 'directory') return { version };
-  return { version, weight: await refusedAs(what, () => context.nodes.stat(guest.node, guest.vmid, path, there)) };
+  return { version, weight: await refusedAs(what, () => context.nodes.stat(guest.node, guest.vmid, path, snapshot)) };
 }
 
-/** The node says best whether the snapshot is not there or does not hold the file. */
-async function notThere(
+/** The node is asked once more, since it says best whether the snapshot is missing or only the file in it. */
+async function refuseMissingVersion(
   from: string,
-  own: FileVersions,
+  ownVersions: FileVersions,
   guest: Guest,
   path: FilePath,
   what: string,
   { nodes, root }: PlanContext,
 ): Promise<never> {
-  const led = own.troubles.find((trouble) => trouble.from === from);
-  if (led)
+  const redirect = ownVersions.troubles.find((trouble) => trouble.from === from);
+  if (redirect)
     return fail('bad-input', {
       what,
-      why: `${shownPath(path)} in ${from}: ${led.why}`,
-      next: led.real ? `use the real path: path:${led.real}` : 'check it inside the container',
+      why: `${shownPath(path)} in ${from}: ${redirect.why}`,
+      next: redirect.real ? `use the real path: path:${redirect.real}` : 'check it inside the container',
     });
-  const near = own.versions
-    .map((each) => each.from)
+  const similar = ownVersions.versions
+    .map((candidate) => candidate.from)
     .filter((name) => name !== 'live' && name.toLowerCase().startsWith(from.toLowerCase().slice(0, 3)))
     .slice(0, 3);
-  const next =
-    near.length > 0
-      ? `did you mean from:${near.map(quoted).join(' or from:')}?`
-      : `${root}file versions vmid:${guest.vmid} path:${typedPath(path)} lists what there is`;
-  const found = await nodes.stat(guest.node, guest.vmid, path, from).catch((error: unknown) => {
-    if (!(error instanceof Failed)) throw error;
-    throw new Failed(
-      { ...error.failure, what, ...(error.failure.kind === 'not-found' ? { next } : {}) },
-      { cause: error },
-    );
-  });
+  let next = `${root}file versions vmid:${guest.vmid} path:${typedPath(path)} lists what there is`;
+  if (similar.length > 0) next = `did you mean from:${similar.map(quoted).join(' or from:')}?`;
+  const found = await refusedAs(what, () => nodes.stat(guest.node, guest.vmid, path, from), next);
   return fail('changed', { what, why: `${found.path} was created just now`, next: 'try again' });
 }
 
-/** Mostly the very same snapshot is on the container's own node too: then its name there. */
-async function onlyOnReplica(
+/**
+ * Usually the very same snapshot is on the container's own node too, and this returns its name there. Otherwise it
+ * plans an archive from the replica.
+ */
+async function resolveReplicaVersion(
   picked: Extract<Picked, { source: 'replica' }>,
-  own: FileVersions,
+  ownVersions: FileVersions,
   guest: Guest,
   what: string,
   context: PlanContext,
 ): Promise<string | Omit<Restorable, 'live'>> {
   const { node, from, path, volume } = picked;
-  if (from === 'live') return lostChanges(picked, guest, what, context);
-  const there = await refusedAs(what, () => context.nodes.versions(node, guest.vmid, path, volume));
-  const meant = there.versions.find((each) => each.from === from);
-  if (!meant)
+  if (from === 'live') return planLostChanges(picked, guest, what, context);
+  const onReplica = await refusedAs(what, () => context.nodes.versions(node, guest.vmid, path, volume));
+  const version = onReplica.versions.find((candidate) => candidate.from === from);
+  if (!version)
     return fail('not-found', {
       what,
       why: `The replica on ${node} has no ${from} with this file`,
       next: '{root}file versions lists what there is',
     });
-  const same = own.versions.find((each) => each.guid !== undefined && each.guid === meant.guid);
-  return same ? same.from : fromReplica(picked, meant, guest, what, context);
+  const same = ownVersions.versions.find(
+    (candidate) => candidate.guid !== undefined && candidate.guid === version.guid,
+  );
+  return same ? same.from : fromReplica(picked, version, guest, what, context);
 }
 
 /**
- * What a node had when it failed is on its disk, after the last replication, and the next one deletes it. The archive is
- * held against its SHA-256, so that what is restored is what was approved.
+ * What a node wrote between the last replication and its failure is still on its disk, until the next replication
+ * deletes it. The archive is checked against its SHA-256, so that what is restored is what was approved.
  */
-async function lostChanges(
+async function planLostChanges(
   picked: Extract<Picked, { source: 'replica' }>,
   guest: Guest,
   what: string,
   context: PlanContext,
 ): Promise<Omit<Restorable, 'live'>> {
   const { node, path, volume } = picked;
-  const jobs = (await context.reader.replicationJobs()).filter(
+  const activeJob = (await context.reader.replicationJobs()).find(
     (job) => job.guest === guest.vmid && job.target === node && !job.disabled,
   );
-  if (jobs[0])
+  if (activeJob)
     fail('conflict', {
       what,
-      why: `Replication ${jobs[0].id} overwrites the current state on ${node} with its next run`,
-      next: `disable it first: {root}replication disable job:${jobs[0].id}`,
+      why: `Replication ${activeJob.id} overwrites the current state on ${node} with its next run`,
+      next: `disable it first: {root}replication disable job:${activeJob.id}`,
     });
-  const there = await refusedAs(what, () => context.nodes.versions(node, guest.vmid, path, volume));
-  const live = there.versions.find((each) => each.from === 'live');
+  const onReplica = await refusedAs(what, () => context.nodes.versions(node, guest.vmid, path, volume));
+  const live = onReplica.versions.find((candidate) => candidate.from === 'live');
   if (!live)
     return fail('not-found', {
       what,
@@ -182,30 +184,31 @@ async function lostChanges(
     return fail('conflict', {
       what,
       why: `The program on ${node} is of an earlier release and copies only snapshots`,
-      next: `on ${node}: zfs snapshot ${there.dataset}@keep, then restore from:${node}:keep`,
+      next: `on ${node}: zfs snapshot ${onReplica.dataset}@keep, then restore from:${node}:keep`,
     });
   }
 }
 
-const restored = z.object({ restored: z.string(), kept: z.string().nullish(), undoUntil: z.number() });
-export type Restored = z.output<typeof restored>;
-
-const DAY = 86_400;
+const restoredSchema = z.object({ restored: z.string(), kept: z.string().nullish(), undoUntil: z.number() });
+export type Restored = z.output<typeof restoredSchema>;
 
 /**
- * The names that a restore gave, and until when it can be undone (epoch seconds). A run whose answer was lost and that
- * was found done has given none: they follow from the plan and the time of its approval, as the node makes them.
+ * Reads the names that a restore gave, and until when it can be undone, in epoch seconds. A run whose answer was lost,
+ * and that was then found done, has reported none. They then follow from the plan and the time of its approval, the way
+ * the node makes them.
  */
 export function restoredNames(plan: Plan<RestoreIntent>, run: RunRecord): Restored | undefined {
-  const told = run.steps.map((step) => restored.safeParse(step.result)).find((each) => each.success);
-  if (told) return told.data;
+  const reported = run.steps
+    .map((step) => restoredSchema.safeParse(step.result))
+    .find((candidate) => candidate.success);
+  if (reported) return reported.data;
   const { path, replaces, inPlace } = plan.intent;
-  const ended = run.steps[0]?.endedAt ?? run.endedAt;
-  if (run.approvedAt === undefined || ended === undefined) return undefined;
-  const at = stamp(run.approvedAt);
+  const endedAt = run.steps[0]?.endedAt ?? run.endedAt;
+  if (run.approvedAt === undefined || endedAt === undefined) return undefined;
+  const approvalStamp = stamp(run.approvedAt);
   return {
-    restored: inPlace ? path : `${path}.restored-${at}`,
-    kept: replaces ? `${path}.before-restore-${at}` : null,
-    undoUntil: Math.floor(ended / 1000) + DAY,
+    restored: inPlace ? path : `${path}.restored-${approvalStamp}`,
+    kept: replaces ? `${path}.before-restore-${approvalStamp}` : null,
+    undoUntil: Math.floor(toSeconds(endedAt)) + DAY,
   };
 }
