@@ -28,38 +28,38 @@ export const factorReset = defineCommand({
     ]),
 });
 
-const WHAT = 'No second factor was removed';
+const NOT_REMOVED = 'No second factor was removed';
 
 async function plan(wanted: string, { factor, findPerson, root, zone }: PlanContext): Promise<PlanBody> {
-  const found = await findPerson(wanted);
-  if (!found)
+  const owner = await findPerson(wanted);
+  if (!owner)
     return fail('not-found', {
-      what: WHAT,
+      what: NOT_REMOVED,
       why: `Nobody here is called ${wanted}`,
       next: `see who is: ${root}person list`,
     });
-  const enrolled = await factor(found.id);
+  const enrolled = await factor(owner.id);
   if (!enrolled)
     return fail('conflict', {
-      what: WHAT,
-      why: `${found.name} has none`,
-      next: `to make one, at the terminal of the bot’s machine: bascule enrol ${found.id}`,
+      what: NOT_REMOVED,
+      why: `${owner.name} has none`,
+      next: `to make one, at the terminal of the bot’s machine: bascule enrol ${owner.id}`,
     });
   return {
-    // The very one: what is enrolled meanwhile at the terminal is not meant.
-    target: { kind: 'person', id: found.id, name: found.name, identity: enrolled.id },
-    title: `Remove the second factor of ${found.name}`,
+    // The identity names this very enrolment, so that one made at the terminal meanwhile is not removed.
+    target: { kind: 'person', id: owner.id, name: owner.name, identity: enrolled.id },
+    title: `Remove the second factor of ${owner.name}`,
     intent: {},
     guards: [{ code: `enrolled:${enrolled.id}`, says: 'It is still the one that was lost' }],
     observations: [{ label: 'Enrolled', value: moment(enrolled.at, zone) }],
     risks: [],
     steps: [
-      recordStep({ shelf: FACTOR_RESETS, key: found.id, value: { person: found.id, enrolment: enrolled.id } }, null, {
+      recordStep({ shelf: FACTOR_RESETS, key: owner.id, value: { person: owner.id, enrolment: enrolled.id } }, null, {
         name: 'reset',
-        says: `Removing the second factor of ${found.name}`,
+        says: `Removing the second factor of ${owner.name}`,
       }),
     ],
     reserves: [],
-    locks: [`factor/${found.id}`],
+    locks: [`factor/${owner.id}`],
   };
 }

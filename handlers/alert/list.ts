@@ -1,5 +1,5 @@
-import type { Text } from '../../src/core/card.ts';
-import { defineCommand } from '../../src/core/command.ts';
+import type { Card, Text, Tone } from '../../src/core/card.ts';
+import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { type Incident, type Silence, silenceText } from '../../src/core/incident.ts';
 import { orderLine } from '../../src/core/keep-off.ts';
 import type { Severity } from '../../src/core/news.ts';
@@ -7,11 +7,11 @@ import { count } from '../../src/core/text/format.ts';
 import { endMoment, momentNear, said } from '../../src/core/text/said.ts';
 import { cluster, oneOf, optional } from '../parts/options.ts';
 
-const MOST = 50;
-/** The end of a longer list may be cut off, so its next step stands below the worst. */
-const SHORT = 10;
-/** The worst is looked for among so many, however old it is. */
-const ALL = 5000;
+const MAX_LISTED = 50;
+/** The end of a list longer than this may be cut off, so its next step stands right below the worst problem. */
+const SHORT_LIST = 10;
+/** So many open problems are read, so that the worst is found however old it is. */
+const MAX_READ = 5000;
 
 export const alertList = defineCommand({
   name: 'alert list',
@@ -24,90 +24,113 @@ export const alertList = defineCommand({
   action: 'alert.list',
   risk: 'read',
   needsCluster: false,
-  async answer({ state = 'open', cluster: named }, { alerts, clock, clusters, people, root, zone }) {
-    const asked = named?.toLowerCase();
-    const where = asked === undefined ? {} : { cluster: asked };
-    const of = clusters.filter((one) => asked === undefined || one === asked);
-    const all = await alerts.list({ ...where, states: ['open'], limit: ALL });
-    const keepOff = (await Promise.all(of.map((one) => alerts.orders(one)))).flatMap((orders) => orders.keepOff);
-    const open = worstFirst(all, new Set(keepOff.map(({ alert }) => alert)));
-    const over = state === 'all' ? await alerts.list({ ...where, states: ['resolved'], limit: MOST }) : [];
-    const incidents = [...open, ...over].slice(0, MOST);
-    const silences = (await Promise.all(of.map((one) => alerts.silences(one)))).flat();
-    const titles = await Promise.all(incidents.map(async (one) => (await alerts.card(one)).title));
-    const names = new Map((await people()).map(({ id, name }) => [id, name]));
-    const nameOf = (id: string) => names.get(id) ?? id;
-    const isEvery = asked === undefined && of.length > 1;
-    const bad = open.some(({ severity }) => severity === 'critical' || severity === 'error');
-    const lines = incidents.map((one, n) => incidentLine(one, titles[n]!, { isEvery, nameOf, now: clock.now(), zone }));
-    const next = incidents[0] ? [`Next: ${root}alert show id:${incidents[0].id}`] : [];
-    const isLong = lines.length > SHORT;
-    return {
-      title: open.length === 0 ? 'No open problems' : count(open.length, 'open problem'),
-      tone: bad ? 'bad' : open.length > 0 ? 'warning' : 'good',
-      lines: [
-        ...lines.slice(0, 1),
-        ...keepOff.map(orderLine),
-        ...(isLong ? next : []),
-        ...lines.slice(1),
-        ...(open.length > MOST ? [`and ${open.length - MOST} more, none of them worse`] : []),
-        ...(isEvery ? perCluster(of, open) : []),
-        ...silences.map((one) => silenceLine(one, clock.now(), zone, nameOf)),
-        ...(isLong ? [] : next),
-      ],
-      ...(isEvery
-        ? { footer: `One cluster: ${root}alert list cluster:${incidents[0]?.cluster ?? of[0] ?? 'NAME'}` }
-        : {}),
-    };
-  },
+  answer: (options, context) => answer(options, context),
 });
 
-interface Around {
-  readonly isEvery: boolean;
+interface ListOptions {
+  readonly state?: 'open' | 'all' | undefined;
+  readonly cluster?: string | undefined;
+}
+
+async function answer(options: ListOptions, context: ReadContext): Promise<Card> {
+  const { alerts, clock, people, root, zone } = context;
+  const named = options.cluster?.toLowerCase();
+  const filter = named === undefined ? {} : { cluster: named };
+  const clusters = context.clusters.filter((name) => named === undefined || name === named);
+  const unsorted = await alerts.list({ ...filter, states: ['open'], limit: MAX_READ });
+  const keepOff = (await Promise.all(clusters.map((name) => alerts.orders(name)))).flatMap((orders) => orders.keepOff);
+  const open = worstFirst(unsorted, new Set(keepOff.map(({ alert }) => alert)));
+  const resolved =
+    options.state === 'all' ? await alerts.list({ ...filter, states: ['resolved'], limit: MAX_LISTED }) : [];
+  const incidents = [...open, ...resolved].slice(0, MAX_LISTED);
+  const silences = (await Promise.all(clusters.map((name) => alerts.silences(name)))).flat();
+  const titled = await Promise.all(
+    incidents.map(async (incident) => ({ incident, title: (await alerts.card(incident)).title })),
+  );
+  const names = new Map((await people()).map(({ id, name }) => [id, name]));
+  const nameOf = (id: string) => names.get(id) ?? id;
+  const showsAllClusters = named === undefined && clusters.length > 1;
+
+  const listed = titled.map(({ incident, title }) =>
+    incidentLine(incident, title, { showsAllClusters, nameOf, now: clock.now(), zone }),
+  );
+  const [worst] = incidents;
+  const next = worst ? [`Next: ${root}alert show id:${worst.id}`] : [];
+  const isLong = listed.length > SHORT_LIST;
+  const lines = [...listed.slice(0, 1), ...keepOff.map(orderLine)];
+  if (isLong) lines.push(...next);
+  lines.push(...listed.slice(1));
+  if (open.length > MAX_LISTED) lines.push(`and ${open.length - MAX_LISTED} more, none of them worse`);
+  if (showsAllClusters) lines.push(...clusterSummaryLines(clusters, open));
+  for (const silence of silences) lines.push(silenceLine(silence, clock.now(), zone, nameOf));
+  if (!isLong) lines.push(...next);
+
+  const title = open.length === 0 ? 'No open problems' : count(open.length, 'open problem');
+  const card = { title, tone: toneOf(open), lines };
+  if (!showsAllClusters) return card;
+  return { ...card, footer: `One cluster: ${root}alert list cluster:${worst?.cluster ?? clusters[0] ?? 'NAME'}` };
+}
+
+function toneOf(open: readonly Incident[]): Tone {
+  if (open.some(({ severity }) => severity === 'critical' || severity === 'error')) return 'bad';
+  return open.length > 0 ? 'warning' : 'good';
+}
+
+interface LineContext {
+  readonly showsAllClusters: boolean;
   readonly nameOf: NameOf;
   readonly now: number;
   readonly zone: string;
 }
 
-/** Its title leads to its card, where the buttons are. */
-function incidentLine(incident: Incident, title: string, { isEvery, nameOf, now, zone }: Around): Text {
-  const { cluster: of, id, openedAt, severity } = incident;
-  const state = stateOf(incident, now, nameOf);
-  const about = [severity, ...(isEvery ? [`cluster ${of}`] : []), ...(state === 'open' ? [] : [state])].join(', ');
-  return said`${{ says: title, to: { alert: id } }}: ${about}, since ${momentNear(openedAt, now, zone)} · ${id}`;
+/** The title is a link to the card of the incident, where the buttons are. */
+function incidentLine(incident: Incident, title: string, { showsAllClusters, nameOf, now, zone }: LineContext): Text {
+  const { id, openedAt, severity } = incident;
+  const state = describeState(incident, now, nameOf);
+  const about: string[] = [severity];
+  if (showsAllClusters) about.push(`cluster ${incident.cluster}`);
+  if (state !== 'open') about.push(state);
+  return said`${{ says: title, to: { alert: id } }}: ${about.join(', ')}, since ${momentNear(openedAt, now, zone)} · ${id}`;
 }
 
-const WORST: readonly Severity[] = ['critical', 'error', 'warning', 'notice', 'info'];
+const SEVERITIES_WORST_FIRST: readonly Severity[] = ['critical', 'error', 'warning', 'notice', 'info'];
 
-/** Of equally grave ones first that which keeps a node off, then those that nobody has taken up, then the newest. */
-function worstFirst(open: readonly Incident[], ordering: ReadonlySet<string>): readonly Incident[] {
+/**
+ * Among problems of one severity, those that keep a node off come first, then those that nobody has taken up, then the
+ * newest.
+ */
+function worstFirst(open: readonly Incident[], keepOffAlerts: ReadonlySet<string>): readonly Incident[] {
   const rank = ({ severity, id, acknowledged, snoozed, held }: Incident): number => {
     const isTakenUp = (acknowledged ?? snoozed ?? held) !== undefined;
-    const among = ordering.has(id) ? 0 : 1 + Number(isTakenUp);
-    return WORST.indexOf(severity) * 3 + among;
+    const rankInSeverity = keepOffAlerts.has(id) ? 0 : 1 + Number(isTakenUp);
+    return SEVERITIES_WORST_FIRST.indexOf(severity) * 3 + rankInSeverity;
   };
   return open.toSorted((a, b) => rank(a) - rank(b) || b.openedAt - a.openedAt);
 }
 
 /** A line for each cluster, the worst first. */
-function perCluster(clusters: readonly string[], open: readonly Incident[]): readonly string[] {
+function clusterSummaryLines(clusters: readonly string[], open: readonly Incident[]): readonly string[] {
   const rows = clusters.map((cluster) => {
     const own = open.filter((incident) => incident.cluster === cluster);
-    const worst = Math.min(...own.map(({ severity }) => WORST.indexOf(severity)), WORST.length);
-    return { cluster, own, worst };
+    const rank = Math.min(
+      ...own.map(({ severity }) => SEVERITIES_WORST_FIRST.indexOf(severity)),
+      SEVERITIES_WORST_FIRST.length,
+    );
+    return { cluster, problems: own.length, rank };
   });
   return rows
-    .toSorted((a, b) => a.worst - b.worst || b.own.length - a.own.length || a.cluster.localeCompare(b.cluster, 'en'))
-    .map(({ cluster, own, worst }) =>
-      own.length === 0
-        ? `Cluster ${cluster}: no open problem`
-        : `Cluster ${cluster}: ${count(own.length, 'open problem')}, ${WORST[worst]!}`,
-    );
+    .toSorted((a, b) => a.rank - b.rank || b.problems - a.problems || a.cluster.localeCompare(b.cluster, 'en'))
+    .map(({ cluster, problems, rank }) => {
+      if (problems === 0) return `Cluster ${cluster}: no open problem`;
+      const severity = SEVERITIES_WORST_FIRST[rank];
+      if (severity === undefined) throw new Error(`No open problem of cluster ${cluster} has a known severity`);
+      return `Cluster ${cluster}: ${count(problems, 'open problem')}, ${severity}`;
+    });
 }
 
 type NameOf = (id: string) => string;
 
-function stateOf({ state, held, acknowledged, snoozed }: Incident, now: number, nameOf: NameOf): string {
+function describeState({ state, held, acknowledged, snoozed }: Incident, now: number, nameOf: NameOf): string {
   if (state === 'resolved') return 'resolved';
   if (held !== undefined) return held;
   if (snoozed && snoozed.until > now)

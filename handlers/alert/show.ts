@@ -1,9 +1,11 @@
 import { defineCommand } from '../../src/core/command.ts';
+import type { Incident } from '../../src/core/incident.ts';
 import { hasStep } from '../../src/core/keep-off.ts';
 import { dateTime } from '../../src/core/text/format.ts';
+import { toMs } from '../../src/core/time-units.ts';
 import { incident } from '../parts/options.ts';
 
-const MOST = 30;
+const MAX_NEWS = 30;
 
 export const alertShow = defineCommand({
   name: 'alert show',
@@ -18,24 +20,19 @@ export const alertShow = defineCommand({
     const found = await alerts.get(id);
     const card = await alerts.card(found);
     const { held, news, reminders, kind, key } = found;
-    // What to do now stands on the card; the steps of earlier news may be wrong by now.
-    const posted = news.slice(-MOST).map((one) => {
-      const at = one.endedAt ?? one.at ?? one.startedAt;
-      const when = at === undefined ? '' : `${dateTime(at * 1000, zone)}  `;
-      return `${when}${one.text
-        .split('\n')
-        .filter((line) => !hasStep(line))
-        .join(' / ')}`;
-    });
-    return {
-      ...card,
-      facts: [
-        ...(card.facts ?? []),
-        { label: 'Kind', value: `${kind}, ${key}` },
-        ...(held === undefined ? [] : [{ label: 'Not posted', value: held }]),
-        ...(reminders > 0 ? [{ label: 'Reminders', value: String(reminders) }] : []),
-      ],
-      code: [posted.join('\n')],
-    };
+    const posted = news.slice(-MAX_NEWS).map((item) => newsLine(item, zone));
+    const facts = [...(card.facts ?? []), { label: 'Kind', value: `${kind}, ${key}` }];
+    if (held !== undefined) facts.push({ label: 'Not posted', value: held });
+    if (reminders > 0) facts.push({ label: 'Reminders', value: String(reminders) });
+    return { ...card, facts, code: [posted.join('\n')] };
   },
 });
+
+/** The next steps of earlier news are left out, since they may be wrong by now. The card says what to do now. */
+function newsLine(news: Incident['news'][number], zone: string): string {
+  const lines = news.text.split('\n').filter((line) => !hasStep(line));
+  const text = lines.join(' / ');
+  const at = news.endedAt ?? news.at ?? news.startedAt;
+  if (at === undefined) return text;
+  return `${dateTime(toMs(at), zone)}  ${text}`;
+}

@@ -8,11 +8,11 @@ import { previewCard, resultCard } from '../parts/cards.ts';
 import { guest, kind, node, optional, reason, silenceFor, storage } from '../parts/options.ts';
 import { silenceId } from './parts/silence-id.ts';
 
-/** Before a maintenance. It changes no cluster: only what is posted, and only until it ends. */
+/** A silence changes no cluster. It only changes what is posted, and only until it ends. */
 type SilenceIntent = {
   readonly id: string;
   readonly what: string;
-  /** Null where it has no end. */
+  /** It is null when the silence has no end. */
   readonly seconds: number | null;
   readonly reason: string;
 };
@@ -37,18 +37,16 @@ export const alertSilence = defineCommand({
   risk: 'routine',
   version: 1,
   plan: (options, context): Promise<PlanBody<SilenceIntent>> => plan(options, context),
-  preview: (plan) =>
-    previewCard(plan, [
-      plan.intent.seconds === null
-        ? 'It stays in the daily report until somebody ends it.'
-        : 'Problems that are still open when it ends are posted then.',
-      'Nothing is posted meanwhile, but {root}alert list still shows all problems.',
-    ]),
+  preview(plan) {
+    let atTheEnd = 'Problems that are still open when it ends are posted then.';
+    if (plan.intent.seconds === null) atTheEnd = 'It stays in the daily report until somebody ends it.';
+    return previewCard(plan, [atTheEnd, 'Nothing is posted meanwhile, but {root}alert list still shows all problems.']);
+  },
   result: (plan, run) =>
     resultCard(`Silenced: ${plan.intent.what}`, run, [`To end it earlier: {root}alert unsilence id:${plan.intent.id}`]),
 });
 
-interface Wanted {
+interface SilenceOptions {
   readonly node: string | undefined;
   readonly vmid: string | undefined;
   readonly kind: string | undefined;
@@ -57,56 +55,47 @@ interface Wanted {
   readonly storage: string | undefined;
 }
 
-const WHAT = 'Nothing was silenced';
+const NOT_SILENCED = 'Nothing was silenced';
 
-async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<SilenceIntent>> {
+async function plan(wanted: SilenceOptions, context: PlanContext): Promise<PlanBody<SilenceIntent>> {
   const { asker, kept, clock, reader } = context;
-  const { node: wantedNode, vmid, kind, for: seconds, reason = '' } = wanted;
-  if ([wantedNode, vmid, kind, wanted.storage].every((one) => one === undefined))
+  const { for: seconds, reason = '' } = wanted;
+  if ([wanted.node, wanted.vmid, wanted.kind, wanted.storage].every((value) => value === undefined))
     fail('bad-input', {
-      what: WHAT,
+      what: NOT_SILENCED,
       why: 'It is not said what to silence',
       next: 'add node:, vmid:, storage: or kind:',
     });
   if (seconds === undefined && reason === '')
-    fail('bad-input', { what: WHAT, why: 'Without an end, a reason is needed', next: 'add for:4h, or reason:"…"' });
-  const found = vmid === undefined ? undefined : await reader.findGuest(vmid);
-  const nodes = wantedNode === undefined ? [] : await reader.nodes();
-  const node = nodes.find(({ name }) => name.toLowerCase() === wantedNode?.toLowerCase())?.name;
-  if (wantedNode !== undefined && node === undefined)
-    fail('not-found', {
-      what: WHAT,
-      why: `There is no node ${wantedNode}`,
-      next: `choose one of ${nodes.map(({ name }) => `node:${name}`).join(', ')}`,
+    fail('bad-input', {
+      what: NOT_SILENCED,
+      why: 'Without an end, a reason is needed',
+      next: 'add for:4h, or reason:"…"',
     });
-  const store = wanted.storage === undefined ? undefined : await storageNamed(wanted.storage, reader);
-  const about = {
-    ...(node === undefined ? {} : { node }),
-    ...(found === undefined ? {} : { vmid: found.vmid }),
-    ...(store === undefined ? {} : { storage: store }),
-    ...(kind === undefined ? {} : { kind }),
-  };
-  const id = silenceId({ cluster: reader.name, ...about, seconds: seconds ?? null });
-  const holds = (await silencesOf(kept, reader.name, clock.now())).find((one) => one.id === id);
+  const scope = await resolveScope(wanted, reader);
+  const id = silenceId({ cluster: reader.name, ...scope, seconds: seconds ?? null });
+  const existing = (await silencesOf(kept, reader.name, clock.now())).find((silence) => silence.id === id);
   const before = await kept.entry(SILENCES, id);
-  if (holds)
+  if (existing)
     fail('conflict', {
-      what: WHAT,
-      why: `It is silenced already (${id}, by ${holds.by})`,
+      what: NOT_SILENCED,
+      why: `It is silenced already (${id}, by ${existing.by})`,
       next: `to end that, {root}alert unsilence id:${id}`,
     });
-  const what = silenceText(about as Parameters<typeof silenceText>[0]);
+  const what = silenceText(scope as Parameters<typeof silenceText>[0]);
+  const until: { readonly [key: string]: Json } = seconds === undefined ? {} : { until: `{until:${seconds}}` };
   const value: Json = {
     id,
     cluster: reader.name,
-    ...about,
-    ...(seconds === undefined ? {} : { until: `{until:${seconds}}` }),
+    ...scope,
+    ...until,
     reason: reason.replace(/[{}]/g, ''),
     by: asker.id,
   };
+  const length = seconds === undefined ? 'with no end' : `for ${span(seconds)}`;
   return {
     target: { kind: 'cluster', id: reader.name, name: reader.name },
-    title: `Silence ${what} on cluster ${reader.name}, ${seconds === undefined ? 'with no end' : `for ${span(seconds)}`}`,
+    title: `Silence ${what} on cluster ${reader.name}, ${length}`,
     intent: { id, what, seconds: seconds ?? null, reason },
     guards: [],
     observations: reason === '' ? [] : [{ label: 'Reason', value: reason }],
@@ -122,14 +111,38 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Sile
   };
 }
 
-async function storageNamed(wanted: string, reader: PlanContext['reader']): Promise<string> {
+/** What a silence is about. It is recorded, so what was not named stays out. */
+type Scope = { node?: string; vmid?: number; storage?: string; kind?: string };
+
+async function resolveScope(wanted: SilenceOptions, reader: PlanContext['reader']): Promise<Scope> {
+  const silencedGuest = wanted.vmid === undefined ? undefined : await reader.findGuest(wanted.vmid);
+  const scope: Scope = {};
+  if (wanted.node !== undefined) scope.node = await findNode(wanted.node, reader);
+  if (silencedGuest) scope.vmid = silencedGuest.vmid;
+  if (wanted.storage !== undefined) scope.storage = await findStorage(wanted.storage, reader);
+  if (wanted.kind !== undefined) scope.kind = wanted.kind;
+  return scope;
+}
+
+async function findNode(wanted: string, reader: PlanContext['reader']): Promise<string> {
+  const names = (await reader.nodes()).map(({ name }) => name);
+  const found = names.find((name) => name.toLowerCase() === wanted.toLowerCase());
+  if (found !== undefined) return found;
+  return fail('not-found', {
+    what: NOT_SILENCED,
+    why: `There is no node ${wanted}`,
+    next: `choose one of ${names.map((name) => `node:${name}`).join(', ')}`,
+  });
+}
+
+async function findStorage(wanted: string, reader: PlanContext['reader']): Promise<string> {
   const nodes = (await reader.nodes()).filter(({ online }) => online);
   const lists = await Promise.all(nodes.map(({ name }) => reader.storages(name)));
   const ids = [...new Set(lists.flat().map(({ id }) => id))].sort();
   const found = ids.find((id) => id.toLowerCase() === wanted.toLowerCase());
   if (found !== undefined) return found;
   return fail('not-found', {
-    what: WHAT,
+    what: NOT_SILENCED,
     why: `There is no storage ${wanted}`,
     next: `choose one of ${ids.map((id) => `storage:${id}`).join(', ')}`,
   });

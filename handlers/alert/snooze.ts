@@ -1,10 +1,11 @@
 import { DateTime } from 'luxon';
 import { defineCommand } from '../../src/core/command.ts';
 import { dayNear } from '../../src/core/text/format.ts';
+import { HOUR, toMs } from '../../src/core/time-units.ts';
 import { incident, optional, reason, snoozeFor } from '../parts/options.ts';
 
-/** Hour of the day at which a morning begins. */
-const MORNING = 8;
+/** `for:morning` ends at this hour of the day. */
+const MORNING_HOUR = 8;
 
 export const alertSnooze = defineCommand({
   name: 'alert snooze',
@@ -20,9 +21,9 @@ export const alertSnooze = defineCommand({
   risk: 'control',
   incident: 'id',
   needsCluster: false,
-  async tell({ for: length = 3600, reason = '' }, { clock, writer, incident, zone }) {
+  async tell({ for: length = HOUR, reason = '' }, { clock, writer, incident, zone }) {
     const now = clock.now();
-    const until = length === 'morning' ? nextMorning(now, zone) : now + length * 1000;
+    const until = length === 'morning' ? nextMorning(now, zone) : now + toMs(length);
     await writer.snooze(until, reason);
     return {
       title: `Snoozed until ${dayNear(until, now, zone)}: ${incident.id}`,
@@ -32,9 +33,9 @@ export const alertSnooze = defineCommand({
   },
 });
 
-/** Epoch ms. */
+/** Both `now` and the result are epoch milliseconds. */
 export function nextMorning(now: number, zone: string): number {
-  const today = DateTime.fromMillis(now, { zone }).startOf('day').set({ hour: MORNING });
-  const next = today.toMillis() > now ? today : today.plus({ days: 1 }).set({ hour: MORNING });
+  const today = DateTime.fromMillis(now, { zone }).startOf('day').set({ hour: MORNING_HOUR });
+  const next = today.toMillis() > now ? today : today.plus({ days: 1 }).set({ hour: MORNING_HOUR });
   return next.toMillis();
 }

@@ -19,25 +19,25 @@ export const alertTest = defineCommand({
   async tell({ severity = 'warning' }, { clock, cluster, test, zone }) {
     const sent = await test(severity);
     const posted = sent.filter(({ quietUntil, failed }) => quietUntil === undefined && failed === undefined);
-    const failed = sent.filter((one) => one.failed !== undefined);
-    const some = `Test alert posted to ${count(posted.length, 'place')}`;
-    return {
-      title:
-        posted.length === 0 ? 'Test alert NOT posted' : failed.length > 0 ? `${some}, NOT to ${failed.length}` : some,
-      tone: posted.length === 0 || failed.length > 0 || posted.some(({ note }) => note) ? 'warning' : 'good',
-      lines:
-        sent.length === 0
-          ? [
-              `No channel gets alerts of severity ${severity}.`,
-              `Next: an admin adds one in the config, under alerts: of cluster ${cluster}`,
-            ]
-          : sent.map(({ place, quietUntil, failed, note }) => {
-              if (quietUntil !== undefined)
-                return `${place}: quiet hours until ${dayNear(quietUntil, clock.now(), zone)}`;
-              if (failed !== undefined) return `${place}: NOT posted, ${failed}`;
-              return note === undefined ? place : `${place}: posted, but ${note}`;
-            }),
-      private: true,
-    };
+    const failures = sent.filter(({ failed }) => failed !== undefined).length;
+
+    let title = `Test alert posted to ${count(posted.length, 'place')}`;
+    if (posted.length === 0) title = 'Test alert NOT posted';
+    else if (failures > 0) title += `, NOT to ${failures}`;
+
+    const lines = sent.map(({ place, quietUntil, failed, note }) => {
+      if (quietUntil !== undefined) return `${place}: quiet hours until ${dayNear(quietUntil, clock.now(), zone)}`;
+      if (failed !== undefined) return `${place}: NOT posted, ${failed}`;
+      if (note !== undefined) return `${place}: posted, but ${note}`;
+      return place;
+    });
+    if (sent.length === 0) {
+      lines.push(
+        `No channel gets alerts of severity ${severity}.`,
+        `Next: an admin adds one in the config, under alerts: of cluster ${cluster}`,
+      );
+    }
+    const needsAttention = posted.length === 0 || failures > 0 || posted.some(({ note }) => note);
+    return { title, tone: needsAttention ? 'warning' : 'good', lines, private: true };
   },
 });

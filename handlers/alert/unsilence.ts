@@ -2,8 +2,8 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import { SILENCES, silencesOf, silenceText } from '../../src/core/incident.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
+import { attempt } from '../parts/attempt.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { attempt } from '../parts/guests.ts';
 import { silence } from '../parts/options.ts';
 
 type UnsilenceIntent = { readonly id: string; readonly what: string };
@@ -24,10 +24,10 @@ export const alertUnsilence = defineCommand({
 
 async function plan(id: string, context: PlanContext): Promise<PlanBody<UnsilenceIntent>> {
   const { kept, clock, root, reader } = context;
-  const all = await silencesOf(kept, reader.name, clock.now());
-  const found = all.find((one) => one.id === id);
+  const silences = await silencesOf(kept, reader.name, clock.now());
+  const found = silences.find((candidate) => candidate.id === id);
   const entry = await kept.entry(SILENCES, id);
-  if (!found || !entry || (await isHidden(found.vmid, context)))
+  if (!found || !entry || (await isGuestHidden(found.vmid, context)))
     return fail('not-found', {
       what: 'No silence was ended',
       why: `There is no silence ${id} on ${reader.name}`,
@@ -49,10 +49,11 @@ async function plan(id: string, context: PlanContext): Promise<PlanBody<Unsilenc
   };
 }
 
-/** The silence of a guest that is gone can be ended by anybody. */
-async function isHidden(vmid: number | undefined, { everything, reader }: PlanContext): Promise<boolean> {
+/** A guest that is gone is hidden from nobody, so anybody can end its silence. */
+async function isGuestHidden(vmid: number | undefined, { everything, reader }: PlanContext): Promise<boolean> {
   if (vmid === undefined) return false;
   const lists = await attempt(() => Promise.all([everything.guests(), reader.guests()]));
-  const [isThere, isSeen] = ('value' in lists ? lists.value : []).map((all) => all.some((one) => one.vmid === vmid));
-  return isThere === true && !isSeen;
+  if ('failed' in lists) return false;
+  const [existing, visible] = lists.value;
+  return existing.some((guest) => guest.vmid === vmid) && !visible.some((guest) => guest.vmid === vmid);
 }

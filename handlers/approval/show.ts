@@ -1,5 +1,7 @@
+import type { Card, Tone } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { planned } from '../../src/core/plan-title.ts';
+import type { RequestState } from '../../src/core/request.ts';
 import { option, optional, request } from '../parts/options.ts';
 import { requestFacts, voteLines } from '../parts/requests.ts';
 import { effectText, inParts } from './parts/effects.ts';
@@ -23,28 +25,30 @@ export const approvalShow = defineCommand({
   async answer({ id, part: wanted = 1 }, { records, clock, zone, root }) {
     const found = await records.request(id);
     const { plan } = found;
-    // Whole: this is what people approve, so no card may cut it.
+    // This is what people approve, so it is split into parts that no card has to cut.
     const parts = inParts(plan.steps.map(({ says, call }) => `${says}\n${effectText(call)}`).join('\n\n'));
     const shown = Math.min(wanted, parts.length);
-    const more =
-      parts.length > shown ? [`The plan goes on: ${root}approval show id:${found.id} part:${shown + 1}`] : [];
-    return {
-      title: `${found.id}: ${planned(plan)}${parts.length > 1 ? ` (${shown} of ${parts.length})` : ''}`,
-      tone:
-        found.state === 'in-doubt' || found.state === 'failed'
-          ? 'bad'
-          : found.state === 'waiting'
-            ? 'warning'
-            : 'plain',
-      ...(shown === 1
-        ? {
-            lines: [...plan.risks.map((risk) => `Risk: ${risk.says}`), ...voteLines(found, zone), ...more],
-            facts: [...requestFacts(found, zone, clock.now()), ...plan.observations],
-          }
-        : { lines: more }),
+    const more: string[] = [];
+    if (parts.length > shown) more.push(`The plan goes on: ${root}approval show id:${found.id} part:${shown + 1}`);
+    const position = parts.length > 1 ? ` (${shown} of ${parts.length})` : '';
+    const card: Card = {
+      title: `${found.id}: ${planned(plan)}${position}`,
+      tone: toneOf(found.state),
+      lines: more,
       code: parts.slice(shown - 1, shown),
       footer: `${root}run show ${found.id} · ${root}audit show ${found.id}`,
       private: true,
     };
+    if (shown > 1) return card;
+    return {
+      ...card,
+      lines: [...plan.risks.map((risk) => `Risk: ${risk.says}`), ...voteLines(found, zone), ...more],
+      facts: [...requestFacts(found, zone, clock.now()), ...plan.observations],
+    };
   },
 });
+
+function toneOf(state: RequestState): Tone {
+  if (state === 'in-doubt' || state === 'failed') return 'bad';
+  return state === 'waiting' ? 'warning' : 'plain';
+}

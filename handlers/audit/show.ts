@@ -5,14 +5,16 @@ import { fail } from '../../src/core/failure.ts';
 import type { AuditEntry } from '../../src/core/request.ts';
 import { count, dateTime, dayNear } from '../../src/core/text/format.ts';
 import { cut } from '../../src/core/text/untrusted.ts';
+import { toMs } from '../../src/core/time-units.ts';
 import { askedMoment } from '../parts/moment.ts';
 import { guest, moment, option, optional, person, request } from '../parts/options.ts';
 import { inLine } from '../parts/requests.ts';
 import { joined, kindText, upidsOf } from './parts/entries.ts';
 import { summaryOf } from './parts/summary.ts';
 
-const PAGE = 20;
-const LONGEST = 200;
+const PAGE_SIZE = 20;
+const MAX_CELL_LENGTH = 200;
+const NOT_SEARCHED = 'The audit was not searched';
 
 export const auditShow = defineCommand({
   name: 'audit show',
@@ -28,14 +30,14 @@ export const auditShow = defineCommand({
     person: optional(person, 'Only what this person did'),
     vmid: optional(guest, 'Only what was about this guest'),
     action: optional(
-      option({
+      option<string>({
         summary: 'Only this command, for example ct.destroy',
         example: 'action:ct.destroy',
         completes: 'command',
-        read: (text) =>
-          /^[a-z]+([ .][a-z]+)?$/i.test(text)
-            ? { value: text.toLowerCase().replace(' ', '.') }
-            : { problem: 'action is a command' },
+        read(text) {
+          if (!/^[a-z]+([ .][a-z]+)?$/i.test(text)) return { problem: 'action is a command' };
+          return { value: text.toLowerCase().replace(' ', '.') };
+        },
       }),
     ),
     since: optional(moment('since', 'From then on: a date, or an age such as 7d')),
@@ -54,10 +56,10 @@ export const auditShow = defineCommand({
   risk: 'read',
   private: true,
   needsCluster: false,
-  answer: ({ id, ...wanted }, context) => (id === undefined ? search(wanted, context) : whole(id, context)),
+  answer: ({ id, ...wanted }, context) => (id === undefined ? search(wanted, context) : showRecords(id, context)),
 });
 
-async function whole(id: string, { records, zone, root }: ReadContext): Promise<Card> {
+async function showRecords(id: string, { records, zone, root }: ReadContext): Promise<Card> {
   const entries = await records.audit(id);
   const last = entries.at(-1);
   if (!last)
@@ -80,17 +82,17 @@ async function whole(id: string, { records, zone, root }: ReadContext): Promise<
         dateTime(entry.at, zone),
         kindText(entry),
         entry.who,
-        details(entry),
+        describeBody(entry),
       ]),
     },
-    // Whole, to be pasted into the task viewer; a table cell is cut.
-    ...(upids.length > 0 ? { code: [upids.join('\n')] } : {}),
+    // People paste these into the task viewer, and a table cell would cut them.
+    code: upids.length > 0 ? [upids.join('\n')] : undefined,
     footer: `Record ${last.seq} has the hash ${last.hash.slice(0, 16)}…`,
     private: true,
   };
 }
 
-interface Wanted {
+interface SearchOptions {
   readonly person?: string | undefined;
   readonly vmid?: string | undefined;
   readonly action?: string | undefined;
@@ -99,21 +101,13 @@ interface Wanted {
   readonly page?: number | undefined;
 }
 
-async function search(wanted: Wanted, context: ReadContext): Promise<Card> {
+async function search(wanted: SearchOptions, context: ReadContext): Promise<Card> {
   const { records, root, zone } = context;
-  const { action, page = 1 } = wanted;
-  const filter: AuditFilter = {
-    ...(wanted.person === undefined ? {} : { who: await personId(wanted.person, context) }),
-    ...(wanted.vmid === undefined ? {} : { guests: await namesOf(wanted.vmid, context) }),
-    ...(action === undefined ? {} : { action }),
-    ...time('since', wanted, context),
-    ...time('until', wanted, context),
-    onePerId: true,
-    limit: PAGE + 1,
-    skip: (page - 1) * PAGE,
-  };
-  const found = await records.search(filter);
-  const shown = found.slice(0, PAGE);
+  const { page = 1 } = wanted;
+  const filter = await searchFilter(wanted, context);
+  // The record beyond the page shows whether there are older ones.
+  const found = await records.search({ ...filter, onePerId: true, limit: PAGE_SIZE + 1, skip: (page - 1) * PAGE_SIZE });
+  const shown = found.slice(0, PAGE_SIZE);
   const [newest] = shown;
   if (!newest)
     return {
@@ -121,55 +115,81 @@ async function search(wanted: Wanted, context: ReadContext): Promise<Card> {
       tone: 'plain',
       private: true,
     };
-  // So that what is recorded meanwhile, this look too, moves nothing from one page to the next.
-  const until = wanted.until ?? `${dateTime(newest.at + 1000, zone).replace(' ', 'T')}`;
-  const again = Object.entries({ ...wanted, until, page: page + 1 }).flatMap(([name, value]) =>
-    value === undefined ? [] : [`${name}:${value}`],
-  );
+  let footer = `${root}audit show ${shortId(newest)} shows all about one`;
+  if (found.length > PAGE_SIZE) footer = `Older ones: ${root}audit show ${nextPageOptions(wanted, page, newest, zone)}`;
+  const pageNumber = page > 1 ? `, page ${page}` : '';
   return {
-    title: `${count(shown.length, 'request')} in the audit, newest first${page > 1 ? `, page ${page}` : ''}`,
+    title: `${count(shown.length, 'request')} in the audit, newest first${pageNumber}`,
     tone: 'plain',
     table: {
       columns: ['What', 'Result', 'Who', 'Approval', 'When', 'Id'],
       rows: await Promise.all(
         shown.map(async (entry) => {
           const { what, result, who, approval, at } = summaryOf(entry, await records.audit(entry.id));
-          const texts = [what, result, who, approval].map((text) => cut(inLine(text), LONGEST));
+          const texts = [what, result, who, approval].map((text) => cut(inLine(text), MAX_CELL_LENGTH));
           return [...texts, dayNear(at, context.clock.now(), zone), shortId(entry)];
         }),
       ),
     },
-    footer:
-      found.length > PAGE
-        ? `Older ones: ${root}audit show ${again.join(' ')}`
-        : `${root}audit show ${shortId(newest)} shows all about one`,
+    footer,
     private: true,
   };
 }
 
-/** What never became a request is known by the id of its message, which nobody can type: there the record's number serves. */
+type Criteria = Pick<AuditFilter, 'who' | 'guests' | 'action' | 'since' | 'until'>;
+
+async function searchFilter(
+  { person, vmid, action, since, until }: SearchOptions,
+  context: ReadContext,
+): Promise<Criteria> {
+  let filter: Criteria = {};
+  if (person !== undefined) filter = { ...filter, who: await findPersonId(person, context) };
+  if (vmid !== undefined) filter = { ...filter, guests: await guestNames(vmid, context) };
+  if (action !== undefined) filter = { ...filter, action };
+  if (since !== undefined) filter = { ...filter, since: askedMoment('since', since, NOT_SEARCHED, context) };
+  if (until !== undefined) filter = { ...filter, until: askedMoment('until', until, NOT_SEARCHED, context) };
+  return filter;
+}
+
+function nextPageOptions(wanted: SearchOptions, page: number, newest: AuditEntry, zone: string): string {
+  // The end is fixed, so that what is recorded meanwhile, this search too, moves nothing from one page to the next.
+  const until = wanted.until ?? dateTime(newest.at + toMs(1), zone).replace(' ', 'T');
+  return Object.entries({ ...wanted, until, page: page + 1 })
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `${name}:${String(value)}`)
+    .join(' ');
+}
+
+/**
+ * A command that never became a request has the id of its message, which nobody can type. Its record's number serves
+ * then.
+ */
 const shortId = ({ id, seq }: AuditEntry): string => (id.includes(':') ? String(seq) : id);
 
-async function personId(text: string, { findPerson, root }: ReadContext): Promise<string> {
+async function findPersonId(text: string, { findPerson, root }: ReadContext): Promise<string> {
   if (/^automation:[a-z-]+$/.test(text)) return text;
   const found = await findPerson(text);
   return (
     found?.id ??
     fail('not-found', {
-      what: 'The audit was not searched',
+      what: NOT_SEARCHED,
       why: `Nobody here is called ${text}`,
       next: `see ${root}person list; people who are not listed are slack:U… or discord:…`,
     })
   );
 }
 
-/** A look may have been typed by name, a request is kept by number; a guest that is gone is known by what was typed only. */
-async function namesOf(text: string, context: ReadContext): Promise<readonly string[]> {
-  const whole = text.toLowerCase();
+/**
+ * Lists the names under which a guest may be recorded. A read may have been typed with its name, and a request is
+ * recorded with its vmid. A guest that is gone is known only by what was typed.
+ */
+async function guestNames(text: string, context: ReadContext): Promise<readonly string[]> {
+  const lowerCase = text.toLowerCase();
   // `CT102` and `102 off-query` are 102, unless a guest is called so.
-  const number = /^(?:ct|vm|lxc)?(\d+)(?: \S+)?$/.exec(whole)?.[1];
-  const isName = context.clusters.length === 1 && (await context.reader.guests()).some(({ name }) => name === whole);
-  const typed = number === undefined || isName ? whole : number;
+  const number = /^(?:ct|vm|lxc)?(\d+)(?: \S+)?$/.exec(lowerCase)?.[1];
+  const isName =
+    context.clusters.length === 1 && (await context.reader.guests()).some(({ name }) => name === lowerCase);
+  const typed = number === undefined || isName ? lowerCase : number;
   if (context.clusters.length !== 1) return [typed];
   const guests = await context.reader.guests();
   const found = guests.filter(({ name, vmid }) => String(vmid) === typed || name.toLowerCase() === typed);
@@ -178,16 +198,11 @@ async function namesOf(text: string, context: ReadContext): Promise<readonly str
   );
 }
 
-function time(name: 'since' | 'until', wanted: Wanted, context: ReadContext): Partial<AuditFilter> {
-  const text = wanted[name];
-  return text === undefined ? {} : { [name]: askedMoment(name, text, 'The audit was not searched', context) };
-}
-
-/** The body as `name=value`, nested values as JSON, bounded. */
-function details({ body }: AuditEntry): string {
-  const whole = Object.entries(body)
+/** Shows the body as `name=value`, with nested values as JSON, and cuts it to fit a cell. */
+function describeBody({ body }: AuditEntry): string {
+  const pairs = Object.entries(body)
     .filter(([, value]) => value !== undefined && value !== null && value !== '')
     .map(([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`)
     .join(' ');
-  return cut(inLine(whole), LONGEST);
+  return cut(inLine(pairs), MAX_CELL_LENGTH);
 }

@@ -1,10 +1,11 @@
 import { domainToUnicode } from 'node:url';
+import type { Fact } from '../../src/core/card.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { isNodeCall, type Plan } from '../../src/core/plan.ts';
+import { refusedAs } from '../parts/attempt.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { notReserved, reachable } from '../parts/checks.ts';
-import { refusedAs } from '../parts/guests.ts';
 import { ct, domain, port } from '../parts/options.ts';
 import { mustBeFree, reached, takenOver } from './parts/site-checks.ts';
 import { needsCertificate, publishSteps } from './parts/steps.ts';
@@ -18,7 +19,7 @@ type PublishIntent = {
   readonly proxy: string;
   readonly node: string;
   readonly https: boolean;
-  /** Its SHA-256. */
+  /** The SHA-256 of the nginx template. */
   readonly template: string;
 };
 
@@ -39,21 +40,21 @@ export const proxyAdd = defineCommand({
     ]),
   result: (plan, run) =>
     resultCard(`Published: ${siteUrl(plan)} is ${plan.target.id} ${plan.target.name}`, run, [
-      ...(plan.intent.https ? ['Its certificate renews by itself.'] : ['It has no certificate.']),
+      plan.intent.https ? 'Its certificate renews by itself.' : 'It has no certificate.',
       `To remove it again: {root}proxy remove domain:${plan.intent.domain}`,
     ]),
 });
 
 const siteUrl = ({ intent }: Plan<PublishIntent>): string => `${intent.https ? 'https' : 'http'}://${intent.domain}`;
 
-interface Wanted {
+interface PublishOptions {
   readonly domain: string;
   readonly vmid: string;
   readonly port: number;
 }
 
 async function plan(
-  { domain: name, vmid, port: number }: Wanted,
+  { domain: name, vmid, port: sitePort }: PublishOptions,
   context: PlanContext,
 ): Promise<PlanBody<PublishIntent>> {
   const { reader, nodes } = context;
@@ -64,39 +65,53 @@ async function plan(
   if (guest.vmid === proxy.guest.vmid)
     fail('bad-input', { what, why: `${label} is the proxy itself`, next: 'name the container that has the web site' });
   mustBeFree(name, proxy, await reader.guests(), what);
-  const site = `site/${reader.name}/${name}`;
-  notReserved(context, site, name, what, 'choose another domain, or wait until that request is closed');
+  const reservation = `site/${reader.name}/${name}`;
+  notReserved(context, reservation, name, what, 'choose another domain, or wait until that request is closed');
   const guards = [await reachable(guest, context, what)];
   running(guest, label, what);
-  const [detail, its] = await Promise.all([reader.guestDetail(guest), reader.guestDetail(proxy.guest)]);
-  const { address, owner, leads } = await reached({ domain: name, port: number, guest: detail }, proxy, nodes, what);
-  const place = { cluster: reader.name, node: proxy.guest.node, vmid: proxy.guest.vmid, mac: its.mac };
+  const [detail, proxyDetail] = await Promise.all([reader.guestDetail(guest), reader.guestDetail(proxy.guest)]);
+  const { address, owner, dnsNote } = await reached(
+    { domain: name, port: sitePort, guest: detail },
+    proxy,
+    nodes,
+    what,
+  );
+  const place = { cluster: reader.name, node: proxy.guest.node, vmid: proxy.guest.vmid, mac: proxyDetail.mac };
   const { template } = proxy.rules;
-  const steps = publishSteps(place, { domain: name, guest: guest.vmid, owner, address, port: number, template });
+  const steps = publishSteps(place, { domain: name, guest: guest.vmid, owner, address, port: sitePort, template });
   for (const { call } of steps)
     if (isNodeCall(call) && !needsCertificate(call)) await refusedAs(what, () => nodes.dryRun(call));
-  const written = domainToUnicode(name);
+
+  const observations: Fact[] = [];
+  const inUnicode = domainToUnicode(name);
+  if (inUnicode !== name) observations.push({ label: 'Domain', value: inUnicode });
+  observations.push(
+    { label: 'DNS', value: dnsNote },
+    { label: 'Web site', value: `${address}:${sitePort}` },
+    { label: 'Certificate', value: template.https ? "from Let's Encrypt" : 'none, as the template says' },
+  );
   return {
     target: guestTarget(guest, { identity: owner, protected: detail.protection }),
-    title: `Publish ${name}: port ${number} of CT ${label}`,
+    title: `Publish ${name}: port ${sitePort} of CT ${label}`,
     intent: {
-      ...{ domain: name, vmid: guest.vmid, address, port: number, proxy: proxy.label, node: proxy.guest.node },
-      ...{ https: template.https, template: template.sha256 },
+      domain: name,
+      vmid: guest.vmid,
+      address,
+      port: sitePort,
+      proxy: proxy.label,
+      node: proxy.guest.node,
+      https: template.https,
+      template: template.sha256,
     },
     guards: [
       ...guards,
-      { code: `open:${address}:${number}`, says: `port ${number} of ${label} answers` },
+      { code: `open:${address}:${sitePort}`, says: `port ${sitePort} of ${label} answers` },
       { code: `site-free:${name}`, says: `no other site has the name ${name}` },
     ],
-    observations: [
-      ...(written === name ? [] : [{ label: 'Domain', value: written }]),
-      { label: 'DNS', value: leads },
-      { label: 'Web site', value: `${address}:${number}` },
-      { label: 'Certificate', value: template.https ? "from Let's Encrypt" : 'none, as the template says' },
-    ],
+    observations,
     risks: takenOver(name, proxy),
     steps,
-    reserves: [site],
+    reserves: [reservation],
     locks: [`guest/${reader.name}/${proxy.guest.vmid}`],
   };
 }

@@ -1,8 +1,9 @@
+import type { Card } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { WebSite } from '../../src/core/nodes.ts';
 import { count } from '../../src/core/text/format.ts';
-import { attempt } from '../parts/guests.ts';
+import { attempt } from '../parts/attempt.ts';
 import { addressOf, webProxy } from './parts/web-proxy.ts';
 
 export const proxyList = defineCommand({
@@ -14,36 +15,36 @@ export const proxyList = defineCommand({
   aliases: ['proxy'],
   risk: 'read',
   async answer(_options, context) {
-    const { rules, seen, label } = await webProxy(context, 'The web sites were not listed');
+    const { rules, nginx, label } = await webProxy(context, 'The web sites were not listed');
     const guests = await context.reader.guests();
-    const shown = await Promise.all(seen.sites.map((site) => isShown(site, guests, context)));
-    const sites = seen.sites.filter((_, at) => shown[at]);
-    const rows = await Promise.all(sites.map((site) => rowOf(site, guests, rules.template.https, context)));
-    const bad = rows.filter(({ trouble }) => trouble !== undefined);
-    const others = [...Map.groupBy(seen.names, ({ file }) => file)].map(
+    const shown = await Promise.all(nginx.sites.map((site) => isShown(site, guests, context)));
+    const sites = nginx.sites.filter((_, index) => shown[index]);
+    const rows = await Promise.all(sites.map((site) => siteRow(site, guests, rules.template.https, context)));
+    const troubled = rows.filter(({ remedy }) => remedy !== undefined);
+    const working = rows.filter(({ remedy }) => remedy === undefined);
+    const others = [...Map.groupBy(nginx.names, ({ file }) => file)].map(
       ([file, names]) => `${names.map(({ name }) => name).join(', ')}: ${file}`,
     );
-    const all = count(rows.length, 'web site');
-    return {
-      title:
-        bad.length > 0
-          ? `${bad.length} of ${all} may NOT work: proxy ${label}`
-          : `${rows.length === 0 ? 'No web site published by Bascule' : all}: proxy ${label}`,
-      tone: bad.length > 0 ? 'warning' : 'plain',
-      ...(bad[0]?.trouble ? { lines: [`Next: ${bad[0].trouble}`] } : {}),
-      ...(rows.length > 0
-        ? {
-            table: {
-              columns: ['Domain', 'State', 'Guest', 'Port'],
-              rows: [...bad, ...rows.filter((row) => !bad.includes(row))].map(({ cells }) => cells),
-            },
-          }
-        : {}),
-      ...(others.length > 0 ? { details: ['Made by others, and never changed by Bascule:', ...others] } : {}),
-      footer: `${context.root}proxy add publishes another one`,
+
+    let card: Card = {
+      title: `${countSites(rows.length, troubled.length)}: proxy ${label}`,
+      tone: troubled.length > 0 ? 'warning' : 'plain',
     };
+    if (troubled[0]?.remedy) card = { ...card, lines: [`Next: ${troubled[0].remedy}`] };
+    if (rows.length > 0) {
+      const cells = [...troubled, ...working].map((row) => row.cells);
+      card = { ...card, table: { columns: ['Domain', 'State', 'Guest', 'Port'], rows: cells } };
+    }
+    if (others.length > 0) card = { ...card, details: ['Made by others, and never changed by Bascule:', ...others] };
+    return { ...card, footer: `${context.root}proxy add publishes another one` };
   },
 });
+
+function countSites(total: number, troubled: number): string {
+  if (total === 0) return 'No web site published by Bascule';
+  if (troubled > 0) return `${troubled} of ${count(total, 'web site')} may NOT work`;
+  return count(total, 'web site');
+}
 
 /** The sites of hidden guests are hidden too. Only a free number surely has no guest, and its site needs removing. */
 const isShown = async ({ guest }: WebSite, guests: readonly Guest[], { reader }: ReadContext): Promise<boolean> =>
@@ -51,30 +52,31 @@ const isShown = async ({ guest }: WebSite, guests: readonly Guest[], { reader }:
 
 interface Row {
   readonly cells: readonly string[];
-  /** What helps. */
-  readonly trouble?: string;
+  /** What to do about a site that may not work. */
+  readonly remedy?: string;
 }
 
-async function rowOf(
+async function siteRow(
   { domain, guest: vmid, owner, port, address, https }: WebSite,
   guests: readonly Guest[],
   wantsHttps: boolean,
   { reader, root }: ReadContext,
 ): Promise<Row> {
-  const guest = guests.find((each) => each.vmid === vmid);
-  const row = (state: string, trouble?: string): Row => ({
+  const guest = guests.find((candidate) => candidate.vmid === vmid);
+  const row = (state: string, remedy?: string): Row => ({
     cells: [domain, state, `${vmid} ${guest?.name ?? '?'}`, String(port)],
-    ...(trouble === undefined ? {} : { trouble }),
+    remedy,
   });
-  const again = `${root}proxy remove domain:${domain}, then publish it again`;
-  const gone = `${root}proxy remove domain:${domain}`;
-  if (!guest) return row('its guest is not found', `if ${vmid} is gone: ${gone}`);
+  const republish = `${root}proxy remove domain:${domain}, then publish it again`;
+  const remove = `${root}proxy remove domain:${domain}`;
+  if (!guest) return row('its guest is not found', `if ${vmid} is gone: ${remove}`);
   const detail = await attempt(() => reader.guestDetail(guest));
   // Numbers and addresses are given again: the domain would show somebody else's work.
-  if ('value' in detail && detail.value.mac !== owner) return row('ANOTHER guest has this number now', gone);
+  if ('value' in detail && detail.value.mac !== owner) return row('ANOTHER guest has this number now', remove);
   if (guest.status !== 'running') return row(`guest ${guest.status}`, `${root}ct start vmid:${vmid}`);
-  const now = 'value' in detail ? addressOf(detail.value) : address;
-  if (now !== address) return row(`leads to ${address}, but the guest has ${now ?? 'no fixed address'}`, again);
-  if (wantsHttps && !https) return row('without https', again);
+  const currentAddress = 'value' in detail ? addressOf(detail.value) : address;
+  if (currentAddress !== address)
+    return row(`leads to ${address}, but the guest has ${currentAddress ?? 'no fixed address'}`, republish);
+  if (wantsHttps && !https) return row('without https', republish);
   return row(https ? 'https' : 'http');
 }

@@ -2,9 +2,10 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { WebSite } from '../../src/core/nodes.ts';
+import type { Risk } from '../../src/core/plan.ts';
 import { nodeStep } from '../../src/core/pve/node-operations.ts';
+import { refusedAs } from '../parts/attempt.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { refusedAs } from '../parts/guests.ts';
 import { domain } from '../parts/options.ts';
 import { removeCall } from './parts/steps.ts';
 import { type WebProxy, webProxy } from './parts/web-proxy.ts';
@@ -45,42 +46,48 @@ async function plan(
   const { reader, nodes } = context;
   const what = `${name} was not removed`;
   const proxy = await webProxy(context, what);
-  const site = proxy.seen.sites.find((each) => each.domain === name) ?? unknown(name, proxy, what);
-  const guest = await guestOf(site, proxy, context, what);
+  const site = proxy.nginx.sites.find((candidate) => candidate.domain === name) ?? refuseUnknownSite(name, proxy, what);
+  const guest = await findSiteGuest(site, proxy, context, what);
   const { mac } = await reader.guestDetail(proxy.guest);
   const place = { cluster: reader.name, node: proxy.guest.node, vmid: proxy.guest.vmid, mac };
   const call = removeCall(place, name, site.marker);
   await refusedAs(what, () => nodes.dryRun(call));
+  const risks: Risk[] = [];
+  if (site.edited)
+    risks.push({ code: 'edited-by-hand', says: 'Somebody has changed its file by hand. That change is lost.' });
   return {
     target: guestTarget(guest),
     title: `Remove ${name} from the proxy`,
     intent: { domain: name, vmid: site.guest, port: site.port, proxy: proxy.label, node: proxy.guest.node },
     guards: [{ code: `site:${name}`, says: `${name} is published` }],
     observations: [{ label: 'Leads to', value: `port ${site.port} of guest ${site.guest}, ${site.address}` }],
-    risks: site.edited
-      ? [{ code: 'edited-by-hand', says: 'Somebody has changed its file by hand. That change is lost.' }]
-      : [],
+    risks,
     steps: [nodeStep(call, { name: 'remove', says: `Removing ${name} from the proxy` })],
     reserves: [],
     locks: [`guest/${reader.name}/${proxy.guest.vmid}`],
   };
 }
 
-/** Whose site it is; the proxy when that guest is gone. One that is hidden from the asker cannot lose its site to them. */
-async function guestOf(
+/**
+ * Finds the guest of a site, or the proxy when that guest is gone. Nobody removes the site of a guest that is hidden
+ * from them.
+ */
+async function findSiteGuest(
   site: WebSite,
   proxy: WebProxy,
   { reader, everything }: PlanContext,
   what: string,
 ): Promise<Guest> {
-  const its = ({ vmid }: Guest): boolean => vmid === site.guest;
-  const found = (await reader.guests()).find(its);
+  const hasSite = ({ vmid }: Guest): boolean => vmid === site.guest;
+  const found = (await reader.guests()).find(hasSite);
   if (found) return found;
-  return (await everything.guests()).some(its) ? unknown(site.domain, proxy, what) : proxy.guest;
+  const isHidden = (await everything.guests()).some(hasSite);
+  if (isHidden) refuseUnknownSite(site.domain, proxy, what);
+  return proxy.guest;
 }
 
-function unknown(name: string, { seen, label }: WebProxy, what: string): never {
-  const other = seen.names.find((each) => each.name === name);
+function refuseUnknownSite(name: string, { nginx, label }: WebProxy, what: string): never {
+  const other = nginx.names.find((candidate) => candidate.name === name);
   if (other)
     fail('forbidden', {
       what,

@@ -12,21 +12,22 @@ export const readonlyOff = defineCommand({
   needsCluster: false,
   async turn({ reason = '' }, { cluster, readOnly, root }) {
     const where = cluster ?? 'every cluster';
-    const lifted = await readOnly.off(reason);
-    const still = readOnly.hold;
-    if (!lifted)
+    const wasEnded = await readOnly.off(reason);
+    const remainingHold = readOnly.hold;
+    if (!wasEnded) {
+      let next = `see where it is on: ${root}readonly show`;
+      if (remainingHold?.by !== undefined) next = `it is on for every cluster: ${root}readonly off cluster:all`;
       fail('conflict', {
         what: 'Read-only mode was not ended',
-        why: still?.says ?? `It was not on for ${where}`,
-        next:
-          still?.by === undefined
-            ? `see where it is on: ${root}readonly show`
-            : `it is on for every cluster: ${root}readonly off cluster:all`,
+        why: remainingHold?.says ?? `It was not on for ${where}`,
+        next,
       });
+    }
+    if (remainingHold) return { title: `Still read-only: ${where}`, tone: 'warning', lines: [remainingHold.says] };
     return {
-      title: still ? `Still read-only: ${where}` : `Read-only mode OFF: ${where} can be changed again`,
-      tone: still ? 'warning' : 'good',
-      lines: still ? [still.says] : ['Waiting requests can be approved again. Refused ones must be asked for again.'],
+      title: `Read-only mode OFF: ${where} can be changed again`,
+      tone: 'good',
+      lines: ['Waiting requests can be approved again. Refused ones must be asked for again.'],
     };
   },
 });

@@ -3,6 +3,7 @@ import { fail } from '../../src/core/failure.ts';
 import { count } from '../../src/core/text/format.ts';
 import { endInText } from '../../src/core/text/read-end.ts';
 import { readTime } from '../../src/core/text/read-time.ts';
+import { toMs } from '../../src/core/time-units.ts';
 import { optional, reason, silenceFor, switchedCluster, untilTime } from '../parts/options.ts';
 
 export const readonlyOn = defineCommand({
@@ -21,35 +22,42 @@ export const readonlyOn = defineCommand({
   needsCluster: false,
   async turn({ reason: typed, for: seconds, until }, { clock, cluster, readOnly, root, running, zone }) {
     const what = 'Read-only mode was not turned on';
-    const named = seconds === undefined && until === undefined;
-    const meant = named ? endInText(typed, { zone, now: clock.now() }) : { text: typed };
-    if ('problem' in meant)
-      return fail('bad-input', { what, why: `until ${meant.wanted} ${meant.problem}`, next: 'correct it' });
-    const reason = meant.text;
+    // Without an option for it, the end may stand in the reason.
+    const hasNoEndOption = seconds === undefined && until === undefined;
+    const parsedReason = hasNoEndOption ? endInText(typed, { zone, now: clock.now() }) : { text: typed };
+    if ('problem' in parsedReason)
+      return fail('bad-input', {
+        what,
+        why: `until ${parsedReason.wanted} ${parsedReason.problem}`,
+        next: 'correct it',
+      });
+    const reason = parsedReason.text;
     if (reason === '')
       fail('bad-input', { what, why: 'It has no reason', next: `type {root}readonly on reason:… ${typed}` });
     if (seconds !== undefined && until !== undefined)
       fail('bad-input', { what, why: 'for: and until: both say when it ends', next: 'use one of them' });
-    const read = until === undefined ? undefined : readTime(until, { zone, now: clock.now(), side: 'future' });
-    if (read && 'problem' in read)
-      return fail('bad-input', { what, why: `until: ${until ?? 'that time'} ${read.problem}`, next: 'correct it' });
-    const end = read?.value ?? meant.end;
+    const parsedUntil = until === undefined ? undefined : readTime(until, { zone, now: clock.now(), side: 'future' });
+    if (parsedUntil && 'problem' in parsedUntil)
+      return fail('bad-input', {
+        what,
+        why: `until: ${until ?? 'that time'} ${parsedUntil.problem}`,
+        next: 'correct it',
+      });
+    const end = parsedUntil?.value ?? parsedReason.end;
     if (end !== undefined && end <= clock.now())
       fail('bad-input', { what, why: `${until ?? 'that time'} is in the past`, next: 'choose a later time' });
-    await readOnly.on(reason, seconds === undefined ? end : clock.now() + seconds * 1000);
-    return {
-      title: `Read-only mode ON: ${cluster ?? 'every cluster'}`,
-      tone: 'warning',
-      lines: [
-        readOnly.hold?.says ?? '',
-        'Nothing can be changed or approved. Reading, denying and cancelling still work.',
-        ...(running > 0
-          ? [
-              `${count(running, 'run')} already started ${running === 1 ? 'continues' : 'continue'}. To stop one: ${root}run cancel`,
-            ]
-          : []),
-        `To end it: ${root}readonly off${cluster === undefined ? ' cluster:all' : ''}`,
-      ],
-    };
+    await readOnly.on(reason, seconds === undefined ? end : clock.now() + toMs(seconds));
+
+    const lines = [
+      readOnly.hold?.says ?? '',
+      'Nothing can be changed or approved. Reading, denying and cancelling still work.',
+    ];
+    if (running > 0) {
+      const continues = running === 1 ? 'continues' : 'continue';
+      lines.push(`${count(running, 'run')} already started ${continues}. To stop one: ${root}run cancel`);
+    }
+    const scope = cluster === undefined ? ' cluster:all' : '';
+    lines.push(`To end it: ${root}readonly off${scope}`);
+    return { title: `Read-only mode ON: ${cluster ?? 'every cluster'}`, tone: 'warning', lines };
   },
 });

@@ -19,23 +19,20 @@ export const runCancel = defineCommand({
   async act({ id }, context) {
     const found = await context.records.request(id);
     const outcome = await context.cancel(found.id);
-    return OUTCOMES[outcome](found.plan, stateText(found.state), context);
+    return OUTCOME_CARDS[outcome](found.plan, stateText(found.state), context);
   },
 });
 
 type Outcome = Awaited<ReturnType<ControlContext['cancel']>>;
 
-const OUTCOMES: Readonly<Record<Outcome, (plan: Plan, state: string, context: ControlContext) => Card>> = {
+const OUTCOME_CARDS: Readonly<Record<Outcome, (plan: Plan, state: string, context: ControlContext) => Card>> = {
   withdrawn: (plan) => ({ title: `Cancelled: ${planned(plan)}`, tone: 'plain', lines: ['Nothing was changed.'] }),
-  stopping: (plan) => ({
-    title: `Stopping: ${planned(plan)}`,
-    tone: 'busy',
-    lines: [
-      wayBack(plan)
-        ? 'The step that runs now ends first, then everything is undone. Its card shows how it ends.'
-        : 'The step that runs now ends first, and no other starts. What was done cannot be undone.',
-    ],
-  }),
+  stopping(plan) {
+    let line = 'The step that runs now ends first, and no other starts. What was done cannot be undone.';
+    if (wayBack(plan))
+      line = 'The step that runs now ends first, then everything is undone. Its card shows how it ends.';
+    return { title: `Stopping: ${planned(plan)}`, tone: 'busy', lines: [line] };
+  },
   closed: (plan) => ({
     title: `Closed: ${planned(plan)}`,
     tone: 'warning',

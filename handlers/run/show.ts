@@ -1,5 +1,7 @@
+import type { Card, Tone } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { planned } from '../../src/core/plan-title.ts';
+import type { RunRecord } from '../../src/core/request.ts';
 import { sentence } from '../../src/core/text/format.ts';
 import { request } from '../parts/options.ts';
 import { requestFacts, stateText, stepRows } from '../parts/requests.ts';
@@ -18,28 +20,28 @@ export const runShow = defineCommand({
     const run = await records.run(id);
     const upids = run.steps.flatMap((step) => (step.upid ? [step.upid] : []));
     const commands = run.left.filter((line) => line.startsWith('ssh '));
-    const left = run.left.filter((line) => !line.startsWith('ssh '));
+    const leftovers = run.left.filter((line) => !line.startsWith('ssh '));
     const code = [commands, upids].filter((block) => block.length > 0).map((block) => block.join('\n'));
-    const bad = run.state === 'failed' || run.state === 'in-doubt';
-    return {
+
+    const lines: string[] = [];
+    if (run.steps.length === 0) lines.push('No step was started.');
+    for (const line of leftovers) lines.push(line.startsWith('Next: ') ? line : `Still there: ${line}`);
+    let card: Card = {
       title: `${sentence(stateText(run.state))}: ${planned(found.plan)}`,
-      tone: bad
-        ? 'bad'
-        : run.state === 'done'
-          ? 'good'
-          : run.state === 'running' || run.state === 'undoing'
-            ? 'busy'
-            : 'plain',
-      lines: [
-        ...(run.steps.length === 0 ? ['No step was started.'] : []),
-        ...left.map((line) => (line.startsWith('Next: ') ? line : `Still there: ${line}`)),
-      ],
+      tone: toneOf(run),
+      lines,
       facts: requestFacts(found, zone, clock.now()),
-      ...(run.steps.length > 0
-        ? { table: { columns: ['Step', 'State', 'Took', 'Message'], rows: stepRows(run) } }
-        : {}),
-      ...(code.length > 0 ? { code } : {}),
-      footer: `${root}audit show ${found.id} shows all records of it`,
     };
+    if (run.steps.length > 0)
+      card = { ...card, table: { columns: ['Step', 'State', 'Took', 'Message'], rows: stepRows(run) } };
+    if (code.length > 0) card = { ...card, code };
+    return { ...card, footer: `${root}audit show ${found.id} shows all records of it` };
   },
 });
+
+function toneOf({ state }: RunRecord): Tone {
+  if (state === 'failed' || state === 'in-doubt') return 'bad';
+  if (state === 'done') return 'good';
+  if (state === 'running' || state === 'undoing') return 'busy';
+  return 'plain';
+}

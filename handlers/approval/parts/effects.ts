@@ -3,21 +3,21 @@ import { type Effect, isApiCall, isNodeCall, type Json } from '../../../src/core
 import { Masker } from '../../../src/core/text/mask-secrets.ts';
 import { visibleBlock } from '../../../src/core/text/untrusted.ts';
 
-/** How the effects of a plan are shown, whole: this is what people approve. */
+/** The effects of a plan are shown whole, because they are what people approve. */
 
 /** Longer texts, such as scripts, have lines of their own, below their size and SHA-256. */
-const LONGEST = 200;
+const MAX_INLINE_LENGTH = 200;
 
-/** What a step sends to the API, to a node or into the bot's own records; one argument a line. */
+/** Describes what a step sends to the API, to a node or into the bot's own records, with one argument on each line. */
 export function effectText(effect: Effect): string {
-  if (isApiCall(effect)) return block(`${effect.method} ${effect.path}`, effect.params);
-  if (isNodeCall(effect)) return block(`${effect.verb} on ${effect.node} of ${effect.cluster}`, effect.args);
+  if (isApiCall(effect)) return withArguments(`${effect.method} ${effect.path}`, effect.params);
+  if (isNodeCall(effect)) return withArguments(`${effect.verb} on ${effect.node} of ${effect.cluster}`, effect.args);
   const { shelf, key, value } = effect;
   if (value === null) return `remove ${key} from the bot's records (${shelf})`;
-  return block(`save ${key} in the bot's records (${shelf})`, isRecord(value) ? value : { value });
+  return withArguments(`save ${key} in the bot's records (${shelf})`, isRecord(value) ? value : { value });
 }
 
-function block(head: string, values: { readonly [name: string]: Json }): string {
+function withArguments(head: string, values: { readonly [name: string]: Json }): string {
   return [head, ...argumentLines(values, '  ')].join('\n');
 }
 
@@ -26,7 +26,7 @@ function argumentLines(values: { readonly [name: string]: Json }, indent: string
     if (Array.isArray(value) && value.length > 0)
       return [`${indent}${name}:`, ...value.flatMap((item: Json) => itemLines(item, `${indent}  `))];
     if (isRecord(value)) return [`${indent}${name}:`, ...argumentLines(value, `${indent}  `)];
-    if (typeof value === 'string' && value.length > LONGEST) return longText(name, value, indent);
+    if (typeof value === 'string' && value.length > MAX_INLINE_LENGTH) return longTextLines(name, value, indent);
     return [`${indent}${name}=${inline(value)}`];
   });
 }
@@ -45,27 +45,28 @@ function inline(value: Json): string {
   return value.replaceAll('\n', '\\n');
 }
 
-/** The sum is of the text as it is; what looks like a secret in it is not shown, to nobody. */
-function longText(name: string, value: string, indent: string): readonly string[] {
-  const sum = createHash('sha256').update(value).digest('hex');
+/** The hash is that of the unmasked text. What looks like a secret in it is shown to nobody. */
+function longTextLines(name: string, value: string, indent: string): readonly string[] {
+  const sha256 = createHash('sha256').update(value).digest('hex');
   const lines = new Masker().mask(value).replace(/\n$/, '').split('\n');
   return [
-    `${indent}${name} (${Buffer.byteLength(value)} bytes, SHA-256 ${sum}):`,
-    ...lines.flatMap((line) => pieces(line).map((piece) => `${indent}| ${piece}`)),
+    `${indent}${name} (${Buffer.byteLength(value)} bytes, SHA-256 ${sha256}):`,
+    ...lines.flatMap((line) => wrapLine(line).map((piece) => `${indent}| ${piece}`)),
   ];
 }
 
-const pieces = (line: string): readonly string[] => line.match(new RegExp(`.{1,${LONGEST}}`, 'gsu')) ?? [''];
+const wrapLine = (line: string): readonly string[] =>
+  line.match(new RegExp(`.{1,${MAX_INLINE_LENGTH}}`, 'gsu')) ?? [''];
 
-/** Characters of one part, which every platform shows whole beside a title. */
-const PART = 2000;
+/** Every platform shows a part of so many characters whole, beside a title. */
+const MAX_PART_LENGTH = 2000;
 
-/** A long text in parts, broken between lines; nothing in it is hidden, and so nothing grows any more. */
+/** Splits a long text between lines. Invisible characters are made visible first, so that no part grows afterwards. */
 export function inParts(text: string): readonly string[] {
   const parts: string[] = [];
   for (const line of visibleBlock(text).split('\n')) {
     const last = parts.at(-1);
-    if (last !== undefined && last.length + line.length < PART) parts[parts.length - 1] = `${last}\n${line}`;
+    if (last !== undefined && last.length + line.length < MAX_PART_LENGTH) parts[parts.length - 1] = `${last}\n${line}`;
     else parts.push(line);
   }
   return parts;

@@ -7,27 +7,30 @@ export interface Summary {
   readonly what: string;
   readonly result: string;
   readonly who: string;
-  /** `approved by alice, bob`; empty where nobody was asked. */
+  /** It reads `approved by alice, bob`, and is empty when nobody voted. */
   readonly approval: string;
   readonly at: number;
 }
 
-/** What became of one request, look or refusal, in one line. `found`: the record it was found by; `all`: those joined with it. */
-export function summaryOf(found: AuditEntry, all: readonly AuditEntry[]): Summary {
-  const last = (kind: string) => all.findLast((entry) => entry.kind === kind);
-  const asked = all.find(({ kind }) => kind === 'request');
-  const from = asked ?? found;
-  const title = text(within(last('plan')?.body['plan'], 'title'));
+/**
+ * Says in one row what became of a request, a read or a refusal. `found` is the record that the search found, and
+ * `entries` are all records with its id.
+ */
+export function summaryOf(found: AuditEntry, entries: readonly AuditEntry[]): Summary {
+  const lastOfKind = (kind: string) => entries.findLast((entry) => entry.kind === kind);
+  const request = entries.find(({ kind }) => kind === 'request');
+  const first = request ?? found;
+  const title = text(within(lastOfKind('plan')?.body['plan'], 'title'));
   return {
-    what: title || typed(from) || kindText(found),
-    result: asked ? stateOf(last('outcome')) : resultOf(found),
-    who: from.who,
-    approval: approvalOf(all),
-    at: from.at,
+    what: title || typedCommand(first) || kindText(found),
+    result: request ? requestResult(lastOfKind('outcome')) : resultWithoutRequest(found),
+    who: first.who,
+    approval: describeVotes(entries),
+    at: first.at,
   };
 }
 
-function typed({ body }: AuditEntry): string {
+function typedCommand({ body }: AuditEntry): string {
   const options = Object.entries((body['options'] ?? {}) as Readonly<Record<string, unknown>>);
   const command = [text(body['command']), ...options.map(([name, value]) => `${name}:${String(value)}`)];
   return (
@@ -35,35 +38,35 @@ function typed({ body }: AuditEntry): string {
   );
 }
 
-function stateOf(outcome: AuditEntry | undefined): string {
+function requestResult(outcome: AuditEntry | undefined): string {
   if (!outcome) return 'not ended yet';
   const state = text(outcome.body['state']) as RequestState;
   return [stateText(state) ?? state, text(outcome.body['note'])].filter(Boolean).join(': ');
 }
 
-/** Of what never became a request. */
-function resultOf(entry: AuditEntry): string {
+/** This is the result of a command that never became a request. */
+function resultWithoutRequest(entry: AuditEntry): string {
   if (entry.kind === 'read') return 'shown';
   const { body } = entry;
   const why = text(within(body['failure'], 'why')) || text(body['why']) || text(within(body['verdict'], 'why'));
   return [kindText(entry), why].filter(Boolean).join(': ');
 }
 
-const VOTES: Readonly<Record<string, string>> = {
+const VOTE_WORDS: Readonly<Record<string, string>> = {
   approve: 'approved by',
   deny: 'denied by',
   'break-glass': 'EMERGENCY OVERRIDE by',
 };
 
-function approvalOf(all: readonly AuditEntry[]): string {
+function describeVotes(entries: readonly AuditEntry[]): string {
   const votes = Map.groupBy(
-    all.filter(({ kind }) => kind === 'vote'),
+    entries.filter(({ kind }) => kind === 'vote'),
     ({ body }) => text(body['vote']),
   );
-  return Object.entries(VOTES)
-    .flatMap(([vote, says]) => {
-      const people = new Set(votes.get(vote)?.map(({ who }) => who));
-      return people.size > 0 ? [`${says} ${[...people].join(', ')}`] : [];
-    })
-    .join('; ');
+  const parts: string[] = [];
+  for (const [vote, says] of Object.entries(VOTE_WORDS)) {
+    const people = new Set(votes.get(vote)?.map(({ who }) => who));
+    if (people.size > 0) parts.push(`${says} ${[...people].join(', ')}`);
+  }
+  return parts.join('; ');
 }

@@ -1,16 +1,20 @@
 import type { Fact } from '../../../src/core/card.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
-import { attempt } from '../../parts/guests.ts';
+import { attempt } from '../../parts/attempt.ts';
 import { webProxy } from './web-proxy.ts';
 
-/** Which domains lead to a guest that is to go: they would fail, and one day show another guest of its number. */
+/**
+ * Names the domains that lead to a guest that is to be destroyed. They would fail, and one day show another guest with
+ * its vmid.
+ */
 export async function publishedFact({ vmid }: Guest, context: PlanContext): Promise<readonly Fact[]> {
   if (!context.defaults.proxy) return [];
   const proxy = await attempt(() => webProxy(context, 'The web sites were not read'));
   if ('failed' in proxy) return [{ label: 'Web sites', value: `cannot be read: ${proxy.failed}` }];
-  const domains = proxy.value.seen.sites.filter(({ guest }) => guest === vmid).map(({ domain }) => domain);
-  if (domains.length === 0) return [];
-  const value = `${domains.join(', ')}: still published after that. To remove it: {root}proxy remove domain:${domains[0]!}`;
+  const domains = proxy.value.nginx.sites.filter(({ guest }) => guest === vmid).map(({ domain }) => domain);
+  const [first] = domains;
+  if (first === undefined) return [];
+  const value = `${domains.join(', ')}: still published after that. To remove it: {root}proxy remove domain:${first}`;
   return [{ label: 'Web sites', value }];
 }

@@ -2,24 +2,24 @@ import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { NodeReader } from '../../../src/core/nodes.ts';
 import type { Risk } from '../../../src/core/plan.ts';
-import { refusedAs } from '../../parts/guests.ts';
+import { refusedAs } from '../../parts/attempt.ts';
 import { addressOf, type WebProxy } from './web-proxy.ts';
 
 /** What must hold before a web site is published. */
 
-interface Wanted {
+interface WantedSite {
   readonly domain: string;
   readonly port: number;
   readonly guest: GuestDetail;
 }
 
-/** Where nginx finds the web site, and where its domain leads. Throws when either would fail. */
+/** Checks that nginx reaches the web site, and that its domain leads to the proxy. Throws when either would fail. */
 export async function reached(
-  { domain, port, guest }: Wanted,
+  { domain, port, guest }: WantedSite,
   proxy: WebProxy,
   nodes: NodeReader,
   what: string,
-): Promise<{ readonly address: string; readonly owner: string; readonly leads: string }> {
+): Promise<{ readonly address: string; readonly owner: string; readonly dnsNote: string }> {
   const label = `${guest.vmid} ${guest.name}`;
   const address = addressOf(guest);
   const owner = guest.mac;
@@ -29,33 +29,33 @@ export async function reached(
       why: `${label} has no fixed IPv4 address, so nginx cannot find it`,
       next: `give it one in Proxmox: ${label}, Network`,
     });
-  const asked = { vmid: proxy.guest.vmid, domain, address, port };
-  const { open, addresses } = await refusedAs(what, () => nodes.reached(proxy.guest.node, asked));
+  const query = { vmid: proxy.guest.vmid, domain, address, port };
+  const { open, addresses } = await refusedAs(what, () => nodes.reached(proxy.guest.node, query));
   if (!open)
     fail('conflict', {
       what,
       why: `Port ${port} of ${label} does not answer the proxy, at ${address}`,
       next: 'start the web site there, let it listen on all addresses, or give the right port',
     });
-  return { address, owner, leads: leadsHere(domain, addresses, proxy, what) };
+  return { address, owner, dnsNote: checkDns(domain, addresses, proxy, what) };
 }
 
-/** Neither a site of ours nor one that somebody else made. */
-export function mustBeFree(name: string, { seen, label }: WebProxy, guests: readonly Guest[], what: string): void {
-  const ours = seen.sites.find((site) => site.domain === name);
-  if (ours && !guests.some(({ vmid }) => vmid === ours.guest))
+/** Throws conflict when a site has that domain, whether the bot or somebody else made it. */
+export function mustBeFree(name: string, { nginx, label }: WebProxy, guests: readonly Guest[], what: string): void {
+  const published = nginx.sites.find((site) => site.domain === name);
+  if (published && !guests.some(({ vmid }) => vmid === published.guest))
     fail('conflict', {
       what,
       why: 'It is published already, for a guest that is gone or that you may not see',
       next: `choose another domain, or if that guest is gone: {root}proxy remove domain:${name}`,
     });
-  if (ours)
+  if (published)
     fail('conflict', {
       what,
-      why: `It is published already, for port ${ours.port} of guest ${ours.guest}`,
+      why: `It is published already, for port ${published.port} of guest ${published.guest}`,
       next: `if it shall lead elsewhere, remove it first: {root}proxy remove domain:${name}`,
     });
-  const other = seen.names.find((each) => each.name === name || each.name === `.${name}`);
+  const other = nginx.names.find((serverName) => serverName.name === name || serverName.name === `.${name}`);
   if (other)
     fail('conflict', {
       what,
@@ -64,10 +64,12 @@ export function mustBeFree(name: string, { seen, label }: WebProxy, guests: read
     });
 }
 
-/** Throws when the certificate, and everybody, would look for the site somewhere else. */
-function leadsHere(name: string, addresses: readonly string[], { rules }: WebProxy, what: string): string {
+/**
+ * Says where DNS leads. Throws when the certificate's issuer, and everybody else, would look for the site elsewhere.
+ */
+function checkDns(name: string, addresses: readonly string[], { rules }: WebProxy, what: string): string {
   const [first] = rules.addresses;
-  const record = first === undefined ? 'the public address of the proxy' : first;
+  const record = first ?? 'the public address of the proxy';
   if (addresses.length === 0)
     fail('not-found', {
       what,
@@ -86,13 +88,12 @@ function leadsHere(name: string, addresses: readonly string[], { rules }: WebPro
 }
 
 /** nginx prefers a whole name to a wildcard, so a site with one loses this name. */
-export function takenOver(name: string, { seen }: WebProxy): readonly Risk[] {
-  const rest = name.slice(name.indexOf('.'));
-  const wild = seen.names.find(
-    (each) =>
-      /^\*?\./.test(each.name) && (rest === each.name.replace('*', '') || rest.endsWith(each.name.replace('*', ''))),
+export function takenOver(name: string, { nginx }: WebProxy): readonly Risk[] {
+  const parentDomain = name.slice(name.indexOf('.'));
+  const wildcard = nginx.names.find(
+    (serverName) => /^\*?\./.test(serverName.name) && parentDomain.endsWith(serverName.name.replace('*', '')),
   );
-  if (!wild) return [];
-  const says = `Until now, ${wild.name} in ${wild.file} answers for ${name}. The new site takes over.`;
+  if (!wildcard) return [];
+  const says = `Until now, ${wildcard.name} in ${wildcard.file} answers for ${name}. The new site takes over.`;
   return [{ code: 'takes-over-site', says }];
 }

@@ -1,7 +1,8 @@
 import { MARKER, type NodeCall, type PlannedStep } from '../../../src/core/plan.ts';
 import { nodeStep, nodeUndo } from '../../../src/core/pve/node-operations.ts';
+import { MINUTE } from '../../../src/core/time-units.ts';
 
-/** What is done in the proxy, by the program on its node. */
+/** The node program does these steps inside the proxy's container. */
 
 export interface ProxyPlace {
   readonly cluster: string;
@@ -13,46 +14,52 @@ export interface ProxyPlace {
 export interface NewSite {
   readonly domain: string;
   readonly guest: number;
-  /** Its MAC address. */
+  /** The MAC address of the guest. */
   readonly owner: string;
   readonly address: string;
   readonly port: number;
   readonly template: { readonly text: string; readonly https: boolean };
 }
 
-function call({ cluster, node, vmid, mac }: ProxyPlace, verb: string, args: NodeCall['args'], seconds: number) {
-  return { cluster, node, verb, args: { vmid, ...(mac ? { mac } : {}), ...args }, seconds } satisfies NodeCall;
+function proxyCall(
+  { cluster, node, vmid, mac }: ProxyPlace,
+  verb: string,
+  args: NodeCall['args'],
+  seconds: number,
+): NodeCall {
+  const container: NodeCall['args'] = mac ? { vmid, mac } : { vmid };
+  return { cluster, node, verb, args: { ...container, ...args }, seconds };
 }
 
-/** With a marker only what that run published. */
-export const removeCall = (place: ProxyPlace, domain: string, marker: string): NodeCall =>
-  call(place, 'proxy.remove', { domain, marker }, 120);
+/** The marker makes it remove only what that run published. */
+export const removeCall = (proxy: ProxyPlace, domain: string, marker: string): NodeCall =>
+  proxyCall(proxy, 'proxy.remove', { domain, marker }, 2 * MINUTE);
 
-/** Such a call cannot be rehearsed, since the certificate is not there yet. */
+/** Such a call has no dry run, since the certificate is not there yet. */
 export const needsCertificate = ({ args }: NodeCall): boolean => args['https'] === true;
 
-/** Over http first, since that is how the certificate is got; then with https. */
-export function publishSteps(place: ProxyPlace, site: NewSite): readonly PlannedStep[] {
+/** The site is published over http first, since that is how the certificate is fetched, and then over https. */
+export function publishSteps(proxy: ProxyPlace, site: NewSite): readonly PlannedStep[] {
   const { domain, guest, owner, address, port, template } = site;
   const write = (https: boolean): NodeCall => ({
-    ...call(
-      place,
+    ...proxyCall(
+      proxy,
       'proxy.site',
       { domain, marker: MARKER, guest, owner, address, port, template: template.text, https },
-      120,
+      2 * MINUTE,
     ),
     asIs: ['template'],
   });
-  const first = nodeStep(write(false), {
+  const http = nodeStep(write(false), {
     name: 'site',
     says: `Adding ${domain} to nginx`,
-    undo: [nodeUndo(removeCall(place, domain, MARKER), `Removing ${domain} from nginx`)],
+    undo: [nodeUndo(removeCall(proxy, domain, MARKER), `Removing ${domain} from nginx`)],
   });
-  if (!template.https) return [first];
-  const certificate = nodeStep(call(place, 'proxy.certificate', { domain }, 300), {
+  if (!template.https) return [http];
+  const certificate = nodeStep(proxyCall(proxy, 'proxy.certificate', { domain }, 5 * MINUTE), {
     name: 'certificate',
     says: `Getting a certificate for ${domain}`,
   });
   const https = nodeStep(write(true), { name: 'https', says: `Switching ${domain} to https` });
-  return [first, { ...certificate, goesWith: 'site' }, { ...https, goesWith: 'site' }];
+  return [http, { ...certificate, goesWith: 'site' }, { ...https, goesWith: 'site' }];
 }

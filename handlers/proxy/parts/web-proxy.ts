@@ -4,7 +4,7 @@ import type { ProxyRules } from '../../../src/core/defaults.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { WebSites } from '../../../src/core/nodes.ts';
 import { bareIp } from '../../parts/address.ts';
-import { refusedAs } from '../../parts/guests.ts';
+import { refusedAs } from '../../parts/attempt.ts';
 
 /** The container that serves the web sites of the others, as the config names it. */
 export interface WebProxy {
@@ -12,7 +12,8 @@ export interface WebProxy {
   readonly guest: Guest;
   /** `101 proxy` */
   readonly label: string;
-  readonly seen: WebSites;
+  /** The sites and server names that its nginx has now. */
+  readonly nginx: WebSites;
 }
 
 type Context = Pick<PlanContext | ReadContext, 'reader' | 'nodes' | 'defaults'>;
@@ -41,8 +42,8 @@ export async function webProxy({ reader, nodes, defaults }: Context, what: strin
       why: `The bot has no SSH access to ${guest.node}, where the proxy ${label} runs`,
       next: 'give the bot access: bascule setup node prints how',
     });
-  const seen = await refusedAs(what, () => nodes.webSites(guest.node, guest.vmid));
-  return { rules, guest, label, seen };
+  const nginx = await refusedAs(what, () => nodes.webSites(guest.node, guest.vmid));
+  return { rules, guest, label, nginx };
 }
 
 export function running({ status, vmid }: Guest, name: string, what: string): void {
@@ -50,6 +51,6 @@ export function running({ status, vmid }: Guest, name: string, what: string): vo
     fail('conflict', { what, why: `${name} is ${status}`, next: `start it first: {root}ct start vmid:${vmid}` });
 }
 
-/** Where nginx reaches a container; undefined: it has no fixed IPv4 address. */
+/** nginx reaches a container at this address. It is undefined when the container has no fixed one. */
 export const addressOf = ({ networks }: Pick<GuestDetail, 'networks'>): string | undefined =>
   networks.map(({ ip }) => bareIp(ip)).find((ip) => ip !== undefined);
