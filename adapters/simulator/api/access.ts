@@ -1,35 +1,32 @@
 import type { Token, User } from '../cluster/state.ts';
-import { broken, type Call, may, need, needQuorum, type Route } from './call.ts';
+import { type ApiRow, broken, type Call, may, need, needQuorum, type Route } from './call.ts';
 import { splitList } from './formats.ts';
 import { flag, format, integer, optional, text } from './verify.ts';
 
-const privsOf = (privs: Map<string, boolean>) =>
-  Object.fromEntries([...privs].map(([priv, propagate]) => [priv, propagate ? 1 : 0]));
+/** Users, tokens, roles and the ACL: the routes below /access. */
 
-/** One's own rights; a path asked for is answered even when nothing is allowed there. */
-function permissions(call: Call): unknown {
-  const path = call.params.path;
-  if (path !== undefined) {
-    const privs = call.access.privileges(call.state, call.caller, path);
-    return { [path]: privsOf(privs) };
-  }
-  return Object.fromEntries(
-    [...call.access.all(call.state, call.caller)].map(([each, privs]) => [each, privsOf(privs)]),
-  );
+const privilegeRow = (privs: Map<string, boolean>) =>
+  Object.fromEntries([...privs].map(([priv, propagate]) => [priv, Number(propagate)]));
+
+/** Lists the caller's own rights. A path that was asked for is answered even when nothing is allowed there. */
+function listPermissions({ access, caller, params, state }: Call): unknown {
+  if (params.path !== undefined) return { [params.path]: privilegeRow(access.privileges(state, caller, params.path)) };
+  const byPath = [...access.all(state, caller)];
+  return Object.fromEntries(byPath.map(([path, privs]) => [path, privilegeRow(privs)]));
 }
 
-const modifies = (call: Call) => may(call, '/access', 'Sys.Modify') || may(call, '/access', 'Permissions.Modify');
+const maySeeAcl = (call: Call) => may(call, '/access', 'Sys.Modify') || may(call, '/access', 'Permissions.Modify');
 
-const acl = (call: Call) =>
-  modifies(call)
-    ? call.state.acl.map(({ path, role, ugid, propagate }) => ({
-        path,
-        roleid: role,
-        ugid,
-        propagate: propagate ? 1 : 0,
-        type: ugid.includes('!') ? 'token' : 'user',
-      }))
-    : [];
+function listAcl(call: Call): ApiRow[] {
+  if (!maySeeAcl(call)) return [];
+  return call.state.acl.map(({ path, role, ugid, propagate }) => ({
+    path,
+    roleid: role,
+    ugid,
+    propagate: Number(propagate),
+    type: ugid.includes('!') ? 'token' : 'user',
+  }));
+}
 
 function updateAcl(call: Call): null {
   const { path = '', roles = '', users = '', tokens = '', delete: removing } = call.params;
@@ -39,7 +36,7 @@ function updateAcl(call: Call): null {
     if (!call.state.roles.has(role)) throw broken(`ACL update failed: role '${role}' does not exist`);
     for (const ugid of ugids) {
       call.state.acl = call.state.acl.filter(
-        (each) => !(each.path === path && each.role === role && each.ugid === ugid),
+        (entry) => !(entry.path === path && entry.role === role && entry.ugid === ugid),
       );
       if (removing !== '1') call.state.acl.push({ path, role, ugid, propagate: call.params.propagate !== '0' });
     }
@@ -47,38 +44,33 @@ function updateAcl(call: Call): null {
   return null;
 }
 
-const roles = (call: Call) =>
+const listRoles = (call: Call) =>
   [...call.state.roles].map(([roleid, role]) => ({
     roleid,
     privs: role.privs.join(','),
-    special: role.special ? 1 : 0,
+    special: Number(role.special),
   }));
 
-function role(call: Call): unknown {
-  const found = call.state.roles.get(call.params.roleid as string);
-  if (!found) throw broken(`role '${call.params.roleid}' does not exist`);
-  return Object.fromEntries(found.privs.map((priv) => [priv, 1]));
+function getRole(call: Call): unknown {
+  const role = call.state.roles.get(call.params.roleid as string);
+  if (!role) throw broken(`role '${call.params.roleid}' does not exist`);
+  return Object.fromEntries(role.privs.map((priv) => [priv, 1]));
 }
 
 const userRow = (user: User) => ({
   userid: user.userid,
-  enable: user.enable ? 1 : 0,
+  enable: Number(user.enable),
   expire: user.expire,
   'realm-type': user.userid.endsWith('@pam') ? 'pam' : 'pve',
-  ...(user.comment !== undefined && { comment: user.comment }),
+  comment: user.comment,
 });
 
-const users = (call: Call) =>
-  [...call.state.users.values()]
-    .filter(
-      (user) =>
-        user.userid === call.caller.user ||
-        may(call, '/access/groups', 'User.Modify') ||
-        may(call, '/access/groups', 'Sys.Audit'),
-    )
-    .map(userRow);
+function listUsers(call: Call): ApiRow[] {
+  const seesAll = may(call, '/access/groups', 'User.Modify') || may(call, '/access/groups', 'Sys.Audit');
+  return [...call.state.users.values()].filter((user) => seesAll || user.userid === call.caller.user).map(userRow);
+}
 
-function userOf(call: Call): User {
+function requireUser(call: Call): User {
   const user = call.state.users.get(call.params.userid as string);
   if (!user) throw broken(`no such user ('${call.params.userid}')`);
   return user;
@@ -86,7 +78,7 @@ function userOf(call: Call): User {
 
 function updateUser(call: Call): null {
   needQuorum(call, `update user failed: cfs-lock 'file-user_cfg' error: no quorum!`);
-  const user = userOf(call);
+  const user = requireUser(call);
   if (call.params.enable !== undefined) user.enable = call.params.enable === '1';
   if (call.params.expire !== undefined) user.expire = Number(call.params.expire);
   if (call.params.comment !== undefined) user.comment = call.params.comment;
@@ -95,31 +87,32 @@ function updateUser(call: Call): null {
 
 const tokenInfo = (token: Token) => ({
   expire: token.expire,
-  privsep: token.privsep ? 1 : 0,
-  ...(token.comment !== undefined && { comment: token.comment }),
+  privsep: Number(token.privsep),
+  comment: token.comment,
 });
 
-function tokenOf(call: Call): Token {
+function requireToken(call: Call): Token {
   const token = call.state.tokens.get(`${call.params.userid}!${call.params.tokenid}`);
   if (!token) throw broken(`no such token '${call.params.tokenid}' for user '${call.params.userid}'`);
   return token;
 }
 
-const tokens = (call: Call) =>
+const listTokens = (call: Call) =>
   [...call.state.tokens.values()]
-    .filter((token) => token.user === userOf(call).userid)
+    .filter((token) => token.user === requireUser(call).userid)
     .map((token) => ({ tokenid: token.tokenid, ...tokenInfo(token) }));
 
 function updateToken(call: Call): unknown {
   needQuorum(call, `updating token info failed: cfs-lock 'file-user_cfg' error: no quorum!`);
-  const token = tokenOf(call);
+  const token = requireToken(call);
   if (call.params.expire !== undefined) token.expire = Number(call.params.expire);
   if (call.params.privsep !== undefined) token.privsep = call.params.privsep === '1';
   if (call.params.comment !== undefined) token.comment = call.params.comment;
-  return { ...tokenInfo(token), ...(call.params.expire !== undefined && { expire: call.params.expire }) };
+  // A new `expire` is echoed as the text that was sent.
+  return { ...tokenInfo(token), expire: call.params.expire ?? token.expire };
 }
 
-const selfOrModify = (call: Call) => {
+const requireSelfOrUserModify = (call: Call) => {
   if (call.params.userid !== call.caller.user) need(call, '/access/groups', 'User.Modify');
 };
 
@@ -132,13 +125,13 @@ export const accessRoutes: Route[] = [
   {
     method: 'GET',
     path: '/access/permissions',
-    run: permissions,
+    run: listPermissions,
     rules: {
       path: optional(text()),
       userid: optional(text({ pattern: /^[^\s:/]+@[A-Za-z][A-Za-z0-9.\-_]+(?:![A-Za-z][A-Za-z0-9.\-_]+)?$/ })),
     },
   },
-  { method: 'GET', path: '/access/acl', rules: {}, run: acl },
+  { method: 'GET', path: '/access/acl', rules: {}, run: listAcl },
   {
     method: 'PUT',
     path: '/access/acl',
@@ -154,8 +147,8 @@ export const accessRoutes: Route[] = [
       delete: flag,
     },
   },
-  { method: 'GET', path: '/access/roles', rules: {}, run: roles },
-  { method: 'GET', path: '/access/roles/{roleid}', rules: { roleid: format('pve-roleid') }, run: role },
+  { method: 'GET', path: '/access/roles', rules: {}, run: listRoles },
+  { method: 'GET', path: '/access/roles/{roleid}', rules: { roleid: format('pve-roleid') }, run: getRole },
   {
     method: 'GET',
     path: '/access/domains',
@@ -166,7 +159,7 @@ export const accessRoutes: Route[] = [
       { realm: 'pve', type: 'pve', comment: 'Proxmox VE authentication server' },
     ],
   },
-  { method: 'GET', path: '/access/users', rules: { enabled: flag, full: flag }, run: users },
+  { method: 'GET', path: '/access/users', rules: { enabled: flag, full: flag }, run: listUsers },
   {
     method: 'PUT',
     path: '/access/users/{userid}',
@@ -174,19 +167,25 @@ export const accessRoutes: Route[] = [
     run: updateUser,
     may: (call) => need(call, '/access/groups', 'User.Modify'),
   },
-  { method: 'GET', path: '/access/users/{userid}/token', rules: { userid }, run: tokens, may: selfOrModify },
+  {
+    method: 'GET',
+    path: '/access/users/{userid}/token',
+    rules: { userid },
+    run: listTokens,
+    may: requireSelfOrUserModify,
+  },
   {
     method: 'GET',
     path: '/access/users/{userid}/token/{tokenid}',
     rules: { userid, tokenid },
-    run: (call) => tokenInfo(tokenOf(call)),
-    may: selfOrModify,
+    run: (call) => tokenInfo(requireToken(call)),
+    may: requireSelfOrUserModify,
   },
   {
     method: 'PUT',
     path: '/access/users/{userid}/token/{tokenid}',
     rules: { userid, tokenid, expire, privsep: flag, comment },
     run: updateToken,
-    may: selfOrModify,
+    may: requireSelfOrUserModify,
   },
 ];

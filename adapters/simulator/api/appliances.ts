@@ -1,9 +1,10 @@
-import { badParameters, broken, type Call, need, type Route } from './call.ts';
+import { seconds } from '../cluster/clock.ts';
+import { badParameters, broken, type Call, need, type Route, requireStorageOnNode, taskSpec } from './call.ts';
 import { format, node, text } from './verify.ts';
 
 /** Container templates that a node can download: GET and POST /nodes/N/aplinfo (PVE 9.2, source). */
 
-const mib = 1024 ** 2;
+const MIB = 1024 ** 2;
 
 interface Appliance {
   readonly section: 'system' | 'turnkeylinux';
@@ -14,80 +15,76 @@ interface Appliance {
 }
 
 const APPLIANCES: readonly Appliance[] = [
-  { section: 'system', os: 'alpine', package: 'alpine-3.22-default', version: '20250617', size: 3 * mib },
-  { section: 'turnkeylinux', os: 'debian-13', package: 'turnkey-wordpress', version: '19.0-1', size: 390 * mib },
-  { section: 'system', os: 'debian-12', package: 'debian-12-standard', version: '12.12-1', size: 120 * mib },
-  { section: 'system', os: 'debian-13', package: 'debian-13-standard', version: '13.1-2', size: 123 * mib },
-  { section: 'system', os: 'ubuntu-24.04', package: 'ubuntu-24.04-standard', version: '24.04-2', size: 135 * mib },
+  { section: 'system', os: 'alpine', package: 'alpine-3.22-default', version: '20250617', size: 3 * MIB },
+  { section: 'turnkeylinux', os: 'debian-13', package: 'turnkey-wordpress', version: '19.0-1', size: 390 * MIB },
+  { section: 'system', os: 'debian-12', package: 'debian-12-standard', version: '12.12-1', size: 120 * MIB },
+  { section: 'system', os: 'debian-13', package: 'debian-13-standard', version: '13.1-2', size: 123 * MIB },
+  { section: 'system', os: 'ubuntu-24.04', package: 'ubuntu-24.04-standard', version: '24.04-2', size: 135 * MIB },
 ];
 
-const PLACES = {
+const DOWNLOAD_URLS = {
   system: 'http://download.proxmox.com/images/system',
   turnkeylinux: 'https://releases.turnkeylinux.org/pve',
 };
 
-const fileOf = ({ section, os, package: name, version }: Appliance): string =>
-  section === 'system' ? `${name}_${version}_amd64.tar.zst` : `${os}-${name}_${version}_amd64.tar.gz`;
+function fileNameOf({ section, os, package: name, version }: Appliance): string {
+  if (section === 'system') return `${name}_${version}_amd64.tar.zst`;
+  return `${os}-${name}_${version}_amd64.tar.gz`;
+}
 
-const list = (): unknown[] =>
-  APPLIANCES.map((one) => ({
-    template: fileOf(one),
+const listAppliances = (): unknown[] =>
+  APPLIANCES.map((appliance) => ({
+    template: fileNameOf(appliance),
     type: 'lxc',
-    package: one.package,
-    version: one.version,
-    os: one.os,
-    section: one.section,
+    package: appliance.package,
+    version: appliance.version,
+    os: appliance.os,
+    section: appliance.section,
     architecture: 'amd64',
-    location: `${PLACES[one.section]}/${fileOf(one)}`,
-    headline: `${one.os} (${one.section})`,
+    location: `${DOWNLOAD_URLS[appliance.section]}/${fileNameOf(appliance)}`,
+    headline: `${appliance.os} (${appliance.section})`,
     infopage: 'https://pve.proxmox.com/wiki/Linux_Container',
   }));
 
-function download(call: Call): string {
+function downloadAppliance(call: Call): string {
   const { storage: id = '', template = '' } = call.params;
-  const wanted = APPLIANCES.find((one) => fileOf(one) === template);
+  const wanted = APPLIANCES.find((appliance) => fileNameOf(appliance) === template);
   if (!wanted) throw badParameters({ template: 'no such template' });
-  const storage = call.state.storages.get(id);
-  if (!storage) throw broken(`storage '${id}' does not exist`);
-  if (storage.nodes && !storage.nodes.includes(call.node.name))
-    throw broken(`storage '${id}' is not available on node '${call.node.name}'`);
+  const storage = requireStorageOnNode(call, id);
   if (!storage.content.includes('vztmpl')) throw broken(`storage '${id}' does not support templates`);
   const target = `${storage.path ?? `/mnt/pve/${id}`}/template/cache/${template}`;
-  const url = `${PLACES[wanted.section]}/${template}`;
-  return call.tasks.start(
-    { node: call.node.name, type: 'download', id: template, caller: call.caller },
-    async (run) => {
-      const { world } = call;
-      const volid = `${id}:vztmpl/${template}`;
-      run.log(`downloading ${url} to ${target}`);
-      if (world.volumesOn(call.node.name, id).some((volume) => volume.volid === volid)) {
-        run.log('calculating checksum of existing file...OK, got correct file already, no need to download');
-        return;
-      }
-      await run.pass(0.9, 'download');
-      run.log('calculating checksum...OK, checksum verified');
-      world.volumes.push({
-        volid,
-        storage: id,
-        ...(storage.shared ? {} : { node: call.node.name }),
-        content: 'vztmpl',
-        format: template.endsWith('.gz') ? 'tgz' : 'tzst',
-        size: wanted.size,
-        used: wanted.size,
-        ctime: Math.floor(world.clock.now() / 1000),
-      });
-      run.log(`download of '${url}' to '${target}' finished`);
-    },
-  );
+  const url = `${DOWNLOAD_URLS[wanted.section]}/${template}`;
+  return call.tasks.start(taskSpec(call, 'download', template), async (run) => {
+    const { world } = call;
+    const volid = `${id}:vztmpl/${template}`;
+    run.log(`downloading ${url} to ${target}`);
+    if (world.volumesOn(call.node.name, id).some((volume) => volume.volid === volid)) {
+      run.log('calculating checksum of existing file...OK, got correct file already, no need to download');
+      return;
+    }
+    await run.pass(0.9, 'download');
+    run.log('calculating checksum...OK, checksum verified');
+    world.volumes.push({
+      volid,
+      storage: id,
+      node: storage.shared ? undefined : call.node.name,
+      content: 'vztmpl',
+      format: template.endsWith('.gz') ? 'tgz' : 'tzst',
+      size: wanted.size,
+      used: wanted.size,
+      ctime: seconds(world.clock),
+    });
+    run.log(`download of '${url}' to '${target}' finished`);
+  });
 }
 
 export const applianceRoutes: Route[] = [
-  { method: 'GET', path: '/nodes/{node}/aplinfo', rules: { node }, run: list },
+  { method: 'GET', path: '/nodes/{node}/aplinfo', rules: { node }, run: listAppliances },
   {
     method: 'POST',
     path: '/nodes/{node}/aplinfo',
     rules: { node, storage: format('pve-storage-id'), template: text({ maxLength: 255 }) },
     may: (call) => need(call, `/storage/${call.params.storage}`, 'Datastore.AllocateTemplate'),
-    run: download,
+    run: downloadAppliance,
   },
 ];

@@ -1,17 +1,19 @@
 import type { Effects, Faults } from '../cluster/faults.ts';
 import type { Access } from '../cluster/privileges.ts';
-import type { ClusterState, Guest, NodeState } from '../cluster/state.ts';
+import type { ClusterState, Guest, NodeState, Storage } from '../cluster/state.ts';
 import type { Tasks } from '../cluster/tasks.ts';
 import type { Caller, Pve } from '../cluster/types.ts';
 import type { World } from '../cluster/world.ts';
 import type { Disks } from '../disks/index.ts';
 import type { Rules } from './verify.ts';
 
+/** What every route works with: the call, Proxmox's errors, and the checks of rights, quorum and guest. */
+
 /** An answer that is not 200, in Proxmox's shape. */
 export class ApiError extends Error {
   readonly status: number;
   readonly errors: Record<string, string> | undefined;
-  /** No JSON body: 401 and 595…599. */
+  /** The answer has no JSON body, as with 401 and 595 to 599. */
   readonly bare: boolean;
 
   constructor(status: number, message: string, more: { errors?: Record<string, string>; bare?: boolean } = {}) {
@@ -25,8 +27,13 @@ export class ApiError extends Error {
 export const broken = (message: string): ApiError => new ApiError(500, message);
 export const badParameters = (errors: Record<string, string>): ApiError =>
   new ApiError(400, 'Parameter verification failed.', { errors });
-export const forbidden = (what?: string): ApiError =>
-  new ApiError(403, what === undefined ? 'Permission check failed' : `Permission check failed (${what})`);
+export function forbidden(detail?: string): ApiError {
+  if (detail === undefined) return new ApiError(403, 'Permission check failed');
+  return new ApiError(403, `Permission check failed (${detail})`);
+}
+
+/** An object in an answer. It is sent as JSON, so a key whose value is undefined is left out. */
+export type ApiRow = Record<string, unknown>;
 
 export interface Call {
   world: World;
@@ -45,7 +52,7 @@ export interface Call {
   params: Record<string, string>;
 }
 
-/** A list or object, or a body with more than `data` (task lists carry `total`). */
+/** One page of a list. Its answer carries `total` beside `data`, as task lists do. */
 export class Paged {
   readonly data: unknown[];
   readonly total: number;
@@ -55,16 +62,29 @@ export class Paged {
   }
 }
 
+/** The lines that `start` and `limit` select. The default is 50 lines, and `limit=0` means all. */
+export function pageOfLog({ params }: Call, lines: readonly string[]): Paged {
+  const start = Number(params.start ?? 0);
+  const limit = Number(params.limit ?? 50);
+  const end = limit === 0 ? lines.length : start + limit;
+  const rows = lines.slice(start, end).map((line, index) => ({ n: start + index + 1, t: line }));
+  return new Paged(rows, lines.length);
+}
+
 export interface Route {
   method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   /** `/nodes/{node}/lxc/{vmid}/config` */
   path: string;
+  /** The one version that has this route; by default both have it. */
   only?: Pve;
   /** Parameters, those of the path included. */
   rules: Rules;
-  /** Checked before proxying and before the parameters, as Proxmox does. */
+  /**
+   * Throws unless the caller has the rights. As in Proxmox, it runs before proxying and before the parameters are
+   * checked.
+   */
   may?: (call: Call) => void;
-  /** Answers without any login. */
+  /** The route answers without a login. */
   open?: boolean;
   run: (call: Call) => unknown;
 }
@@ -84,6 +104,7 @@ export function needAny(call: Call, path: string, ...privs: string[]): void {
 export const may = (call: Call, path: string, priv: string): boolean =>
   call.access.has(call.state, call.caller, path, priv);
 
+/** Makes a route's check of rights on a path that depends on the parameters. */
 export const needs =
   (path: (params: Record<string, string>) => string, ...privs: string[]) =>
   (call: Call): void =>
@@ -92,7 +113,7 @@ export const needs =
 export const audit = needs(() => '/', 'Sys.Audit');
 export const onGuest = (...privs: string[]) => needs((params) => `/vms/${params.vmid}`, ...privs);
 
-/** Writes need quorum; what the failure looks like depends on what was written (docs/proxmox-behaviour.md, Quorum). */
+/** Writes need quorum. The error depends on what was written (docs/proxmox-behaviour.md, Quorum). */
 export function needQuorum(call: Call, complaint = 'cluster not ready - no quorum?'): void {
   if (!call.world.quorate(call.node.name)) throw broken(complaint);
 }
@@ -106,7 +127,7 @@ export function guestOf(call: Call, kind: Guest['kind']): Guest {
   return guest;
 }
 
-/** The same guest for a call whose task is what reads the configuration, and fails without. */
+/** The same for use inside a task, where a missing configuration fails the task and not the call. */
 export function guestInTask(call: Call, kind: Guest['kind']): Guest {
   try {
     return guestOf(call, kind);
@@ -115,8 +136,45 @@ export function guestInTask(call: Call, kind: Guest['kind']): Guest {
   }
 }
 
-const missingConfig = (node: string, kind: Guest['kind'], vmid: number): string =>
-  `Configuration file 'nodes/${node}/${kind === 'lxc' ? 'lxc' : 'qemu-server'}/${vmid}.conf' does not exist`;
+/** Where a guest's configuration lies, relative to /etc/pve. */
+export function configPath(node: string, kind: Guest['kind'], vmid: number): string {
+  const folder = kind === 'lxc' ? 'lxc' : 'qemu-server';
+  return `nodes/${node}/${folder}/${vmid}.conf`;
+}
+
+export const missingConfig = (node: string, kind: Guest['kind'], vmid: number): string =>
+  `Configuration file '${configPath(node, kind, vmid)}' does not exist`;
+
+/** Throws unless the storage exists and the working node has it. */
+export function requireStorageOnNode(call: Call, id: string): Storage {
+  const storage = call.state.storages.get(id);
+  if (!storage) throw broken(`storage '${id}' does not exist`);
+  if (storage.nodes && !storage.nodes.includes(call.node.name))
+    throw broken(`storage '${id}' is not available on node '${call.node.name}'`);
+  return storage;
+}
+
+/** Describes a task that the caller starts on the working node. */
+export function taskSpec(call: Call, type: string, id: string | number) {
+  return { node: call.node.name, type, id: String(id), caller: call.caller };
+}
+
+/** Notes a change by the caller in the log with which tests show that nothing was done twice. */
+export function recordEffect(
+  call: Call,
+  kind: string,
+  id: string | number,
+  where: { node?: string; upid?: string } = {},
+): void {
+  call.effects.add({
+    kind,
+    id: String(id),
+    node: call.node.name,
+    by: call.caller.full,
+    at: call.world.clock.now(),
+    ...where,
+  });
+}
 
 export const label = (kind: Guest['kind']): 'CT' | 'VM' => (kind === 'lxc' ? 'CT' : 'VM');
 

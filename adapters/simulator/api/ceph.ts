@@ -1,110 +1,118 @@
 import { cephComplaint, cephDisks, cephOf, monitorsSeen, setCephFlag } from '../systems/ceph.ts';
-import { audit, broken, type Call, needs, on, type Route } from './call.ts';
+import { type ApiRow, audit, broken, type Call, needs, on, type Route } from './call.ts';
 import { node } from './verify.ts';
 
-/** Ceph through Proxmox. Shapes after the API descriptions of 8.4 and 9.2, words after Ceph 16.2. */
+/** Ceph as Proxmox shows it. The shapes follow the API descriptions of 8.4 and 9.2, and the texts follow Ceph 16.2. */
 
-const DISK = 2 ** 41;
-const GROUPS = 128;
+const OSD_BYTES = 2 ** 41;
+const PLACEMENT_GROUPS = 128;
 const VERSION = '19.2.3';
 
-const disksOf = (call: Call) => cephDisks(call.world, call.node.name);
+const osdsOf = (call: Call) => cephDisks(call.world, call.node.name);
 
-const check = (message: string, detail: readonly string[] = [], severity = 'HEALTH_WARN') => ({
+const healthCheck = (message: string, detail: readonly string[] = [], severity = 'HEALTH_WARN') => ({
   severity,
   summary: { message, count: detail.length },
   detail: detail.map((message) => ({ message })),
   muted: false,
 });
 
-function health(call: Call, quorum: readonly string[], degraded: number) {
+function cephHealth(call: Call, quorum: readonly string[], degraded: number) {
   const { hosts, flags } = cephOf(call.world);
-  const { down, full } = Object.groupBy(disksOf(call), ({ state }) => state);
-  const away = hosts.length - quorum.length;
-  const checks = {
-    ...(away > 0 && { MON_DOWN: check(`${away}/${hosts.length} mons down, quorum ${quorum.join()}`) }),
-    ...(flags.size > 0 && { OSDMAP_FLAGS: check(`${[...flags].join()} flag(s) set`) }),
-    ...(down && {
-      OSD_DOWN: check(
-        `${down.length} osds down`,
-        down.map(({ id, host }) => `osd.${id} (root=default,host=${host}) is down`),
-      ),
-      PG_DEGRADED: check(`Degraded data redundancy: ${degraded} pgs degraded`),
-    }),
-    ...(full && {
-      OSD_FULL: check(
-        `${full.length} full osd(s)`,
-        full.map(({ id }) => `osd.${id} is full`),
-        'HEALTH_ERR',
-      ),
-      POOL_FULL: check('1 pool(s) full', ["pool 'vms' is full (no space)"]),
-    }),
-  };
-  const lesser = Object.keys(checks).length > 0 ? 'HEALTH_WARN' : 'HEALTH_OK';
-  return { status: full ? 'HEALTH_ERR' : lesser, checks, mutes: [] };
+  const { down, full } = Object.groupBy(osdsOf(call), ({ state }) => state);
+  const monitorsDown = hosts.length - quorum.length;
+  const checks: ApiRow = {};
+  if (monitorsDown > 0)
+    checks.MON_DOWN = healthCheck(`${monitorsDown}/${hosts.length} mons down, quorum ${quorum.join()}`);
+  if (flags.size > 0) checks.OSDMAP_FLAGS = healthCheck(`${[...flags].join()} flag(s) set`);
+  if (down) {
+    const detail = down.map(({ id, host }) => `osd.${id} (root=default,host=${host}) is down`);
+    checks.OSD_DOWN = healthCheck(`${down.length} osds down`, detail);
+    checks.PG_DEGRADED = healthCheck(`Degraded data redundancy: ${degraded} pgs degraded`);
+  }
+  if (full) {
+    const detail = full.map(({ id }) => `osd.${id} is full`);
+    checks.OSD_FULL = healthCheck(`${full.length} full osd(s)`, detail, 'HEALTH_ERR');
+    checks.POOL_FULL = healthCheck('1 pool(s) full', ["pool 'vms' is full (no space)"]);
+  }
+  let status = 'HEALTH_OK';
+  if (full) status = 'HEALTH_ERR';
+  else if (Object.keys(checks).length > 0) status = 'HEALTH_WARN';
+  return { status, checks, mutes: [] };
 }
 
-function status(call: Call): object {
-  const disks = disksOf(call);
+function cephStatus(call: Call): object {
+  const osds = osdsOf(call);
   const quorum = monitorsSeen(call.world, call.node.name);
-  const down = disks.filter(({ state }) => state === 'down').length;
-  const degraded = Math.min(GROUPS, (down * GROUPS) / 2);
-  const named = (name: string) => ({ name });
+  const down = osds.filter(({ state }) => state === 'down').length;
+  const degraded = Math.min(PLACEMENT_GROUPS, (down * PLACEMENT_GROUPS) / 2);
+  const nameRow = (name: string) => ({ name });
+  const groupsByState = [
+    { state_name: 'active+clean', count: PLACEMENT_GROUPS - degraded },
+    { state_name: 'active+undersized+degraded', count: degraded },
+  ];
+  const pgmap: ApiRow = {
+    num_pgs: PLACEMENT_GROUPS,
+    pgs_by_state: groupsByState.filter(({ count }) => count > 0),
+    bytes_used: osds.reduce((sum, { used }) => sum + Math.round((OSD_BYTES * used) / 100), 0),
+    bytes_total: osds.length * OSD_BYTES,
+  };
+  if (down > 0) {
+    pgmap.degraded_objects = down * 100_000;
+    pgmap.degraded_ratio = down / osds.length;
+  }
   return {
-    health: health(call, quorum, degraded),
+    health: cephHealth(call, quorum, degraded),
     quorum_names: quorum,
-    monmap: { mons: cephOf(call.world).hosts.map(named) },
-    mgrmap: { available: true, active_name: quorum[0], standbys: quorum.slice(1).map(named) },
-    osdmap: { num_osds: disks.length, num_up_osds: disks.length - down, num_in_osds: disks.length },
-    pgmap: {
-      num_pgs: GROUPS,
-      pgs_by_state: [
-        { state_name: 'active+clean', count: GROUPS - degraded },
-        { state_name: 'active+undersized+degraded', count: degraded },
-      ].filter(({ count }) => count > 0),
-      bytes_used: disks.reduce((sum, { used }) => sum + Math.round((DISK * used) / 100), 0),
-      bytes_total: disks.length * DISK,
-      ...(down > 0 && { degraded_objects: down * 100_000, degraded_ratio: down / disks.length }),
-    },
+    monmap: { mons: cephOf(call.world).hosts.map(nameRow) },
+    mgrmap: { available: true, active_name: quorum[0], standbys: quorum.slice(1).map(nameRow) },
+    osdmap: { num_osds: osds.length, num_up_osds: osds.length - down, num_in_osds: osds.length },
+    pgmap,
   };
 }
 
-function tree(call: Call): object {
-  const hosts = [...Map.groupBy(disksOf(call), ({ host }) => host)].map(([name, disks]) => ({
+function osdTree(call: Call): object {
+  const hosts = [...Map.groupBy(osdsOf(call), ({ host }) => host)].map(([name, disks]) => ({
     type: 'host',
     name,
     version: VERSION,
     children: disks.map(({ id, host, state, used }) => ({
-      ...{ type: 'osd', id: String(id), name: `osd.${id}`, host, in: 1, ceph_version_short: VERSION },
-      ...(state === 'down' ? { status: 'down', percent_used: 0 } : { status: 'up', percent_used: used }),
+      type: 'osd',
+      id: String(id),
+      name: `osd.${id}`,
+      host,
+      in: 1,
+      ceph_version_short: VERSION,
+      status: state === 'down' ? 'down' : 'up',
+      percent_used: state === 'down' ? 0 : used,
     })),
   }));
   const flags = [...cephOf(call.world).flags, 'sortbitwise'].join();
   return { flags, root: { children: [{ type: 'root', name: 'default', children: hosts }] } };
 }
 
-/** No simulated guest has a disk there. */
-function pools({ world }: Call): object[] {
+/** No simulated guest has a disk on Ceph, so the pool is empty. */
+function listPools({ world }: Call): object[] {
   const size = cephOf(world).hosts.length;
   return [
     { pool: 2, pool_name: 'vms', size, min_size: Math.min(2, size), crush_rule_name: 'replicated_rule', bytes_used: 0 },
   ];
 }
 
-function crush(call: Call): string {
-  const hosts = [...Map.groupBy(disksOf(call), ({ host }) => host)].map(
+function crushMap(call: Call): string {
+  const hosts = [...Map.groupBy(osdsOf(call), ({ host }) => host)].map(
     ([host, disks]) => `host ${host} {\n${disks.map(({ id }) => `\titem osd.${id} weight 2.00000\n`).join('')}}\n`,
   );
   return `${hosts.join('')}rule replicated_rule {\n\tstep take default\n\tstep chooseleaf firstn 0 type host\n\tstep emit\n}\n`;
 }
 
-function connected(call: Call): Call {
+function requireCeph(call: Call): Call {
   const complaint = cephComplaint(call.world, call.node.name);
   if (complaint) throw broken(complaint);
   return call;
 }
 
-const get = (path: string, run: Route['run']): Route => ({
+const auditRoute = (path: string, run: Route['run']): Route => ({
   method: 'GET',
   path,
   rules: path.includes('{node}') ? { node } : {},
@@ -112,30 +120,30 @@ const get = (path: string, run: Route['run']): Route => ({
   run,
 });
 
-const flag = {
+const flagName = {
   type: 'string',
   values: 'nobackfill nodeep-scrub nodown noin noout norebalance norecover noscrub notieragent noup pause'.split(' '),
 } as const;
 
 export const cephRoutes: Route[] = [
-  get('/cluster/ceph/status', (call) => call.world.ceph ?? status(connected(call))),
-  get('/nodes/{node}/ceph/status', (call) => call.world.ceph ?? status(connected(call))),
-  get('/nodes/{node}/ceph/osd', (call) => tree(connected(call))),
-  get('/nodes/{node}/ceph/pool', (call) => call.world.cephPools ?? pools(connected(call))),
-  get('/nodes/{node}/ceph/crush', (call) => call.world.cephMap ?? crush(connected(call))),
+  auditRoute('/cluster/ceph/status', (call) => call.world.ceph ?? cephStatus(requireCeph(call))),
+  auditRoute('/nodes/{node}/ceph/status', (call) => call.world.ceph ?? cephStatus(requireCeph(call))),
+  auditRoute('/nodes/{node}/ceph/osd', (call) => osdTree(requireCeph(call))),
+  auditRoute('/nodes/{node}/ceph/pool', (call) => call.world.cephPools ?? listPools(requireCeph(call))),
+  auditRoute('/nodes/{node}/ceph/crush', (call) => call.world.cephMap ?? crushMap(requireCeph(call))),
   {
-    ...get('/cluster/ceph/flags/{flag}', (call) =>
-      Number(cephOf(connected(call).world).flags.has(String(call.params['flag']))),
+    ...auditRoute('/cluster/ceph/flags/{flag}', (call) =>
+      Number(cephOf(requireCeph(call).world).flags.has(String(call.params['flag']))),
     ),
-    rules: { flag },
+    rules: { flag: flagName },
   },
   {
     method: 'PUT',
     path: '/cluster/ceph/flags/{flag}',
-    rules: { flag, value: { type: 'boolean' } },
+    rules: { flag: flagName, value: { type: 'boolean' } },
     may: needs(() => '/', 'Sys.Modify'),
     run(call) {
-      setCephFlag(connected(call).world, String(call.params['flag']), on(call, 'value'));
+      setCephFlag(requireCeph(call).world, String(call.params['flag']), on(call, 'value'));
       return null;
     },
   },

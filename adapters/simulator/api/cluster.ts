@@ -1,9 +1,12 @@
-import type { Storage } from '../cluster/state.ts';
-import { audit, badParameters, type Call, may, type Route } from './call.ts';
+import type { Pool, Storage } from '../cluster/state.ts';
+import type { Task } from '../cluster/types.ts';
+import { type ApiRow, audit, badParameters, type Call, may, type Route } from './call.ts';
 import { resourceRow, staleAfterMs, visible } from './guest-rows.ts';
 import { nodeRow } from './node-rows.ts';
 import { taskRow } from './task.ts';
 import { oneOf, optional, vmid } from './verify.ts';
+
+/** The routes about the whole cluster: its status, resources, tasks and corosync. */
 
 export const versions = {
   '8.4': { release: '8.4', repoid: '2606ac850d46da29', version: '8.4.21' },
@@ -12,101 +15,99 @@ export const versions = {
 
 function clusterStatus(call: Call): unknown[] {
   const { world, entry } = call;
-  const alone = world.cluster === undefined;
+  const isStandalone = world.cluster === undefined;
   const nodes = [...world.nodes.values()].map((node) => ({
     type: 'node',
     id: `node/${node.name}`,
     name: node.name,
-    nodeid: alone ? 0 : node.nodeid,
+    nodeid: isStandalone ? 0 : node.nodeid,
     ip: node.ip,
     level: '',
-    local: node.name === entry ? 1 : 0,
-    online: world.reaches(entry, node.name) ? 1 : 0,
+    local: Number(node.name === entry),
+    online: Number(world.reaches(entry, node.name)),
   }));
-  if (alone) return nodes;
-  const head = {
+  if (isStandalone) return nodes;
+  const clusterRow = {
     type: 'cluster',
     id: 'cluster',
     name: world.cluster,
     version: nodes.length,
     nodes: nodes.length,
-    quorate: world.quorate(entry) ? 1 : 0,
+    quorate: Number(world.quorate(entry)),
   };
-  return [head, ...nodes];
+  return [clusterRow, ...nodes];
 }
 
 function storageRow(call: Call, node: string, storage: Storage): Record<string, unknown> {
   const { clock } = call.world;
-  const isForgotten = storage.offlineSince !== undefined && clock.now() - storage.offlineSince > staleAfterMs;
-  const reachable = call.world.reaches(call.entry, node) && !isForgotten;
-  return {
+  const isStale = storage.offlineSince !== undefined && clock.now() - storage.offlineSince > staleAfterMs;
+  const reachable = call.world.reaches(call.entry, node) && !isStale;
+  const row = {
     id: `storage/${node}/${storage.id}`,
     type: 'storage',
     storage: storage.id,
     node,
     plugintype: storage.type,
     content: storage.content.join(','),
-    shared: storage.shared ? 1 : 0,
+    shared: Number(storage.shared),
     status: reachable ? 'available' : 'unknown',
-    ...(reachable && { disk: call.world.used(node, storage), maxdisk: storage.total }),
   };
+  if (!reachable) return row;
+  return { ...row, disk: call.world.used(node, storage), maxdisk: storage.total };
 }
 
-function poolRows(call: Call): unknown[] {
-  return [...call.state.pools.values()]
-    .filter((pool) => may(call, `/pool/${pool.id}`, 'Pool.Audit'))
-    .map((pool) => {
-      const members = pool.vms
-        .flatMap((id) => call.state.guests.get(id) ?? [])
-        .map((guest) => resourceRow(call, guest));
-      const sum = (key: string) => members.reduce((total, row) => total + Number(row[key] ?? 0), 0);
-      const totals = { cpu: sum('cpu'), maxcpu: sum('maxcpu'), mem: sum('mem'), maxmem: sum('maxmem') };
-      return {
-        id: `/pool/${pool.id}`,
-        pool: pool.id,
-        type: 'pool',
-        ...(members.length > 0 && { ...totals, uptime: Math.max(...members.map((row) => Number(row.uptime ?? 0))) }),
-      };
-    });
+function poolRow(call: Call, pool: Pool): ApiRow {
+  const row = { id: `/pool/${pool.id}`, pool: pool.id, type: 'pool' };
+  const guests = pool.vms.flatMap((id) => call.state.guests.get(id) ?? []);
+  if (guests.length === 0) return row;
+  const members = guests.map((guest) => resourceRow(call, guest));
+  const sum = (key: string) => members.reduce((total, member) => total + Number(member[key] ?? 0), 0);
+  const uptime = Math.max(...members.map((member) => Number(member.uptime ?? 0)));
+  return { ...row, cpu: sum('cpu'), maxcpu: sum('maxcpu'), mem: sum('mem'), maxmem: sum('maxmem'), uptime };
 }
 
-/** Rows without the right to see them are left out, silently. */
-function resources(call: Call): unknown[] {
-  const type = call.params.type;
-  const wanted = (kind: string) => type === undefined || type === kind;
+/** Rows that the caller may not see are left out without an error. */
+function listResources(call: Call): ApiRow[] {
+  const { type } = call.params;
+  const isWanted = (kind: string) => type === undefined || type === kind;
   const nodes = [...call.world.nodes.values()];
-  const guests = [...call.state.guests.values()]
-    .filter((guest) => visible(call, guest))
-    .sort((a, b) => a.vmid - b.vmid);
-  const storages = [...call.state.storages.values()].filter((each) =>
-    may(call, `/storage/${each.id}`, 'Datastore.Audit'),
-  );
-  const zone = may(call, '/sdn/zones/localnetwork', 'SDN.Audit');
-  return [
-    ...(type === undefined ? poolRows(call) : []),
-    ...(wanted('vm') ? guests.map((guest) => resourceRow(call, guest)) : []),
-    ...(wanted('node') ? nodes.map((node) => nodeRow(call, node, 'resources')) : []),
-    ...(wanted('storage')
-      ? storages.flatMap((storage) =>
-          (storage.nodes ?? nodes.map((node) => node.name)).map((node) => storageRow(call, node, storage)),
-        )
-      : []),
-    ...(wanted('sdn') && zone ? nodes.map((node) => zoneRow(call, node.name)) : []),
-  ];
+  const rows: ApiRow[] = [];
+  if (type === undefined) {
+    for (const pool of call.state.pools.values()) {
+      if (may(call, `/pool/${pool.id}`, 'Pool.Audit')) rows.push(poolRow(call, pool));
+    }
+  }
+  if (isWanted('vm')) {
+    const guests = [...call.state.guests.values()].filter((guest) => visible(call, guest));
+    for (const guest of guests.sort((a, b) => a.vmid - b.vmid)) rows.push(resourceRow(call, guest));
+  }
+  if (isWanted('node')) {
+    for (const node of nodes) rows.push(nodeRow(call, node, 'resources'));
+  }
+  if (isWanted('storage')) {
+    for (const storage of call.state.storages.values()) {
+      if (!may(call, `/storage/${storage.id}`, 'Datastore.Audit')) continue;
+      for (const node of storage.nodes ?? nodes.map(({ name }) => name)) rows.push(storageRow(call, node, storage));
+    }
+  }
+  if (isWanted('sdn') && may(call, '/sdn/zones/localnetwork', 'SDN.Audit')) {
+    for (const node of nodes) rows.push(zoneRow(call, node.name));
+  }
+  return rows;
 }
 
-function zoneRow(call: Call, node: string): unknown {
+function zoneRow(call: Call, node: string): ApiRow {
   const status = call.world.reaches(call.entry, node) ? 'ok' : 'unknown';
-  return call.world.pve === '8.4'
-    ? { id: `sdn/${node}/localnetwork`, node, sdn: 'localnetwork', status, type: 'sdn' }
-    : {
-        id: `network/${node}/zone/localnetwork`,
-        network: 'localnetwork',
-        'network-type': 'zone',
-        node,
-        status,
-        type: 'network',
-      };
+  if (call.world.pve === '8.4')
+    return { id: `sdn/${node}/localnetwork`, node, sdn: 'localnetwork', status, type: 'sdn' };
+  return {
+    id: `network/${node}/zone/localnetwork`,
+    network: 'localnetwork',
+    'network-type': 'zone',
+    node,
+    status,
+    type: 'network',
+  };
 }
 
 /** The answer is text although the schema says integer. */
@@ -121,26 +122,27 @@ function nextId(call: Call): string {
   return String(id);
 }
 
-/** The last 25 tasks of each node that can be seen, newest first; without Sys.Audit on / the list is empty. */
-function clusterTasks(call: Call): unknown[] {
+/** Lists the last 25 tasks of each node, running ones and then the newest first. It is empty without Sys.Audit on /. */
+function clusterTasks(call: Call): ApiRow[] {
   if (!may(call, '/', 'Sys.Audit')) return [];
-  return [...call.world.nodes.values()]
-    .flatMap((node) => call.tasks.of(node.name).slice(0, 25))
-    .sort(
-      (a, b) =>
-        (b.endtime ?? Number.MAX_SAFE_INTEGER) - (a.endtime ?? Number.MAX_SAFE_INTEGER) || b.starttime - a.starttime,
-    )
-    .map((task) => {
-      const { pstart: _pstart, pid, status: _status, ...row } = taskRow(task);
-      return {
-        ...row,
-        saved: task.status === 'stopped' ? '1' : '0',
-        ...(task.status === 'running' ? { pid } : { status: task.exitstatus }),
-      };
-    });
+  const endOf = (task: Task) => task.endtime ?? Number.MAX_SAFE_INTEGER;
+  const tasks = [...call.world.nodes.values()].flatMap((node) => call.tasks.of(node.name).slice(0, 25));
+  tasks.sort((a, b) => endOf(b) - endOf(a) || b.starttime - a.starttime);
+  return tasks.map(clusterTaskRow);
 }
 
-const configNodes = (call: Call) =>
+function clusterTaskRow(task: Task): ApiRow {
+  const { pstart: _pstart, pid, status: _status, ...row } = taskRow(task);
+  if (task.status === 'running') return { ...row, saved: '0', pid };
+  return { ...row, saved: '1', status: task.exitstatus };
+}
+
+function clusterOptions(call: Call): ApiRow {
+  if (!may(call, '/', 'Sys.Audit')) return { 'allowed-tags': [] };
+  return { 'allowed-tags': [], description: '', mac_prefix: 'BC:24:11', ...call.world.state.options };
+}
+
+const listCorosyncNodes = (call: Call) =>
   [...call.world.nodes.values()].map((node) => ({
     node: node.name,
     name: node.name,
@@ -149,23 +151,23 @@ const configNodes = (call: Call) =>
     ring0_addr: node.ip,
   }));
 
-/** Corosync's own words, blanks in the keys; `{}` without a QDevice. */
+/** The keys are corosync's own, with their blanks. Without a QDevice the answer is `{}`. */
 function qdeviceStatus(call: Call): Record<string, string> {
   const { qdevice } = call.world;
   if (!qdevice) return {};
-  const at = new Date(call.world.clock.now()).toISOString().slice(0, 19);
-  const vote = call.world.quorate(call.entry) ? 'cast vote' : 'no change';
-  return {
+  const settings = {
     Model: 'Net',
     Algorithm: 'Fifty-Fifty split',
     'Tie-breaker': 'Node with lowest node ID',
     'QNetd host': qdevice.host,
-    State: qdevice.connected ? 'Connected' : 'Connect failed',
-    ...(qdevice.connected && { 'Echo reply': 'Enabled', 'Last poll call': `${at} (${vote})` }),
   };
+  if (!qdevice.connected) return { ...settings, State: 'Connect failed' };
+  const time = new Date(call.world.clock.now()).toISOString().slice(0, 19);
+  const vote = call.world.quorate(call.entry) ? 'cast vote' : 'no change';
+  return { ...settings, State: 'Connected', 'Echo reply': 'Enabled', 'Last poll call': `${time} (${vote})` };
 }
 
-const totem = (call: Call) => ({
+const totemConfig = (call: Call) => ({
   cluster_name: call.world.cluster,
   config_version: String(call.world.nodes.size),
   interface: { 0: { linknumber: '0' } },
@@ -182,20 +184,12 @@ export const clusterRoutes: Route[] = [
     method: 'GET',
     path: '/cluster/resources',
     rules: { type: optional(oneOf('vm', 'storage', 'node', 'sdn')) },
-    run: resources,
+    run: listResources,
   },
   { method: 'GET', path: '/cluster/nextid', rules: { vmid: optional(vmid) }, run: nextId },
   { method: 'GET', path: '/cluster/tasks', rules: {}, run: clusterTasks },
-  {
-    method: 'GET',
-    path: '/cluster/options',
-    rules: {},
-    run: (call) => ({
-      'allowed-tags': [],
-      ...(may(call, '/', 'Sys.Audit') && { description: '', mac_prefix: 'BC:24:11', ...call.world.state.options }),
-    }),
-  },
-  { method: 'GET', path: '/cluster/config/nodes', rules: {}, may: audit, run: configNodes },
+  { method: 'GET', path: '/cluster/options', rules: {}, run: clusterOptions },
+  { method: 'GET', path: '/cluster/config/nodes', rules: {}, may: audit, run: listCorosyncNodes },
   { method: 'GET', path: '/cluster/config/qdevice', rules: {}, may: audit, run: qdeviceStatus },
-  { method: 'GET', path: '/cluster/config/totem', rules: {}, may: audit, run: totem },
+  { method: 'GET', path: '/cluster/config/totem', rules: {}, may: audit, run: totemConfig },
 ];

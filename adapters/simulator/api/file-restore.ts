@@ -1,20 +1,31 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, type Stats } from 'node:fs';
 import { zstdCompressSync } from 'node:zlib';
+import { toSeconds } from '../../../src/core/time-units.ts';
 import type { Guest, Volume } from '../cluster/state.ts';
 import { packed } from '../disks/archive.ts';
 import { hostPath, joined, look, lstatOf, namesIn } from '../disks/tree.ts';
 import { ownerOf } from '../node-agent/file-versions.ts';
-import { ApiError, badParameters, broken, type Call, may, need, type Route } from './call.ts';
+import {
+  ApiError,
+  type ApiRow,
+  badParameters,
+  broken,
+  type Call,
+  may,
+  need,
+  on,
+  type Route,
+  taskSpec,
+} from './call.ts';
 import { configOf } from './guest-rows.ts';
 import { Bytes } from './router.ts';
 import { flag, format, node, text } from './verify.ts';
 
-/** Looking into backups on a Proxmox Backup Server: the files a container had when its backup was made. */
+/** Routes that look into backups: the configuration, and on a Proxmox Backup Server the files that a container had. */
 
-const archive = 'root.pxar.didx';
+const ROOT_ARCHIVE = 'root.pxar.didx';
 
-/** The backup, if the caller may read it. */
-function backupOf(call: Call, id = call.params.storage ?? ''): Volume {
+function requireReadableBackup(call: Call, id = call.params.storage ?? ''): Volume {
   const { volume = '' } = call.params;
   const storage = call.state.storages.get(id);
   if (!storage) throw broken(`storage '${id}' does not exist`);
@@ -24,96 +35,106 @@ function backupOf(call: Call, id = call.params.storage ?? ''): Volume {
     need(call, `/storage/${id}`, 'Datastore.AllocateSpace');
     if (owner > 0) need(call, `/vms/${owner}`, 'VM.Backup');
   }
-  const isFiles = call.params.storage !== undefined;
-  if (isFiles && storage.type !== 'pbs')
+  const isFileRestore = call.params.storage !== undefined;
+  if (isFileRestore && storage.type !== 'pbs')
     throw badParameters({ storage: 'Only PBS storages supported for file-restore.' });
-  const found = call.world.volumes.find((each) => each.volid === volid && each.content === 'backup');
-  if (!found && storage.type !== 'pbs') throw broken(`volume '${volid}' does not exist`);
-  if (!found) throw broken(`proxmox-file-restore failed: Error: no such snapshot '${volid.slice(id.length + 1)}'\n`);
-  return found;
+  const backup = call.world.volumes.find((each) => each.volid === volid && each.content === 'backup');
+  if (!backup && storage.type !== 'pbs') throw broken(`volume '${volid}' does not exist`);
+  if (!backup) throw broken(`proxmox-file-restore failed: Error: no such snapshot '${volid.slice(id.length + 1)}'\n`);
+  return backup;
 }
 
-/** The path below the archive, as bytes; undefined for the list of archives. */
-function pathOf(call: Call): string | undefined {
+/** The path below the archive, with one character for each byte. Undefined asks for the list of archives. */
+function requestedPath(call: Call): string | undefined {
   const { filepath = '' } = call.params;
   if (filepath === '/') return undefined;
   const path = Buffer.from(filepath, 'base64')
     .toString('latin1')
     .replace(/^\/+|\/+$/g, '');
   const [first, ...rest] = path.split('/');
-  if (first !== archive) throw broken(`path "${Buffer.from(path, 'latin1')}" not found in catalog`);
+  if (first !== ROOT_ARCHIVE) throw broken(`path "${Buffer.from(path, 'latin1')}" not found in catalog`);
   return rest.join('/');
 }
 
-function rowOf(root: string, path: string, name: string): object {
-  const stat = lstatOf(root, path)!;
-  const type = stat.isDirectory() ? 'd' : stat.isSymbolicLink() ? 'l' : 'f';
-  return {
-    filepath: Buffer.from(`/${archive}/${path}`, 'latin1').toString('base64'),
+function entryType(stat: Stats): 'd' | 'l' | 'f' {
+  if (stat.isDirectory()) return 'd';
+  return stat.isSymbolicLink() ? 'l' : 'f';
+}
+
+function entryRow(root: string, path: string, name: string): ApiRow {
+  const stat = lstatOf(root, path);
+  if (!stat) throw new Error(`'${path}' is listed in the backup but is not there`);
+  const type = entryType(stat);
+  const row: ApiRow = {
+    filepath: Buffer.from(`/${ROOT_ARCHIVE}/${path}`, 'latin1').toString('base64'),
     type,
     text: Buffer.from(name, 'latin1').toString('utf8'),
-    leaf: type === 'd' ? 0 : 1,
-    mtime: Math.floor(stat.mtimeMs / 1000),
-    ...(type === 'f' && { size: stat.size }),
+    leaf: Number(type !== 'd'),
+    mtime: Math.floor(toSeconds(stat.mtimeMs)),
   };
+  if (type === 'f') row.size = stat.size;
+  return row;
 }
 
-function found(root: string, path: string) {
-  const seen = look(root, path);
-  if ('stat' in seen) return seen.stat;
-  throw broken(`path "${archive}/${Buffer.from(path, 'latin1')}" not found in catalog`);
+function requireEntry(root: string, path: string) {
+  const entry = look(root, path);
+  if ('stat' in entry) return entry.stat;
+  throw broken(`path "${ROOT_ARCHIVE}/${Buffer.from(path, 'latin1')}" not found in catalog`);
 }
 
-function list(call: Call): object[] {
-  const backup = backupOf(call);
-  const path = pathOf(call);
+function listFiles(call: Call): object[] {
+  const backup = requireReadableBackup(call);
+  const path = requestedPath(call);
   if (path === undefined)
-    return [{ filepath: Buffer.from(`/${archive}`).toString('base64'), type: 'v', text: archive, leaf: 0 }];
+    return [{ filepath: Buffer.from(`/${ROOT_ARCHIVE}`).toString('base64'), type: 'v', text: ROOT_ARCHIVE, leaf: 0 }];
   const root = call.disks.archived(backup);
-  if (!found(root, path).isDirectory()) throw broken('parent is not a directory - internal error');
-  return namesIn(root, path).map((name) => rowOf(root, joined(path, name), name));
+  if (!requireEntry(root, path).isDirectory()) throw broken('parent is not a directory - internal error');
+  return namesIn(root, path).map((name) => entryRow(root, joined(path, name), name));
 }
 
-/** A file as it is, a folder as tar.zst; as zip, as the GUI asks for, is not imitated. */
-async function download(call: Call): Promise<Bytes> {
-  const backup = backupOf(call);
-  const path = pathOf(call);
+/** Sends a file as it is, and a folder as tar.zst. The zip that the GUI asks for is not imitated. */
+async function downloadFile(call: Call): Promise<Bytes> {
+  const backup = requireReadableBackup(call);
+  const path = requestedPath(call);
   const root = call.disks.archived(backup);
-  const stat = path === undefined ? undefined : found(root, path);
-  const tar = call.params.tar === '1';
-  if (path === undefined || !stat || !(tar ? stat.isDirectory() : stat.isFile()))
-    throw new ApiError(501, 'the simulator sends files as they are, and folders as tar.zst');
-  call.tasks.start({ node: call.node.name, type: 'pbs-download', id: '', caller: call.caller }, (run) => run.pass(0));
-  if (!tar) return new Bytes(readFileSync(hostPath(root, path)));
+  const notImitated = () => new ApiError(501, 'the simulator sends files as they are, and folders as tar.zst');
+  if (path === undefined) throw notImitated();
+  const stat = requireEntry(root, path);
+  const asTar = on(call, 'tar');
+  const canSend = asTar ? stat.isDirectory() : stat.isFile();
+  if (!canSend) throw notImitated();
+  call.tasks.start(taskSpec(call, 'pbs-download', ''), (run) => run.pass(0));
+  if (!asTar) return new Bytes(readFileSync(hostPath(root, path)));
   return new Bytes(zstdCompressSync(await packed(root, path, (relative) => ownerOf(root, relative))));
 }
 
-/** The file /etc/pve/lxc/ID.conf as it was. */
+/** The text of the guest's configuration file, as a backup keeps it. */
 export const configText = (guest: Guest): string =>
   Object.entries(configOf(guest))
     .map(([key, value]) => (key === 'lxc' ? `${value}\n` : `${key}: ${value}\n`))
     .join('');
 
-/** One made before the world began has no configuration of its own. */
+/** A backup that the world began with has no configuration of its own, so the guest's current one stands in. */
 export function configIn({ state }: Call, { config, vmid = 0 }: Volume): string {
   const guest = state.guests.get(vmid);
   return config ?? (guest ? configText(guest) : '');
 }
 
-function extracted(call: Call): string {
+function extractConfig(call: Call): string {
   const { volume = '' } = call.params;
-  return configIn(call, backupOf(call, volume.split(':', 1)[0]!));
+  const [storage = ''] = volume.split(':');
+  return configIn(call, requireReadableBackup(call, storage));
 }
 
 const rules = { node, storage: format('pve-storage-id'), volume: text(), filepath: text() };
 
 export const fileRestoreRoutes: Route[] = [
-  { method: 'GET', path: '/nodes/{node}/vzdump/extractconfig', rules: { node, volume: text() }, run: extracted },
-  { method: 'GET', path: '/nodes/{node}/storage/{storage}/file-restore/list', rules, run: list },
+  { method: 'GET', path: '/nodes/{node}/vzdump/extractconfig', rules: { node, volume: text() }, run: extractConfig },
+  { method: 'GET', path: '/nodes/{node}/storage/{storage}/file-restore/list', rules, run: listFiles },
   {
     method: 'GET',
     path: '/nodes/{node}/storage/{storage}/file-restore/download',
     rules: { ...rules, tar: flag },
-    run: download,
+    run: downloadFile,
   },
 ];

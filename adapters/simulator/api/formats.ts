@@ -26,17 +26,37 @@ const isIpv6 = (value: string): boolean => {
 
 const isIp = (value: string) => isIpv4(value) || isIpv6(value);
 
-const cidr = (value: string, ip: (address: string) => boolean, max: number): boolean => {
+const isCidr = (value: string, isAddress: (address: string) => boolean, maxBits: number): boolean => {
   const [address, bits, ...rest] = value.split('/');
   return (
-    rest.length === 0 && ip(address ?? '') && /^\d{1,3}$/.test(bits ?? '') && Number(bits) <= max && Number(bits) > 0
+    rest.length === 0 &&
+    isAddress(address ?? '') &&
+    /^\d{1,3}$/.test(bits ?? '') &&
+    Number(bits) <= maxBits &&
+    Number(bits) > 0
   );
 };
 
-const matches =
-  (pattern: RegExp, complaint: string | ((value: string) => string)): FormatCheck =>
-  (value) =>
-    pattern.test(value) ? undefined : typeof complaint === 'string' ? complaint : complaint(value);
+type Complaint = string | ((value: string) => string);
+
+function checkedBy(isValid: (value: string) => boolean, complaint: Complaint): FormatCheck {
+  return (value) => {
+    if (isValid(value)) return undefined;
+    return typeof complaint === 'string' ? complaint : complaint(value);
+  };
+}
+
+const matches = (pattern: RegExp, complaint: Complaint) => checkedBy((value) => pattern.test(value), complaint);
+
+/** The value of one key in a property string such as `name=eth0,bridge=vmbr0`. */
+export const propertyValue = (line: string, key: string): string | undefined =>
+  new RegExp(`(?:^|,)${key}=([^,]+)`).exec(line)?.[1];
+
+/** A disk's line in a configuration begins with its volume, or with the path of a bind mount. */
+export function volidIn(line: string | number): string {
+  const [volid = ''] = String(line).split(',');
+  return volid;
+}
 
 /** Proxmox splits lists on comma, semicolon, blank and NUL. */
 export const splitList = (value: string): string[] => value.split(/[,; \0]+/).filter((item) => item !== '');
@@ -48,7 +68,7 @@ const listOf =
       .map(check)
       .find((complaint) => complaint !== undefined);
 
-const ok: FormatCheck = () => undefined;
+const acceptAnything: FormatCheck = () => undefined;
 
 const dns = matches(dnsName, 'value does not look like a valid DNS name\n');
 const node = matches(nodeName, 'value does not look like a valid node name\n');
@@ -61,22 +81,37 @@ const storageId = matches(
 const tag = matches(/^[a-z0-9_][a-z0-9_\-+.]*$/i, 'invalid characters in tag\n');
 const volume = matches(/^[a-z][a-z0-9\-_.]*[a-z0-9]:\S+$/i, (value) => `unable to parse volume ID '${value}'\n`);
 
-const KEEPS = /^keep-(all|last|hourly|daily|weekly|monthly|yearly)$/;
+const RETENTION_KEY = /^keep-(all|last|hourly|daily|weekly|monthly|yearly)$/;
 
 const pruneBackups: FormatCheck = (value) => {
   const parts = value.split(',').map((part) => part.split('=') as [string, string?]);
-  const wrong = parts.flatMap(([key, number = '']) => {
-    if (!KEEPS.test(key))
-      return [`${key}: property is not defined in schema and the schema does not allow additional properties`];
-    const type = key === 'keep-all' ? 'boolean' : 'integer';
-    return (type === 'boolean' ? /^[01]$/ : /^\d+$/).test(number)
-      ? []
-      : [`${key}: type check ('${type}') failed - got '${number}'`];
-  });
-  if (wrong.length > 0) return `format error\n${wrong.map((each) => `prune-backups.${each}\n`).join('')}`;
-  const all = parts.some(([key, number]) => key === 'keep-all' && number === '1');
-  return all && parts.length > 1 ? 'keep-all cannot be set together with other options.\n' : undefined;
+  const errors: string[] = [];
+  for (const [key, count = ''] of parts) {
+    if (!RETENTION_KEY.test(key)) {
+      errors.push(`${key}: property is not defined in schema and the schema does not allow additional properties`);
+    } else if (key === 'keep-all') {
+      if (!/^[01]$/.test(count)) errors.push(`${key}: type check ('boolean') failed - got '${count}'`);
+    } else if (!/^\d+$/.test(count)) {
+      errors.push(`${key}: type check ('integer') failed - got '${count}'`);
+    }
+  }
+  if (errors.length > 0) return `format error\n${errors.map((error) => `prune-backups.${error}\n`).join('')}`;
+  const keepsAll = parts.some(([key, count]) => key === 'keep-all' && count === '1');
+  if (keepsAll && parts.length > 1) return 'keep-all cannot be set together with other options.\n';
+  return undefined;
 };
+
+const storagePair: FormatCheck = (value) => {
+  if (value === '1') return undefined;
+  return value.split(':').map(storageId).find(Boolean);
+};
+
+const isIpv4Config = (value: string) => ['dhcp', 'manual'].includes(value) || isCidr(value, isIpv4, 32);
+const isIpv6Config = (value: string) => ['auto', 'dhcp', 'manual'].includes(value) || isCidr(value, isIpv6, 128);
+const isNetwork = (value: string) => isCidr(value, isIpv4, 32) || isCidr(value, isIpv6, 128);
+const isIpWithInterface = (value: string) => isIp(value.replace(/%.+$/, ''));
+const isStartupOrder = (value: string) =>
+  value.split(',').every((part) => /^(?:(?:order=)?\d+|up=\d+|down=\d+)$/.test(part));
 
 const formats: Record<string, FormatCheck> = {
   'pve-vmid': vmid,
@@ -91,8 +126,10 @@ const formats: Record<string, FormatCheck> = {
   'pve-tag-list': listOf(tag),
   'pve-volume-id': volume,
   'pve-replication-job-id': matches(/^[1-9][0-9]{2,8}-\d{1,9}$/, (value) => `invalid replication job id '${value}'\n`),
-  'pve-calendar-event': (value) =>
-    parseSchedule(value) ? undefined : `invalid calendar event '${value}' - unable to parse calendar event\n\n`,
+  'pve-calendar-event': checkedBy(
+    (value) => Boolean(parseSchedule(value)),
+    (value) => `invalid calendar event '${value}' - unable to parse calendar event\n\n`,
+  ),
   'pve-ha-resource-or-vm-id': matches(
     /^(?:(?:vm|ct):)?[1-9][0-9]{2,8}$/,
     (value) => `value does not look like a valid resource ID '${value}'\n`,
@@ -101,32 +138,20 @@ const formats: Record<string, FormatCheck> = {
   'pve-ha-resource-id-list': listOf(matches(/^(?:vm|ct):\d+$/, 'value does not look like a ha resource id\n')),
   'dns-name': dns,
   'dns-name-list': listOf(dns),
-  ipv4: (value) => (isIpv4(value) ? undefined : 'value does not look like a valid IPv4 address\n'),
-  ipv6: (value) => (isIpv6(value) ? undefined : 'value does not look like a valid IPv6 address\n'),
+  ipv4: checkedBy(isIpv4, 'value does not look like a valid IPv4 address\n'),
+  ipv6: checkedBy(isIpv6, 'value does not look like a valid IPv6 address\n'),
   'address-list': listOf((value) => (isIp(value) ? undefined : dns(value))),
-  'lxc-ip-with-ll-iface-list': listOf((value) =>
-    isIp(value.replace(/%.+$/, '')) ? undefined : 'value does not look like a valid IP address\n',
-  ),
-  'pve-ipv4-config': (value) =>
-    value === 'dhcp' || value === 'manual' || cidr(value, isIpv4, 32)
-      ? undefined
-      : 'value does not look like a valid ipv4 network configuration\n',
-  'pve-ipv6-config': (value) =>
-    ['auto', 'dhcp', 'manual'].includes(value) || cidr(value, isIpv6, 128)
-      ? undefined
-      : 'value does not look like a valid ipv6 network configuration\n',
-  CIDR: (value) =>
-    cidr(value, isIpv4, 32) || cidr(value, isIpv6, 128) ? undefined : 'value does not look like a valid CIDR network\n',
+  'lxc-ip-with-ll-iface-list': listOf(checkedBy(isIpWithInterface, 'value does not look like a valid IP address\n')),
+  'pve-ipv4-config': checkedBy(isIpv4Config, 'value does not look like a valid ipv4 network configuration\n'),
+  'pve-ipv6-config': checkedBy(isIpv6Config, 'value does not look like a valid ipv6 network configuration\n'),
+  CIDR: checkedBy(isNetwork, 'value does not look like a valid CIDR network\n'),
   'mac-addr': matches(
     /^[a-f0-9][02468ace](?::[a-f0-9]{2}){5}$/i,
     'value does not look like a valid unicast MAC address\n',
   ),
-  'storage-pair-list': listOf((value) => (value === '1' ? undefined : value.split(':').map(storageId).find(Boolean))),
+  'storage-pair-list': listOf(storagePair),
   'disk-size': matches(/^\d+(?:\.\d+)?[KMGT]?$/, (value) => `unable to parse size '${value}'\n`),
-  'pve-startup-order': (value) =>
-    value.split(',').every((part) => /^(?:(?:order=)?\d+|up=\d+|down=\d+)$/.test(part))
-      ? undefined
-      : 'unable to parse startup options\n',
+  'pve-startup-order': checkedBy(isStartupOrder, 'unable to parse startup options\n'),
   'pve-ct-timezone': matches(/^(?:host|[A-Za-z0-9_+\-/]+)$/, 'value does not look like a valid timezone\n'),
   'pve-task-status-type-list': listOf(
     matches(/^(?:ok|error|warning|unknown)$/i, (value) => `invalid task status '${value}'\n`),
@@ -139,10 +164,10 @@ const formats: Record<string, FormatCheck> = {
     (value) => `value '${value}' does not look like a valid user name\n`,
   ),
   'prune-backups': pruneBackups,
-  'pve-roleid-list': ok,
-  'pve-userid-list': ok,
-  'pve-tokenid-list': ok,
-  'pve-groupid-list': ok,
+  'pve-roleid-list': acceptAnything,
+  'pve-userid-list': acceptAnything,
+  'pve-tokenid-list': acceptAnything,
+  'pve-groupid-list': acceptAnything,
 };
 
 export function formatCheck(name: string): FormatCheck {

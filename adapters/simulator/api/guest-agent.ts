@@ -4,7 +4,7 @@ import { node, vmid } from './verify.ts';
 
 /** The one question that Bascule asks the agent of a VM (PVE 9.2, source). */
 
-function fileSystems(call: Call): unknown {
+function listFileSystems(call: Call): unknown {
   const guest = guestOf(call, 'qemu');
   if (guest.config.agent === undefined) throw broken('No QEMU guest agent configured\n');
   if (!guest.running) throw broken(`VM ${guest.vmid} is not running\n`);
@@ -12,14 +12,14 @@ function fileSystems(call: Call): unknown {
   return { result: fileSystemsOf(guest) };
 }
 
-const RIGHTS = { '8.4': ['VM.Monitor'], '9.2': ['VM.GuestAgent.Audit', 'VM.GuestAgent.Unrestricted'] };
+const AGENT_PRIVILEGES = { '8.4': ['VM.Monitor'], '9.2': ['VM.GuestAgent.Audit', 'VM.GuestAgent.Unrestricted'] };
 
 export const guestAgentRoutes: Route[] = [
   {
     method: 'GET',
     path: '/nodes/{node}/qemu/{vmid}/agent/get-fsinfo',
     rules: { node, vmid },
-    may: (call) => needAny(call, `/vms/${call.params.vmid ?? ''}`, ...RIGHTS[call.world.pve]),
-    run: fileSystems,
+    may: (call) => needAny(call, `/vms/${call.params.vmid ?? ''}`, ...AGENT_PRIVILEGES[call.world.pve]),
+    run: listFileSystems,
   },
 ];

@@ -1,26 +1,33 @@
+import { MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
 import type { Guest } from '../cluster/state.ts';
 import { guestDigest, guestName, sidOf, type World } from '../cluster/world.ts';
-import { type Call, may } from './call.ts';
+import { type ApiRow, type Call, may } from './call.ts';
 
-/** How a guest looks in the lists and status answers. Loads are invented, but steady for each guest. */
+/** How a guest appears in lists and status answers. Its load is invented, but stays the same for each guest. */
 
 /** pvestatd's last values are shown this long after a node was lost; then the guest is `unknown`. */
-export const staleAfterMs = 300_000;
+export const staleAfterMs = toMs(5 * MINUTE);
 
-const gib = 1024 ** 3;
-const units: Record<string, number> = { K: 1024, M: 1024 ** 2, G: gib, T: 1024 ** 4 };
+const GIB = 1024 ** 3;
+const UNIT_BYTES: Record<string, number> = { K: 1024, M: 1024 ** 2, G: GIB, T: 1024 ** 4 };
 
-/** `8G` to bytes; a bare number is bytes. */
+/** Converts a size such as `8G` to bytes. A bare number is bytes already. */
 export function bytesOf(size: string): number {
   const match = /^(\d+(?:\.\d+)?)([KMGT]?)$/.exec(size);
-  return match ? Math.round(Number(match[1]) * (units[match[2] ?? ''] ?? 1)) : 0;
+  if (!match) return 0;
+  const [, amount, unit = ''] = match;
+  return Math.round(Number(amount) * (UNIT_BYTES[unit] ?? 1));
 }
 
-export function diskSize(guest: Guest, key?: string): number {
-  const { config } = guest;
-  const first =
-    key !== undefined ? config[key] : guest.kind === 'lxc' ? config.rootfs : (config.scsi0 ?? config.virtio0);
-  return bytesOf(/(?:^|,)size=([^,]+)/.exec(String(first ?? ''))?.[1] ?? '0');
+/** The configured bytes of the disk with that key; by default of the guest's first disk. */
+export function diskSize(guest: Guest, key = firstDiskKey(guest)): number {
+  const line = String(guest.config[key] ?? '');
+  return bytesOf(/(?:^|,)size=([^,]+)/.exec(line)?.[1] ?? '0');
+}
+
+function firstDiskKey({ config, kind }: Guest): string {
+  if (kind === 'lxc') return 'rootfs';
+  return config.scsi0 === undefined ? 'virtio0' : 'scsi0';
 }
 
 /** Bytes of a freshly installed system. */
@@ -32,144 +39,171 @@ export const usedOn = (guest: Guest, disk: string): number =>
 export const storageOf = (guest: Guest, disk: string): string | undefined =>
   /^(\w[\w.-]*):/.exec(String(guest.config[disk]))?.[1];
 
-/** A disk of a container on ZFS is only as large as its pool lets it be. Only disks that were filled play that. */
+/** On ZFS a container's disk is only as large as its pool allows. That is imitated only for disks that were filled. */
 export function fillOf(world: World, guest: Guest, disk: string): { used: number; total: number } {
-  const [used, size] = [usedOn(guest, disk), diskSize(guest, disk)];
+  const used = usedOn(guest, disk);
+  const size = diskSize(guest, disk);
   const storage = world.state.storages.get(storageOf(guest, disk) ?? '');
   if (guest.filled?.[disk] === undefined || storage?.type !== 'zfspool') return { used, total: size };
   return { used, total: Math.min(size, used + storage.total - world.used(guest.node, storage)) };
 }
 
-/** Of a VM; a container without `cores` has all of its node. */
+/** The vCPUs of a VM. It is not meant for containers: one without `cores` has all cores of its node. */
 export const processors = ({ config }: Guest): number => Number(config.sockets ?? 1) * Number(config.cores ?? 1);
 
-const memoryMiB = (guest: Guest) => Number(guest.config.memory ?? 512);
+function cpuCount(guest: Guest, nodeCores: number): number {
+  if (guest.kind === 'lxc') return Number(guest.config.cores ?? nodeCores);
+  return processors(guest);
+}
 
-function loadOf(guest: Guest, now: number) {
-  const running = guest.running;
-  const maxmem = memoryMiB(guest) * 1024 ** 2;
-  return {
-    cpu: running ? ((guest.vmid * 7919) % 97) / 1000 : 0,
-    disk: guest.kind === 'lxc' && guest.config.rootfs !== undefined ? usedOn(guest, 'rootfs') : 0,
+const powerStatus = (guest: Guest) => (guest.running ? 'running' : 'stopped');
+const hasRootfs = (guest: Guest) => guest.kind === 'lxc' && guest.config.rootfs !== undefined;
+const lockAndTags = (guest: Guest) => ({ lock: guest.lock, tags: guest.config.tags });
+
+function usageOf(guest: Guest, now: number) {
+  const maxmem = Number(guest.config.memory ?? 512) * 1024 ** 2;
+  const stopped = {
+    cpu: 0,
+    disk: hasRootfs(guest) ? usedOn(guest, 'rootfs') : 0,
     diskread: 0,
     diskwrite: 0,
     maxdisk: diskSize(guest),
     maxmem,
-    mem: running ? Math.floor(maxmem / 4) : 0,
-    netin: running ? 1462 : 0,
-    netout: running ? 936 : 0,
-    uptime: running ? Math.max(1, Math.floor((now - (guest.startedAt ?? now)) / 1000)) : 0,
+    mem: 0,
+    netin: 0,
+    netout: 0,
+    uptime: 0,
+  };
+  if (!guest.running) return stopped;
+  return {
+    ...stopped,
+    cpu: ((guest.vmid * 7919) % 97) / 1000,
+    mem: Math.floor(maxmem / 4),
+    netin: 1462,
+    netout: 936,
+    uptime: Math.max(1, Math.floor(toSeconds(now - (guest.startedAt ?? now)))),
   };
 }
-
-const optionals = (guest: Guest) => ({
-  ...(guest.lock !== undefined && { lock: guest.lock }),
-  ...(guest.config.tags !== undefined && { tags: guest.config.tags }),
-});
 
 /** A row of GET /nodes/N/lxc or /qemu. */
-export function listRow(guest: Guest, now: number, cores: number): Record<string, unknown> {
-  const { cpu, disk, diskread, diskwrite, maxdisk, maxmem, mem, netin, netout, uptime } = loadOf(guest, now);
-  const base = {
+export function listRow(guest: Guest, now: number, cores: number): ApiRow {
+  const { diskread, diskwrite, ...usage } = usageOf(guest, now);
+  const row: ApiRow = {
     vmid: guest.vmid,
     name: guestName(guest),
-    status: guest.running ? 'running' : 'stopped',
-    cpus: guest.kind === 'lxc' ? Number(guest.config.cores ?? cores) : processors(guest),
-    cpu,
-    disk,
-    maxdisk,
-    maxmem,
-    mem,
-    netin,
-    netout,
-    uptime,
-    ...(guest.pid !== undefined && { pid: guest.pid }),
-    ...optionals(guest),
-    ...(guest.template && { template: 1 }),
+    status: powerStatus(guest),
+    cpus: cpuCount(guest, cores),
+    ...usage,
+    pid: guest.pid,
+    ...lockAndTags(guest),
   };
-  if (guest.kind === 'qemu') return base;
-  return { ...base, diskread, diskwrite, type: 'lxc', maxswap: Number(guest.config.swap ?? 512) * 1024 ** 2, swap: 0 };
+  if (guest.template) row.template = 1;
+  if (guest.kind === 'qemu') return row;
+  return { ...row, diskread, diskwrite, type: 'lxc', maxswap: Number(guest.config.swap ?? 512) * 1024 ** 2, swap: 0 };
 }
 
-/** GET …/status/current. */
-export function statusRow(call: Call, guest: Guest): Record<string, unknown> {
+function haSummary(call: Call, guest: Guest): ApiRow {
   const resource = call.state.ha.resources.get(sidOf(guest));
-  const ha = resource
-    ? { managed: 1, state: resource.state ?? 'started', ...(resource.group && { group: resource.group }) }
-    : { managed: 0 };
-  const pressure = ['cpu', 'io', 'memory'].flatMap((what) => [`pressure${what}full`, `pressure${what}some`]);
-  const row = { ...listRow(guest, call.world.clock.now(), call.node.cores), ha };
-  const pressures =
-    call.world.pve === '9.2' ? Object.fromEntries(pressure.map((key) => [key, guest.kind === 'lxc' ? '0.00' : 0])) : {};
-  return { ...row, ...pressures, ...(guest.kind === 'qemu' && { qmpstatus: guest.running ? 'running' : 'stopped' }) };
+  if (!resource) return { managed: 0 };
+  const summary: ApiRow = { managed: 1, state: resource.state ?? 'started' };
+  if (resource.group) summary.group = resource.group;
+  return summary;
+}
+
+const PRESSURE_KEYS = ['cpu', 'io', 'memory'].flatMap((resource) => [
+  `pressure${resource}full`,
+  `pressure${resource}some`,
+]);
+
+/** The answer of GET …/status/current. */
+export function statusRow(call: Call, guest: Guest): ApiRow {
+  const row = listRow(guest, call.world.clock.now(), call.node.cores);
+  row.ha = haSummary(call, guest);
+  if (call.world.pve === '9.2') {
+    for (const key of PRESSURE_KEYS) row[key] = guest.kind === 'lxc' ? '0.00' : 0;
+  }
+  if (guest.kind === 'qemu') row.qmpstatus = powerStatus(guest);
+  return row;
+}
+
+/** The guest as its node last reported it to the node that was asked, or undefined when that report is too old. */
+function lastReported({ entry, world }: Call, guest: Guest, now: number): Guest | undefined {
+  if (world.reaches(entry, guest.node)) return guest.unreported ? { ...guest, running: false } : guest;
+  const { lost } = world.node(guest.node);
+  if (!lost || now - lost.at > staleAfterMs) return undefined;
+  return { ...guest, running: lost.running.has(guest.vmid), startedAt: lost.running.get(guest.vmid) };
+}
+
+function visiblePoolOf(call: Call, guest: Guest): string | undefined {
+  const pool = [...call.state.pools.values()].find(({ vms }) => vms.includes(guest.vmid));
+  if (!pool || !may(call, `/pool/${pool.id}`, 'Pool.Audit')) return undefined;
+  return pool.id;
 }
 
 /** A row of /cluster/resources. */
-export function resourceRow(call: Call, guest: Guest): Record<string, unknown> {
+export function resourceRow(call: Call, guest: Guest): ApiRow {
   const { world, state } = call;
   const node = world.node(guest.node);
   const now = world.clock.now();
-  const pool = [...state.pools.values()].find((each) => each.vms.includes(guest.vmid));
-  const service = state.ha.manager.services[sidOf(guest)];
-  const showsPool = pool !== undefined && may(call, `/pool/${pool.id}`, 'Pool.Audit');
-  const extras = { ...(showsPool && { pool: pool.id }), ...(service && { hastate: service.state }) };
-  const id = { id: `${guest.kind}/${guest.vmid}`, type: guest.kind, vmid: guest.vmid, node: guest.node };
-  let shown = guest.unreported ? { ...guest, running: false } : guest;
-  if (!world.reaches(call.entry, guest.node)) {
-    const lost = node.lost;
-    // Lock and tags come from the configuration, and not from the statistics of its node (PVE 9.2, source).
-    if (!lost || now - lost.at > staleAfterMs) return { ...id, status: 'unknown', ...optionals(guest), ...extras };
-    shown = { ...guest, running: lost.running.has(guest.vmid), startedAt: lost.running.get(guest.vmid) };
-  }
-  const load = loadOf(shown, now);
-  return {
-    ...id,
-    ...load,
-    ...(shown.running && guest.filled?.['rootfs'] !== undefined && { maxdisk: fillOf(world, guest, 'rootfs').total }),
-    maxcpu: guest.kind === 'lxc' ? Number(guest.config.cores ?? node.cores) : processors(guest),
-    name: guestName(guest),
-    status: shown.running ? 'running' : 'stopped',
-    template: guest.template ? 1 : 0,
-    ...optionals(guest),
-    ...extras,
-    ...(world.pve === '9.2' && { memhost: load.mem }),
+  const identity = { id: `${guest.kind}/${guest.vmid}`, type: guest.kind, vmid: guest.vmid, node: guest.node };
+  // Lock and tags come from the configuration, and not from the statistics of its node (PVE 9.2, source).
+  const clusterFacts = {
+    ...lockAndTags(guest),
+    pool: visiblePoolOf(call, guest),
+    hastate: state.ha.manager.services[sidOf(guest)]?.state,
   };
+  const reported = lastReported(call, guest, now);
+  if (!reported) return { ...identity, status: 'unknown', ...clusterFacts };
+  const usage = usageOf(reported, now);
+  if (reported.running && guest.filled?.['rootfs'] !== undefined) usage.maxdisk = fillOf(world, guest, 'rootfs').total;
+  const row: ApiRow = {
+    ...identity,
+    ...usage,
+    maxcpu: cpuCount(guest, node.cores),
+    name: guestName(guest),
+    status: powerStatus(reported),
+    template: Number(guest.template),
+    ...clusterFacts,
+  };
+  if (world.pve === '9.2') row.memhost = usage.mem;
+  return row;
 }
 
-/** GET …/config: what waits for the next start stands there as if it were so, unless `current` is asked for. */
-export const shownConfig = (guest: Guest, current: boolean): Record<string, unknown> => {
-  const { pending = {} } = guest;
-  const { lxc, ...settings } = configOf(guest);
-  const kept = Object.entries({ ...settings, ...(current ? {} : pending) }).filter(([, value]) => value !== null);
-  const pairs = String(lxc)
-    .split('\n')
-    .map((line) => line.split(/: (.*)/, 2));
-  return { ...Object.fromEntries(kept), ...(lxc !== undefined && { lxc: pairs }) };
-};
+/** The answer of GET …/config. Pending changes are shown as if they were in effect, unless `current` is asked for. */
+export function shownConfig(guest: Guest, current: boolean): ApiRow {
+  const { lxc: rawLines, ...settings } = configOf(guest);
+  if (!current) Object.assign(settings, guest.pending);
+  const row = Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== null));
+  if (rawLines !== undefined) {
+    const lines = String(rawLines).split('\n');
+    row.lxc = lines.map((line) => line.split(/: (.*)/, 2));
+  }
+  return row;
+}
 
-/** GET …/pending: a row for each setting, with what it is and what it will be. Raw lines are not among them. */
-export const pendingRows = (guest: Guest): unknown[] => {
+/** The answer of GET …/pending: a row for each setting, with its current and its pending value. Raw lines have none. */
+export function pendingRows(guest: Guest): unknown[] {
   const { lxc: _rawLines, ...config } = configOf(guest);
   const { pending = {} } = guest;
-  const waits = (key: string) =>
-    pending[key] === undefined ? {} : pending[key] === null ? { delete: 1 } : { pending: pending[key] };
-  const added = Object.keys(pending).filter((key) => !(key in config));
-  return [
-    ...Object.entries(config).map(([key, value]) => ({ key, value, ...waits(key) })),
-    ...added.map((key) => ({ key, ...waits(key) })),
-  ];
-};
+  const addedKeys = Object.keys(pending).filter((key) => !(key in config));
+  return [...Object.keys(config), ...addedKeys].map((key) => {
+    if (pending[key] === null) return { key, value: config[key], delete: 1 };
+    return { key, value: config[key], pending: pending[key] };
+  });
+}
 
-/** The file, with its digest and, while locked, the lock. */
-export const configOf = (guest: Guest): Record<string, unknown> => ({
-  ...(guest.kind === 'lxc' && guest.config.rootfs !== undefined ? { arch: 'amd64' } : {}),
-  ...guest.config,
-  // A property string since PVE 8.
-  ...(guest.kind === 'qemu' && guest.config.memory !== undefined && { memory: String(guest.config.memory) }),
-  ...(guest.lock !== undefined && { lock: guest.lock }),
-  ...(guest.parent !== undefined && { parent: guest.parent }),
-  ...(guest.template && { template: 1 }),
-  digest: guestDigest(guest),
-});
+/** The content of the configuration file, with its digest and, while the guest is locked, the lock. */
+export function configOf(guest: Guest): Record<string, unknown> {
+  const config: Record<string, unknown> = {};
+  if (hasRootfs(guest)) config.arch = 'amd64';
+  Object.assign(config, guest.config);
+  // A VM's memory is a property string since PVE 8.
+  if (guest.kind === 'qemu' && guest.config.memory !== undefined) config.memory = String(guest.config.memory);
+  if (guest.lock !== undefined) config.lock = guest.lock;
+  if (guest.parent !== undefined) config.parent = guest.parent;
+  if (guest.template) config.template = 1;
+  config.digest = guestDigest(guest);
+  return config;
+}
 
 export const visible = (call: Call, guest: Guest): boolean => may(call, `/vms/${guest.vmid}`, 'VM.Audit');

@@ -9,7 +9,7 @@ export const digest = (items: Iterable<unknown>) => digestOf([...items]);
 export const defined = (row: object) =>
   Object.fromEntries(Object.entries(row).filter(([, value]) => value !== undefined));
 
-export const domainLock = (what: string) => `${what} failed: cfs-lock 'domain-ha' error: no quorum!`;
+export const domainLock = (action: string) => `${action} failed: cfs-lock 'domain-ha' error: no quorum!`;
 
 export const console = needs(() => '/', 'Sys.Console');
 export const sid = format('pve-ha-resource-or-vm-id');

@@ -7,21 +7,26 @@ import { flag, format, oneOf, optional, type Rules, text, unknownProperty } from
 
 /** On which nodes resources may run: groups in PVE 8, rules in PVE 9. */
 
-/** Lists are kept in order, whatever order they came in. */
-const sorted = (list: string): string => splitList(list).sort().join(',');
+/** Proxmox stores lists sorted, whatever order they came in. */
+const sortList = (list: string): string => splitList(list).sort().join(',');
 
-function groupsMigrated(call: Call, doing: string): void {
-  if (call.world.pve === '9.2') throw broken(`cannot ${doing}: ha groups have been migrated to rules`);
+function optionalNumber(call: Call, name: string): number | undefined {
+  if (!has(call, name)) return undefined;
+  return Number(call.params[name]);
 }
 
-const asked = new WeakMap<HaGroup, number>();
+function checkGroupsSupported(call: Call, action: string): void {
+  if (call.world.pve === '9.2') throw broken(`cannot ${action}: ha groups have been migrated to rules`);
+}
+
+const nextRotation = new WeakMap<HaGroup, number>();
 
 /** In the list, the nodes of a group come in another order each time. */
-function shuffled(group: HaGroup): string {
-  const all = splitList(group.nodes);
-  const first = (asked.get(group) ?? 0) % Math.max(1, all.length);
-  asked.set(group, first + 1);
-  return [...all.slice(first), ...all.slice(0, first)].join(',');
+function rotateNodes(group: HaGroup): string {
+  const nodes = splitList(group.nodes);
+  const first = (nextRotation.get(group) ?? 0) % Math.max(1, nodes.length);
+  nextRotation.set(group, first + 1);
+  return [...nodes.slice(first), ...nodes.slice(0, first)].join(',');
 }
 
 const groupRow = (call: Call, group: HaGroup) => ({
@@ -31,35 +36,35 @@ const groupRow = (call: Call, group: HaGroup) => ({
 });
 
 function listGroups(call: Call): unknown {
-  groupsMigrated(call, 'index groups');
-  return [...call.state.ha.groups.values()].map((group) => ({ ...groupRow(call, group), nodes: shuffled(group) }));
+  checkGroupsSupported(call, 'index groups');
+  return [...call.state.ha.groups.values()].map((group) => ({ ...groupRow(call, group), nodes: rotateNodes(group) }));
 }
 
 function getGroup(call: Call): unknown {
-  groupsMigrated(call, 'read group');
+  checkGroupsSupported(call, 'read group');
   const group = call.state.ha.groups.get(call.params.group as string);
   if (!group) throw broken(`no such ha group '${call.params.group}'`);
   return groupRow(call, group);
 }
 
 function addGroup(call: Call): null {
-  groupsMigrated(call, 'create group');
+  checkGroupsSupported(call, 'create group');
   const { group = '', nodes = '', comment } = call.params;
   if (call.state.ha.groups.has(group)) throw broken(`create ha group failed: ha group ID '${group}' already defined`);
   needQuorum(call, domainLock('create ha group'));
-  const bool = (name: string) => (has(call, name) ? Number(call.params[name]) : undefined);
+
   call.state.ha.groups.set(group, {
     group,
     nodes,
     comment,
-    restricted: bool('restricted'),
-    nofailback: bool('nofailback'),
+    restricted: optionalNumber(call, 'restricted'),
+    nofailback: optionalNumber(call, 'nofailback'),
   });
   return null;
 }
 
 function updateGroup(call: Call): null {
-  groupsMigrated(call, 'update group');
+  checkGroupsSupported(call, 'update group');
   needQuorum(call, domainLock('update ha group'));
   const group = call.state.ha.groups.get(call.params.group as string);
   if (!group) throw broken(`update ha group failed: no such ha group '${call.params.group}'`);
@@ -72,9 +77,9 @@ function updateGroup(call: Call): null {
 }
 
 function removeGroup(call: Call): null {
-  groupsMigrated(call, 'delete group');
-  const user = [...call.state.ha.resources.values()].find(({ group }) => group === call.params.group);
-  if (user) throw broken(`delete ha group failed: ha group is used by service '${user.sid}'`);
+  checkGroupsSupported(call, 'delete group');
+  const member = [...call.state.ha.resources.values()].find(({ group }) => group === call.params.group);
+  if (member) throw broken(`delete ha group failed: ha group is used by service '${member.sid}'`);
   needQuorum(call, domainLock('delete group'));
   call.state.ha.groups.delete(call.params.group as string);
   return null;
@@ -94,82 +99,86 @@ function getRule(call: Call): unknown {
   return ruleRow(call, rule);
 }
 
-/** A rule speaks of managed resources and of nodes that exist. */
-function checkRule(call: Call, doing: string): void {
+/** A rule may name only resources that HA manages and nodes that exist. */
+function checkResourcesAndNodes(call: Call, errorPrefix: string): void {
   const { resources, nodes } = call.params;
   const unmanaged = splitList(resources ?? '').filter((each) => !call.state.ha.resources.has(each));
-  if (unmanaged.length > 0) throw broken(`${doing}: cannot use unmanaged resource(s) ${unmanaged.join(', ')}.`);
+  if (unmanaged.length > 0) throw broken(`${errorPrefix}: cannot use unmanaged resource(s) ${unmanaged.join(', ')}.`);
   const unknown = splitList(nodes ?? '').filter((each) => !call.world.nodes.has(each.split(':')[0] ?? ''));
-  if (unknown.length > 0) throw broken(`${doing}: cannot use non-existent node(s) ${unknown.join(', ')}.`);
+  if (unknown.length > 0) throw broken(`${errorPrefix}: cannot use non-existent node(s) ${unknown.join(', ')}.`);
 }
 
-/** A guest has one node rule; rules that are switched off do not count. Said as a 500 with a line break within. */
-function checkSingle(call: Call, doing: string, rule: HaRule): void {
+/**
+ * A guest may be in only one node affinity rule; disabled rules do not count. Proxmox reports a conflict as a 500
+ * with a line break in its message.
+ */
+function checkNoConflict(call: Call, errorPrefix: string, rule: HaRule): void {
   if (hasRanksAndNeighbours(call.state.ha, rule))
-    throw broken(`${doing}: 400 Rule '${rule.rule}' is invalid.\nresources: ${RANKS_AND_NEIGHBOURS}`);
+    throw broken(`${errorPrefix}: 400 Rule '${rule.rule}' is invalid.\nresources: ${RANKS_AND_NEIGHBOURS}`);
   if (rule.type !== 'node-affinity' || rule.disable) return;
-  const own = splitList(rule.resources);
-  const twice = [...call.state.ha.rules.values()]
+  const sids = splitList(rule.resources);
+  const inOtherRules = [...call.state.ha.rules.values()]
     .filter((other) => other.rule !== rule.rule && other.type === rule.type && !other.disable)
-    .flatMap((other) => splitList(other.resources).filter((sid) => own.includes(sid)));
-  if (twice.length > 0)
+    .flatMap((other) => splitList(other.resources).filter((sid) => sids.includes(sid)));
+  if (inOtherRules.length > 0)
     throw broken(
-      `${doing}: 400 Rule '${rule.rule}' is invalid.\nresources: resource '${twice[0]}' is already used in another node affinity rule`,
+      `${errorPrefix}: 400 Rule '${rule.rule}' is invalid.\nresources: resource '${inOtherRules[0]}' is already used in another node affinity rule`,
     );
 }
 
-/** The schema depends on `type`, so it must be said again, and without it the other keys are unknown. */
+/** The schema depends on `type`, so an update must repeat it. Without it, the keys of that type are unknown. */
 function updateRule(call: Call): null {
-  const { rule: name = '', type, digest: _digest, delete: gone = '', ...settings } = call.params;
+  const { rule: name = '', type, digest: _digest, delete: removals = '', ...settings } = call.params;
   if (type === undefined) {
-    const own = Object.keys(settings).filter((key) => ['nodes', 'strict', 'affinity'].includes(key));
+    const typeSpecificKeys = Object.keys(settings).filter((key) => ['nodes', 'strict', 'affinity'].includes(key));
     throw badParameters({
-      ...Object.fromEntries(own.map((key) => [key, unknownProperty])),
+      ...Object.fromEntries(typeSpecificKeys.map((key) => [key, unknownProperty])),
       type: 'property is missing and it is not optional',
     });
   }
   needQuorum(call, domainLock('update HA rules'));
   const rule = call.state.ha.rules.get(name);
   if (!rule) throw broken(`update HA rules failed: HA rule '${name}' does not exist`);
-  checkRule(call, 'update HA rules failed');
-  const changed = Object.fromEntries(
-    Object.entries(settings).map(([key, value]) => [
-      key,
-      key === 'strict' || key === 'disable' ? Number(value) : /^(nodes|resources)$/.test(key) ? sorted(value) : value,
-    ]),
-  );
-  checkSingle(call, 'update HA rules failed', { ...rule, ...changed });
+  checkResourcesAndNodes(call, 'update HA rules failed');
+  const changed = Object.fromEntries(Object.entries(settings).map(([key, value]) => [key, storedValue(key, value)]));
+  checkNoConflict(call, 'update HA rules failed', { ...rule, ...changed });
   Object.assign(rule, changed);
-  for (const key of splitList(gone)) delete (rule as unknown as Record<string, unknown>)[key];
+  for (const key of splitList(removals)) delete (rule as unknown as Record<string, unknown>)[key];
   return null;
+}
+
+function storedValue(key: string, value: string): string | number {
+  if (key === 'strict' || key === 'disable') return Number(value);
+  if (key === 'nodes' || key === 'resources') return sortList(value);
+  return value;
 }
 
 function addRule(call: Call): null {
   const { rule = '', type, resources = '', nodes, affinity, comment } = call.params;
-  checkRule(call, 'create ha rule failed');
+  checkResourcesAndNodes(call, 'create ha rule failed');
   if (call.state.ha.rules.has(rule)) throw broken(`create ha rule failed: HA rule '${rule}' already defined`);
   needQuorum(call, domainLock('create ha rule'));
   const order = Math.max(0, ...[...call.state.ha.rules.values()].map((each) => each.order)) + 1;
-  const bool = (name: string) => (has(call, name) ? Number(call.params[name]) : undefined);
+
   const added: HaRule = {
     rule,
     type: type as HaRule['type'],
-    resources: sorted(resources),
-    nodes: nodes === undefined ? undefined : sorted(nodes),
+    resources: sortList(resources),
+    nodes: nodes === undefined ? undefined : sortList(nodes),
     affinity,
     comment,
-    strict: bool('strict'),
-    disable: bool('disable'),
+    strict: optionalNumber(call, 'strict'),
+    disable: optionalNumber(call, 'disable'),
     order,
   };
-  checkSingle(call, 'create ha rule failed', added);
+  checkNoConflict(call, 'create ha rule failed', added);
   call.state.ha.rules.set(rule, added);
   return null;
 }
 
 const ruleType = oneOf('node-affinity', 'resource-affinity');
-/** What a rule says, when it is made and when it is changed. */
-const settings: Rules = {
+/** Creating and updating a rule both take these parameters. */
+const ruleSettings: Rules = {
   resources: optional(format('pve-ha-resource-id-list')),
   nodes: optional(format('pve-ha-node-list')),
   strict: flag,
@@ -220,7 +229,7 @@ export const haRuleRoutes: Route[] = [
     rules: {
       rule: format('pve-configid'),
       type: ruleType,
-      ...settings,
+      ...ruleSettings,
     },
   },
   {
@@ -232,7 +241,7 @@ export const haRuleRoutes: Route[] = [
     rules: {
       rule: format('pve-configid'),
       type: optional(ruleType),
-      ...settings,
+      ...ruleSettings,
       delete: optional(format('pve-configid-list', { maxLength: 4096 })),
       digest: optional(text({ maxLength: 64 })),
     },

@@ -1,6 +1,6 @@
 import { leaveRules } from '../cluster/ha-rules.ts';
 import type { HaResource } from '../cluster/state.ts';
-import { audit, broken, type Call, has, needQuorum, type Route } from './call.ts';
+import { audit, broken, type Call, has, needQuorum, type Route, recordEffect } from './call.ts';
 import { splitList } from './formats.ts';
 import { comment, console, defined, digest, domainLock, sid } from './ha-parts.ts';
 import { haRuleRoutes } from './ha-rules.ts';
@@ -14,20 +14,22 @@ const resourceRow = (call: Call, resource: HaResource) => ({
   digest: digest(call.state.ha.resources.values()),
 });
 
+/** A bare vmid is accepted too, and gets the prefix of its guest's kind. */
 const fullSid = (call: Call): string => {
   const sid = call.params.sid ?? '';
   if (sid.includes(':')) return sid;
-  return `${call.state.guests.get(Number(sid))?.kind === 'qemu' ? 'vm' : 'ct'}:${sid}`;
+  const isVm = call.state.guests.get(Number(sid))?.kind === 'qemu';
+  return isVm ? `vm:${sid}` : `ct:${sid}`;
 };
 
-function refuseGroup(call: Call): void {
+function checkGroup(call: Call): void {
   if (call.world.pve === '9.2' && has(call, 'group'))
     throw broken(`invalid parameter 'group': ha groups have been migrated to rules`);
   const { group } = call.params;
   if (group !== undefined && !call.state.ha.groups.has(group)) throw broken(`HA group '${group}' does not exist`);
 }
 
-function applyResource(resource: HaResource, params: Record<string, string>): void {
+function applySettings(resource: HaResource, params: Record<string, string>): void {
   if (params.state !== undefined) resource.state = params.state === 'enabled' ? 'started' : params.state;
   if (params.comment !== undefined) resource.comment = params.comment;
   if (params.group !== undefined) resource.group = params.group;
@@ -36,62 +38,76 @@ function applyResource(resource: HaResource, params: Record<string, string>): vo
 }
 
 function addResource(call: Call): null {
-  refuseGroup(call);
+  checkGroup(call);
   const sid = fullSid(call);
   const guest = call.state.guests.get(Number(sid.split(':')[1]));
   if (!guest) throw broken(`resource '${sid}' does not exist in cluster`);
-  if (call.world.pve === '9.2' && (guest.kind === 'lxc') !== sid.startsWith('ct:'))
-    throw broken(
-      `resource '${sid}' - guest with ID ${guest.vmid} is not a ${sid.startsWith('ct:') ? 'container' : 'VM'}`,
-    );
+  const type = sid.startsWith('ct:') ? 'ct' : 'vm';
+  if (call.world.pve === '9.2' && sid.startsWith('ct:') !== (guest.kind === 'lxc')) {
+    const expected = type === 'ct' ? 'container' : 'VM';
+    throw broken(`resource '${sid}' - guest with ID ${guest.vmid} is not a ${expected}`);
+  }
   if (call.state.ha.resources.has(sid)) throw broken(`create resource failed: resource ID '${sid}' already defined`);
   needQuorum(call, domainLock('create resource'));
-  const resource: HaResource = { sid, type: sid.startsWith('ct:') ? 'ct' : 'vm' };
-  applyResource(resource, call.params);
+  const resource: HaResource = { sid, type };
+  applySettings(resource, call.params);
   call.state.ha.resources.set(sid, resource);
-  note(call, 'ha.add', sid);
+  recordEffect(call, 'ha.add', sid);
   return null;
 }
 
-function note(call: Call, kind: string, id: string): void {
-  call.effects.add({ kind, id, node: call.node.name, by: call.caller.full, at: call.world.clock.now() });
-}
-
-function resourceOf(call: Call, complaint: (sid: string) => string): HaResource {
+function requireResource(call: Call, complaint: (sid: string) => string): HaResource {
   const sid = fullSid(call);
   const resource = call.state.ha.resources.get(sid);
   if (!resource) throw broken(complaint(sid));
   return resource;
 }
 
+function listResources(call: Call): unknown[] {
+  const { type } = call.params;
+  const resources = [...call.state.ha.resources.values()].filter(
+    (resource) => type === undefined || resource.type === type,
+  );
+  return resources.map((resource) => resourceRow(call, resource));
+}
+
+function getResource(call: Call): unknown {
+  const resource = requireResource(call, (sid) => `no such resource '${sid}'`);
+  return resourceRow(call, resource);
+}
+
 function updateResource(call: Call): null {
-  refuseGroup(call);
-  const resource = resourceOf(call, (sid) => `update resources config failed: no such resource '${sid}'`);
+  checkGroup(call);
+  const resource = requireResource(call, (sid) => `update resources config failed: no such resource '${sid}'`);
   needQuorum(call, domainLock('update resources config'));
   for (const key of splitList(call.params.delete ?? '')) delete (resource as unknown as Record<string, unknown>)[key];
-  applyResource(resource, call.params);
-  note(call, 'ha.update', resource.sid);
+  applySettings(resource, call.params);
+  recordEffect(call, 'ha.update', resource.sid);
   return null;
 }
 
 function removeResource(call: Call): null {
-  const resource = resourceOf(call, (sid) => `cannot delete service '${sid}', not HA managed!`);
+  const resource = requireResource(call, (sid) => `cannot delete service '${sid}', not HA managed!`);
   needQuorum(call, domainLock('update resources config'));
   call.state.ha.resources.delete(resource.sid);
   if (call.world.pve === '9.2' && call.params.purge !== '0') leaveRules(call.state.ha, resource.sid);
-  note(call, 'ha.remove', resource.sid);
+  recordEffect(call, 'ha.remove', resource.sid);
   return null;
 }
 
-/** Only files the wish; the manager takes it up within a round. Neither its rules nor whether the node exists is looked at. */
-function move(call: Call): unknown {
-  const resource = resourceOf(call, (sid) => `resource '${sid}' is not HA managed`);
+/**
+ * It only records the request, which the manager takes up within a round. The caller gets no error for a target that
+ * breaks a rule or does not exist.
+ */
+function requestMove(call: Call): unknown {
+  const resource = requireResource(call, (sid) => `resource '${sid}' is not HA managed`);
   const { node: target = '' } = call.params;
   const service = call.state.ha.manager.services[resource.sid];
   if (service?.state === 'error')
     throw broken(`service '${resource.sid}' in error state, must be disabled and fixed first`);
   if (service && call.world.nodes.has(target)) service.wanted = target;
-  return call.world.pve === '9.2' ? { sid: resource.sid, 'requested-node': target } : null;
+  if (call.world.pve === '8.4') return null;
+  return { sid: resource.sid, 'requested-node': target };
 }
 
 const resourceSettings: Rules = {
@@ -109,10 +125,7 @@ export const haRoutes: Route[] = [
     path: '/cluster/ha/resources',
     rules: { type: optional(oneOf('ct', 'vm')) },
     may: audit,
-    run: (call) =>
-      [...call.state.ha.resources.values()]
-        .filter((each) => (call.params.type ?? each.type) === each.type)
-        .map((each) => resourceRow(call, each)),
+    run: listResources,
   },
   {
     method: 'POST',
@@ -126,11 +139,7 @@ export const haRoutes: Route[] = [
     path: '/cluster/ha/resources/{sid}',
     rules: { sid },
     may: audit,
-    run: (call) =>
-      resourceRow(
-        call,
-        resourceOf(call, (each) => `no such resource '${each}'`),
-      ),
+    run: getResource,
   },
   {
     method: 'PUT',
@@ -156,7 +165,7 @@ export const haRoutes: Route[] = [
       path: `/cluster/ha/resources/{sid}/${verb}`,
       rules: { sid, node },
       may: console,
-      run: move,
+      run: requestMove,
     }),
   ),
   ...haStatusRoutes,

@@ -1,25 +1,33 @@
 import { X509Certificate } from 'node:crypto';
+import { toSeconds } from '../../../src/core/time-units.ts';
 import { drivesOf, smartOf } from '../systems/drives.ts';
 import { disksOfNode, scanOf } from '../systems/pools.ts';
-import { audit, broken, type Call, needs, type Route } from './call.ts';
+import { type ApiRow, audit, broken, type Call, needs, on, type Route } from './call.ts';
 import { flag, node, text } from './verify.ts';
 
-/** What tells of a node's health: its pools, certificates and updates. Shapes after the API descriptions of 8.4 and 9.2. */
+/**
+ * A node's health: its pools, disks, certificates and updates. The shapes follow the API descriptions of 8.4 and
+ * 9.2.
+ */
 
-/** One pool per zfspool storage, and `rpool` beside them. */
-function pools(call: Call): unknown[] {
+/** Each zfspool storage is one pool. */
+function listPools(call: Call) {
   const storages = call.world.storagesOf(call.node.name, call.state).filter(({ type }) => type === 'zfspool');
   return storages.map((storage) => {
     const besides = call.node.besides?.get(storage.id) ?? 0;
-    const [alloc, size] = [call.world.used(call.node.name, storage) + besides, storage.total + besides];
+    const alloc = call.world.used(call.node.name, storage) + besides;
+    const size = storage.total + besides;
     const health = call.node.pools?.get(storage.id) ?? 'ONLINE';
     return { name: storage.id, size, alloc, free: size - alloc, frag: 4, dedup: 1, health };
   });
 }
 
-/** Every pool here is a mirror of two disks. Its errors are what `zpool status -P` says behind that word (PVE 9.2, source). */
-function pool(call: Call): unknown {
-  const found = (pools(call) as { name: string; health: string }[]).find(({ name }) => name === call.params['name']);
+/**
+ * Every pool here is a mirror of two disks. `errors` is what `zpool status -P` prints after that word (PVE 9.2,
+ * source).
+ */
+function getPool(call: Call): unknown {
+  const found = listPools(call).find(({ name }) => name === call.params['name']);
   if (!found) throw broken(`cannot open '${call.params['name']}': no such pool\n`);
   const faulted = call.node.faulted?.get(found.name);
   const damaged = call.node.damaged?.get(found.name) ?? 0;
@@ -34,79 +42,94 @@ function pool(call: Call): unknown {
   return { name: found.name, state: found.health, scan: scanOf(call.world, call.node.name), errors, children: [pool] };
 }
 
-/** Both are in use, whole: none is unused or fit for a journal. */
-const disks = (call: Call): unknown[] =>
-  (call.params['type'] ? [] : drivesOf(call.world, call.node.name)).map(({ dev, id, serial, state }) => ({
+function listDisks(call: Call): ApiRow[] {
+  // Both disks are in use as a whole, so none is unused or fit for a journal.
+  if (call.params['type']) return [];
+  const skipsSmart = on(call, 'skipsmart');
+  return drivesOf(call.world, call.node.name).map(({ dev, id, serial, state }) => ({
     devpath: `/dev/${dev}`,
     by_id_link: `/dev/disk/by-id/${id}`,
     serial,
     model: 'ST4000',
     size: 4e12,
     type: state.lifeLeft === undefined ? 'hdd' : 'ssd',
-    health: isOn(call.params['skipsmart']) ? 'UNKNOWN' : smartOf(state).health,
-    wearout: isOn(call.params['skipsmart']) ? 'N/A' : (state.lifeLeft ?? 'N/A'),
+    health: skipsSmart ? 'UNKNOWN' : smartOf(state).health,
+    wearout: skipsSmart ? 'N/A' : (state.lifeLeft ?? 'N/A'),
     gpt: 1,
     mounted: 0,
     osdid: -1,
     'osdid-list': [],
   }));
+}
 
-const isOn = (said: string | undefined): boolean => said === '1';
-
-function smart(call: Call): unknown {
+function getSmart(call: Call): unknown {
   const drive = drivesOf(call.world, call.node.name).find(({ dev }) => `/dev/${dev}` === call.params['disk']);
   if (!drive) throw broken('not a valid block device\n');
   const { health, ...rest } = smartOf(drive.state);
-  return isOn(call.params['healthonly']) ? { health } : { health, ...rest };
+  if (on(call, 'healthonly')) return { health };
+  return { health, ...rest };
 }
 
-const epoch = (text: string): number => Math.floor(Date.parse(text) / 1000);
+const epochSeconds = (text: string): number => Math.floor(toSeconds(Date.parse(text)));
 
 /**
- * The authority comes first, as on a node. All nodes share one certificate here; `certificateEnds` of a node wins over
- * what it says.
+ * The authority comes first, as on a node. All nodes share one certificate here, so a node's `certificateEnds`
+ * overrides the end that the certificate states.
  */
-function certificates(call: Call, pems: readonly string[]): unknown[] {
+function listCertificates({ node }: Call, pems: readonly string[]): ApiRow[] {
   const authority = '/CN=Proxmox Virtual Environment/O=PVE Cluster Manager CA';
   return pems.map((pem, index) => {
-    const read = new X509Certificate(pem);
-    const isAuthority = index === 0;
-    return {
-      filename: isAuthority ? 'pve-root-ca.pem' : 'pve-ssl.pem',
-      fingerprint: read.fingerprint256,
+    const certificate = new X509Certificate(pem);
+    const authorityRow = {
+      filename: 'pve-root-ca.pem',
+      fingerprint: certificate.fingerprint256,
       issuer: authority,
-      subject: isAuthority ? authority : `/OU=PVE Cluster Node/O=Proxmox Virtual Environment/CN=${call.node.name}`,
-      notbefore: epoch(read.validFrom),
-      notafter: (isAuthority ? undefined : call.node.certificateEnds) ?? epoch(read.validTo),
+      subject: authority,
+      notbefore: epochSeconds(certificate.validFrom),
+      notafter: epochSeconds(certificate.validTo),
       pem,
       'public-key-bits': 256,
       'public-key-type': 'id-ecPublicKey',
-      san: isAuthority ? [] : ['127.0.0.1', 'localhost', call.node.name],
+      san: [],
+    };
+    if (index === 0) return authorityRow;
+    return {
+      ...authorityRow,
+      filename: 'pve-ssl.pem',
+      subject: `/OU=PVE Cluster Node/O=Proxmox Virtual Environment/CN=${node.name}`,
+      notafter: node.certificateEnds ?? authorityRow.notafter,
+      san: ['127.0.0.1', 'localhost', node.name],
     };
   });
 }
 
-/** Installed, and after an update. */
-const MANAGER = { '8.4': ['8.4.21', '8.4.22'], '9.2': ['9.2.11', '9.2.12'] } as const;
-const versionsOf = (name: string, { world }: Call) =>
-  name === 'pve-manager' ? MANAGER[world.pve] : ['1.0-1', '1.0-2'];
+const MANAGER_VERSIONS = {
+  '8.4': { installed: '8.4.21', updated: '8.4.22' },
+  '9.2': { installed: '9.2.11', updated: '9.2.12' },
+};
+const RUNNING_KERNELS = { '8.4': '6.8.12-9-pve', '9.2': '6.17.2-1-pve' };
+
+function versionsOf(name: string, { world }: Call): { installed: string; updated: string } {
+  if (name === 'pve-manager') return MANAGER_VERSIONS[world.pve];
+  return { installed: '1.0-1', updated: '1.0-2' };
+}
 
 const packageRow = (name: string, call: Call) => ({
   Arch: 'amd64',
   Description: `${name} as packaged by Proxmox`,
-  OldVersion: versionsOf(name, call)[0],
+  OldVersion: versionsOf(name, call).installed,
   Origin: 'Proxmox',
   Package: name,
   Priority: 'optional',
   Section: 'admin',
   Title: name,
-  Version: versionsOf(name, call)[1],
+  Version: versionsOf(name, call).updated,
 });
 
-const updates = (call: Call): unknown[] => (call.node.updates ?? []).map((name) => packageRow(name, call));
+const listUpdates = (call: Call): unknown[] => (call.node.updates ?? []).map((name) => packageRow(name, call));
 
-/** Only these are looked at by `apt/versions`; there is one for each of them, whether it can be updated or not. */
-const important = [
+/** `apt/versions` lists only these packages, each of them whether it can be updated or not. */
+const IMPORTANT_PACKAGES = [
   'proxmox-ve',
   'pve-manager',
   'corosync',
@@ -117,20 +140,20 @@ const important = [
 ];
 
 /** `OldVersion` is the installed one, `Version` the one that apt would install. */
-const versions = (call: Call): unknown[] => {
-  const [release] = MANAGER[call.world.pve];
-  return important.map((name) => ({
-    ...packageRow(name, call),
-    CurrentState: 'Installed',
-    Version: versionsOf(name, call)[call.node.updates?.includes(name) ? 1 : 0],
-    ...(name === 'pve-manager' && { ManagerVersion: `${release}/14a22df3` }),
-    ...(name === 'proxmox-ve' && { RunningKernel: call.world.pve === '9.2' ? '6.17.2-1-pve' : '6.8.12-9-pve' }),
-  }));
-};
+function listVersions(call: Call): ApiRow[] {
+  return IMPORTANT_PACKAGES.map((name) => {
+    const { installed } = versionsOf(name, call);
+    const row: ApiRow = { ...packageRow(name, call), CurrentState: 'Installed' };
+    if (!call.node.updates?.includes(name)) row.Version = installed;
+    if (name === 'pve-manager') row.ManagerVersion = `${installed}/14a22df3`;
+    if (name === 'proxmox-ve') row.RunningKernel = RUNNING_KERNELS[call.world.pve];
+    return row;
+  });
+}
 
-/** `pems`: the authority, then the certificate of the nodes. */
+/** `pems` gives the authority's certificate, then that of the nodes. */
 export const healthRoutes = (pems: () => readonly string[]): Route[] => [
-  { method: 'GET', path: '/nodes/{node}/disks/zfs', rules: { node }, may: audit, run: pools },
+  { method: 'GET', path: '/nodes/{node}/disks/zfs', rules: { node }, may: audit, run: listPools },
   {
     method: 'GET',
     path: '/nodes/{node}/disks/list',
@@ -141,40 +164,40 @@ export const healthRoutes = (pems: () => readonly string[]): Route[] => [
       type: { type: 'string', optional: true, values: ['unused', 'journal_disks'] },
     },
     may: audit,
-    run: disks,
+    run: listDisks,
   },
   {
     method: 'GET',
     path: '/nodes/{node}/disks/smart',
     rules: { node, disk: text({ pattern: /^\/dev\/[a-zA-Z0-9/]+$/ }), healthonly: flag },
     may: audit,
-    run: smart,
+    run: getSmart,
   },
   {
     method: 'GET',
     path: '/nodes/{node}/disks/zfs/{name}',
     rules: { node, name: { type: 'string', format: 'pve-storage-id' } },
     may: audit,
-    run: pool,
+    run: getPool,
   },
   {
     method: 'GET',
     path: '/nodes/{node}/certificates/info',
     rules: { node },
-    run: (call) => certificates(call, pems()),
+    run: (call) => listCertificates(call, pems()),
   },
   {
     method: 'GET',
     path: '/nodes/{node}/apt/update',
     rules: { node },
     may: needs((params) => `/nodes/${params.node}`, 'Sys.Modify'),
-    run: updates,
+    run: listUpdates,
   },
   {
     method: 'GET',
     path: '/nodes/{node}/apt/versions',
     rules: { node },
     may: needs((params) => `/nodes/${params.node}`, 'Sys.Audit'),
-    run: versions,
+    run: listVersions,
   },
 ];

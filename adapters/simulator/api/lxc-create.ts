@@ -1,17 +1,38 @@
 import { randomBytes, randomUUID } from 'node:crypto';
+import { seconds } from '../cluster/clock.ts';
 import type { Guest, Storage, Volume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
-import { badParameters, broken, type Call, forbidden, has, may, need, needAny, needQuorum, on } from './call.ts';
+import {
+  badParameters,
+  broken,
+  type Call,
+  forbidden,
+  has,
+  label,
+  may,
+  need,
+  needAny,
+  needQuorum,
+  on,
+  recordEffect,
+  requireStorageOnNode,
+  taskSpec,
+} from './call.ts';
 import { splitList } from './formats.ts';
 import { networkRule, privilegeFor } from './lxc-rules.ts';
 import { needBridge } from './networks.ts';
 import { startContainer } from './power.ts';
 import { parseProperties } from './verify.ts';
 
-const gib = 1024 ** 3;
-/** What an unpacked Debian takes. */
-const unpackedBytes = 640 * 1024 ** 2;
+/**
+ * POST /nodes/N/lxc: a new container from a template. Restores and updates share its handling of settings and disks.
+ */
 
+const GIB = 1024 ** 3;
+/** An unpacked Debian takes this much space. */
+const UNPACKED_BYTES = 640 * 1024 ** 2;
+
+/** These parameters steer the call, and are not written into the configuration. */
 export const notConfiguration = new Set([
   'node',
   'vmid',
@@ -32,27 +53,31 @@ export const notConfiguration = new Set([
   'revert',
 ]);
 
-const numeric = /^(cores|cpuunits|memory|swap|onboot|protection|unprivileged|console|tty|template|debug)$/;
+const NUMERIC_KEY = /^(cores|cpuunits|memory|swap|onboot|protection|unprivileged|console|tty|template|debug)$/;
 
 export const macAddress = (): string =>
   ['BC', '24', '11', ...[...randomBytes(3)].map((byte) => byte.toString(16).padStart(2, '0').toUpperCase())].join(':');
 
-/** Proxmox writes networks back with the keys in its own order, a MAC and a type. */
-export function networkText(value: string, known?: string): string {
-  const keys = parseProperties(networkRule, value) as Record<string, string>;
-  const { name, bridge, ...rest }: Record<string, string> = { type: 'veth', hwaddr: known ?? macAddress(), ...keys };
-  const ordered = Object.entries(rest).sort(([a], [b]) => (a < b ? -1 : 1));
-  return [['name', name], ...(bridge === undefined ? [] : [['bridge', bridge]]), ...ordered]
-    .map((pair) => pair.join('='))
-    .join(',');
+/** Proxmox writes a network card back with the keys in its own order, and adds a MAC and a type. */
+export function networkText(value: string, currentMac?: string): string {
+  const given = parseProperties(networkRule, value) as Record<string, string>;
+  const { name, bridge, ...rest }: Record<string, string> = {
+    type: 'veth',
+    hwaddr: currentMac ?? macAddress(),
+    ...given,
+  };
+  const pairs = [['name', name]];
+  if (bridge !== undefined) pairs.push(['bridge', bridge]);
+  pairs.push(...Object.entries(rest).sort(([a], [b]) => (a < b ? -1 : 1)));
+  return pairs.map((pair) => pair.join('=')).join(',');
 }
 
-/** One key as it is kept: notes get a final line feed, tags are lower-cased, numbers are numbers. */
+/** A value as Proxmox stores it: notes get a final line feed, tags are lower-cased, and numbers become numbers. */
 export function configValue(key: string, value: string, before?: string | number): string | number {
   if (key === 'description') return value.endsWith('\n') ? value : `${value}\n`;
   if (key === 'tags') return [...new Set(splitList(value.toLowerCase()))].join(';');
   if (/^net\d+$/.test(key)) return networkText(value, /hwaddr=([^,]+)/.exec(String(before ?? ''))?.[1]);
-  return numeric.test(key) ? Number(value) : value;
+  return NUMERIC_KEY.test(key) ? Number(value) : value;
 }
 
 /** Checks each configuration key against its privilege; a pool's rights count for a guest made into it. */
@@ -60,31 +85,31 @@ export function needConfigRights(call: Call, keys: string[], pool?: string): voi
   const guestPath = `/vms/${call.params.vmid}`;
   for (const key of keys) {
     const priv = privilegeFor(key);
-    if (key === 'features') needFeatures(call, guestPath, pool);
+    if (key === 'features') requireFeatureRights(call, guestPath, pool);
     else if (key === 'hookscript' || /^dev\d+$/.test(key))
       throw forbidden(`configuring ${key} is only allowed for root@pam`);
     else if (key === 'unprivileged' && call.world.pve === '9.2' && !on(call, 'unprivileged'))
       need(call, '/', 'Sys.Modify');
-    else needHereOrInPool(call, guestPath, pool, priv);
+    else requireOnGuestOrPool(call, guestPath, pool, priv);
     if (/^net\d+$/.test(key)) needBridge(call, call.params[key] ?? '');
   }
 }
 
-function needHereOrInPool(call: Call, guestPath: string, pool: string | undefined, priv: string): void {
+function requireOnGuestOrPool(call: Call, guestPath: string, pool: string | undefined, priv: string): void {
   if (pool !== undefined && may(call, `/pool/${pool}`, priv)) return;
   need(call, guestPath, priv);
 }
 
-/** An identity check: not even root's own tokens may set anything but nesting. */
-function needFeatures(call: Call, guestPath: string, pool: string | undefined): void {
-  const others = splitList(call.params.features ?? '').filter((part) => !part.startsWith('nesting='));
-  if (others.length > 0 && call.caller.full !== 'root@pam') {
+/** Proxmox checks who asks, and no privilege: not even root's own tokens may set anything but nesting. */
+function requireFeatureRights(call: Call, guestPath: string, pool: string | undefined): void {
+  const beyondNesting = splitList(call.params.features ?? '').filter((part) => !part.startsWith('nesting='));
+  if (beyondNesting.length > 0 && call.caller.full !== 'root@pam') {
     throw forbidden('changing feature flags (except nesting) is only allowed for root@pam');
   }
-  needHereOrInPool(call, guestPath, pool, 'VM.Allocate');
+  requireOnGuestOrPool(call, guestPath, pool, 'VM.Allocate');
 }
 
-/** One disk to make: of `local-zfs:16,mp=/data` the size is a number of GiB without unit. */
+/** A disk to allocate. In `local-zfs:16,mp=/data` the size is a number of GiB without a unit. */
 export interface NewDisk {
   key: string;
   storage: Storage;
@@ -94,39 +119,32 @@ export interface NewDisk {
 
 export function newDisk(call: Call, key: string, text: string): NewDisk {
   const [volume = '', ...options] = text.replace(/^volume=/, '').split(',');
-  const [id = '', size = ''] = /^\d+(?:\.\d+)?$/.test(volume)
-    ? [call.params.storage ?? 'local', volume]
-    : volume.split(/:(.*)/);
-  const storage = call.state.storages.get(id);
-  if (!storage) throw broken(`storage '${id}' does not exist`);
-  if (storage.nodes && !storage.nodes.includes(call.node.name))
-    throw broken(`storage '${id}' is not available on node '${call.node.name}'`);
+  const isSize = (part: string) => /^\d+(?:\.\d+)?$/.test(part);
+  const volumeWithStorage = isSize(volume) ? `${call.params.storage ?? 'local'}:${volume}` : volume;
+  const [id = '', size = ''] = volumeWithStorage.split(/:(.*)/);
+  const storage = requireStorageOnNode(call, id);
   if (!storage.content.includes('rootdir'))
     throw badParameters({ storage: `storage '${id}' does not support container directories` });
   need(call, `/storage/${id}`, 'Datastore.AllocateSpace');
-  if (!/^\d+(?:\.\d+)?$/.test(size))
-    throw broken(
-      storage.type === 'zfspool'
-        ? `unable to parse zfs volume name '${size}'`
-        : `unable to parse volume ID '${id}:${size}'`,
-    );
+  if (!isSize(size)) {
+    if (storage.type === 'zfspool') throw broken(`unable to parse zfs volume name '${size}'`);
+    throw broken(`unable to parse volume ID '${id}:${size}'`);
+  }
   return { key, storage, gib: Number(size), options: options.filter((part) => !part.startsWith('size=')) };
 }
 
-/** `rootfs` first, as Proxmox numbers them. Bind mounts are for root@pam only. */
-function newDisks(call: Call): NewDisk[] {
+/** `rootfs` comes first, because Proxmox numbers the volumes in this order. Bind mounts are for root@pam only. */
+function requestedDisks(call: Call): NewDisk[] {
   const mounts = Object.keys(call.params).filter((key) => /^mp\d+$/.test(key));
   if (mounts.length > 0 && !has(call, 'rootfs'))
     throw broken(`mount points configured, but 'rootfs' not set - aborting`);
-  const root = newDisk(call, 'rootfs', call.params.rootfs ?? '4');
-  return [
-    root,
-    ...mounts.sort().map((key) => {
-      const text = call.params[key] as string;
-      if (/^(?:volume=)?\//.test(text)) throw broken('Only root can pass arbitrary filesystem paths.');
-      return newDisk(call, key, text);
-    }),
-  ];
+  const disks = [newDisk(call, 'rootfs', call.params.rootfs ?? '4')];
+  for (const key of mounts.sort()) {
+    const text = call.params[key] as string;
+    if (/^(?:volume=)?\//.test(text)) throw broken('Only root can pass arbitrary filesystem paths.');
+    disks.push(newDisk(call, key, text));
+  }
+  return disks;
 }
 
 function checkTemplateAccess(call: Call): void {
@@ -137,7 +155,7 @@ function checkTemplateAccess(call: Call): void {
   needAny(call, `/storage/${storage}`, 'Datastore.AllocateSpace', 'Datastore.Audit');
 }
 
-/** Synchronous: rights, vmid, lock; the rest happens, and fails, in the task. */
+/** The call itself checks the rights and the vmid, and takes the lock. The rest happens, and fails, in the task. */
 export function create(call: Call): string {
   const vmid = Number(call.params.vmid);
   const pool = call.params.pool;
@@ -145,22 +163,18 @@ export function create(call: Call): string {
   needQuorum(call);
   if (call.world.pve === '9.2' && call.params.unprivileged === '0') need(call, '/', 'Sys.Modify');
   if (on(call, 'ha-managed')) need(call, '/', 'Sys.Console');
-  if (existing)
-    throw broken(`${existing.kind === 'lxc' ? 'CT' : 'VM'} ${vmid} already exists on node '${existing.node}'`);
+  if (existing) throw broken(`${label(existing.kind)} ${vmid} already exists on node '${existing.node}'`);
   checkSshKeys(call.params['ssh-public-keys']);
   if (pool !== undefined && !call.state.pools.has(pool)) throw forbidden(`pool '${pool}' does not exist`);
   const allowed =
     may(call, `/vms/${vmid}`, 'VM.Allocate') || (pool !== undefined && may(call, `/pool/${pool}`, 'VM.Allocate'));
   if (!allowed) throw forbidden();
   const keys = Object.keys(call.params).filter((key) => !notConfiguration.has(key));
-  needConfigRights(
-    call,
-    keys.filter((key) => key !== 'rootfs'),
-    pool,
-  );
+  const keysBesideRootfs = keys.filter((key) => key !== 'rootfs');
+  needConfigRights(call, keysBesideRootfs, pool);
   if (has(call, 'rootfs')) needConfigRights(call, ['rootfs'], pool);
   checkTemplateAccess(call);
-  const disks = newDisks(call);
+  const disks = requestedDisks(call);
 
   const guest: Guest = {
     vmid,
@@ -173,51 +187,42 @@ export function create(call: Call): string {
     template: false,
   };
   call.state.guests.set(vmid, guest);
-  const upid = call.tasks.start(
-    { node: call.node.name, type: 'vzcreate', id: String(vmid), caller: call.caller },
-    (run) => build(call, guest, keys, disks, run),
+  const upid = call.tasks.start(taskSpec(call, 'vzcreate', vmid), (run) =>
+    buildContainer(call, guest, keys, disks, run),
   );
-  call.effects.add({
-    kind: 'create',
-    id: String(vmid),
-    node: call.node.name,
-    by: call.caller.full,
-    at: call.world.clock.now(),
-    upid,
-  });
+  recordEffect(call, 'create', vmid, { upid });
   return upid;
 }
 
 function checkSshKeys(keys: string | undefined): void {
-  const bad = (keys ?? '')
+  const hasInvalidKey = (keys ?? '')
     .split('\n')
     .filter((line) => line.trim() !== '')
     .some(
       (line) => !/^(?:\S+\s+)?(?:ssh-(?:rsa|ed25519|dss)|ecdsa-sha2-\S+|sk-\S+)\s+[A-Za-z0-9+/=]+(?:\s.*)?$/.test(line),
     );
-  if (bad) throw broken('SSH public key validation error');
+  if (hasInvalidKey) throw broken('SSH public key validation error');
 }
 
-/** The task's timeline as measured: only the lock, then the whole configuration without lock while it still runs. */
-async function build(call: Call, guest: Guest, keys: string[], disks: NewDisk[], run: TaskRun): Promise<void> {
+/** As measured, the configuration first holds only the lock. It is whole and unlocked while the task still runs. */
+async function buildContainer(call: Call, guest: Guest, keys: string[], disks: NewDisk[], run: TaskRun): Promise<void> {
   const { world, state } = call;
-  const made: Volume[] = [];
+  const volumes: Volume[] = [];
   try {
     await run.pass(0.1, 'locked');
     const template = call.params.ostemplate as string;
-    if (
-      !world.volumes.some((each) => each.volid === template && (each.node === undefined || each.node === guest.node))
-    ) {
-      throw new Error(`volume '${template}' does not exist`);
-    }
-    for (const disk of disks) made.push(allocate(call, guest.vmid, disk));
+    const hasTemplate = world.volumes.some(
+      ({ volid, node }) => volid === template && (node === undefined || node === guest.node),
+    );
+    if (!hasTemplate) throw new Error(`volume '${template}' does not exist`);
+    for (const disk of disks) volumes.push(allocate(call, guest.vmid, disk));
     await run.pass(0.25, 'unpacking');
-    unpack(call, made[0] as Volume, (disks[0] as NewDisk).storage, template, run);
+    unpackTemplate(call, volumes[0] as Volume, (disks[0] as NewDisk).storage, template, run);
     if (!world.quorate(guest.node))
       throw new Error(
         `unable to open file '/etc/pve/nodes/${guest.node}/lxc/${guest.vmid}.conf.tmp.${call.tasks.nextPid()}' - Permission denied`,
       );
-    guest.config = configuration(call, keys, disks, made);
+    guest.config = initialConfig(call, keys, disks, volumes);
     guest.lock = undefined;
     await run.pass(0.65, 'complete');
     run.log('Detected container architecture: amd64');
@@ -225,7 +230,7 @@ async function build(call: Call, guest: Guest, keys: string[], disks: NewDisk[],
   } catch (error) {
     // Without quorum /etc/pve is read-only: the locked configuration stays behind.
     if (world.quorate(guest.node)) state.guests.delete(guest.vmid);
-    for (const volume of made) world.dropVolume(volume.volid, volume.node);
+    for (const volume of volumes) world.dropVolume(volume.volid, volume.node);
     throw new Error(`unable to create CT ${guest.vmid} - ${(error as Error).message}`);
   }
   if (on(call, 'ha-managed'))
@@ -237,15 +242,10 @@ async function build(call: Call, guest: Guest, keys: string[], disks: NewDisk[],
   if (on(call, 'start')) await startContainer(call, guest, run);
 }
 
-function volumeName(storage: Storage, vmid: number, disk: number): { volid: string; format: string } {
-  if (storage.type === 'zfspool' || storage.type === 'rbd' || storage.type === 'lvmthin') {
-    const subvol = storage.type === 'zfspool';
-    return {
-      volid: `${storage.id}:${subvol ? 'subvol' : 'vm'}-${vmid}-disk-${disk}`,
-      format: subvol ? 'subvol' : 'raw',
-    };
-  }
-  return { volid: `${storage.id}:${vmid}/vm-${vmid}-disk-${disk}.raw`, format: 'raw' };
+function volumeName({ id, type }: Storage, vmid: number, disk: number): { volid: string; format: string } {
+  if (type === 'zfspool') return { volid: `${id}:subvol-${vmid}-disk-${disk}`, format: 'subvol' };
+  if (type === 'rbd' || type === 'lvmthin') return { volid: `${id}:vm-${vmid}-disk-${disk}`, format: 'raw' };
+  return { volid: `${id}:${vmid}/vm-${vmid}-disk-${disk}.raw`, format: 'raw' };
 }
 
 export function allocate(call: Call, vmid: number, { storage, gib: size }: NewDisk): Volume {
@@ -258,39 +258,38 @@ export function allocate(call: Call, vmid: number, { storage, gib: size }: NewDi
     node: storage.shared ? undefined : call.node.name,
     vmid,
     content: 'rootdir',
-    size: Math.round(size * gib),
+    size: Math.round(size * GIB),
     used: 0,
     made: randomUUID(),
-    ctime: Math.floor(call.world.clock.now() / 1000),
+    ctime: seconds(call.world.clock),
   };
   call.world.volumes.push(volume);
   return volume;
 }
 
-function unpack(call: Call, volume: Volume, storage: Storage, template: string, run: TaskRun): void {
+function unpackTemplate(call: Call, volume: Volume, storage: Storage, template: string, run: TaskRun): void {
   const file = template.split('/')[1] as string;
   run.log(`extracting archive '${storage.path ?? '/var/lib/vz'}/template/cache/${file}'`);
   const free = storage.total - call.world.used(call.node.name, storage);
-  if (free < unpackedBytes || volume.size < unpackedBytes) {
-    run.log(
-      `tar: ./usr/lib/x86_64-linux-gnu/libicudata.so.76.1: Cannot write: ${storage.type === 'zfspool' ? 'Disk quota exceeded' : 'No space left on device'}`,
-    );
+  if (free < UNPACKED_BYTES || volume.size < UNPACKED_BYTES) {
+    const reason = storage.type === 'zfspool' ? 'Disk quota exceeded' : 'No space left on device';
+    run.log(`tar: ./usr/lib/x86_64-linux-gnu/libicudata.so.76.1: Cannot write: ${reason}`);
     run.log('tar: Exiting with failure status due to previous errors');
     throw new Error(
       `command 'lxc-usernsexec -m u:0:100000:65536 -m g:0:100000:65536 -- tar xpf - --zstd --totals' failed: exit code 2`,
     );
   }
-  volume.used = unpackedBytes;
-  run.log(`Total bytes read: ${unpackedBytes} (${unpackedBytes / 1024 ** 2}MiB, 237MiB/s)`);
+  volume.used = UNPACKED_BYTES;
+  run.log(`Total bytes read: ${UNPACKED_BYTES} (${UNPACKED_BYTES / 1024 ** 2}MiB, 237MiB/s)`);
 }
 
-function configuration(call: Call, keys: string[], disks: NewDisk[], made: Volume[]): Guest['config'] {
+function initialConfig(call: Call, keys: string[], disks: NewDisk[], volumes: Volume[]): Guest['config'] {
   const given = Object.fromEntries(keys.map((key) => [key, configValue(key, call.params[key] as string)]));
   const mounts = disks.map(({ key, options, gib: size }, index) => [
     key,
-    [made[index]?.volid, ...[...options, `size=${size}G`].sort()].join(','),
+    [volumes[index]?.volid, ...[...options, `size=${size}G`].sort()].join(','),
   ]);
-  const unprivileged = call.params.unprivileged ?? (call.world.pve === '9.2' ? '1' : '0');
+  const isUnprivileged = has(call, 'unprivileged') ? on(call, 'unprivileged') : call.world.pve === '9.2';
   const config: Guest['config'] = {
     arch: 'amd64',
     hostname: `CT${call.params.vmid}`,
@@ -300,7 +299,7 @@ function configuration(call: Call, keys: string[], disks: NewDisk[], made: Volum
     ...given,
     ...Object.fromEntries(mounts),
   };
-  if (unprivileged === '1') config.unprivileged = 1;
+  if (isUnprivileged) config.unprivileged = 1;
   else delete config.unprivileged;
   return config;
 }

@@ -1,6 +1,21 @@
 import type { Guest, Volume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
-import { badParameters, broken, type Call, forbidden, guestOf, may, need, needQuorum, on, type Route } from './call.ts';
+import {
+  badParameters,
+  broken,
+  type Call,
+  forbidden,
+  guestOf,
+  label,
+  may,
+  need,
+  needQuorum,
+  on,
+  type Route,
+  recordEffect,
+  taskSpec,
+} from './call.ts';
+import { volidIn } from './formats.ts';
 import {
   allocate,
   configValue,
@@ -15,14 +30,17 @@ import { createRules } from './lxc-rules.ts';
 import { startContainer } from './power.ts';
 import { checkArchive, needBridges, openArchive, sizeIn } from './restore-archive.ts';
 
-/** POST /nodes/N/lxc with `restore=1`: a container out of a backup, as a new one or with `force=1` over the old one. */
+/**
+ * POST /nodes/N/lxc with `restore=1` restores a container from a backup: as a new one, or with `force=1` over the
+ * old one.
+ */
 
-/** The container that is written over, if that was asked for. Any other of this number is in the way. */
-function replaced(call: Call, vmid: number): Guest | undefined {
+/** The container that `force=1` overwrites. Any other guest with this vmid is an error. */
+function containerToOverwrite(call: Call, vmid: number): Guest | undefined {
   const existing = call.world.state.guests.get(vmid);
   if (!existing) return undefined;
   if (!on(call, 'force') || existing.kind !== 'lxc' || existing.node !== call.node.name)
-    throw broken(`${existing.kind === 'lxc' ? 'CT' : 'VM'} ${vmid} already exists on node '${existing.node}'`);
+    throw broken(`${label(existing.kind)} ${vmid} already exists on node '${existing.node}'`);
   if (existing.running) throw broken(`can't overwrite running container`);
   if (existing.config.protection === 1) throw broken(`unable to restore CT ${vmid} - protection mode enabled`);
   return guestOf(call, 'lxc');
@@ -37,56 +55,61 @@ function checkStorage(call: Call): void {
   need(call, `/storage/${id}`, 'Datastore.AllocateSpace');
 }
 
-function restore(call: Call): string {
+function restoreContainer(call: Call): string {
   const vmid = Number(call.params.vmid);
   const archive = call.params.ostemplate ?? '';
   needQuorum(call);
-  const old = replaced(call, vmid);
+  const old = containerToOverwrite(call, vmid);
   if (!may(call, `/vms/${vmid}`, 'VM.Allocate') && !(old && may(call, `/vms/${vmid}`, 'VM.Backup'))) throw forbidden();
   const keys = Object.keys(call.params).filter((key) => !notConfiguration.has(key));
   needConfigRights(call, keys, call.params.pool);
   checkArchive(call, archive);
   checkStorage(call);
   const guest: Guest = old ?? {
-    ...{ vmid, kind: 'lxc', node: call.node.name, config: {}, running: false, snapshots: [], template: false },
+    vmid,
+    kind: 'lxc',
+    node: call.node.name,
+    config: {},
+    running: false,
+    snapshots: [],
+    template: false,
   };
   guest.lock = 'create';
   call.state.guests.set(vmid, guest);
-  const task = { node: call.node.name, type: 'vzrestore', id: String(vmid), caller: call.caller };
-  return call.tasks.start(task, async (run) => {
+  return call.tasks.start(taskSpec(call, 'vzrestore', vmid), async (run) => {
     try {
-      await unpack(call, guest, archive, run);
+      await restoreFromArchive(call, guest, archive, run);
     } catch (error) {
-      // Before the archive was found nothing of an old one was touched.
+      // An old container that still has its configuration was not touched, and stays.
       if (old && Object.keys(guest.config).length > 0) guest.lock = undefined;
       else call.state.guests.delete(vmid);
       throw new Error(`unable to restore CT ${vmid} - ${(error as Error).message}`);
     }
-    const { effects, world, caller } = call;
+
     if (call.params.pool !== undefined) call.state.pools.get(call.params.pool)?.vms.push(guest.vmid);
-    effects.add({ kind: 'restore', id: `${vmid}`, node: guest.node, by: caller.full, at: world.clock.now() });
+    recordEffect(call, 'restore', vmid, { node: guest.node });
     if (on(call, 'start')) await startContainer(call, guest, run);
   });
 }
 
-/** The old disks and snapshots are deleted before the archive is unpacked: one that is damaged leaves nothing. */
-async function unpack(call: Call, guest: Guest, archive: string, run: TaskRun): Promise<void> {
+/** The old disks and snapshots are deleted before the archive is unpacked, so a damaged archive leaves nothing. */
+async function restoreFromArchive(call: Call, guest: Guest, archive: string, run: TaskRun): Promise<void> {
   const { world } = call;
   run.log(`recovering backed-up configuration from '${archive}'`);
   await run.pass(0.1, 'locked');
-  const { backup, config: then } = openArchive(call, guest, archive);
-  needBridges(call, then);
+  const { backup, config: archived } = openArchive(call, guest, archive);
+  needBridges(call, archived);
   const isPrivileged = guest.config.rootfs !== undefined && !Number(guest.config.unprivileged);
-  if (then['unprivileged'] !== '1' && !isPrivileged && !may(call, '/', 'Sys.Modify'))
+  if (archived['unprivileged'] !== '1' && !isPrivileged && !may(call, '/', 'Sys.Modify'))
     throw new Error('Permission check failed (/, Sys.Modify)');
-  const made: Volume[] = [];
-  const volumes = disksOf(call, then).map((disk) => {
+  const allocated: Volume[] = [];
+  const diskLines = disksToRestore(call, archived).map((disk) => {
     const volume = allocate(call, guest.vmid, disk);
-    made.push(volume);
+    allocated.push(volume);
     return [disk.key, [volume.volid, ...disk.options, `size=${disk.gib}G`].join(',')] as const;
   });
-  const before = Object.values(guest.config).map((value) => String(value).split(',')[0] ?? '');
-  for (const volid of before) if (volid.includes(':')) world.dropVolume(volid, guest.node);
+  const oldVolids = Object.values(guest.config).map(volidIn);
+  for (const volid of oldVolids) if (volid.includes(':')) world.dropVolume(volid, guest.node);
   Object.assign(guest, { config: {}, snapshots: [], parent: undefined });
   try {
     run.log(`restoring '${archive}' now..`);
@@ -94,37 +117,41 @@ async function unpack(call: Call, guest: Guest, archive: string, run: TaskRun): 
     run.log(`extracting archive '${storage?.path ?? ''}/dump/${archive.split('/').at(-1)}'`);
     await run.pass(0.6, 'unpacking');
   } catch (error) {
-    for (const { volid, node } of made) world.dropVolume(volid, node);
+    for (const { volid, node } of allocated) world.dropVolume(volid, node);
     throw error;
   }
-  const [root] = made;
+  const [root] = allocated;
   if (root) root.used = Math.min(root.size, backup.used * 2.5);
   run.log(`Total bytes read: ${root?.used ?? 0} (${Math.round((root?.used ?? 0) / 1024 ** 2)}MiB, 237MiB/s)`);
   run.log('merging backed-up and given configuration..');
-  guest.config = { ...merged(call, withoutRawLines(then, run)), ...Object.fromEntries(volumes) };
+  guest.config = { ...mergeConfig(call, withoutRawLines(archived, run)), ...Object.fromEntries(diskLines) };
   call.disks.restore(backup, guest);
   guest.lock = undefined;
   await run.pass(0.2, 'complete');
 }
 
-/** Only root@pam gets them back, and a token never is that. The runtime's environment counts as a setting like others. */
+/**
+ * Only root@pam gets raw `lxc.` lines back, and a token never counts as root@pam. The lines of the runtime's
+ * environment are kept, like any other setting.
+ */
 function withoutRawLines({ lxc = '', ...settings }: Record<string, string>, run: TaskRun): Record<string, string> {
   const lines = lxc.split('\n').filter(Boolean);
   const kept = lines.filter((line) => line.startsWith('lxc.environment.runtime'));
   const skipped = lines.filter((line) => !kept.includes(line)).map((line) => line.replace(/(:|\s*=)\s*/, ': '));
   if (skipped.length > 0) {
-    const rule = '-'.repeat(32);
-    run.warn(['skipping custom lxc options, restore manually as root:', rule, ...skipped, rule].join('\n'));
+    const separator = '-'.repeat(32);
+    run.warn(['skipping custom lxc options, restore manually as root:', separator, ...skipped, separator].join('\n'));
   }
-  return kept.length > 0 ? { ...settings, lxc: kept.join('\n') } : settings;
+  if (kept.length === 0) return settings;
+  return { ...settings, lxc: kept.join('\n') };
 }
 
-/** Those that were asked for; else as the backup has them, where folders of the node are for root alone. */
-function disksOf(call: Call, then: Record<string, string>): readonly NewDisk[] {
+/** The disks that the call gives, or else those of the backup. Only root can restore a bind mount. */
+function disksToRestore(call: Call, archived: Record<string, string>): readonly NewDisk[] {
   const isDisk = ([key]: readonly [string, string]) => /^(rootfs|mp\d+)$/.test(key);
   const given = Object.entries(call.params).filter(isDisk);
   if (given.length > 0) return given.map(([key, text]) => newDisk(call, key, text));
-  return Object.entries(then)
+  return Object.entries(archived)
     .filter(isDisk)
     .map(([key, value]) => {
       if (value.startsWith('/')) throw new Error(`restoring '${key}' to bind mount is only possible for root`);
@@ -135,12 +162,12 @@ function disksOf(call: Call, then: Record<string, string>): readonly NewDisk[] {
 }
 
 /**
- * What was given wins, but with `unique=1` over network cards, which are the old ones with other MACs. Without it, the
- * copy has that of the original unless told otherwise.
+ * The parameters win over the backup. With `unique=1`, though, the network cards are those of the backup with new
+ * MACs. Without it, the copy has the MAC of the original unless another is given.
  */
-function merged(call: Call, then: Record<string, string>): Guest['config'] {
-  const not = /^(digest|lock|parent|template|unused\d+|rootfs|mp\d+)$/;
-  const kept = Object.entries(then).filter(([key]) => !not.test(key));
+function mergeConfig(call: Call, archived: Record<string, string>): Guest['config'] {
+  const notRestored = /^(digest|lock|parent|template|unused\d+|rootfs|mp\d+)$/;
+  const kept = Object.entries(archived).filter(([key]) => !notRestored.test(key));
   const given = Object.entries(call.params).filter(([key]) => !notConfiguration.has(key));
   const config = Object.fromEntries([...kept, ...given].map(([key, value]) => [key, configValue(key, value)]));
   if (!on(call, 'unique')) return config;
@@ -154,6 +181,6 @@ export const createRoutes: Route[] = [
     method: 'POST',
     path: '/nodes/{node}/lxc',
     rules: createRules,
-    run: (call) => (on(call, 'restore') ? restore(call) : create(call)),
+    run: (call) => (on(call, 'restore') ? restoreContainer(call) : create(call)),
   },
 ];

@@ -27,7 +27,7 @@ const mountPoint = optional(
   ),
 );
 
-const network = optional(
+const networkCard = optional(
   properties({
     name: text({ pattern: /^[-_.\w\d]+$/ }),
     bridge: optional(text({ pattern: /^[-_.\w\d]+$/ })),
@@ -58,7 +58,7 @@ const features = optional(
   }),
 );
 
-export const networkRule = network;
+export const networkRule = networkCard;
 
 const locks = [
   'backup',
@@ -72,7 +72,7 @@ const locks = [
   'snapshot',
   'snapshot-delete',
 ];
-const systems = [
+const osTypes = [
   'debian',
   'devuan',
   'ubuntu',
@@ -86,7 +86,7 @@ const systems = [
   'unmanaged',
 ];
 
-const options: Rules = {
+const containerSettings: Rules = {
   arch: optional(oneOf('amd64', 'i386', 'arm64', 'armhf', 'riscv32', 'riscv64')),
   cmode: optional(oneOf('shell', 'console', 'tty')),
   console: flag,
@@ -104,9 +104,9 @@ const options: Rules = {
   memory: optional(integer(16)),
   'mp[n]': mountPoint,
   nameserver: optional(format('lxc-ip-with-ll-iface-list')),
-  'net[n]': network,
+  'net[n]': networkCard,
   onboot: flag,
-  ostype: optional(oneOf(...systems)),
+  ostype: optional(oneOf(...osTypes)),
   protection: flag,
   rootfs,
   searchdomain: optional(format('dns-name-list')),
@@ -120,7 +120,7 @@ const options: Rules = {
 };
 
 export const createRules: Rules = {
-  ...options,
+  ...containerSettings,
   node,
   vmid,
   bwlimit: optional(number(0)),
@@ -138,7 +138,7 @@ export const createRules: Rules = {
 };
 
 export const updateRules: Rules = {
-  ...options,
+  ...containerSettings,
   node,
   vmid,
   delete: optional(format('pve-configid-list')),

@@ -2,10 +2,24 @@ import { migrateGuest } from '../cluster/migration.ts';
 import { devicesOf, unmappedOn } from '../cluster/needs.ts';
 import type { Guest } from '../cluster/state.ts';
 import { sidOf } from '../cluster/world.ts';
-import { badParameters, broken, type Call, guestOf, has, label, needQuorum, on, onGuest, type Route } from './call.ts';
+import {
+  type ApiRow,
+  badParameters,
+  broken,
+  type Call,
+  guestOf,
+  has,
+  label,
+  needQuorum,
+  on,
+  onGuest,
+  type Route,
+  taskSpec,
+} from './call.ts';
+import { volidIn } from './formats.ts';
 import { flag, format, integer, node, number, oneOf, optional, type Rules, vmid } from './verify.ts';
 
-/** Moving guests to another node, and what is said of it beforehand. */
+/** Migrating guests, and the preconditions that Proxmox reports beforehand. */
 
 function checkRunning(call: Call, guest: Guest, target: string): void {
   if (guest.kind === 'lxc') {
@@ -23,7 +37,7 @@ function checkRunning(call: Call, guest: Guest, target: string): void {
     );
 }
 
-function migrate(call: Call, kind: Guest['kind']): string {
+function startMigration(call: Call, kind: Guest['kind']): string {
   const { target = '' } = call.params;
   if (target === call.node.name) throw badParameters({ target: 'target is local node.' });
   needQuorum(call);
@@ -34,10 +48,10 @@ function migrate(call: Call, kind: Guest['kind']): string {
   const guest = guestOf(call, kind);
   checkRunning(call, guest, target);
   const service = call.state.ha.manager.services[sidOf(guest)];
-  const spec = { node: call.node.name, id: String(guest.vmid), caller: call.caller };
-  const managed = call.state.ha.resources.get(sidOf(guest));
-  if (managed && managed.state !== 'ignored')
-    return call.tasks.start({ ...spec, type: 'hamigrate' }, async (run) => {
+
+  const haResource = call.state.ha.resources.get(sidOf(guest));
+  if (haResource && haResource.state !== 'ignored')
+    return call.tasks.start(taskSpec(call, 'hamigrate', guest.vmid), async (run) => {
       run.log(`Requesting HA migration for ${label(kind)} ${guest.vmid} to node ${target}`);
       await run.pass(0.1);
       if (service) service.wanted = target;
@@ -48,62 +62,85 @@ function migrate(call: Call, kind: Guest['kind']): string {
     online: on(call, 'online'),
     withLocalDisks: on(call, 'with-local-disks'),
   };
-  return call.tasks.start({ ...spec, type: kind === 'lxc' ? 'vzmigrate' : 'qmigrate' }, (run) =>
+  const type = kind === 'lxc' ? 'vzmigrate' : 'qmigrate';
+  return call.tasks.start(taskSpec(call, type, guest.vmid), (run) =>
     migrateGuest({ ...call, by: call.caller.full }, guest, options, run),
   );
 }
 
-function localDisk({ config }: Guest, volid: string, size: number): unknown {
-  const [drivename = ''] = Object.entries(config).find(([, value]) => String(value).split(',')[0] === volid) ?? [];
-  const unused = drivename.startsWith('unused') ? 1 : 0;
+function localDiskRow({ config }: Guest, volid: string, size: number): ApiRow {
+  const [drivename = ''] = Object.entries(config).find(([, value]) => volidIn(value) === volid) ?? [];
+  const isUnused = drivename.startsWith('unused');
   return {
-    ...{ volid, size, drivename, cdrom: 0, shared: 0, replicate: 1 },
-    ...{ is_attached: 1 - unused, is_cloudinit: 0, is_tpmstate: 0, is_unused: unused, is_vmstate: 0 },
+    volid,
+    size,
+    drivename,
+    cdrom: 0,
+    shared: 0,
+    replicate: 1,
+    is_attached: Number(!isUnused),
+    is_cloudinit: 0,
+    is_tpmstate: 0,
+    is_unused: Number(isUnused),
+    is_vmstate: 0,
   };
 }
 
-/** Neither kind looks at HA's rules. Containers do not even look at the storages. */
-function precondition(call: Call, kind: Guest['kind']): unknown {
+/** Proxmox looks at HA's rules for neither kind of guest. For containers it does not even look at the storages. */
+function migrationPreconditions(call: Call, kind: Guest['kind']): ApiRow {
   needQuorum(call);
   const guest = guestOf(call, kind);
   if (guest.lock !== undefined) throw broken(`${label(kind)} is locked (${guest.lock})`);
-  const others = [...call.world.nodes.keys()].filter((name) => name !== call.node.name);
-  const running = guest.running ? 1 : 0;
-  const dependent = call.state.ha.resources.has(sidOf(guest)) && { 'dependent-ha-resources': [] };
-  if (kind === 'lxc') return { running, 'allowed-nodes': others, 'not-allowed-nodes': {}, ...dependent };
-  const used = Object.values(guest.config).map((value) => String(value).split(':')[0] ?? '');
-  const lacking = (name: string) =>
-    [...new Set(used)].filter((id) => {
-      const nodes = call.state.storages.get(id)?.nodes;
-      return nodes !== undefined && !nodes.includes(name);
-    });
-  const local = call.world.volumes.filter((each) => each.vmid === guest.vmid && each.node === guest.node);
-  const against = (name: string) => {
-    const [storages, devices] = [lacking(name), unmappedOn(call.world, guest, name)];
-    return {
-      ...(storages.length > 0 && { unavailable_storages: storages }),
-      ...(devices.length > 0 && { 'unavailable-resources': devices }),
-    };
-  };
+  const otherNodes = [...call.world.nodes.keys()].filter((name) => name !== call.node.name);
+  const row: ApiRow = { running: Number(guest.running) };
+  if (kind === 'lxc') {
+    Object.assign(row, { 'allowed-nodes': otherNodes, 'not-allowed-nodes': {} });
+  } else {
+    Object.assign(row, vmPreconditions(call, guest, otherNodes));
+    if (call.world.pve === '8.4') return row;
+    row['has-dbus-vmstate'] = 1;
+  }
+  if (call.state.ha.resources.has(sidOf(guest))) row['dependent-ha-resources'] = [];
+  return row;
+}
+
+/** The storages and mapped devices of the VM that a node lacks. */
+function obstaclesOn(call: Call, guest: Guest, target: string): ApiRow {
+  const storageIds = new Set(Object.values(guest.config).map((value) => String(value).split(':')[0] ?? ''));
+  const missingStorages = [...storageIds].filter((id) => {
+    const nodes = call.state.storages.get(id)?.nodes;
+    return nodes !== undefined && !nodes.includes(target);
+  });
+  const missingDevices = unmappedOn(call.world, guest, target);
+  const obstacles: ApiRow = {};
+  if (missingStorages.length > 0) obstacles.unavailable_storages = missingStorages;
+  if (missingDevices.length > 0) obstacles['unavailable-resources'] = missingDevices;
+  return obstacles;
+}
+
+function vmPreconditions(call: Call, guest: Guest, otherNodes: readonly string[]): ApiRow {
+  const localVolumes = call.world.volumes.filter((volume) => volume.vmid === guest.vmid && volume.node === guest.node);
   const devices = devicesOf(guest);
   const mapped = devices.filter(({ mapping }) => mapping !== undefined);
-  const isLive = (mapping = '') => call.state.mappings.get(mapping)?.live;
-  // A mapped card is no obstacle for a VM that is off. Other mapped devices are listed even then.
-  const inTheWay = devices.filter(
-    ({ key, mapping }) => !(mapping && key.startsWith('hostpci') && (isLive(mapping) || !guest.running)),
+  const canMoveLive = (mapping = '') => call.state.mappings.get(mapping)?.live;
+  // A mapped PCI card is no obstacle for a VM that is off. Other mapped devices are listed even then.
+  const localDevices = devices.filter(
+    ({ key, mapping }) => !(mapping && key.startsWith('hostpci') && (canMoveLive(mapping) || !guest.running)),
   );
+  const mappingInfo: ApiRow = {};
+  for (const { key, mapping } of mapped) {
+    const info: ApiRow = { name: mapping };
+    if (canMoveLive(mapping)) info['live-migration'] = 1;
+    mappingInfo[key] = info;
+  }
   return {
-    running,
-    allowed_nodes: others.filter((name) => Object.keys(against(name)).length === 0),
-    // Every node is named, the good ones with nothing.
-    not_allowed_nodes: Object.fromEntries(others.map((name) => [name, against(name)])),
-    local_disks: local.map(({ volid, size }) => localDisk(guest, volid, size)),
-    local_resources: inTheWay.map(({ key }) => key),
+    allowed_nodes: otherNodes.filter((name) => Object.keys(obstaclesOn(call, guest, name)).length === 0),
+    // Every node is named here, an allowed one with an empty object.
+    not_allowed_nodes: Object.fromEntries(otherNodes.map((name) => [name, obstaclesOn(call, guest, name)])),
+    local_disks: localVolumes.map(({ volid, size }) => localDiskRow(guest, volid, size)),
+    local_resources: localDevices.map(({ key }) => key),
     'mapped-resources': mapped.map(({ key }) => key),
-    'mapped-resource-info': Object.fromEntries(
-      mapped.map(({ key, mapping }) => [key, { name: mapping, ...(isLive(mapping) && { 'live-migration': 1 }) }]),
-    ),
-    ...(call.world.pve === '9.2' && { 'has-dbus-vmstate': 1, ...dependent }),
+    'mapped-resource-info': mappingInfo,
   };
 }
 
@@ -135,17 +172,17 @@ const rules: Record<Guest['kind'], Rules> = {
 
 export const migrateRoutes: Route[] = (['lxc', 'qemu'] as const).flatMap((kind): Route[] => {
   const path = `/nodes/{node}/${kind}/{vmid}/migrate`;
-  const may = onGuest('VM.Migrate');
+  const requireMigrate = onGuest('VM.Migrate');
   return [
-    { method: 'POST', path, rules: rules[kind], may, run: (call) => migrate(call, kind) },
+    { method: 'POST', path, rules: rules[kind], may: requireMigrate, run: (call) => startMigration(call, kind) },
     {
       method: 'GET',
       path,
-      // For containers it is new in 9.
-      ...(kind === 'lxc' && { only: '9.2' as const }),
+      // Containers have this route since PVE 9.
+      only: kind === 'lxc' ? '9.2' : undefined,
       rules: { ...ids, target: optional(node) },
-      may,
-      run: (call) => precondition(call, kind),
+      may: requireMigrate,
+      run: (call) => migrationPreconditions(call, kind),
     },
   ];
 });

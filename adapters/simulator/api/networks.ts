@@ -1,22 +1,26 @@
 import { type Call, may, need, type Route } from './call.ts';
+import { propertyValue } from './formats.ts';
 import { flag } from './verify.ts';
 
 /** Bridges and the vnets of SDN, and who may see and use them (pve-manager and pve-guest-common 9, source). */
 
-const pathOf = ({ state }: Call, bridge: string): string =>
+const aclPathOf = ({ state }: Call, bridge: string): string =>
   `/sdn/zones/${state.vnets.get(bridge)?.zone ?? 'localnetwork'}/${bridge}`;
 
 export const seesBridge = (call: Call, bridge: string): boolean =>
-  ['SDN.Audit', 'SDN.Use'].some((privilege) => may(call, pathOf(call, bridge), privilege));
+  ['SDN.Audit', 'SDN.Use'].some((privilege) => may(call, aclPathOf(call, bridge), privilege));
 
-/** `card`: the line of a network card, of a container or a VM. */
+/** Checks the right to use the bridge, and the VLAN if there is one, that the line of a network card names. */
 export function needBridge(call: Call, card: string): void {
-  const part = (name: string) => new RegExp(`(?:^|,)${name}=([^,]+)`).exec(card)?.[1];
-  const [bridge, tag] = [part('bridge'), part('tag')];
-  if (bridge !== undefined) need(call, `${pathOf(call, bridge)}${tag === undefined ? '' : `/${tag}`}`, 'SDN.Use');
+  const bridge = propertyValue(card, 'bridge');
+  if (bridge === undefined) return;
+  const tag = propertyValue(card, 'tag');
+  let path = aclPathOf(call, bridge);
+  if (tag !== undefined) path += `/${tag}`;
+  need(call, path, 'SDN.Use');
 }
 
-/** As the list of a node's interfaces has them. It does not say their zone. */
+/** The vnets as the list of a node's interfaces shows them, which is without their zone. */
 export const vnetRows = (call: Call) =>
   [...call.state.vnets.values()]
     .filter(({ id, nodes }) => (nodes?.includes(call.node.name) ?? true) && seesBridge(call, id))
@@ -29,7 +33,7 @@ export const sdnRoutes: Route[] = [
     rules: { pending: flag, running: flag },
     run: (call) =>
       [...call.state.vnets.values()]
-        .filter(({ id }) => may(call, pathOf(call, id), 'SDN.Audit'))
+        .filter(({ id }) => may(call, aclPathOf(call, id), 'SDN.Audit'))
         .map(({ id, zone }) => ({ vnet: id, zone, type: 'vnet' })),
   },
 ];

@@ -1,21 +1,24 @@
 import { seconds } from '../cluster/clock.ts';
 import { hostOf } from '../systems/hosts.ts';
-import { type Call, needs, type Route } from './call.ts';
+import { type ApiRow, type Call, needs, type Route, recordEffect } from './call.ts';
 import { versions } from './cluster.ts';
 import { sdnRoutes, seesBridge, vnetRows } from './networks.ts';
 import { nodeRow, nodeStatus } from './node-rows.ts';
 import { node, oneOf, type Rule } from './verify.ts';
 
-const common = ['bridge', 'bond', 'eth', 'alias', 'vlan'];
-const ovs = ['OVSBridge', 'OVSBond', 'OVSPort', 'OVSIntPort', 'vnet', 'any_bridge', 'any_local_bridge'];
+const linuxTypes = ['bridge', 'bond', 'eth', 'alias', 'vlan'];
+const ovsAndOtherTypes = ['OVSBridge', 'OVSBond', 'OVSPort', 'OVSIntPort', 'vnet', 'any_bridge', 'any_local_bridge'];
 const interfaceType: Rule = {
   type: 'string',
   optional: true,
-  valuesIn: { '8.4': [...common, ...ovs], '9.2': [...common, 'fabric', ...ovs, 'include_sdn'] },
+  valuesIn: {
+    '8.4': [...linuxTypes, ...ovsAndOtherTypes],
+    '9.2': [...linuxTypes, 'fabric', ...ovsAndOtherTypes, 'include_sdn'],
+  },
 };
 
-/** One bridge per entry of the world, and the card behind it. */
-function network(call: Call): unknown[] {
+/** Lists the node's bridges, and the one network card behind them. */
+function listInterfaces(call: Call): unknown[] {
   const bridges = call.node.bridges
     .filter(({ iface }) => seesBridge(call, iface))
     .map(({ iface, cidr }) => ({
@@ -30,7 +33,7 @@ function network(call: Call): unknown[] {
       method: cidr ? 'static' : 'manual',
       method6: 'manual',
       priority: 4,
-      ...(cidr && { cidr, address: cidr.split('/')[0], netmask: cidr.split('/')[1] }),
+      ...addressFields(cidr),
     }));
   const card = {
     iface: 'eth0',
@@ -42,14 +45,24 @@ function network(call: Call): unknown[] {
     priority: 3,
   };
   const wanted = call.params.type;
-  const own = [...bridges, card].filter(
-    (each) => wanted === undefined || each.type === wanted || (wanted.startsWith('any_') && each.type === 'bridge'),
+  const interfaces = [...bridges, card].filter(
+    (row) => wanted === undefined || row.type === wanted || (wanted.startsWith('any_') && row.type === 'bridge'),
   );
-  return wanted === 'any_bridge' || wanted === 'vnet' ? [...own, ...vnetRows(call)] : own;
+  if (wanted === 'any_bridge' || wanted === 'vnet') return [...interfaces, ...vnetRows(call)];
+  return interfaces;
 }
 
-/** Of every guest that really runs there, wherever its configuration is. Numbers are texts, as in Proxmox. */
-function cards({ node: { name, strays }, world }: Call): unknown[] {
+function addressFields(cidr: string | undefined): ApiRow {
+  if (!cidr) return {};
+  const [address, netmask] = cidr.split('/');
+  return { cidr, address, netmask };
+}
+
+/**
+ * Lists the cards of every guest that really runs on the node, wherever its configuration is. Numbers are texts, as
+ * in Proxmox.
+ */
+function guestTraffic({ node: { name, strays }, world }: Call): unknown[] {
   return [...world.state.guests.values()]
     .filter(({ node: home, running, vmid }) => strays.has(vmid) || (home === name && running))
     .flatMap(({ config, vmid }) =>
@@ -70,22 +83,32 @@ const SERVICES = [
   'pvestatd',
 ];
 
-function services({ world, node: of }: Call): unknown[] {
+function listServices(call: Call): ApiRow[] {
+  const { failed } = hostOf(call.world, call.node.name);
   return SERVICES.map((name) => {
-    const [active, state] = hostOf(world, of.name).failed.includes(`${name}.service`)
-      ? ['failed', 'failed']
-      : ['active', 'running'];
-    return { name, service: name, desc: `${name}.service`, state, 'active-state': active, 'unit-state': 'enabled' };
+    const unit = `${name}.service`;
+    const row = {
+      name,
+      service: name,
+      desc: unit,
+      state: 'running',
+      'active-state': 'active',
+      'unit-state': 'enabled',
+    };
+    if (failed.includes(unit)) return { ...row, state: 'failed', 'active-state': 'failed' };
+    return row;
   });
 }
 
-/** No task, and an answer before anything happens: the node begins two seconds later. */
-function powerCommand({ caller, effects, node: to, params, world }: Call): null {
-  const command = params.command === 'reboot' ? 'reboot' : 'shutdown';
-  effects.add({ kind: `node.${command}`, id: to.name, node: to.name, by: caller.full, at: world.clock.now() });
-  for (const told of world.onPowerCommand) told(to, command);
+/** There is no task, and the answer comes before anything happens: the node begins two seconds later. */
+function rebootOrShutDown(call: Call): null {
+  const command = call.params.command === 'reboot' ? 'reboot' : 'shutdown';
+  recordEffect(call, `node.${command}`, call.node.name);
+  for (const listener of call.world.onPowerCommand) listener(call.node, command);
   return null;
 }
+
+const requireNodeAudit = needs((params) => `/nodes/${params.node}`, 'Sys.Audit');
 
 export const nodeRoutes = (fingerprint: () => string): Route[] => [
   ...sdnRoutes,
@@ -100,14 +123,14 @@ export const nodeRoutes = (fingerprint: () => string): Route[] => [
     path: '/nodes/{node}/status',
     rules: { node },
     run: nodeStatus,
-    may: needs((params) => `/nodes/${params.node}`, 'Sys.Audit'),
+    may: requireNodeAudit,
   },
   {
     method: 'POST',
     path: '/nodes/{node}/status',
     rules: { node, command: oneOf('reboot', 'shutdown') },
     may: needs((params) => `/nodes/${params.node}`, 'Sys.PowerMgmt'),
-    run: powerCommand,
+    run: rebootOrShutDown,
   },
   {
     method: 'GET',
@@ -115,34 +138,34 @@ export const nodeRoutes = (fingerprint: () => string): Route[] => [
     only: '9.2',
     rules: { node },
     run: () => ({ 'has-dbus-vmstate': 1 }),
-    may: needs((params) => `/nodes/${params.node}`, 'Sys.Audit'),
+    may: requireNodeAudit,
   },
   {
     method: 'GET',
     path: '/nodes/{node}/time',
     rules: { node },
     run: ({ world: { clock } }) => ({ timezone: 'UTC', time: seconds(clock), localtime: seconds(clock) }),
-    may: needs((params) => `/nodes/${params.node}`, 'Sys.Audit'),
+    may: requireNodeAudit,
   },
   {
     method: 'GET',
     path: '/nodes/{node}/services',
     rules: { node },
-    run: services,
-    may: needs((params) => `/nodes/${params.node}`, 'Sys.Audit'),
+    run: listServices,
+    may: requireNodeAudit,
   },
   { method: 'GET', path: '/nodes/{node}/version', rules: { node }, run: (call) => versions[call.world.pve] },
   {
     method: 'GET',
     path: '/nodes/{node}/netstat',
     rules: { node },
-    run: cards,
-    may: needs((params) => `/nodes/${params.node}`, 'Sys.Audit'),
+    run: guestTraffic,
+    may: requireNodeAudit,
   },
   {
     method: 'GET',
     path: '/nodes/{node}/network',
     rules: { node, type: interfaceType },
-    run: network,
+    run: listInterfaces,
   },
 ];

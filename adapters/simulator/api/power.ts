@@ -3,47 +3,63 @@ import { takeUpPending } from '../cluster/pending.ts';
 import type { Guest } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import { haltGuest, sidOf, type World } from '../cluster/world.ts';
-import { badParameters, broken, type Call, guestInTask, label, needQuorum, on, onGuest, type Route } from './call.ts';
+import {
+  badParameters,
+  broken,
+  type Call,
+  guestInTask,
+  label,
+  needQuorum,
+  on,
+  onGuest,
+  type Route,
+  taskSpec,
+} from './call.ts';
+import { volidIn } from './formats.ts';
 import { flag, format, integer, node, optional, type Rules, vmid } from './verify.ts';
 
-/** Start, stop, shutdown and reboot of both kinds. */
+/** Start, stop, shutdown and reboot of containers and VMs. */
 
 type Verb = 'start' | 'stop' | 'shutdown' | 'reboot' | 'reset';
 export type PowerContext = Pick<Call, 'world' | 'tasks' | 'effects'> & { by: string };
 
-const prefix = (kind: Guest['kind']) => (kind === 'lxc' ? 'vz' : 'qm');
+const taskPrefix = (kind: Guest['kind']) => (kind === 'lxc' ? 'vz' : 'qm');
 
-function checkLock(guest: Guest, except?: string): void {
-  if (guest.lock !== undefined && guest.lock !== except)
-    throw new Error(`${label(guest.kind)} is locked (${guest.lock})`);
+/** A container's lock `mounted` prevents neither a start nor a stop. */
+function checkLock({ kind, lock }: Guest): void {
+  if (lock === undefined || (kind === 'lxc' && lock === 'mounted')) return;
+  throw new Error(`${label(kind)} is locked (${lock})`);
+}
+
+function recordPowerChange({ by, effects, world }: PowerContext, kind: Verb, guest: Guest, run: TaskRun): void {
+  effects.add({ kind, id: String(guest.vmid), node: guest.node, by, at: world.clock.now(), upid: run.upid });
 }
 
 /** HA may have moved the configuration to a node that never got the disks. */
 function checkDisks(world: World, guest: Guest): void {
   for (const [key, value] of Object.entries(guest.config)) {
     if (!/^(rootfs|mp\d+|scsi\d+|virtio\d+)$/.test(key) || String(value).startsWith('/')) continue;
-    const volid = String(value).split(',')[0] ?? '';
-    const there = world.volumes.some(
+    const volid = volidIn(value);
+    const exists = world.volumes.some(
       (each) => each.volid === volid && (each.node === undefined || each.node === guest.node),
     );
-    if (!there) throw new Error(`zfs error: cannot open 'rpool/data/${volid.split(':')[1]}': dataset does not exist`);
+    if (!exists) throw new Error(`zfs error: cannot open 'rpool/data/${volid.split(':')[1]}': dataset does not exist`);
   }
 }
 
-/** What vzstart and qmstart do. A container's lock `mounted` does not stop it. */
+/** Does the work of the tasks vzstart and qmstart. */
 export async function startGuest(context: PowerContext, guest: Guest, run: TaskRun): Promise<void> {
-  checkLock(guest, guest.kind === 'lxc' ? 'mounted' : undefined);
-  if (guest.template)
-    throw new Error(
-      guest.kind === 'lxc' ? `you can't start a CT if it's a template` : `you can't start a vm if it's a template`,
-    );
+  checkLock(guest);
+  if (guest.template) {
+    const noun = guest.kind === 'lxc' ? 'CT' : 'vm';
+    throw new Error(`you can't start a ${noun} if it's a template`);
+  }
   await run.pass(0.6, 'starting');
   checkDisks(context.world, guest);
   if (guest.startFails !== undefined) {
     run.log(guest.startFails);
-    throw new Error(
-      guest.kind === 'lxc' ? `startup for container '${guest.vmid}' failed` : 'start failed: QEMU exited with code 1',
-    );
+    if (guest.kind === 'lxc') throw new Error(`startup for container '${guest.vmid}' failed`);
+    throw new Error('start failed: QEMU exited with code 1');
   }
   if (guest.running) return;
   takeUpPending(guest);
@@ -51,14 +67,7 @@ export async function startGuest(context: PowerContext, guest: Guest, run: TaskR
   guest.running = true;
   guest.pid = context.tasks.nextPid();
   guest.startedAt = context.world.clock.now();
-  context.effects.add({
-    kind: 'start',
-    id: String(guest.vmid),
-    node: guest.node,
-    by: context.by,
-    at: context.world.clock.now(),
-    upid: run.upid,
-  });
+  recordPowerChange(context, 'start', guest, run);
   await run.pass(0.2, 'started');
 }
 
@@ -71,21 +80,13 @@ export async function stopGuest(
   run: TaskRun,
   verb: 'stop' | 'shutdown',
 ): Promise<void> {
-  checkLock(guest, guest.kind === 'lxc' ? 'mounted' : undefined);
+  checkLock(guest);
   await run.pass(verb === 'stop' ? 0.4 : 0.8, 'stopping');
   if (!guest.running) return;
   haltGuest(guest);
-  context.effects.add({
-    kind: verb,
-    id: String(guest.vmid),
-    node: guest.node,
-    by: context.by,
-    at: context.world.clock.now(),
-    upid: run.upid,
-  });
+  recordPowerChange(context, verb, guest, run);
 }
 
-/** The task of a reboot only stops the guest. If its start fails afterwards, that task has ended well all the same. */
 function canStart(world: World, guest: Guest): boolean {
   try {
     checkNeeds(world, guest, guest.node);
@@ -95,6 +96,7 @@ function canStart(world: World, guest: Guest): boolean {
   }
 }
 
+/** In Proxmox the task of a reboot only stops the guest. If the start fails afterwards, the task still ends OK. */
 async function rebootGuest(context: PowerContext, guest: Guest, run: TaskRun): Promise<void> {
   await run.pass(0.5, 'stopping');
   takeUpPending(guest);
@@ -102,39 +104,29 @@ async function rebootGuest(context: PowerContext, guest: Guest, run: TaskRun): P
   guest.running = true;
   guest.startedAt = context.world.clock.now();
   guest.pid = context.tasks.nextPid();
-  context.effects.add({
-    kind: 'reboot',
-    id: String(guest.vmid),
-    node: guest.node,
-    by: context.by,
-    at: context.world.clock.now(),
-    upid: run.upid,
-  });
+  recordPowerChange(context, 'reboot', guest, run);
   await run.pass(0.3, 'started');
 }
 
-/** HA only takes note of the wish: the task ends at once and the real one comes later, as root@pam. */
-function askHa(call: Call, guest: Guest, wish: 'started' | 'stopped'): string {
-  const verb = wish === 'started' ? 'start' : 'stop';
-  return call.tasks.start(
-    { node: call.node.name, type: `ha${verb}`, id: String(guest.vmid), caller: call.caller },
-    async (run) => {
-      run.log(`Requesting HA ${verb} for ${label(guest.kind)} ${guest.vmid}`);
-      await run.pass(0.1);
-      if (!call.world.quorate(call.node.name))
-        throw new Error(`update resources config failed: cfs-lock 'domain-ha' error: no quorum!`);
-      const resource = call.state.ha.resources.get(sidOf(guest));
-      if (resource) resource.state = wish;
-    },
-  );
+/** HA only records the requested state. This task ends at once, and the real one comes later, as root@pam. */
+function requestHaState(call: Call, guest: Guest, state: 'started' | 'stopped'): string {
+  const verb = state === 'started' ? 'start' : 'stop';
+  return call.tasks.start(taskSpec(call, `ha${verb}`, guest.vmid), async (run) => {
+    run.log(`Requesting HA ${verb} for ${label(guest.kind)} ${guest.vmid}`);
+    await run.pass(0.1);
+    if (!call.world.quorate(call.node.name))
+      throw new Error(`update resources config failed: cfs-lock 'domain-ha' error: no quorum!`);
+    const resource = call.state.ha.resources.get(sidOf(guest));
+    if (resource) resource.state = state;
+  });
 }
 
-const haManaged = (call: Call, guest: Guest): boolean => {
+const isHaManaged = (call: Call, guest: Guest): boolean => {
   const resource = call.state.ha.resources.get(sidOf(guest));
   return resource !== undefined && resource.state !== 'ignored';
 };
 
-function work(call: Call, guest: Guest, verb: Verb): (run: TaskRun) => Promise<void> {
+function powerWork(call: Call, guest: Guest, verb: Verb): (run: TaskRun) => Promise<void> {
   const context: PowerContext = { ...call, by: call.caller.full };
   if (verb === 'start') return (run) => startGuest(context, guest, run);
   if (verb === 'stop' || verb === 'shutdown') return (run) => stopGuest(context, guest, run, verb);
@@ -147,56 +139,51 @@ function checkSkipLock(call: Call): void {
 }
 
 /**
- * Checked at once, before anybody reads a configuration: whether it runs. So a container that does not exist is "not
- * running". A reboot calls containers VM, too.
+ * Proxmox checks whether the guest runs before it reads a configuration. So a container that does not exist is "not
+ * running". The error of a reboot calls a container VM, too.
  */
 function checkRunning(call: Call, kind: Guest['kind'], verb: Verb, guest: Guest | undefined): void {
   const { vmid } = call.params;
-  if (kind === 'lxc' && verb === 'start' && guest?.running) throw broken(`CT ${vmid} already running`);
-  const mustRun = kind === 'lxc' ? verb !== 'start' : verb === 'reboot' || verb === 'reset';
-  if (!mustRun || guest?.running) return;
-  if (kind === 'qemu' && !guest) throw broken(noMachine(call));
-  throw broken(`${kind === 'qemu' || verb === 'reboot' ? 'VM' : 'CT'} ${vmid} not running`);
+  if (guest?.running) {
+    if (kind === 'lxc' && verb === 'start') throw broken(`CT ${vmid} already running`);
+    return;
+  }
+  if (verb === 'reboot' || verb === 'reset') {
+    if (kind === 'qemu' && !guest) throw broken(missingVmMessage(call));
+    throw broken(`VM ${vmid} not running`);
+  }
+  if (kind === 'lxc' && verb !== 'start') throw broken(`CT ${vmid} not running`);
 }
 
-const noMachine = ({ params, node }: Call): string =>
+const missingVmMessage = ({ params, node }: Call): string =>
   `unable to find configuration file for VM ${params.vmid} on node '${node.name}'`;
 
-/** A start without a guest, and with VMs a stop, fail in their task only. */
-function startWithout(call: Call, kind: Guest['kind'], verb: Verb): string {
+/** The start of a missing guest, and the stop of a missing VM, are accepted and fail only in their task. */
+function startTaskWithoutGuest(call: Call, kind: Guest['kind'], verb: Verb): string {
   const { vmid = '' } = call.params;
-  return call.tasks.start(
-    { node: call.node.name, type: `${prefix(kind)}${verb}`, id: vmid, caller: call.caller },
-    async () => {
-      if (verb !== 'start') throw new Error(noMachine(call));
-      guestInTask(call, kind);
-    },
-  );
+  return call.tasks.start(taskSpec(call, `${taskPrefix(kind)}${verb}`, vmid), async () => {
+    if (verb !== 'start') throw new Error(missingVmMessage(call));
+    guestInTask(call, kind);
+  });
 }
 
-function power(call: Call, kind: Guest['kind'], verb: Verb): string {
+function startPowerTask(call: Call, kind: Guest['kind'], verb: Verb): string {
   checkSkipLock(call);
   const found = call.state.guests.get(Number(call.params.vmid));
   const guest = found?.kind === kind && found.node === call.node.name ? found : undefined;
   checkRunning(call, kind, verb, guest);
   needQuorum(call);
-  if (!guest) return startWithout(call, kind, verb);
-  if (haManaged(call, guest)) {
-    if (verb === 'start') return askHa(call, guest, 'started');
-    if (verb === 'stop' || verb === 'shutdown') return askHa(call, guest, 'stopped');
+  if (!guest) return startTaskWithoutGuest(call, kind, verb);
+  if (isHaManaged(call, guest)) {
+    if (verb === 'start') return requestHaState(call, guest, 'started');
+    if (verb === 'stop' || verb === 'shutdown') return requestHaState(call, guest, 'stopped');
   }
   if (kind === 'qemu' && verb === 'start' && guest.running) {
-    return call.tasks.start(
-      { node: call.node.name, type: 'qmstart', id: String(guest.vmid), caller: call.caller },
-      async () => {
-        throw new Error(`VM ${guest.vmid} already running`);
-      },
-    );
+    return call.tasks.start(taskSpec(call, 'qmstart', guest.vmid), async () => {
+      throw new Error(`VM ${guest.vmid} already running`);
+    });
   }
-  return call.tasks.start(
-    { node: call.node.name, type: `${prefix(kind)}${verb}`, id: String(guest.vmid), caller: call.caller },
-    work(call, guest, verb),
-  );
+  return call.tasks.start(taskSpec(call, `${taskPrefix(kind)}${verb}`, guest.vmid), powerWork(call, guest, verb));
 }
 
 const timeout = optional(integer(0));
@@ -229,7 +216,7 @@ export const powerRoutes: Route[] = (['lxc', 'qemu'] as const).flatMap((kind) =>
       path: `/nodes/{node}/${kind}/{vmid}/status/${verb}`,
       rules: { node, vmid, ...more },
       may: onGuest('VM.PowerMgmt'),
-      run: (call) => power(call, kind, verb as Verb),
+      run: (call) => startPowerTask(call, kind, verb as Verb),
     }),
   ),
 );

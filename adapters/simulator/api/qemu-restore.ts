@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { seconds } from '../cluster/clock.ts';
 import { devicesOf } from '../cluster/needs.ts';
 import type { Guest, Volume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
@@ -9,21 +10,30 @@ import {
   type Call,
   forbidden,
   has,
+  label,
   may,
   need,
   needQuorum,
   on,
   type Route,
+  recordEffect,
+  taskSpec,
 } from './call.ts';
+import { volidIn } from './formats.ts';
 import { configValue, macAddress } from './lxc-create.ts';
 import { startContainer } from './power.ts';
 import { checkArchive, findArchive, needBridges, openArchive, sizeIn } from './restore-archive.ts';
 import { flag, format, integer, node, optional, type Rules, text, vmid } from './verify.ts';
 
-/** POST /nodes/N/qemu with `archive`: a VM out of a backup, as a new one (qemu-server 9.1, source). */
+/** POST /nodes/N/qemu with `archive` restores a VM from a backup (qemu-server 9.1, source). */
 
 const rules: Rules = {
-  ...{ node, vmid, archive: optional(text({ maxLength: 255 })), force: flag, unique: flag, start: flag },
+  node,
+  vmid,
+  archive: optional(text({ maxLength: 255 })),
+  force: flag,
+  unique: flag,
+  start: flag,
   storage: optional(format('pve-storage-id')),
   pool: optional(format('pve-poolid')),
   bwlimit: optional(integer(0)),
@@ -37,66 +47,81 @@ const rules: Rules = {
   tags: optional(format('pve-tag-list')),
 };
 
-const notConfiguration = new Set(['node', 'vmid', 'archive', 'force', 'unique', 'start', 'storage', 'pool', 'bwlimit']);
-const DISK = /^(ide|sata|scsi|virtio|efidisk|tpmstate)\d+$/;
+const NOT_SETTINGS = new Set(['node', 'vmid', 'archive', 'force', 'unique', 'start', 'storage', 'pool', 'bwlimit']);
+const DISK_KEY = /^(ide|sata|scsi|virtio|efidisk|tpmstate)\d+$/;
 
-function restore(call: Call): string {
+function restoreVm(call: Call): string {
   const { archive, pool, storage } = call.params;
   const id = Number(call.params.vmid);
   if (archive === undefined) throw new ApiError(501, 'the simulator makes VMs out of backups only');
   needQuorum(call);
   if (storage !== undefined) need(call, `/storage/${storage}`, 'Datastore.AllocateSpace');
-  if (!may(call, `/vms/${id}`, 'VM.Allocate') && !(pool !== undefined && may(call, `/pool/${pool}`, 'VM.Allocate')))
-    throw forbidden();
-  const drive = Object.keys(call.params).find((key) => DISK.test(key));
+  const mayAllocateInPool = pool !== undefined && may(call, `/pool/${pool}`, 'VM.Allocate');
+  if (!may(call, `/vms/${id}`, 'VM.Allocate') && !mayAllocateInPool) throw forbidden();
+  const drive = Object.keys(call.params).find((key) => DISK_KEY.test(key));
   if (drive) throw badParameters({ [drive]: `option conflicts with option 'archive'` });
   checkArchive(call, archive);
   findArchive(call, archive, call.node.name);
   if (has(call, 'net0')) need(call, `/vms/${id}`, 'VM.Config.Network');
   if (has(call, 'onboot') || has(call, 'description')) need(call, `/vms/${id}`, 'VM.Config.Options');
-  const emsg = `unable to restore VM ${id} -`;
-  const there = call.state.guests.get(id);
-  if (there && (!on(call, 'force') || there.kind !== 'qemu' || there.node !== call.node.name))
-    throw broken(`${emsg} ${there.kind === 'lxc' ? 'CT' : 'VM'} ${id} already exists on node '${there.node}'`);
-  const guest: Guest = there ?? {
-    ...{ vmid: id, kind: 'qemu', node: call.node.name, config: {}, lock: 'create', running: false, snapshots: [] },
+  const errorPrefix = `unable to restore VM ${id} -`;
+  const existing = call.state.guests.get(id);
+  if (existing && (!on(call, 'force') || existing.kind !== 'qemu' || existing.node !== call.node.name))
+    throw broken(`${errorPrefix} ${label(existing.kind)} ${id} already exists on node '${existing.node}'`);
+  const guest: Guest = existing ?? {
+    vmid: id,
+    kind: 'qemu',
+    node: call.node.name,
+    config: {},
+    lock: 'create',
+    running: false,
+    snapshots: [],
     template: false,
   };
   guest.lock = 'create';
   call.state.guests.set(id, guest);
-  const task = { node: call.node.name, type: 'qmrestore', id: String(id), caller: call.caller };
-  return call.tasks.start(task, (run) => work(call, guest, archive, run));
+  return call.tasks.start(taskSpec(call, 'qmrestore', id), (run) => restoreFromArchive(call, guest, archive, run));
 }
 
-/** One that fails leaves a configuration without disks, lock and notes. */
-async function work(call: Call, guest: Guest, archive: string, run: TaskRun): Promise<void> {
-  const { caller, effects, params, world } = call;
-  const made: Volume[] = [];
+/** A restore that fails leaves a configuration without disks, lock and notes. */
+async function restoreFromArchive(call: Call, guest: Guest, archive: string, run: TaskRun): Promise<void> {
+  const { params, world } = call;
+  const allocated: Volume[] = [];
   try {
     await run.pass(0.1, 'locked');
     if (guest.config.protection === 1) throw new Error(`unable to restore VM ${guest.vmid} - protection mode enabled`);
     if (guest.running) throw new Error(`unable to restore VM ${guest.vmid} - vm is running`);
-    const { backup, config: then } = openArchive(call, guest, archive);
-    needBridges(call, then);
-    needDevices(call, { ...guest, config: then });
-    const held = Object.entries(then).filter(([key, value]) => DISK.test(key) && !/media=cdrom|backup=0/.test(value));
-    // Only disks that the backup holds are deleted; others stay, and become unused.
-    const old = Object.entries(guest.config).flatMap(([key, value]) =>
-      DISK.test(key) ? [[key, String(value).split(',')[0]!] as const] : [],
+    const { backup, config: archived } = openArchive(call, guest, archive);
+    needBridges(call, archived);
+    requireDeviceRights(call, { ...guest, config: archived });
+    const archivedDisks = Object.entries(archived).filter(
+      ([key, value]) => DISK_KEY.test(key) && !/media=cdrom|backup=0/.test(value),
     );
-    for (const [key, volid] of old) if (held.some(([one]) => one === key)) world.dropVolume(volid, guest.node);
-    const unused = old.filter(([key]) => !held.some(([one]) => one === key));
+    // Only disks that the backup holds are deleted; others stay, and become unused.
+    const unusedVolids: string[] = [];
+    for (const [key, value] of Object.entries(guest.config)) {
+      if (!DISK_KEY.test(key)) continue;
+      const isInBackup = archivedDisks.some(([archivedKey]) => archivedKey === key);
+      if (isInBackup) world.dropVolume(volidIn(value), guest.node);
+      else unusedVolids.push(volidIn(value));
+    }
     Object.assign(guest, { config: { memory: 128 }, lock: undefined, snapshots: [], parent: undefined });
-    const disks = held.map(([key, value], index) => [key, diskOf(call, guest, value, index, made)] as const);
+    const diskLines: Record<string, string> = {};
+    for (const [index, [key, line]] of archivedDisks.entries()) {
+      const [oldVolid = '', ...options] = line.split(',');
+      const volume = allocateDisk(call, guest, index, oldVolid, sizeIn(options));
+      allocated.push(volume);
+      diskLines[key] = [volume.volid, ...options].join(',');
+    }
     run.log(`restore vma archive: vma extract -v -r /var/tmp/vzdumptmp1.fifo ${archive}`);
     await run.pass(0.7, 'unpacking');
-    const [root] = made;
+    const [root] = allocated;
     if (root) root.used = Math.min(root.size, backup.used * 2.5);
-    guest.config = { ...merged(call, then), ...Object.fromEntries(disks) };
-    for (const [index, [, volid]] of unused.entries()) guest.config[`unused${index}`] = volid;
+    guest.config = { ...mergeConfig(call, archived), ...diskLines };
+    for (const [index, volid] of unusedVolids.entries()) guest.config[`unused${index}`] = volid;
     await run.pass(0.2, 'complete');
   } catch (error) {
-    for (const { volid, node } of made) world.dropVolume(volid, node);
+    for (const { volid, node } of allocated) world.dropVolume(volid, node);
     guest.lock = undefined;
     run.log(
       `error before or during data restore, some or all disks were not completely restored. VM ${guest.vmid} state is NOT cleaned up.`,
@@ -104,54 +129,64 @@ async function work(call: Call, guest: Guest, archive: string, run: TaskRun): Pr
     throw error;
   }
   if (params.pool !== undefined) call.state.pools.get(params.pool)?.vms.push(guest.vmid);
-  effects.add({ kind: 'restore', id: `${guest.vmid}`, node: guest.node, by: caller.full, at: world.clock.now() });
+  recordEffect(call, 'restore', guest.vmid, { node: guest.node });
   if (on(call, 'start')) await startContainer(call, guest, run);
 }
 
-const MAPPINGS: Readonly<Record<string, string>> = { hostpci: 'pci', usb: 'usb', virtiofs: 'dir' };
+const MAPPING_KINDS: Readonly<Record<string, string>> = { hostpci: 'pci', usb: 'usb', virtiofs: 'dir' };
 
-function needDevices(call: Call, archived: Guest): void {
+function requireDeviceRights(call: Call, archived: Guest): void {
   for (const { key, mapping } of devicesOf(archived)) {
-    const kind = MAPPINGS[key.replace(/\d+$/, '')];
+    const kind = MAPPING_KINDS[key.replace(/\d+$/, '')];
     if (kind === undefined) continue;
-    if (mapping === undefined)
-      throw new Error(`only root can set '${key}' config for ${kind === 'usb' ? 'real' : 'non-mapped'} devices`);
+    if (mapping === undefined) {
+      const adjective = kind === 'usb' ? 'real' : 'non-mapped';
+      throw new Error(`only root can set '${key}' config for ${adjective} devices`);
+    }
     need(call, `/mapping/${kind}/${mapping}`, 'Mapping.Use');
   }
 }
 
-function diskOf(call: Call, guest: Guest, value: string, index: number, made: Volume[]): string {
-  const [before = '', ...options] = value.split(',');
-  const id = call.params.storage ?? before.split(':')[0] ?? 'local';
+/** Without the parameter `storage`, a disk goes to the storage that it was backed up from. */
+function allocateDisk(call: Call, guest: Guest, index: number, oldVolid: string, size: number): Volume {
+  const id = call.params.storage ?? oldVolid.split(':')[0] ?? 'local';
   const storage = call.state.storages.get(id);
   if (!storage?.content.includes('images'))
     throw new Error(`Content type 'images' is not available on storage '${id}'`);
-  const volid = `${id}:vm-${guest.vmid}-disk-${index}`;
-  made.push({
-    ...{ volid, storage: id, vmid: guest.vmid, content: 'images', format: 'raw', used: 0, made: randomUUID() },
-    ...(storage.shared ? {} : { node: guest.node }),
-    size: sizeIn(options),
-    ctime: Math.floor(call.world.clock.now() / 1000),
-  });
-  call.world.volumes.push(made.at(-1)!);
-  return [volid, ...options].join(',');
+  const volume: Volume = {
+    volid: `${id}:vm-${guest.vmid}-disk-${index}`,
+    storage: id,
+    vmid: guest.vmid,
+    content: 'images',
+    format: 'raw',
+    used: 0,
+    made: randomUUID(),
+    size,
+    ctime: seconds(call.world.clock),
+  };
+  if (!storage.shared) volume.node = guest.node;
+  call.world.volumes.push(volume);
+  return volume;
 }
 
-/** What was given wins, here also over `unique=1`, which makes new MACs and a new UUID. */
-function merged(call: Call, then: Record<string, string>): Guest['config'] {
-  const fresh = (text: string) => text.replace(/^(\w+)(=[0-9A-Fa-f:]{17})?(?=,|$)/, `$1=${macAddress()}`);
-  const not = /^(digest|lock|parent|unused\d+)$/;
-  const kept = Object.entries(then).filter(([key]) => !not.test(key) && !DISK.test(key));
-  const old = kept.map(
-    ([key, value]) => [key, on(call, 'unique') && /^net\d+$/.test(key) ? fresh(value) : value] as const,
-  );
-  const given = Object.entries(call.params).filter(([key]) => !notConfiguration.has(key));
-  const isCard = (key: string) => /^net\d+$/.test(key);
-  return Object.fromEntries([
-    ...old.map(([key, value]) => [key, isCard(key) ? value : configValue(key, value)] as const),
-    ...given.map(([key, value]) => [key, isCard(key) ? fresh(value) : configValue(key, value)] as const),
-    ...(on(call, 'unique') ? [['smbios1', `uuid=${randomUUID()}`] as const] : []),
-  ]);
+const isNetworkCard = (key: string) => /^net\d+$/.test(key);
+const withNewMac = (line: string) => line.replace(/^(\w+)(=[0-9A-Fa-f:]{17})?(?=,|$)/, `$1=${macAddress()}`);
+
+/** The parameters win over the backup, and for a VM also over `unique=1`, which makes new MACs and a new UUID. */
+function mergeConfig(call: Call, archived: Record<string, string>): Guest['config'] {
+  const isUnique = on(call, 'unique');
+  const config: Guest['config'] = {};
+  for (const [key, value] of Object.entries(archived)) {
+    if (/^(digest|lock|parent|unused\d+)$/.test(key) || DISK_KEY.test(key)) continue;
+    if (isNetworkCard(key)) config[key] = isUnique ? withNewMac(value) : value;
+    else config[key] = configValue(key, value);
+  }
+  for (const [key, value] of Object.entries(call.params)) {
+    if (NOT_SETTINGS.has(key)) continue;
+    config[key] = isNetworkCard(key) ? withNewMac(value) : configValue(key, value);
+  }
+  if (isUnique) config.smbios1 = `uuid=${randomUUID()}`;
+  return config;
 }
 
-export const qemuRestoreRoutes: Route[] = [{ method: 'POST', path: '/nodes/{node}/qemu', rules, run: restore }];
+export const qemuRestoreRoutes: Route[] = [{ method: 'POST', path: '/nodes/{node}/qemu', rules, run: restoreVm }];

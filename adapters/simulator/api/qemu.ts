@@ -2,13 +2,13 @@ import { setConfig } from '../cluster/pending.ts';
 import type { Guest } from '../cluster/state.ts';
 import { hotplugged, mebibytesIn, plugsMemory } from '../cluster/vm-memory.ts';
 import { guestDigest } from '../cluster/world.ts';
-import { badParameters, broken, type Call, guestOf, has, needAny, type Route } from './call.ts';
+import { badParameters, broken, type Call, guestOf, has, needAny, type Route, recordEffect, taskSpec } from './call.ts';
 import { splitList } from './formats.ts';
 import { needWritableConfig } from './guest.ts';
 import { configValue } from './lxc-create.ts';
 import { flag, format, integer, node, optional, properties, type Rules, text, vmid } from './verify.ts';
 
-/** Changing a VM's settings; only those that the commands use. */
+/** Changing a VM's settings. Only those that the commands use are imitated. */
 
 const settings: Rules = {
   node,
@@ -29,7 +29,7 @@ const settings: Rules = {
 const settingNames = (call: Call) =>
   Object.keys(call.params).filter((key) => !['node', 'vmid', 'delete', 'revert', 'digest'].includes(key));
 
-function change(call: Call): Guest {
+function checkUpdate(call: Call): Guest {
   const guest = guestOf(call, 'qemu');
   if (settingNames(call).length === 0 && !has(call, 'delete') && !has(call, 'revert'))
     throw broken('no options specified');
@@ -44,24 +44,18 @@ function change(call: Call): Guest {
   return guest;
 }
 
-function apply(call: Call, guest: Guest): void {
+function applyUpdate(call: Call, guest: Guest): void {
   for (const key of splitList(call.params.revert ?? '')) setConfig(guest, key, guest.config[key] ?? null);
-  const plugs = guest.running && plugsMemory(guest) && has(call, 'memory');
-  for (const key of settingNames(call).filter((name) => !(plugs && name === 'memory')))
+  const hotplugsMemory = guest.running && plugsMemory(guest) && has(call, 'memory');
+  for (const key of settingNames(call).filter((name) => !(hotplugsMemory && name === 'memory')))
     setConfig(guest, key, configValue(key, call.params[key] as string));
   for (const key of splitList(call.params.delete ?? '')) setConfig(guest, key, null);
-  call.effects.add({
-    kind: 'config',
-    id: String(guest.vmid),
-    node: guest.node,
-    by: call.caller.full,
-    at: call.world.clock.now(),
-  });
-  if (plugs) plugMemory(guest, mebibytesIn(call.params.memory));
+  recordEffect(call, 'config', guest.vmid, { node: guest.node });
+  if (hotplugsMemory) hotplugMemory(guest, mebibytesIn(call.params.memory));
 }
 
 /** A value that cannot be plugged in is refused, and stays pending all the same. The other values of the call hold. */
-function plugMemory(guest: Guest, mib: number): void {
+function hotplugMemory(guest: Guest, mib: number): void {
   try {
     setConfig(guest, 'memory', hotplugged(guest, mib));
   } catch (error) {
@@ -70,28 +64,22 @@ function plugMemory(guest: Guest, mib: number): void {
   }
 }
 
-const sync = (call: Call): null => {
-  apply(call, change(call));
+const updateNow = (call: Call): null => {
+  applyUpdate(call, checkUpdate(call));
   return null;
 };
 
-function background(call: Call): string {
-  const guest = change(call);
-  return call.tasks.start(
-    { node: call.node.name, type: 'qmconfig', id: String(guest.vmid), caller: call.caller },
-    async (run) => {
-      run.log(
-        `update VM ${guest.vmid}: ${settingNames(call)
-          .map((key) => `-${key} ${call.params[key]}`)
-          .join(' ')}`,
-      );
-      await run.pass(0.1);
-      apply(call, guest);
-    },
-  );
+function updateInTask(call: Call): string {
+  const guest = checkUpdate(call);
+  return call.tasks.start(taskSpec(call, 'qmconfig', guest.vmid), async (run) => {
+    const options = settingNames(call).map((key) => `-${key} ${call.params[key]}`);
+    run.log(`update VM ${guest.vmid}: ${options.join(' ')}`);
+    await run.pass(0.1);
+    applyUpdate(call, guest);
+  });
 }
 
-const can = (call: Call) =>
+const requireAnyConfigRight = (call: Call) =>
   needAny(
     call,
     `/vms/${call.params.vmid}`,
@@ -99,6 +87,18 @@ const can = (call: Call) =>
   );
 
 export const qemuRoutes: Route[] = [
-  { method: 'PUT', path: '/nodes/{node}/qemu/{vmid}/config', rules: settings, may: can, run: sync },
-  { method: 'POST', path: '/nodes/{node}/qemu/{vmid}/config', rules: settings, may: can, run: background },
+  {
+    method: 'PUT',
+    path: '/nodes/{node}/qemu/{vmid}/config',
+    rules: settings,
+    may: requireAnyConfigRight,
+    run: updateNow,
+  },
+  {
+    method: 'POST',
+    path: '/nodes/{node}/qemu/{vmid}/config',
+    rules: settings,
+    may: requireAnyConfigRight,
+    run: updateInTask,
+  },
 ];

@@ -4,9 +4,9 @@ import { configIn } from './file-restore.ts';
 import { bytesOf } from './guest-rows.ts';
 import { needBridge } from './networks.ts';
 
-/** The backup that a guest is restored from: the same for containers and VMs. */
+/** Finding and reading the backup that a guest is restored from, for containers and VMs alike. */
 
-/** Whoever may back the archive's guest up may read it, and whoever manages the storage. */
+/** A caller may read an archive who may back up its guest, or who manages the storage. */
 export function checkArchive(call: Call, volid: string): void {
   const storage = volid.split(':')[0] ?? '';
   if (!call.state.storages.has(storage)) throw broken(`storage '${storage}' does not exist`);
@@ -17,21 +17,23 @@ export function checkArchive(call: Call, volid: string): void {
 }
 
 /** The raw lines of a container are one text, under `lxc`. */
-function readConfig(file: string): Record<string, string> {
+function parseConfig(file: string): Record<string, string> {
   const settings = [...file.matchAll(/^([a-z][\w-]*): (.*)$/gm)].map(([, key = '', value = '']) => [key, value]);
-  const raw = file.match(/^lxc\..*$/gm);
-  return { ...Object.fromEntries(settings), ...(raw ? { lxc: raw.join('\n') } : {}) };
+  const config: Record<string, string> = Object.fromEntries(settings);
+  const rawLines = file.match(/^lxc\..*$/gm);
+  if (rawLines) config.lxc = rawLines.join('\n');
+  return config;
 }
 
-/** The cards that the guest will have: those that were given, and the others of the backup. */
-export function needBridges(call: Call, then: Record<string, string>): void {
-  for (const [key, card] of Object.entries({ ...then, ...call.params }))
+/** Checks the rights for every network card that the guest will have: those given, and the others of the backup. */
+export function needBridges(call: Call, archived: Record<string, string>): void {
+  for (const [key, card] of Object.entries({ ...archived, ...call.params }))
     if (/^net\d+$/.test(key)) needBridge(call, card);
 }
 
-/** Of a VM it is looked for before there is a task, of a container within it. */
-export function findArchive({ world }: Call, archive: string, on: string): Volume {
-  const backup = world.volumes.find(({ volid, node }) => volid === archive && (node ?? on) === on);
+/** For a VM, Proxmox looks for the archive before there is a task. For a container it looks inside the task. */
+export function findArchive({ world }: Call, archive: string, nodeName: string): Volume {
+  const backup = world.volumes.find(({ volid, node }) => volid === archive && (node ?? nodeName) === nodeName);
   if (!backup) throw broken(`volume '${archive}' does not exist`);
   return backup;
 }
@@ -43,9 +45,9 @@ export function openArchive(
   archive: string,
 ): { readonly backup: Volume; readonly config: Record<string, string> } {
   const backup = findArchive(call, archive, guest.node);
-  return { backup, config: readConfig(configIn(call, backup)) };
+  return { backup, config: parseConfig(configIn(call, backup)) };
 }
 
-/** Bytes of a disk, by its options in the configuration. */
+/** The bytes of a disk, as its options in the configuration state them. */
 export const sizeIn = (options: readonly string[]): number =>
   bytesOf(options.find((each) => each.startsWith('size='))?.slice(5) ?? '4G');

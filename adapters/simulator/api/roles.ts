@@ -25,7 +25,12 @@ const guestAgent = [
   'VM.GuestAgent.FileWrite',
 ];
 
-const guestAdmin = (pve: Pve) => [
+const guestAdminByVersion = {
+  '8.4': ['VM.Monitor'],
+  '9.2': [...guestAgent, 'VM.GuestAgent.Unrestricted', 'VM.Replicate'],
+};
+
+const guestAdminPrivileges = (pve: Pve) => [
   'VM.Allocate',
   'VM.Audit',
   'VM.Backup',
@@ -36,10 +41,10 @@ const guestAdmin = (pve: Pve) => [
   'VM.PowerMgmt',
   'VM.Snapshot',
   'VM.Snapshot.Rollback',
-  ...(pve === '8.4' ? ['VM.Monitor'] : [...guestAgent, 'VM.GuestAgent.Unrestricted', 'VM.Replicate']),
+  ...guestAdminByVersion[pve],
 ];
 
-/** Role id to its privileges, sorted. */
+/** Maps the id of each role to its sorted privileges. */
 export function builtInRoles(pve: Pve): Map<string, string[]> {
   const all = [
     ...dataStore,
@@ -49,17 +54,18 @@ export function builtInRoles(pve: Pve): Map<string, string[]> {
     ...sdn,
     ...sysAdmin,
     ...userAdmin,
-    ...guestAdmin(pve),
+    ...guestAdminPrivileges(pve),
     ...rootOnly,
   ];
-  const newer = pve === '8.4' ? [] : guestAgent;
+  const agentPrivileges = pve === '8.4' ? [] : guestAgent;
+  const agentAudit = agentPrivileges.filter((priv) => priv === 'VM.GuestAgent.Audit');
   const roles: [string, string[]][] = [
     ['Administrator', all],
     ['NoAccess', []],
     ['PVEAdmin', all.filter((priv) => !rootOnly.includes(priv))],
     [
       'PVEAuditor',
-      ['Datastore.Audit', 'Mapping.Audit', 'Pool.Audit', 'SDN.Audit', 'Sys.Audit', 'VM.Audit', ...newer.slice(0, 1)],
+      ['Datastore.Audit', 'Mapping.Audit', 'Pool.Audit', 'SDN.Audit', 'Sys.Audit', 'VM.Audit', ...agentAudit],
     ],
     ['PVEDatastoreAdmin', dataStore],
     ['PVEDatastoreUser', ['Datastore.AllocateSpace', 'Datastore.Audit']],
@@ -72,10 +78,18 @@ export function builtInRoles(pve: Pve): Map<string, string[]> {
     ['PVESysAdmin', sysAdmin],
     ['PVETemplateUser', ['VM.Audit', 'VM.Clone']],
     ['PVEUserAdmin', userAdmin],
-    ['PVEVMAdmin', guestAdmin(pve)],
+    ['PVEVMAdmin', guestAdminPrivileges(pve)],
     [
       'PVEVMUser',
-      ['VM.Audit', 'VM.Backup', 'VM.Config.CDROM', 'VM.Config.Cloudinit', 'VM.Console', 'VM.PowerMgmt', ...newer],
+      [
+        'VM.Audit',
+        'VM.Backup',
+        'VM.Config.CDROM',
+        'VM.Config.Cloudinit',
+        'VM.Console',
+        'VM.PowerMgmt',
+        ...agentPrivileges,
+      ],
     ],
   ];
   return new Map(roles.map(([id, privs]) => [id, [...new Set(privs)].sort()]));

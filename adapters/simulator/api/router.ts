@@ -5,7 +5,7 @@ import { normaliseBooleans, verify } from './verify.ts';
 export interface Answer {
   status: number;
   reason: string;
-  /** Undefined: no body at all. */
+  /** When this is undefined, the answer has no body at all. */
   body?: unknown;
   /** A body that is no JSON. */
   bytes?: Buffer;
@@ -19,27 +19,27 @@ export class Bytes {
   }
 }
 
-interface Compiled {
+interface RoutePattern {
   route: Route;
   parts: string[];
 }
 
-const split = (path: string) => path.split('/').filter((part) => part !== '');
+const splitPath = (path: string) => path.split('/').filter((part) => part !== '');
 
 /** Finds the route, then checks as Proxmox does: login, method, rights, node, parameters. */
 export class Router {
-  readonly #routes: Compiled[];
+  readonly #routes: RoutePattern[];
   readonly #sim: Simulation;
 
   constructor(sim: Simulation, routes: Route[]) {
     this.#sim = sim;
     this.#routes = routes
       .filter((route) => !route.only || route.only === sim.world.pve)
-      .map((route) => ({ route, parts: split(route.path) }));
+      .map((route) => ({ route, parts: splitPath(route.path) }));
   }
 
   find(method: string, path: string): { route: Route; params: Record<string, string> } | undefined {
-    const parts = split(path);
+    const parts = splitPath(path);
     for (const { route, parts: pattern } of this.#routes) {
       if (route.method !== method || pattern.length !== parts.length) continue;
       const params: Record<string, string> = {};
@@ -53,7 +53,7 @@ export class Router {
     return undefined;
   }
 
-  /** Everything after the HTTP layer; `path` is without `/api2/json` and the query. */
+  /** Does everything that follows the HTTP layer. `path` is without `/api2/json` and the query. */
   async answer(
     entry: string,
     method: string,
@@ -63,9 +63,8 @@ export class Router {
   ): Promise<Answer> {
     try {
       const body = await this.#run(entry, method, path, authorization, params);
-      return body instanceof Bytes
-        ? { status: 200, reason: 'OK', bytes: body.bytes }
-        : { status: 200, reason: 'OK', body };
+      if (body instanceof Bytes) return { status: 200, reason: 'OK', bytes: body.bytes };
+      return { status: 200, reason: 'OK', body };
     } catch (error) {
       if (error instanceof ApiError) return errorAnswer(error);
       throw error;
@@ -81,7 +80,8 @@ export class Router {
   ): Promise<unknown> {
     const { world } = this.#sim;
     const found = this.find(method, path);
-    const caller = found?.route.open ? { full: '', user: '' } : this.#sim.login(world.viewFrom(entry), authorization);
+    let caller = { full: '', user: '' };
+    if (!found?.route.open) caller = this.#sim.login(world.viewFrom(entry), authorization);
     if (!found) throw new ApiError(501, `Method '${method} ${path}' not implemented`);
     for (const [name, value] of Object.entries(found.params)) {
       if (Object.hasOwn(sent, name) && sent[name] !== value) {
@@ -112,9 +112,9 @@ export class Router {
     if (errors.size > 0) throw badParameters(Object.fromEntries(errors));
     const result = await route.run(call);
     if (result instanceof Bytes) return result;
-    return result instanceof Paged
-      ? { data: result.data, ...(result.total > 0 && { total: result.total }) }
-      : { data: result ?? null };
+    if (!(result instanceof Paged)) return { data: result ?? null };
+    if (result.total === 0) return { data: result.data };
+    return { data: result.data, total: result.total };
   }
 
   /** A call whose path names another node is passed on by the entry node, if it can reach it. */
@@ -128,8 +128,8 @@ export class Router {
       );
     }
     if (!world.reaches(call.entry, name)) throw new ApiError(595, 'No route to host', { bare: true });
-    const stuck = this.#sim.proxyTrouble.get(name);
-    if (stuck) throw new ApiError(stuck.status, stuck.reason, { bare: true });
+    const trouble = this.#sim.proxyTrouble.get(name);
+    if (trouble) throw new ApiError(trouble.status, trouble.reason, { bare: true });
     call.node = target;
     call.state = world.viewFrom(name);
   }
@@ -147,6 +147,7 @@ function decodeSegment(segment: string): string {
 export function errorAnswer(error: ApiError): Answer {
   const reason = (error.message.split('\n')[0] ?? '').replace(/[^\t\x20-\x7e\x80-\xff]/g, '?');
   if (error.bare) return { status: error.status, reason };
-  const message = error.status === 501 || error.message.endsWith('\n') ? error.message : `${error.message}\n`;
-  return { status: error.status, reason, body: { data: null, ...(error.errors && { errors: error.errors }), message } };
+  let { message } = error;
+  if (error.status !== 501 && !message.endsWith('\n')) message += '\n';
+  return { status: error.status, reason, body: { data: null, errors: error.errors, message } };
 }

@@ -1,38 +1,45 @@
+import { seconds } from '../cluster/clock.ts';
 import { replicatable, stateOn } from '../cluster/replication.ts';
 import type { Guest, ReplicationJob, Snapshot } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import { haltGuest } from '../cluster/world.ts';
-import { type Call, label } from './call.ts';
+import { type Call, label, on, recordEffect } from './call.ts';
+import { volidIn } from './formats.ts';
 
 /**
- * What the tasks of snapshots do, in the order of PVE::AbstractConfig. An ordinary failure of a create cleans up;
- * a killed one, and any delete or rollback that fails on its way, leaves its lock.
+ * The work of the snapshot tasks, in the order of PVE::AbstractConfig. A create that fails in an ordinary way cleans
+ * up. One that is killed leaves its lock, and so does any delete or rollback that fails on its way.
  */
 
 const snapshotStorages = new Set(['zfspool', 'btrfs', 'rbd', 'lvmthin']);
 
-/** Every disk with its key and volume; CD drives are none. */
+/** Every disk with its key and volume. CD drives do not count. */
 function disksOf(guest: Guest): (readonly [key: string, volid: string])[] {
   return Object.entries(guest.config)
     .filter(
       ([key, value]) => /^(rootfs|(mp|scsi|virtio|sata|ide)\d+|efidisk0)$/.test(key) && !/media=cdrom/.test(`${value}`),
     )
-    .map(([key, value]) => [key, String(value).split(',')[0] ?? ''] as const);
+    .map(([key, value]) => [key, volidIn(value)] as const);
 }
 
 const storageType = (call: Call, volid: string): string | undefined =>
   call.state.storages.get(volid.split(':')[0] ?? '')?.type;
 
-/** One disk that cannot spoils it for the whole guest. `backedUp`: vzdump asks about the mount points that it takes. */
-export const canSnapshot = (call: Call, guest: Guest, backedUp = false): boolean =>
+/**
+ * Every disk must support snapshots. vzdump sets `onlyBackedUp`, since it asks only about the mount points that it
+ * takes.
+ */
+export const canSnapshot = (call: Call, guest: Guest, onlyBackedUp = false): boolean =>
   disksOf(guest)
-    .filter(([key]) => !backedUp || !key.startsWith('mp') || /(?:^|,)backup=1/.test(String(guest.config[key])))
+    .filter(([key]) => !onlyBackedUp || !key.startsWith('mp') || /(?:^|,)backup=1/.test(String(guest.config[key])))
     .every(([, volid]) => volid.endsWith('.qcow2') || snapshotStorages.has(storageType(call, volid) ?? ''));
 
-const zfsDisks = (call: Call, guest: Guest): string[] =>
-  disksOf(guest).flatMap(([, volid]) => (storageType(call, volid) === 'zfspool' ? [volid] : []));
+function zfsDisks(call: Call, guest: Guest): string[] {
+  const volids = disksOf(guest).map(([, volid]) => volid);
+  return volids.filter((volid) => storageType(call, volid) === 'zfspool');
+}
 
-function find(guest: Guest, name: string): Snapshot {
+function requireSnapshot(guest: Guest, name: string): Snapshot {
   const snapshot = guest.snapshots.find((each) => each.name === name);
   if (!snapshot) throw new Error(`snapshot '${name}' does not exist`);
   return snapshot;
@@ -42,11 +49,8 @@ function checkLock(guest: Guest): void {
   if (guest.lock !== undefined) throw new Error(`${label(guest.kind)} is locked (${guest.lock})`);
 }
 
-const now = (call: Call): number => Math.floor(call.world.clock.now() / 1000);
-
-function happened(call: Call, kind: string, guest: Guest, name: string, run: TaskRun): void {
-  const id = `${guest.vmid}/${name}`;
-  call.effects.add({ kind, id, node: guest.node, by: call.caller.full, at: call.world.clock.now(), upid: run.upid });
+function recordSnapshotEffect(call: Call, kind: string, guest: Guest, name: string, run: TaskRun): void {
+  recordEffect(call, kind, `${guest.vmid}/${name}`, { node: guest.node, upid: run.upid });
 }
 
 export async function createSnapshot(call: Call, guest: Guest, name: string, run: TaskRun): Promise<void> {
@@ -55,50 +59,51 @@ export async function createSnapshot(call: Call, guest: Guest, name: string, run
   checkLock(guest);
   if (guest.snapshots.some((each) => each.name === name)) throw new Error(`snapshot name '${name}' already used`);
   if (!canSnapshot(call, guest)) throw new Error('snapshot feature is not available');
-  const { description = '' } = call.params;
-  const text = description === '' || description.endsWith('\n') ? description : `${description}\n`;
-  const made: Snapshot = {
+  let { description = '' } = call.params;
+  if (description !== '' && !description.endsWith('\n')) description += '\n';
+  const snapshot: Snapshot = {
     name,
-    description: text,
-    snaptime: now(call),
+    description,
+    snaptime: seconds(call.world.clock),
     snapstate: 'prepare',
-    config: { ...guest.config, description: text },
-    ...(guest.parent !== undefined && { parent: guest.parent }),
-    ...(call.params.vmstate === '1' && guest.running && { vmstate: true }),
+    config: { ...guest.config, description },
   };
+  if (guest.parent !== undefined) snapshot.parent = guest.parent;
+  if (on(call, 'vmstate') && guest.running) snapshot.vmstate = true;
   guest.lock = 'snapshot';
-  guest.snapshots.push(made);
+  guest.snapshots.push(snapshot);
   try {
     if (guest.kind === 'qemu')
       for (const [key, volid] of disksOf(guest)) run.log(`snapshotting 'drive-${key}' (${volid})`);
     await run.pass(0.4, 'prepared');
   } catch (error) {
-    guest.snapshots = guest.snapshots.filter((each) => each !== made);
+    guest.snapshots = guest.snapshots.filter((each) => each !== snapshot);
     guest.lock = undefined;
     throw error;
   }
-  made.snapstate = undefined;
+  snapshot.snapstate = undefined;
   guest.lock = undefined;
   guest.parent = name;
-  happened(call, 'snapshot', guest, name, run);
+  recordSnapshotEffect(call, 'snapshot', guest, name, run);
   await run.pass(0.1, 'committed');
 }
 
-const jobsOf = (call: Call, guest: Guest): ReplicationJob[] =>
+const replicationJobsOf = (call: Call, guest: Guest): ReplicationJob[] =>
   [...call.state.jobs.values()].filter((job) => job.guest === guest.vmid && !job.removeJob);
 
 /** Replication holds the same lock while it runs; Proxmox waits ten seconds for it. */
 async function waitForReplication(call: Call, guest: Guest, run: TaskRun, complaint: string): Promise<void> {
-  const busy = () => jobsOf(call, guest).some((job) => stateOn(call.node, job.id).runningSince !== undefined);
-  if (!busy()) return;
+  const isReplicating = () =>
+    replicationJobsOf(call, guest).some((job) => stateOn(call.node, job.id).runningSince !== undefined);
+  if (!isReplicating()) return;
   await run.pass(2, 'waiting');
-  if (busy()) throw new Error(complaint);
+  if (isReplicating()) throw new Error(complaint);
 }
 
 /** A job without a snapshot of its own on the disk may need this one as the base of its next run. */
-function checkNeeded(call: Call, guest: Guest, name: string): void {
-  if (jobsOf(call, guest).length === 0 || replicatable(call.world, call.state, guest).length === 0) return;
-  for (const job of jobsOf(call, guest)) {
+function checkNotReplicationBase(call: Call, guest: Guest, name: string): void {
+  if (replicationJobsOf(call, guest).length === 0 || replicatable(call.world, call.state, guest).length === 0) return;
+  for (const job of replicationJobsOf(call, guest)) {
     const { lastSync, lostBase } = stateOn(call.node, job.id);
     if (lastSync === 0 || lostBase)
       throw new Error(`snapshot '${name}' needed by replication job '${job.id}' - run replication first`);
@@ -110,21 +115,24 @@ export async function deleteSnapshot(call: Call, guest: Guest, name: string, run
   const force = call.params.force === '1';
   if (!force)
     await waitForReplication(call, guest, run, 'Failed to obtain guest migration lock - replication running?');
-  const gone = find(guest, name);
-  if (!force) checkNeeded(call, guest, name);
+  const snapshot = requireSnapshot(guest, name);
+  if (!force) checkNotReplicationBase(call, guest, name);
   checkLock(guest);
   guest.lock = 'snapshot-delete';
-  gone.snapstate = 'delete';
+  snapshot.snapstate = 'delete';
   await run.pass(0.4, 'deleting');
-  guest.snapshots = guest.snapshots.filter((each) => each !== gone);
-  for (const each of guest.snapshots) if (each.parent === name) each.parent = gone.parent;
-  if (guest.parent === name) guest.parent = gone.parent;
+  guest.snapshots = guest.snapshots.filter((each) => each !== snapshot);
+  for (const each of guest.snapshots) if (each.parent === name) each.parent = snapshot.parent;
+  if (guest.parent === name) guest.parent = snapshot.parent;
   guest.lock = undefined;
-  happened(call, 'snapshot.delete', guest, name, run);
+  recordSnapshotEffect(call, 'snapshot.delete', guest, name, run);
 }
 
-/** On ZFS only the newest can be gone back to. Newer ones of replication are taken away first, all others refuse it. */
-function clearTheWay(call: Call, guest: Guest, wanted: Snapshot, run: TaskRun): void {
+/**
+ * ZFS can roll back only to the newest snapshot. Newer snapshots of replication are removed first, and any other
+ * newer one prevents the rollback.
+ */
+function prepareZfsRollback(call: Call, guest: Guest, wanted: Snapshot, run: TaskRun): void {
   const volumes = zfsDisks(call, guest);
   if (volumes.length === 0) return;
   const newer = guest.snapshots.slice(guest.snapshots.indexOf(wanted) + 1);
@@ -132,7 +140,7 @@ function clearTheWay(call: Call, guest: Guest, wanted: Snapshot, run: TaskRun): 
   if (newer.length + hidden.length > 0)
     throw new Error(`can't rollback, '${wanted.name}' is not most recent snapshot on '${volumes[0]}'`);
   let removed = false;
-  for (const job of jobsOf(call, guest)) {
+  for (const job of replicationJobsOf(call, guest)) {
     const state = stateOn(call.node, job.id);
     if (state.lastSync < wanted.snaptime || state.lostBase) continue;
     for (const volid of volumes)
@@ -147,22 +155,22 @@ export async function rollBack(call: Call, guest: Guest, name: string, run: Task
   await run.pass(0.1, 'working');
   const lockFile = `/var/lock/pve-manager/pve-migrate-${guest.vmid}`;
   await waitForReplication(call, guest, run, `can't lock file '${lockFile}' - got timeout`);
-  const wanted = find(guest, name);
+  const wanted = requireSnapshot(guest, name);
   if (guest.template) throw new Error(`you can't rollback if vm is a template`);
-  clearTheWay(call, guest, wanted, run);
+  prepareZfsRollback(call, guest, wanted, run);
   if (wanted.snapstate) throw new Error(`unable to rollback to incomplete snapshot (snapstate = ${wanted.snapstate})`);
   checkLock(guest);
   haltGuest(guest);
   guest.lock = 'rollback';
   await run.pass(0.4, 'rolling back');
-  // The description and unused disks of now are kept.
+  // The current description and unused disks are kept.
   const kept = Object.entries(guest.config).filter(([key]) => key === 'description' || /^unused\d+$/.test(key));
   const { description: _description, ...before } = wanted.config;
   guest.config = { ...before, ...Object.fromEntries(kept) };
   guest.parent = name;
   guest.lock = undefined;
-  for (const told of call.world.onRollback) told(guest, name);
-  happened(call, 'rollback', guest, name, run);
+  for (const listener of call.world.onRollback) listener(guest, name);
+  recordSnapshotEffect(call, 'rollback', guest, name, run);
   if (call.params.start !== '1' && !wanted.vmstate) return;
   guest.running = true;
   guest.pid = call.tasks.nextPid();

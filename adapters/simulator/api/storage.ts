@@ -1,54 +1,54 @@
 import type { Storage, Volume } from '../cluster/state.ts';
 import { digestOf } from '../cluster/world.ts';
 import { datasetOf } from '../cluster/zfs.ts';
-import { ApiError, broken, type Call, may, need, needAny, type Route } from './call.ts';
+import {
+  ApiError,
+  type ApiRow,
+  broken,
+  type Call,
+  may,
+  need,
+  needAny,
+  type Route,
+  requireStorageOnNode,
+} from './call.ts';
 import { splitList } from './formats.ts';
 import { flag, format, integer, node, optional, type Rule, text, vmid } from './verify.ts';
 
-const seen = (call: Call, id: string) =>
+const maySeeStorage = (call: Call, id: string) =>
   may(call, `/storage/${id}`, 'Datastore.Audit') || may(call, `/storage/${id}`, 'Datastore.AllocateSpace');
 
-function usage(call: Call, storage: Storage) {
+function usageRow(call: Call, storage: Storage) {
+  const settings = { type: storage.type, content: storage.content.join(','), shared: Number(storage.shared) };
+  if (storage.offline) return { ...settings, active: 0, enabled: 1, total: 0, used: 0, avail: 0 };
   const used = call.world.used(call.node.name, storage);
-  return {
-    type: storage.type,
-    content: storage.content.join(','),
-    shared: storage.shared ? 1 : 0,
-    active: storage.offline ? 0 : 1,
-    enabled: 1,
-    total: storage.offline ? 0 : storage.total,
-    used: storage.offline ? 0 : used,
-    avail: storage.offline ? 0 : storage.total - used,
-  };
+  return { ...settings, active: 1, enabled: 1, total: storage.total, used, avail: storage.total - used };
 }
 
-function list(call: Call): unknown[] {
-  const contents = call.params.content === undefined ? undefined : splitList(call.params.content);
-  return call.world
+function matchesFilters(storage: Storage, { storage: id, content, target }: Call['params']): boolean {
+  if (id !== undefined && storage.id !== id) return false;
+  if (content !== undefined && !splitList(content).some((type) => storage.content.includes(type))) return false;
+  return target === undefined || !storage.nodes || storage.nodes.includes(target);
+}
+
+function listStorages(call: Call): ApiRow[] {
+  const storages = call.world
     .storagesOf(call.node.name, call.state)
-    .filter((storage) => seen(call, storage.id))
-    .filter((storage) => call.params.storage === undefined || storage.id === call.params.storage)
-    .filter((storage) => !contents || contents.some((each) => storage.content.includes(each)))
-    .filter(
-      (storage) => call.params.target === undefined || !storage.nodes || storage.nodes.includes(call.params.target),
-    )
-    .map((storage) => {
-      const row = usage(call, storage);
-      return { storage: storage.id, ...row, used_fraction: row.total > 0 ? row.used / row.total : 0 };
-    });
+    .filter((storage) => maySeeStorage(call, storage.id) && matchesFilters(storage, call.params));
+  return storages.map((storage) => {
+    const row = usageRow(call, storage);
+    const usedFraction = row.total > 0 ? row.used / row.total : 0;
+    return { storage: storage.id, ...row, used_fraction: usedFraction };
+  });
 }
 
-function find(call: Call): Storage {
-  const id = call.params.storage as string;
-  const storage = call.state.storages.get(id);
-  if (!storage) throw broken(`storage '${id}' does not exist`);
-  if (storage.nodes && !storage.nodes.includes(call.node.name))
-    throw broken(`storage '${id}' is not available on node '${call.node.name}'`);
-  return storage;
-}
+const requestedStorage = (call: Call): Storage => requireStorageOnNode(call, call.params.storage as string);
 
-/** Backups and disks need rights on their guest, snippets the right to manage the storage; entries without them are left out. */
-function readable(call: Call, storage: Storage, volume: Volume): boolean {
+/**
+ * A backup needs rights on its guest, and a snippet the right to manage the storage. Lists leave out what the caller
+ * may not read.
+ */
+function mayReadVolume(call: Call, storage: Storage, volume: Volume): boolean {
   if (may(call, `/storage/${storage.id}`, 'Datastore.Allocate')) return true;
   if (volume.content === 'snippets') return false;
   if (volume.content === 'backup') {
@@ -58,32 +58,34 @@ function readable(call: Call, storage: Storage, volume: Volume): boolean {
   return may(call, `/storage/${storage.id}`, 'Datastore.Audit');
 }
 
-function content(call: Call): unknown[] {
-  const storage = find(call);
+function listContent(call: Call): unknown[] {
+  const storage = requestedStorage(call);
   if (storage.offline) throw broken(`storage '${storage.id}' is not online`);
   return call.world
     .volumesOn(call.node.name, storage.id)
     .filter((volume) => call.params.content === undefined || volume.content === call.params.content)
     .filter((volume) => call.params.vmid === undefined || volume.vmid === Number(call.params.vmid))
-    .filter((volume) => readable(call, storage, volume))
-    .map((volume) => ({
-      volid: volume.volid,
-      content: volume.content,
-      format: volume.format,
-      size: volume.size,
-      ctime: volume.ctime,
-      ...(volume.vmid !== undefined && { vmid: volume.vmid }),
-      ...(volume.content === 'backup' && { subtype: /-lxc-|backup\/ct\//.test(volume.volid) ? 'lxc' : 'qemu' }),
-      ...(volume.notes !== undefined && { notes: volume.notes }),
-      ...(volume.protected && { protected: 1 }),
-    }));
+    .filter((volume) => mayReadVolume(call, storage, volume))
+    .map(volumeRow);
 }
 
-/** Whoever may make backups of a guest may delete them. Whether the file is there or protected, only the task says. */
-function remove(call: Call): string {
-  const storage = find(call);
-  const { volume: named = '' } = call.params;
-  const volid = named.startsWith(`${storage.id}:`) ? named : `${storage.id}:${named}`;
+function volumeRow(volume: Volume): ApiRow {
+  const { volid, content, format, size, ctime, vmid } = volume;
+  const row: ApiRow = { volid, content, format, size, ctime, vmid };
+  if (content === 'backup') row.subtype = /-lxc-|backup\/ct\//.test(volid) ? 'lxc' : 'qemu';
+  row.notes = volume.notes;
+  if (volume.protected) row.protected = 1;
+  return row;
+}
+
+/**
+ * A caller who may back up a guest may delete its backups. Only the task looks whether the file is there or
+ * protected.
+ */
+function deleteBackup(call: Call): string {
+  const storage = requestedStorage(call);
+  const { volume: volumeName = '' } = call.params;
+  const volid = volumeName.startsWith(`${storage.id}:`) ? volumeName : `${storage.id}:${volumeName}`;
   const owner = /:backup\/(?:vzdump-(?:lxc|qemu)-|(?:ct|vm)\/)(\d+)/.exec(volid)?.[1];
   if (owner === undefined) throw new ApiError(501, 'Deleting other volumes than backups is not implemented');
   need(call, `/storage/${storage.id}`, 'Datastore.AllocateSpace');
@@ -99,28 +101,26 @@ function remove(call: Call): string {
   });
 }
 
-const config = (call: Call) => {
-  const all = [...call.state.storages.values()];
-  const digest = digestOf(all);
-  return all
-    .filter((storage) => seen(call, storage.id))
-    .map((storage) => ({
-      storage: storage.id,
-      type: storage.type,
-      content: storage.content.join(','),
-      digest,
-      ...(storage.path && { path: storage.path }),
-      ...(storage.type === 'zfspool' && { pool: datasetOf(storage) }),
-      ...storage.place,
-      ...(storage.shared && { shared: 1 }),
-      ...(storage.nodes && { nodes: storage.nodes.join(',') }),
-    }));
-};
+function listStorageConfig(call: Call): ApiRow[] {
+  const storages = [...call.state.storages.values()];
+  const digest = digestOf(storages);
+  return storages.filter((storage) => maySeeStorage(call, storage.id)).map((storage) => configRow(storage, digest));
+}
+
+function configRow(storage: Storage, digest: string): ApiRow {
+  const row: ApiRow = { storage: storage.id, type: storage.type, content: storage.content.join(','), digest };
+  if (storage.path) row.path = storage.path;
+  if (storage.type === 'zfspool') row.pool = datasetOf(storage);
+  Object.assign(row, storage.place);
+  if (storage.shared) row.shared = 1;
+  if (storage.nodes) row.nodes = storage.nodes.join(',');
+  return row;
+}
 
 const ids = { node, storage: format('pve-storage-id') };
-const audits = (call: Call) =>
+const requireStorageAudit = (call: Call) =>
   needAny(call, `/storage/${call.params.storage}`, 'Datastore.Audit', 'Datastore.AllocateSpace');
-const older = [
+const STORAGE_TYPES = [
   'btrfs',
   'cephfs',
   'cifs',
@@ -140,14 +140,14 @@ const older = [
 const storageType: Rule = {
   type: 'string',
   optional: true,
-  valuesIn: { '8.4': older, '9.2': older.filter((each) => each !== 'glusterfs') },
+  valuesIn: { '8.4': STORAGE_TYPES, '9.2': STORAGE_TYPES.filter((each) => each !== 'glusterfs') },
 };
 
 export const storageRoutes: Route[] = [
   {
     method: 'GET',
     path: '/nodes/{node}/storage',
-    run: list,
+    run: listStorages,
     rules: {
       node,
       content: optional(format('pve-storage-content-list')),
@@ -160,22 +160,22 @@ export const storageRoutes: Route[] = [
   {
     method: 'GET',
     path: '/nodes/{node}/storage/{storage}/content',
-    run: content,
-    may: audits,
+    run: listContent,
+    may: requireStorageAudit,
     rules: { ...ids, content: optional(format('pve-storage-content')), vmid: optional(vmid) },
   },
   {
     method: 'DELETE',
     path: '/nodes/{node}/storage/{storage}/content/{volume}',
-    run: remove,
+    run: deleteBackup,
     rules: { node, storage: optional(format('pve-storage-id')), volume: text(), delay: optional(integer(1, 30)) },
   },
   {
     method: 'GET',
     path: '/nodes/{node}/storage/{storage}/status',
     rules: ids,
-    run: (call) => usage(call, find(call)),
-    may: audits,
+    run: (call) => usageRow(call, requestedStorage(call)),
+    may: requireStorageAudit,
   },
-  { method: 'GET', path: '/storage', rules: { type: storageType }, run: config },
+  { method: 'GET', path: '/storage', rules: { type: storageType }, run: listStorageConfig },
 ];

@@ -1,9 +1,9 @@
 import type { Task } from '../cluster/types.ts';
-import { badParameters, type Call, forbidden, may, Paged, type Route } from './call.ts';
+import { badParameters, type Call, forbidden, may, Paged, pageOfLog, type Route } from './call.ts';
 import { splitList } from './formats.ts';
 import { flag, format, integer, node, oneOf, optional, text, vmid } from './verify.ts';
 
-const upidShape =
+const UPID_PATTERN =
   /^UPID:[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?:[0-9A-Fa-f]{8}:[0-9A-Fa-f]{8,9}:[0-9A-Fa-f]{8}:[^:\s]+:[^:\s]*:[^:\s]+:$/;
 
 export const taskRow = (task: Task) => ({
@@ -15,18 +15,18 @@ export const taskRow = (task: Task) => ({
   type: task.type,
   id: task.id,
   user: task.user,
-  ...(task.tokenid !== undefined && { tokenid: task.tokenid }),
-  ...(task.endtime !== undefined && { endtime: task.endtime }),
+  tokenid: task.tokenid,
+  endtime: task.endtime,
   status: task.status === 'running' ? 'RUNNING' : task.exitstatus,
 });
 
-/** A token's own tasks are those it started itself; a user's own include those of all his tokens. */
-function own(call: Call, task: Task): boolean {
+/** A token's own tasks are those it started itself; a user's own include those of all their tokens. */
+function isOwnTask(call: Call, task: Task): boolean {
   if (task.user !== call.caller.user) return false;
   return call.caller.tokenid === undefined || task.tokenid === call.caller.tokenid;
 }
 
-const audits = (call: Call) => may(call, `/nodes/${call.node.name}`, 'Sys.Audit');
+const mayAuditNode = (call: Call) => may(call, `/nodes/${call.node.name}`, 'Sys.Audit');
 
 const statusClass = (task: Task): string => {
   if (task.exitstatus === 'OK') return 'ok';
@@ -35,74 +35,73 @@ const statusClass = (task: Task): string => {
 };
 
 /** Running tasks are shown only with `source=active` or `all`: the default is the archive. */
-function list(call: Call): Paged {
-  const p = call.params;
-  const source = p.source ?? 'archive';
-  const statuses = p.statusfilter === undefined ? undefined : splitList(p.statusfilter.toLowerCase());
-  const audit = audits(call);
-  const rows = call.tasks
-    .of(call.node.name)
-    .filter((task) => audit || own(call, task))
-    .filter((task) => source === 'all' || (source === 'active') === (task.status === 'running'))
-    .filter((task) => p.vmid === undefined || task.id === p.vmid)
-    .filter((task) => p.typefilter === undefined || task.type === p.typefilter)
-    .filter((task) => p.userfilter === undefined || task.user.toLowerCase().includes(p.userfilter.toLowerCase()))
-    .filter((task) => p.since === undefined || task.starttime >= Number(p.since))
-    .filter((task) => p.until === undefined || task.starttime <= Number(p.until))
-    .filter((task) => p.errors !== '1' || (task.status === 'stopped' && statusClass(task) !== 'ok'))
-    .filter((task) => !statuses || (task.status === 'stopped' && statuses.includes(statusClass(task))));
-  const start = Number(p.start ?? 0);
-  return new Paged(rows.slice(start, start + Number(p.limit ?? 50)).map(taskRow), rows.length);
+function matchesFilters(task: Task, params: Call['params']): boolean {
+  const { source = 'archive', vmid, typefilter, userfilter, since, until, errors, statusfilter } = params;
+  const isRunning = task.status === 'running';
+  if (source === 'archive' && isRunning) return false;
+  if (source === 'active' && !isRunning) return false;
+  if (vmid !== undefined && task.id !== vmid) return false;
+  if (typefilter !== undefined && task.type !== typefilter) return false;
+  if (userfilter !== undefined && !task.user.toLowerCase().includes(userfilter.toLowerCase())) return false;
+  if (since !== undefined && task.starttime < Number(since)) return false;
+  if (until !== undefined && task.starttime > Number(until)) return false;
+  if (errors === '1' && (isRunning || statusClass(task) === 'ok')) return false;
+  if (statusfilter === undefined) return true;
+  return !isRunning && splitList(statusfilter.toLowerCase()).includes(statusClass(task));
 }
 
-function find(call: Call): Task {
-  const upid = call.params.upid ?? '';
-  if (!upidShape.test(upid)) throw badParameters({ upid: 'unable to parse worker upid' });
-  const known = call.tasks.of(call.node.name).find((each) => each.upid === upid);
-  const fields = upid.split(':');
-  const user = fields[7] ?? '';
-  const mine =
-    user === call.caller.full || (call.caller.tokenid === undefined && user.startsWith(`${call.caller.user}!`));
-  if (!mine && !audits(call)) throw forbidden(`/nodes/${call.node.name}, Sys.Audit`);
-  if (!known) throw badParameters({ upid: 'no such task' });
-  return known;
-}
-
-function status(call: Call): unknown {
-  const task = find(call);
-  const { status: _status, endtime: _endtime, ...row } = taskRow(task);
-  return { ...row, status: task.status, ...(task.status === 'stopped' && { exitstatus: task.exitstatus }) };
-}
-
-/** The default is 50 lines; `limit=0` is all. An empty log is one line `no content`. */
-function log(call: Call): Paged {
-  const task = find(call);
-  const lines = task.log.length > 0 ? task.log : ['no content'];
+function listTasks(call: Call): Paged {
+  const seesAll = mayAuditNode(call);
+  const visibleTasks = call.tasks.of(call.node.name).filter((task) => seesAll || isOwnTask(call, task));
+  const tasks = visibleTasks.filter((task) => matchesFilters(task, call.params));
   const start = Number(call.params.start ?? 0);
   const limit = Number(call.params.limit ?? 50);
-  const end = limit === 0 ? lines.length : start + limit;
-  return new Paged(
-    lines.slice(start, end).map((t, index) => ({ n: start + index + 1, t })),
-    lines.length,
-  );
+  return new Paged(tasks.slice(start, start + limit).map(taskRow), tasks.length);
 }
 
-function stop(call: Call): null {
-  const task = find(call);
-  const mine = own(call, task);
-  if (!mine && !may(call, `/nodes/${call.node.name}`, 'Sys.Modify'))
+function requireTask(call: Call): Task {
+  const upid = call.params.upid ?? '';
+  if (!UPID_PATTERN.test(upid)) throw badParameters({ upid: 'unable to parse worker upid' });
+  const task = call.tasks.of(call.node.name).find((each) => each.upid === upid);
+  const fields = upid.split(':');
+  const user = fields[7] ?? '';
+  const isOwn =
+    user === call.caller.full || (call.caller.tokenid === undefined && user.startsWith(`${call.caller.user}!`));
+  if (!isOwn && !mayAuditNode(call)) throw forbidden(`/nodes/${call.node.name}, Sys.Audit`);
+  if (!task) throw badParameters({ upid: 'no such task' });
+  return task;
+}
+
+function getStatus(call: Call): unknown {
+  const task = requireTask(call);
+  const { status: _status, endtime: _endtime, ...row } = taskRow(task);
+  if (task.status === 'running') return { ...row, status: task.status };
+  return { ...row, status: task.status, exitstatus: task.exitstatus };
+}
+
+/** Proxmox answers an empty log with the one line `no content`. */
+function getLog(call: Call): Paged {
+  const task = requireTask(call);
+  const lines = task.log.length > 0 ? task.log : ['no content'];
+  return pageOfLog(call, lines);
+}
+
+function stopTask(call: Call): null {
+  const task = requireTask(call);
+  const isOwn = isOwnTask(call, task);
+  if (!isOwn && !may(call, `/nodes/${call.node.name}`, 'Sys.Modify'))
     throw forbidden(`/nodes/${call.node.name}, Sys.Modify`);
   call.tasks.interrupt(task.upid);
   return null;
 }
 
-const upid = { node, upid: text() };
+const taskIds = { node, upid: text() };
 
 export const taskRoutes: Route[] = [
   {
     method: 'GET',
     path: '/nodes/{node}/tasks',
-    run: list,
+    run: listTasks,
     rules: {
       node,
       start: optional(integer(0)),
@@ -117,12 +116,12 @@ export const taskRoutes: Route[] = [
       errors: flag,
     },
   },
-  { method: 'GET', path: '/nodes/{node}/tasks/{upid}/status', rules: upid, run: status },
+  { method: 'GET', path: '/nodes/{node}/tasks/{upid}/status', rules: taskIds, run: getStatus },
   {
     method: 'GET',
     path: '/nodes/{node}/tasks/{upid}/log',
-    run: log,
-    rules: { ...upid, start: optional(integer(0)), limit: optional(integer(0)), download: flag },
+    run: getLog,
+    rules: { ...taskIds, start: optional(integer(0)), limit: optional(integer(0)), download: flag },
   },
-  { method: 'DELETE', path: '/nodes/{node}/tasks/{upid}', rules: upid, run: stop },
+  { method: 'DELETE', path: '/nodes/{node}/tasks/{upid}', rules: taskIds, run: stopTask },
 ];

@@ -19,9 +19,9 @@ export interface Rule {
   minLength?: number;
   maxLength?: number;
   values?: readonly string[];
-  /** Where the versions differ in their values. */
+  /** The allowed values, where the versions differ in them. */
   valuesIn?: Record<'8.4' | '9.2', readonly string[]>;
-  /** Which version has it; both when missing. */
+  /** The one version that has this parameter; by default both have it. */
   only?: '8.4' | '9.2';
 }
 
@@ -52,7 +52,8 @@ function typeError(rule: Rule, value: string): string | undefined {
     (rule.type === 'boolean' && (value === '0' || value === '1')) ||
     (rule.type === 'integer' && /^[+-]?\d+$/.test(value)) ||
     (rule.type === 'number' && /^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?$/.test(value));
-  return fits ? undefined : `type check ('${rule.type}') failed - got '${value}'`;
+  if (fits) return undefined;
+  return `type check ('${rule.type}') failed - got '${value}'`;
 }
 
 function formatError(rule: Rule, value: string, path: string, pve?: '8.4' | '9.2'): string | undefined {
@@ -65,29 +66,29 @@ function formatError(rule: Rule, value: string, path: string, pve?: '8.4' | '9.2
   return `format error\n${[...errors].map(([key, error]) => `${path}.${key}: ${error}\n`).join('')}`;
 }
 
-/** `name=eth0,bridge=vmbr0` to its parts; a string is the complaint. */
+/** Splits `name=eth0,bridge=vmbr0` into its keys and values. A string as the result is Proxmox's complaint. */
 export function parseProperties(rule: Rule, value: string): Record<string, string> | string {
-  const out: Record<string, string> = {};
+  const parsed: Record<string, string> = {};
   for (const part of value.split(',')) {
     if (part.trim() === '') continue;
-    const eq = part.indexOf('=');
-    const [name, content] = eq < 0 ? [undefined, part] : [part.slice(0, eq), part.slice(eq + 1)];
-    const key = name ?? rule.defaultKey;
+    const equalsAt = part.indexOf('=');
+    const key = equalsAt < 0 ? rule.defaultKey : part.slice(0, equalsAt);
+    const content = part.slice(equalsAt + 1);
     if (key === undefined) return 'value without key, but schema does not define a default key\n';
     if (rule.keyAliases?.names.includes(key)) {
-      out[rule.keyAliases.key] = key;
-      out[rule.keyAliases.value] = content;
+      parsed[rule.keyAliases.key] = key;
+      parsed[rule.keyAliases.value] = content;
       continue;
     }
-    if (key in out) return `duplicate key in comma-separated list property: ${key}\n`;
-    out[key] = content;
+    if (key in parsed) return `duplicate key in comma-separated list property: ${key}\n`;
+    parsed[key] = content;
   }
-  return out;
+  return parsed;
 }
 
 function verifyValue(rule: Rule, value: string, path: string, pve?: '8.4' | '9.2'): string | undefined {
-  const type = typeError(rule, value);
-  if (type) return type;
+  const wrongType = typeError(rule, value);
+  if (wrongType) return wrongType;
   const complaint = formatError(rule, value, path, pve);
   if (complaint) return `invalid format - ${complaint}`;
   if (rule.pattern && !rule.pattern.test(value)) return 'value does not match the regex pattern';
@@ -108,25 +109,30 @@ function verifyValue(rule: Rule, value: string, path: string, pve?: '8.4' | '9.2
   return undefined;
 }
 
-/** `net3` is ruled by `net[n]`. */
+/** The rule `net[n]` applies to `net3`. */
 export function ruleFor(rules: Rules, name: string): Rule | undefined {
   if (Object.hasOwn(rules, name)) return rules[name];
   const indexed = /^([a-z]+)\d{1,3}$/.exec(name);
-  const key = indexed && `${indexed[1]}[n]`;
-  return key && Object.hasOwn(rules, key) ? rules[key] : undefined;
+  if (!indexed) return undefined;
+  const key = `${indexed[1]}[n]`;
+  return Object.hasOwn(rules, key) ? rules[key] : undefined;
 }
 
-/** Parameter name to complaint; empty when all is well. Values are text, booleans already `0` or `1`. */
+/** Maps the name of each bad parameter to its complaint. Values must be text, with booleans already `0` or `1`. */
 export function verify(rules: Rules, params: Record<string, string>, pve?: '8.4' | '9.2'): Map<string, string> {
   const errors = new Map<string, string>();
-  const known = (rule: Rule | undefined) => rule && (!rule.only || !pve || rule.only === pve);
+  const existsInVersion = (rule: Rule | undefined) => rule && (!rule.only || !pve || rule.only === pve);
   for (const [name, value] of Object.entries(params)) {
     const rule = ruleFor(rules, name);
-    const error = rule && known(rule) ? verifyValue(rule, value, name, pve) : unknownProperty;
+    if (!rule || !existsInVersion(rule)) {
+      errors.set(name, unknownProperty);
+      continue;
+    }
+    const error = verifyValue(rule, value, name, pve);
     if (error) errors.set(name, error);
   }
   for (const [name, rule] of Object.entries(rules)) {
-    if (!rule.optional && known(rule) && !name.endsWith('[n]') && !Object.hasOwn(params, name))
+    if (!rule.optional && existsInVersion(rule) && !name.endsWith('[n]') && !Object.hasOwn(params, name))
       errors.set(name, missingProperty);
   }
   return errors;

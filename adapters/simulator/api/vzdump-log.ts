@@ -1,0 +1,80 @@
+import { HOUR, MINUTE } from '../../../src/core/time-units.ts';
+import type { Guest } from '../cluster/state.ts';
+import type { TaskRun } from '../cluster/tasks.ts';
+import { guestName } from '../cluster/world.ts';
+import { type Call, label } from './call.ts';
+import { propertyValue } from './formats.ts';
+import { canSnapshot } from './snapshot-work.ts';
+
+/** The lines that vzdump logs about how it backs up a guest, and about what (PVE 9.2). */
+
+const ONLINE_AGAIN = 'INFO: guest is online again after <1 seconds';
+
+/** Returns the mode that is really used. For a snapshot vzdump has looked at the disks before, and logs them first. */
+export function logModeAndContents(call: Call, guest: Guest, run: TaskRun): string {
+  let mode = call.params.mode ?? 'snapshot';
+  if (!guest.running) mode = 'stop';
+  if (mode === 'snapshot') {
+    logContents(guest, run);
+    if (guest.kind === 'lxc' && !canSnapshot(call, guest, true)) {
+      run.log('INFO: mode failure - some volumes do not support snapshots');
+      run.log(`INFO: trying 'suspend' mode instead`);
+      mode = 'suspend';
+    }
+  }
+  run.log(`INFO: backup mode: ${mode}`);
+  run.log('INFO: ionice priority: 7');
+  if (mode !== 'snapshot') logContents(guest, run);
+  if (guest.running && mode === 'stop') run.log('INFO: stopping virtual guest');
+  if (mode === 'suspend') {
+    run.log('INFO: suspending guest');
+    run.log('INFO: resuming guest');
+    run.log(ONLINE_AGAIN);
+  }
+  return mode;
+}
+
+/** `rootfs` gets -1, so that it comes before every mount point. */
+const mountNumber = (key: string): number => Number(/^mp(\d+)$/.exec(key)?.[1] ?? -1);
+
+const mountsOf = ({ config }: Guest) => Object.entries(config).filter(([key]) => /^(rootfs|mp\d+)$/.test(key));
+
+const isBackedUp = (key: string, line: string): boolean => key === 'rootfs' || /(?:^|,)backup=1/.test(line);
+
+function logContents(guest: Guest, run: TaskRun): void {
+  run.log(`INFO: ${label(guest.kind)} Name: ${guestName(guest)}`);
+  const mounts = mountsOf(guest).sort(([a], [b]) => mountNumber(a) - mountNumber(b));
+  for (const [key, line] of mounts) run.log(describeMount(key, String(line)));
+}
+
+function describeMount(key: string, line: string): string {
+  const path = key === 'rootfs' ? '/' : (propertyValue(line, 'mp') ?? '?');
+  if (line.startsWith('/')) return `INFO: excluding bind mount point ${key} ('${path}') from backup (not a volume)`;
+  if (isBackedUp(key, line)) return `INFO: including mount point ${key} ('${path}') in backup`;
+  return `INFO: excluding volume mount point ${key} ('${path}') from backup (disabled)`;
+}
+
+/** A container is suspended for a moment only when several disks must be of the same time. */
+export function logFreeze(guest: Guest, run: TaskRun): void {
+  const disks = mountsOf(guest).filter(([key, line]) => isBackedUp(key, String(line)));
+  if (disks.length > 1) run.log('INFO: suspend vm to make snapshot');
+  run.log(`INFO: create storage snapshot 'vzdump'`);
+  if (disks.length > 1) {
+    run.log('INFO: resume vm');
+    run.log(ONLINE_AGAIN);
+  }
+}
+
+/** Writes a length of time as `01:02:54`. */
+export function elapsedText(seconds: number): string {
+  const parts = [Math.floor(seconds / HOUR), Math.floor((seconds % HOUR) / MINUTE), seconds % MINUTE];
+  return parts.map((part) => String(part).padStart(2, '0')).join(':');
+}
+
+/** vzdump writes KB and MB without decimals, and GB and TB with two, all in powers of 1024. */
+export function backupSizeText(bytes: number): string {
+  if (bytes < 1024 ** 2) return `${Math.round(bytes / 1024)}KB`;
+  if (bytes < 1024 ** 3) return `${Math.round(bytes / 1024 ** 2)}MB`;
+  if (bytes < 1024 ** 4) return `${(bytes / 1024 ** 3).toFixed(2)}GB`;
+  return `${(bytes / 1024 ** 4).toFixed(2)}TB`;
+}
