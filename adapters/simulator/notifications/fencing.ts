@@ -2,24 +2,35 @@ import type { World } from '../cluster/world.ts';
 import { localTime } from '../cluster/zone.ts';
 import type { Notice } from './index.ts';
 
-/** What HA sends when it begins to fence a node, and when it has its lock. Both have severity `error`, though the second reports a success (PVE 9.2). */
+/**
+ * HA sends this when it begins to fence a node, and again when it has the node's lock. Both have the severity
+ * `error`, although the second reports a success (PVE 9.2).
+ */
 export function fencingNotice(world: World, node: string, done: boolean): Notice {
   const { master, nodeStatus, services } = world.state.ha.manager;
   const affected: string[] = [];
   const others: string[] = [];
-  for (const [sid, { node: on, state }] of Object.entries(services))
-    (on === node ? affected : others).push(`- ${sid} [${on}]: ${state}`);
+  for (const [sid, service] of Object.entries(services)) {
+    const line = `- ${sid} [${service.node}]: ${service.state}`;
+    if (service.node === node) affected.push(line);
+    else others.push(line);
+  }
+  const { title, summary, status } = fencingTexts(node, done);
+  const nodeLines = Object.entries(nodeStatus).map(([name, state]) => {
+    const mark = name === master ? '[master]' : '';
+    return `- ${name}: ${state} ${mark}`;
+  });
   const message = [
     `The node '${node}' in cluster '${world.cluster ?? ''}' failed`,
     'and needs manual intervention.',
     '',
-    done ? `The PVE HA manager successfully fenced '${node}'.` : `The PVE HA manager will now fence '${node}'.`,
-    `Status:    ${done ? `fencing: acknowledged - got agent lock for node '${node}'` : `Try to fence node '${node}'`}`,
+    summary,
+    `Status:    ${status}`,
     `Timestamp: ${localTime(world)}`,
     '',
     'Cluster Node Status:',
     '--------------------',
-    ...Object.entries(nodeStatus).map(([name, status]) => `- ${name}: ${status} ${name === master ? '[master]' : ''}`),
+    ...nodeLines,
     '',
     'HA Resources:',
     '-------------',
@@ -32,6 +43,21 @@ export function fencingNotice(world: World, node: string, done: boolean): Notice
     ...others,
     '',
   ].join('\n');
-  const title = done ? `Successfully fenced node '${node}' ` : `Trying to fence node '${node}' `;
+
   return { type: 'fencing', severity: 'error', title, message, fields: { hostname: node } };
+}
+
+function fencingTexts(node: string, done: boolean): { title: string; summary: string; status: string } {
+  if (done) {
+    return {
+      title: `Successfully fenced node '${node}' `,
+      summary: `The PVE HA manager successfully fenced '${node}'.`,
+      status: `fencing: acknowledged - got agent lock for node '${node}'`,
+    };
+  }
+  return {
+    title: `Trying to fence node '${node}' `,
+    summary: `The PVE HA manager will now fence '${node}'.`,
+    status: `Try to fence node '${node}'`,
+  };
 }

@@ -1,10 +1,11 @@
 import { request } from 'node:http';
+import { toMs } from '../../../src/core/time-units.ts';
 
 /** One notification as PVE 9.2 sends it to its targets. */
 export interface Notice {
   readonly type: 'fencing' | 'replication' | 'vzdump' | 'test';
   readonly severity: 'info' | 'notice' | 'warning' | 'error';
-  /** Ends in a blank there, from the template's last line feed. */
+  /** In Proxmox it ends in a blank, which comes from the template's last line feed. */
   readonly title: string;
   readonly message: string;
   readonly fields: Readonly<Record<string, string>>;
@@ -18,7 +19,7 @@ export function noticeBody(cluster: string, { type, severity, title, message, fi
 /** Sends once, as Proxmox does: no second try, and a refusal is only logged. Resolves with the status, 0 for none. */
 export function sendNotice(url: string, secret: string, body: string): Promise<number> {
   return new Promise((resolve) => {
-    const sent = request(
+    const post = request(
       url,
       {
         method: 'POST',
@@ -28,15 +29,15 @@ export function sendNotice(url: string, secret: string, body: string): Promise<n
           'user-agent': 'proxmox-sync-http-client/0.1',
           'content-length': Buffer.byteLength(body),
         },
-        timeout: 10_000,
+        timeout: toMs(10),
       },
       (response) => {
         response.resume();
         response.once('end', () => resolve(response.statusCode ?? 0));
       },
     );
-    sent.once('timeout', () => sent.destroy());
-    sent.once('error', () => resolve(0));
-    sent.end(body);
+    post.once('timeout', () => post.destroy());
+    post.once('error', () => resolve(0));
+    post.end(body);
   });
 }

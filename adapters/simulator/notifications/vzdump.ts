@@ -1,16 +1,17 @@
+import { HOUR, MINUTE } from '../../../src/core/time-units.ts';
 import type { Notice } from './index.ts';
 
 /** The notification at the end of a backup, as the template of PVE 9.2 writes it. */
 
 export interface BackupRow {
   readonly vmid: number;
-  /** Known once its configuration was read. */
+  /** It is known once the guest's configuration was read. */
   name?: string;
   status: 'todo' | 'ok' | 'err';
   seconds: number;
   bytes: number;
   file?: string;
-  /** Lines of its own log. */
+  /** The lines of this guest's own log. */
   readonly log: string[];
 }
 
@@ -19,65 +20,77 @@ export interface BackupEnd {
   readonly rows: readonly BackupRow[];
   readonly command: string;
   readonly seconds: number;
-  /** Of a scheduled run. */
+  /** Only a scheduled run has one. */
   readonly jobId?: string | undefined;
-  /** Why it ended before it was through. */
+  /** Why the run ended before it had tried every guest. */
   readonly error?: string | undefined;
 }
 
 export function vzdumpNotice({ node, rows, command, seconds, jobId, error = '' }: BackupEnd): Notice {
-  const good = error === '' && rows.every(({ status }) => status === 'ok');
-  const sum = rows.reduce((total, { bytes }) => total + bytes, 0);
+  const succeeded = error === '' && rows.every(({ status }) => status === 'ok');
+  const totalBytes = rows.reduce((total, { bytes }) => total + bytes, 0);
   const cells = rows.map((row) => [
     String(row.vmid),
     row.name ?? `VM ${row.vmid}`,
     row.status,
-    duration(row.seconds),
-    binary(row.bytes),
+    durationText(row.seconds),
+    binarySizeText(row.bytes),
     row.file ?? 'null',
   ]);
+  const logLines = rows.filter(({ log }) => log.length > 0).flatMap(({ log }) => [...log, '']);
   const message = [
     error,
     'Details',
     '=======',
-    ...table([['VMID', 'Name', 'Status', 'Time', 'Size', 'Filename'], ...cells]),
+    ...tableLines([['VMID', 'Name', 'Status', 'Time', 'Size', 'Filename'], ...cells]),
     '',
-    `Total running time: ${duration(seconds)}`,
-    `Total size: ${binary(sum)}`,
+    `Total running time: ${durationText(seconds)}`,
+    `Total size: ${binarySizeText(totalBytes)}`,
     '',
     'Logs',
     '====',
     command,
     '',
-    ...rows.flatMap(({ log }) => (log.length > 0 ? [...log, ''] : [])),
+    ...logLines,
     '',
     '',
   ];
+  const fields: Record<string, string> = { hostname: node };
+  if (jobId !== undefined) fields['job-id'] = jobId;
+  const outcome = succeeded ? 'successful' : 'failed';
   return {
     type: 'vzdump',
-    severity: good ? 'info' : 'error',
-    title: `vzdump backup status (${node}.example.org): backup ${good ? 'successful' : 'failed'} `,
+    severity: succeeded ? 'info' : 'error',
+    title: `vzdump backup status (${node}.example.org): backup ${outcome} `,
     message: message.join('\n'),
-    fields: { hostname: node, ...(jobId === undefined ? {} : { 'job-id': jobId }) },
+    fields,
   };
 }
 
-/** Padded by bytes, as there: umlauts shift what follows. */
-function table(lines: readonly (readonly string[])[]): string[] {
-  const widths = lines[0]!.map((_, column) => Math.max(...lines.map((line) => Buffer.byteLength(line[column]!))) + 4);
-  return lines.map((line) =>
-    line.map((cell, column) => cell + ' '.repeat(widths[column]! - Buffer.byteLength(cell))).join(''),
-  );
+/** Proxmox pads the cells by bytes, so an umlaut shifts what follows it. */
+function tableLines(rows: readonly (readonly string[])[]): string[] {
+  const widths = new Map<number, number>();
+  const widthOf = (column: number) => widths.get(column) ?? 0;
+  for (const row of rows) {
+    for (const [column, cell] of row.entries())
+      widths.set(column, Math.max(widthOf(column), Buffer.byteLength(cell) + 4));
+  }
+  const pad = (cell: string, column: number) => cell + ' '.repeat(widthOf(column) - Buffer.byteLength(cell));
+  return rows.map((row) => row.map(pad).join(''));
 }
 
-/** `1h 2m 54s`. */
-function duration(seconds: number): string {
-  const [hours, minutes] = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60];
-  return [...(hours ? [`${hours}h`] : []), ...(hours || minutes ? [`${minutes}m`] : []), `${seconds % 60}s`].join(' ');
+/** Writes a length of time as `1h 2m 54s`. */
+function durationText(total: number): string {
+  const hours = Math.floor(total / HOUR);
+  const minutes = Math.floor((total % HOUR) / MINUTE);
+  const seconds = total % MINUTE;
+  if (hours > 0) return `${hours}h ${minutes}m ${seconds}s`;
+  if (minutes > 0) return `${minutes}m ${seconds}s`;
+  return `${seconds}s`;
 }
 
-/** `7.2 GiB`: three digits at the most, and none that are zero. */
-function binary(bytes: number): string {
+/** Writes a size as `7.2 GiB`: with three decimals at most, and no zeros at the end. */
+function binarySizeText(bytes: number): string {
   const power = Math.min(4, Math.floor(Math.log2(Math.max(bytes, 1)) / 10));
   return `${Number((bytes / 1024 ** power).toFixed(3))} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`;
 }

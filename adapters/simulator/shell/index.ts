@@ -11,25 +11,28 @@ import { type Printed, programs } from './programs.ts';
  * node. Everything else that is typed runs on this machine, so only lines that we made ourselves belong here.
  */
 export interface Shells {
-  /** Types lines on a node, as one text. A node without power answers nobody: throws. */
+  /** Runs the lines on a node as one script. It throws when the node has no power. */
   type(node: string, lines: string): Promise<{ readonly out: string; readonly err: string; readonly code: number }>;
-  /** Files for `bash --rcfile`, one for each node and named after it: a shell for people. They go with `close`. */
+  /**
+   * Holds one file for `bash --rcfile` for each node, named after it, which gives a person that node's shell. `close`
+   * deletes them.
+   */
   readonly folder: string;
   close(): Promise<void>;
 }
 
 export async function openShells(simulator: Simulator): Promise<Shells> {
-  const server = createServer((socket) => void serve(socket, simulator));
+  const server = createServer((socket) => void serveProgramCall(socket, simulator));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
   const folder = mkdtempSync(join(tmpdir(), 'bascule-shells-'));
   for (const node of simulator.nodes)
-    writeFileSync(join(folder, node), `${preamble(node, port)}\nPS1='root@${node}:~# '\n`, { mode: 0o600 });
+    writeFileSync(join(folder, node), `${bashPreamble(node, port)}\nPS1='root@${node}:~# '\n`, { mode: 0o600 });
   return {
     folder,
     type(node, lines) {
       if (!simulator.world.node(node).powered) throw new Error(`ssh: connect to host ${node}: No route to host`);
-      return run(`${preamble(node, port)}\n${lines}`);
+      return runBash(`${bashPreamble(node, port)}\n${lines}`);
     },
     async close() {
       rmSync(folder, { recursive: true, force: true });
@@ -38,8 +41,8 @@ export async function openShells(simulator: Simulator): Promise<Shells> {
   };
 }
 
-/** Each program as a function that hands its words over and prints what comes back. */
-const preamble = (node: string, port: number): string =>
+/** Defines each program as a bash function that sends its arguments to the simulator and prints the answer. */
+const bashPreamble = (node: string, port: number): string =>
   [
     'simulated() {',
     '  local line code',
@@ -52,15 +55,23 @@ const preamble = (node: string, port: number): string =>
     '  exec 3>&-',
     '  return "$code"',
     '}',
-    ...Object.keys(programs).map((name) =>
-      name === 'ls' || name === 'mv'
-        ? `${name}() { case "$*" in */etc/pve/*) simulated ${name} "$@" ;; *) command ${name} "$@" ;; esac; }`
-        : `${name}() { simulated ${name} "$@"; }`,
-    ),
+    ...Object.keys(programs).map(bashFunction),
   ].join('\n');
 
-async function serve(socket: Socket, simulator: Simulator): Promise<void> {
-  // Whoever typed it may be gone before the answer.
+/** `ls` and `mv` are simulated only for paths below /etc/pve. */
+function bashFunction(name: string): string {
+  if (name !== 'ls' && name !== 'mv') return `${name}() { simulated ${name} "$@"; }`;
+  return `${name}() { case "$*" in */etc/pve/*) simulated ${name} "$@" ;; *) command ${name} "$@" ;; esac; }`;
+}
+
+/** The first character of each line tells bash where to print it: `o` for stdout, `e` for stderr. */
+function markLines(stream: 'o' | 'e', text: string): string[] {
+  if (text === '') return [];
+  return text.split('\n').map((line) => `${stream}${line}`);
+}
+
+async function serveProgramCall(socket: Socket, simulator: Simulator): Promise<void> {
+  // The shell may be gone before the answer is sent.
   socket.on('error', () => undefined);
   let text = '';
   for await (const chunk of socket.iterator({ destroyOnReturn: false })) {
@@ -68,13 +79,12 @@ async function serve(socket: Socket, simulator: Simulator): Promise<void> {
     if (text.includes('\n')) break;
   }
   const [node = '', name = '', ...args] = Buffer.from(text, 'base64').toString().split('\0').slice(0, -1);
-  const { out = '', err = '', code = 0 } = await answer(simulator, node, name, args);
-  const marked = (sign: string, lines: string) =>
-    lines === '' ? [] : lines.split('\n').map((line) => `${sign}${line}`);
-  socket.end([code, ...marked('o', out), ...marked('e', err), ''].join('\n'));
+  const { out = '', err = '', code = 0 } = await runProgram(simulator, node, name, args);
+
+  socket.end([code, ...markLines('o', out), ...markLines('e', err), ''].join('\n'));
 }
 
-async function answer(simulator: Simulator, node: string, name: string, args: readonly string[]): Promise<Printed> {
+async function runProgram(simulator: Simulator, node: string, name: string, args: readonly string[]): Promise<Printed> {
   const program = Object.hasOwn(programs, name) ? programs[name] : undefined;
   if (!program || !simulator.nodes.includes(node)) return { err: `${name}: command not found`, code: 127 };
   if (!simulator.world.node(node).powered) return { err: `${node} is off`, code: 255 };
@@ -85,10 +95,11 @@ async function answer(simulator: Simulator, node: string, name: string, args: re
   }
 }
 
-function run(script: string): Promise<{ readonly out: string; readonly err: string; readonly code: number }> {
+function runBash(script: string): Promise<{ readonly out: string; readonly err: string; readonly code: number }> {
   return new Promise((resolve, reject) => {
     const bash = spawn('bash', ['--norc', '--noprofile', '-c', script], { stdio: ['ignore', 'pipe', 'pipe'] });
-    let [out, err] = ['', ''];
+    let out = '';
+    let err = '';
     bash.stdout.on('data', (chunk) => {
       out += String(chunk);
     });

@@ -1,4 +1,6 @@
 import { request } from 'node:https';
+import { toMs } from '../../../src/core/time-units.ts';
+import { configPath } from '../api/call.ts';
 import { sideOf } from '../cluster/quorum.ts';
 import type { Simulator } from '../simulator.ts';
 
@@ -10,99 +12,112 @@ export interface Printed {
   readonly code?: number;
 }
 
-interface At {
+interface ProgramContext {
   readonly simulator: Simulator;
   readonly node: string;
 }
 
-type Program = (args: readonly string[], at: At) => Promise<Printed> | Printed;
+type Program = (args: readonly string[], context: ProgramContext) => Promise<Printed> | Printed;
 
 const failed = (err: string, code = 255): Printed => ({ err, code });
 
-/** The API of that node, as root. */
-function ask(
-  { simulator, node }: At,
+/** Calls the API of that node as root. */
+function callApi(
+  { simulator, node }: ProgramContext,
   method: string,
   path: string,
   params: Readonly<Record<string, string>> = {},
 ): Promise<{ readonly data: unknown; readonly error?: string }> {
-  const token = Object.values(simulator.tokens).find((text) => text.startsWith('root@pam!'));
-  const text = new URLSearchParams(params).toString();
+  const token = Object.values(simulator.tokens).find((token) => token.startsWith('root@pam!'));
+  const form = new URLSearchParams(params).toString();
   const inQuery = method === 'GET' || method === 'DELETE';
-  const url = `${simulator.url(node)}/api2/json${path}${inQuery && text ? `?${text}` : ''}`;
-  const headers = {
-    authorization: `PVEAPIToken=${token}`,
-    ...(inQuery ? {} : { 'content-type': 'application/x-www-form-urlencoded', 'content-length': text.length }),
-  };
+  let url = `${simulator.url(node)}/api2/json${path}`;
+  if (inQuery && form) url += `?${form}`;
+  const headers: Record<string, string | number> = { authorization: `PVEAPIToken=${token}` };
+  if (!inQuery) {
+    headers['content-type'] = 'application/x-www-form-urlencoded';
+    headers['content-length'] = form.length;
+  }
   return new Promise((resolve, reject) => {
     const call = request(url, { method, headers, ca: simulator.authority }, async (response) => {
       let body = '';
       for await (const chunk of response) body += String(chunk);
-      const read = body === '' ? {} : (JSON.parse(body) as { data?: unknown; message?: string });
-      if (response.statusCode === 200) resolve({ data: read.data });
-      else resolve({ data: undefined, error: (read.message ?? response.statusMessage ?? '').trim() });
+      let answer: { data?: unknown; message?: string } = {};
+      if (body !== '') answer = JSON.parse(body);
+      if (response.statusCode === 200) resolve({ data: answer.data });
+      else resolve({ data: undefined, error: (answer.message ?? response.statusMessage ?? '').trim() });
     });
     call.on('error', reject);
-    call.end(inQuery ? undefined : text);
+    call.end(inQuery ? undefined : form);
   });
 }
 
-/** Asks, and waits for the task that comes of it. */
-async function work(at: At, method: string, path: string, params?: Readonly<Record<string, string>>): Promise<Printed> {
-  const { data, error } = await ask(at, method, path, params);
+/** If the call starts a task, this waits for its end. */
+async function callApiAndWait(
+  context: ProgramContext,
+  method: string,
+  path: string,
+  params?: Readonly<Record<string, string>>,
+): Promise<Printed> {
+  const { data, error } = await callApi(context, method, path, params);
   if (error !== undefined) return failed(error);
   if (typeof data !== 'string' || !data.startsWith('UPID:')) return {};
   for (;;) {
-    const task = at.simulator.tasks.of(at.node).find(({ upid }) => upid === data);
-    if (task?.status === 'stopped') return task.exitstatus === 'OK' ? {} : failed(task.exitstatus ?? '');
-    await new Promise<void>((resolve) => at.simulator.world.clock.after(20, resolve));
+    const task = context.simulator.tasks.of(context.node).find(({ upid }) => upid === data);
+    if (task?.status === 'stopped') {
+      if (task.exitstatus === 'OK') return {};
+      return failed(task.exitstatus ?? '');
+    }
+    await new Promise<void>((resolve) => context.simulator.world.clock.after(20, resolve));
   }
 }
 
-/** `--disable 1` and what stands before it. */
-function taken(args: readonly string[]): {
+/** Separates options such as `--disable 1` from the other words. Every option takes a value. */
+function parseArguments(args: readonly string[]): {
   readonly words: readonly string[];
   readonly options: Record<string, string>;
 } {
   const words: string[] = [];
   const options: Record<string, string> = {};
-  for (let at = 0; at < args.length; at += 1) {
-    const word = args[at]!;
-    if (!word.startsWith('--')) words.push(word);
-    else {
-      options[word.slice(2)] = args[at + 1] ?? '';
-      at += 1;
-    }
+  const remaining = args.values();
+  for (const word of remaining) {
+    if (word.startsWith('--')) options[word.slice(2)] = remaining.next().value ?? '';
+    else words.push(word);
   }
   return { words, options };
 }
 
 const guestTool =
-  (type: 'lxc' | 'qemu'): Program =>
-  (args, at) => {
-    const { words, options } = taken(args);
+  (name: 'pct' | 'qm', type: 'lxc' | 'qemu'): Program =>
+  (args, context) => {
+    const { words, options } = parseArguments(args);
     const [verb, id = '', archive = ''] = words;
-    const guest = `/nodes/${at.node}/${type}/${id}`;
-    if (verb === 'start' || verb === 'stop') return work(at, 'POST', `${guest}/status/${verb}`);
+    const guestPath = `/nodes/${context.node}/${type}/${id}`;
+    if (verb === 'start' || verb === 'stop') return callApiAndWait(context, 'POST', `${guestPath}/status/${verb}`);
     if (verb === 'restore' && type === 'lxc')
-      return work(at, 'POST', `/nodes/${at.node}/lxc`, { vmid: id, ostemplate: archive, restore: '1', ...options });
-    if (verb !== 'unlock') return failed(`ERROR: unknown command '${type === 'lxc' ? 'pct' : 'qm'} ${verb}'`);
-    const found = at.simulator.world.guest(Number(id));
-    if (found?.node !== at.node)
-      return failed(`Configuration file 'nodes/${at.node}/${type}/${id}.conf' does not exist`);
-    delete found.lock;
+      return callApiAndWait(context, 'POST', `/nodes/${context.node}/lxc`, {
+        vmid: id,
+        ostemplate: archive,
+        restore: '1',
+        ...options,
+      });
+    if (verb !== 'unlock') return failed(`ERROR: unknown command '${name} ${verb}'`);
+    const guest = context.simulator.world.guest(Number(id));
+    if (guest?.node !== context.node)
+      return failed(`Configuration file 'nodes/${context.node}/${type}/${id}.conf' does not exist`);
+    delete guest.lock;
     return {};
   };
 
-const CONF = /^\/etc\/pve\/nodes\/([^/]+)\/(lxc|qemu-server)\/(?:(\d+)\.conf)?$/;
+const CONFIG_PATH = /^\/etc\/pve\/nodes\/([^/]+)\/(lxc|qemu-server)\/(?:(\d+)\.conf)?$/;
 
-/** Within /etc/pve only: there a file is in one place, whoever looks. A star stands for any node. */
+/** Moves a configuration within /etc/pve, which is the same on every node. A star stands for any node. */
 const mv: Program = ([from = '', to = ''], { simulator: { world }, node }) => {
-  const [, source = '', folder, vmid] = CONF.exec(from) ?? [];
-  const [, target = ''] = CONF.exec(to) ?? [];
+  const [, source = '', folder, vmid] = CONFIG_PATH.exec(from) ?? [];
+  const [, target = ''] = CONFIG_PATH.exec(to) ?? [];
   const guest = world.guest(Number(vmid));
-  const isThere = guest && (source === '*' || guest.node === source) && (guest.kind === 'lxc') === (folder === 'lxc');
-  if (!isThere) return failed(`mv: cannot stat '${from}': No such file or directory`, 1);
+  const exists = guest && (source === '*' || guest.node === source) && (guest.kind === 'lxc') === (folder === 'lxc');
+  if (!exists) return failed(`mv: cannot stat '${from}': No such file or directory`, 1);
   if (!world.nodes.has(target)) return failed(`mv: cannot move '${from}' to '${to}': No such file or directory`, 1);
   if (!world.quorate(node)) return failed(`mv: cannot move '${from}' to '${to}': Permission denied`, 1);
   if (guest.node === target) return failed(`mv: '${from}' and '${to}${vmid}.conf' are the same file`, 1);
@@ -110,11 +125,11 @@ const mv: Program = ([from = '', to = ''], { simulator: { world }, node }) => {
   return {};
 };
 
-/** What bash left of the pattern, since this machine has no such files. */
+/** Bash passes the pattern on unexpanded, since this machine has no such files. */
 const ls: Program = ([pattern = ''], { simulator: { world } }) => {
   const wanted = new RegExp(`^${RegExp.escape(pattern).replaceAll('\\*', '[^/]*')}$`);
   const files = [...world.state.guests.values()]
-    .map(({ vmid, node, kind }) => `/etc/pve/nodes/${node}/${kind === 'lxc' ? 'lxc' : 'qemu-server'}/${vmid}.conf`)
+    .map(({ vmid, node, kind }) => `/etc/pve/${configPath(node, kind, vmid)}`)
     .filter((file) => wanted.test(file));
   if (files.length === 0) return failed(`ls: cannot access '${pattern}': No such file or directory`, 2);
   return { out: files.sort().join('\n') };
@@ -133,31 +148,35 @@ const pvecm: Program = ([verb, votes], { simulator: { world }, node }) => {
     return {};
   }
   const { expected, present, needed, quorate } = world.votes(node);
-  const rows = sideOf(world.nodes.values(), node).map((each) => {
-    const name = verb === 'nodes' ? each.name : each.ip;
-    return `${String(each.nodeid).padStart(10)} ${String(each.votes).padStart(10)} ${name}${each.name === node ? ' (local)' : ''}`;
-  });
-  const members = ['Membership information', '----------------------', '    Nodeid      Votes Name', ...rows];
-  const votesOf = [`Quorate:          ${quorate ? 'Yes' : 'No'}`, '', `Expected votes:   ${expected}`];
-  return {
-    out: [
-      ...(verb === 'nodes' ? [] : [...votesOf, `Total votes:      ${present}`, `Quorum:           ${needed}`, '']),
-      ...members,
-    ].join('\n'),
-  };
+  const lines: string[] = [];
+  if (verb !== 'nodes') {
+    const answer = quorate ? 'Yes' : 'No';
+    lines.push(`Quorate:          ${answer}`, '');
+    lines.push(`Expected votes:   ${expected}`, `Total votes:      ${present}`, `Quorum:           ${needed}`, '');
+  }
+  lines.push('Membership information', '----------------------', '    Nodeid      Votes Name');
+  for (const member of sideOf(world.nodes.values(), node)) {
+    let name = verb === 'nodes' ? member.name : member.ip;
+    if (member.name === node) name += ' (local)';
+    lines.push(`${String(member.nodeid).padStart(10)} ${String(member.votes).padStart(10)} ${name}`);
+  }
+  return { out: lines.join('\n') };
 };
 
-const pvesh: Program = async (args, at) => {
-  const { words, options } = taken(args);
+const pvesh: Program = async (args, context) => {
+  const { words, options } = parseArguments(args);
   const [verb = '', path = ''] = words;
-  if (verb !== 'get') return work(at, verb === 'set' ? 'PUT' : 'POST', path, options);
-  const { data, error } = await ask(at, 'GET', path, options);
-  return error === undefined ? { out: typeof data === 'string' ? data : JSON.stringify(data) } : failed(error);
+  if (verb === 'set') return callApiAndWait(context, 'PUT', path, options);
+  if (verb !== 'get') return callApiAndWait(context, 'POST', path, options);
+  const { data, error } = await callApi(context, 'GET', path, options);
+  if (error !== undefined) return failed(error);
+  if (typeof data === 'string') return { out: data };
+  return { out: JSON.stringify(data) };
 };
 
-const pvesm: Program = async (args, at) => {
-  const { words, options } = taken(args);
-  const { data, error } = await ask(at, 'GET', `/nodes/${at.node}/storage/${words[1]}/content`, options);
+const pvesm: Program = async (args, context) => {
+  const { words, options } = parseArguments(args);
+  const { data, error } = await callApi(context, 'GET', `/nodes/${context.node}/storage/${words[1]}/content`, options);
   if (error !== undefined) return failed(error);
   const rows = (data as { volid: string; format: string; content: string; size: number; vmid?: number }[])
     .toSorted((a, b) => (a.volid < b.volid ? -1 : 1))
@@ -165,30 +184,36 @@ const pvesm: Program = async (args, at) => {
   return { out: ['Volid Format  Type  Size VMID', ...rows].join('\n') };
 };
 
+const qmrestore: Program = (args, context) => {
+  const { words, options } = parseArguments(args);
+  const [archive = '', vmid = ''] = words;
+  return callApiAndWait(context, 'POST', `/nodes/${context.node}/qemu`, { vmid, archive, ...options });
+};
+
+const haManager: Program = (args, context) => {
+  const { words, options } = parseArguments(args);
+  return callApiAndWait(context, 'PUT', `/cluster/ha/resources/${words[1]}`, options);
+};
+
+/** Lists the snapshots on the node, whatever the arguments are. */
+const zfs: Program = (_args, { simulator: { disks, world }, node }) => {
+  const localDisks = [...world.state.guests.keys()].flatMap((vmid) => disks.on(node, vmid));
+  const lines = localDisks.flatMap((disk) =>
+    disk.snapshots.map(({ name, at }) => `${new Date(toMs(at)).toUTCString()}  rpool/data/${disk.name}@${name}`),
+  );
+  return { out: lines.join('\n') };
+};
+
 export const programs: Readonly<Record<string, Program>> = {
   ls,
   mv,
   'lxc-stop': lxcStop,
-  pct: guestTool('lxc'),
-  qm: guestTool('qemu'),
+  pct: guestTool('pct', 'lxc'),
+  qm: guestTool('qm', 'qemu'),
   pvecm,
   pvesh,
   pvesm,
-  qmrestore(args, at) {
-    const { words, options } = taken(args);
-    const [archive = '', vmid = ''] = words;
-    return work(at, 'POST', `/nodes/${at.node}/qemu`, { vmid, archive, ...options });
-  },
-  'ha-manager'(args, at) {
-    const { words, options } = taken(args);
-    return work(at, 'PUT', `/cluster/ha/resources/${words[1]}`, options);
-  },
-  zfs: (_args, { simulator: { disks, world }, node }) => ({
-    out: [...world.state.guests.keys()]
-      .flatMap((vmid) => disks.on(node, vmid))
-      .flatMap((disk) =>
-        disk.snapshots.map(({ name, at }) => `${new Date(at * 1000).toUTCString()}  rpool/data/${disk.name}@${name}`),
-      )
-      .join('\n'),
-  }),
+  qmrestore,
+  'ha-manager': haManager,
+  zfs,
 };

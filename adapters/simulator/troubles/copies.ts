@@ -1,8 +1,9 @@
+import { DAY } from '../../../src/core/time-units.ts';
 import { addSyncoid, isSyncoidStalled, stallSyncoid } from '../systems/copies.ts';
 import type { Trouble } from './trouble.ts';
 
-/** Nobody would wait for the hours after which the bot tells of it. */
-const THREE_DAYS = 3 * 86_400;
+/** The stall begins in the past, since nobody would wait the hours after which the bot reports it. */
+const STALLED_FOR = 3 * DAY;
 
 export const copies: readonly Trouble[] = [
   {
@@ -14,7 +15,7 @@ export const copies: readonly Trouble[] = [
     isWell: ({ world }) => !isSyncoidStalled(world),
     begin({ world }) {
       addSyncoid(world);
-      stallSyncoid(world, THREE_DAYS);
+      stallSyncoid(world, STALLED_FOR);
     },
     end: ({ world }) => stallSyncoid(world, undefined),
   },

@@ -1,20 +1,13 @@
 import type { Guest } from '../cluster/state.ts';
-import type { Simulator } from '../simulator.ts';
 import { insideOf, memoryOf, runOutOfMemory } from '../systems/services.ts';
-import type { Trouble } from './trouble.ts';
+import { demoGuest, type Trouble } from './trouble.ts';
 
 const GROUP = 'Inside containers';
-const DATABASE = 104;
-const HUNGRY = 110;
+const MONGODB_VMID = 104;
+const METABASE_VMID = 110;
 
-function guestOf({ world }: Simulator, vmid: number): Guest {
-  const guest = world.guest(vmid);
-  if (!guest) throw new Error(`this world has no guest ${vmid}`);
-  return guest;
-}
-
-/** It has no more memory than at its last kill. */
-function isShort(guest: Guest | undefined): boolean {
+/** A guest is short of memory while it has no more than it had when the kernel last killed a process. */
+function isShortOfMemory(guest: Guest | undefined): boolean {
   return guest !== undefined && memoryOf(guest) <= (insideOf(guest).kills.at(-1)?.memory ?? 0);
 }
 
@@ -26,11 +19,11 @@ export const serviceTroubles: readonly Trouble[] = [
     breaks: 'Let it fail',
     mends: 'Failed. Start it again',
     isWell({ world }) {
-      const guest = world.guest(DATABASE);
+      const guest = world.guest(MONGODB_VMID);
       return !guest || !insideOf(guest).units.has('mongod');
     },
-    begin: (simulator) => void insideOf(guestOf(simulator, DATABASE)).units.set('mongod', 'failed'),
-    end: (simulator) => void insideOf(guestOf(simulator, DATABASE)).units.delete('mongod'),
+    begin: (simulator) => void insideOf(demoGuest(simulator, MONGODB_VMID)).units.set('mongod', 'failed'),
+    end: (simulator) => void insideOf(demoGuest(simulator, MONGODB_VMID)).units.delete('mongod'),
   },
   {
     id: 'out-of-memory',
@@ -38,11 +31,11 @@ export const serviceTroubles: readonly Trouble[] = [
     label: 'Memory of 110 metabase',
     breaks: 'Use it up. The kernel kills a process',
     mends: 'Too little. Double it',
-    isWell: ({ world }) => !isShort(world.guest(HUNGRY)),
-    begin: (simulator) => runOutOfMemory(guestOf(simulator, HUNGRY)),
+    isWell: ({ world }) => !isShortOfMemory(world.guest(METABASE_VMID)),
+    begin: (simulator) => runOutOfMemory(demoGuest(simulator, METABASE_VMID)),
     end(simulator) {
-      const guest = guestOf(simulator, HUNGRY);
-      if (isShort(guest)) guest.config.memory = 2 * memoryOf(guest);
+      const guest = demoGuest(simulator, METABASE_VMID);
+      if (isShortOfMemory(guest)) guest.config.memory = 2 * memoryOf(guest);
     },
   },
 ];

@@ -1,21 +1,17 @@
 import { diskSize, usedOn } from '../api/guest-rows.ts';
-import type { Guest } from '../cluster/state.ts';
-import type { Simulator } from '../simulator.ts';
 import { fillDisk } from '../systems/space.ts';
-import type { Trouble } from './trouble.ts';
+import { demoGuest, type Trouble } from './trouble.ts';
 
 /** Disks of guests and a pool that fill up. */
 
 const GROUP = 'Disks and certificates';
 
-function guestOf({ world }: Simulator, vmid: number): Guest {
-  const guest = world.guest(vmid);
-  if (!guest) throw new Error(`this world has no guest ${vmid}`);
-  return guest;
-}
-
-/** A disk that was made larger from its card is well again, too. */
-function ofDisk(vmid: number, disk: string, fill: number): Pick<Trouble, 'group' | 'isWell' | 'begin' | 'end'> {
+/** The trouble also ends when somebody enlarges the disk from its alert card. */
+function fullDiskTrouble(
+  vmid: number,
+  disk: string,
+  usedShare: number,
+): Pick<Trouble, 'group' | 'isWell' | 'begin' | 'end'> {
   return {
     group: GROUP,
     isWell({ world }) {
@@ -23,11 +19,11 @@ function ofDisk(vmid: number, disk: string, fill: number): Pick<Trouble, 'group'
       return !guest || usedOn(guest, disk) < 0.87 * diskSize(guest, disk);
     },
     begin(simulator) {
-      const guest = guestOf(simulator, vmid);
+      const guest = demoGuest(simulator, vmid);
       if (guest.kind === 'qemu') guest.config.agent ??= '1';
-      fillDisk(guest, disk, Math.ceil(fill * diskSize(guest, disk)));
+      fillDisk(guest, disk, Math.ceil(usedShare * diskSize(guest, disk)));
     },
-    end: (simulator) => fillDisk(guestOf(simulator, vmid), disk),
+    end: (simulator) => fillDisk(demoGuest(simulator, vmid), disk),
   };
 }
 
@@ -39,14 +35,14 @@ export const spaceTroubles: readonly Trouble[] = [
     label: 'Disk of container 102',
     breaks: 'Let a log fill it',
     mends: 'Full. Delete the log',
-    ...ofDisk(102, 'rootfs', 1),
+    ...fullDiskTrouble(102, 'rootfs', 1),
   },
   {
     id: 'vm-disk',
     label: 'Disk of VM 200',
     breaks: 'Fill it to 96 %',
     mends: 'Almost full. Free the space again',
-    ...ofDisk(200, 'scsi0', 0.96),
+    ...fullDiskTrouble(200, 'scsi0', 0.96),
   },
   {
     id: 'pool-space',
@@ -59,7 +55,9 @@ export const spaceTroubles: readonly Trouble[] = [
       const storage = world.state.storages.get(POOL.id);
       if (!storage) throw new Error(`this world has no storage ${POOL.id}`);
       const free = storage.total - world.used(POOL.node, storage);
-      world.node(POOL.node).besides = new Map([[POOL.id, Math.max(0, Math.ceil(free / 0.0695 - storage.total))]]);
+      // The pool grows by the foreign data, until what is free now is just under 7 % of it.
+      const foreignBytes = Math.max(0, Math.ceil(free / 0.0695 - storage.total));
+      world.node(POOL.node).besides = new Map([[POOL.id, foreignBytes]]);
     },
     end({ world }) {
       delete world.node(POOL.node).besides;

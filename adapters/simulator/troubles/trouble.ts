@@ -1,15 +1,26 @@
+import type { Guest } from '../cluster/state.ts';
 import type { Simulator } from '../simulator.ts';
 
-/** What goes wrong on an ordinary day, each with the way back. They name nodes and guests of the demo's world. */
+/**
+ * Something that goes wrong on an ordinary day, with the way to undo it. It names nodes and guests of the demo's
+ * world.
+ */
 export interface Trouble {
   readonly id: string;
   readonly group: string;
-  /** What it happens to. */
+  /** The thing that it happens to. */
   readonly label: string;
-  /** What a switch does next: while all is well, and while it is not. */
+  /** The text of its switch while the trouble is absent, which says what a press will break. */
   readonly breaks: string;
+  /** The text of its switch while the trouble lasts, which says how a press will fix it. */
   readonly mends: string;
   isWell(simulator: Simulator): boolean;
   begin(simulator: Simulator): void;
   end(simulator: Simulator): void;
+}
+
+export function demoGuest({ world }: Simulator, vmid: number): Guest {
+  const guest = world.guest(vmid);
+  if (!guest) throw new Error(`this world has no guest ${vmid}`);
+  return guest;
 }

@@ -1,44 +1,45 @@
+import { DAY } from '../../../src/core/time-units.ts';
+import { seconds } from '../cluster/clock.ts';
 import { addSites, siteState, webOf } from '../systems/web.ts';
 import type { Trouble } from './trouble.ts';
 
 const group = 'Web sites';
-const HANGING = 'query.example.org';
-const RENEWED = 'metabase.example.org';
-const DAY = 86_400;
+const HANGING_SITE = 'query.example.org';
+const RENEWED_SITE = 'metabase.example.org';
 
 export const webTroubles: readonly Trouble[] = [
   {
     id: 'site-hangs',
     group,
-    label: `Site ${HANGING}`,
+    label: `Site ${HANGING_SITE}`,
     breaks: 'Let its application hang',
     mends: 'Hangs. Let it answer again',
-    isWell: ({ world }) => !siteState(world, HANGING).hangs,
+    isWell: ({ world }) => !siteState(world, HANGING_SITE).hangs,
     begin({ world }) {
       addSites(world);
-      siteState(world, HANGING).hangs = true;
+      siteState(world, HANGING_SITE).hangs = true;
     },
     end({ world }) {
-      siteState(world, HANGING).hangs = false;
+      siteState(world, HANGING_SITE).hangs = false;
     },
   },
   {
     id: 'site-certificate',
     group,
-    label: `Certificate of ${RENEWED}`,
+    label: `Certificate of ${RENEWED_SITE}`,
     breaks: 'Renew its file, but do not reload nginx',
     mends: 'The old one is served. Reload nginx',
     isWell({ world }) {
-      const { servedEnds, fileEnds } = siteState(world, RENEWED);
+      const { servedEnds, fileEnds } = siteState(world, RENEWED_SITE);
       return servedEnds === fileEnds;
     },
     begin({ world }) {
-      const now = Math.floor(world.clock.now() / 1000);
+      const now = seconds(world.clock);
       addSites(world);
-      Object.assign(siteState(world, RENEWED), { servedEnds: now + 3 * DAY, fileEnds: now + 63 * DAY });
+      Object.assign(siteState(world, RENEWED_SITE), { servedEnds: now + 3 * DAY, fileEnds: now + 63 * DAY });
     },
     end({ world }) {
-      const state = siteState(world, RENEWED);
+      const state = siteState(world, RENEWED_SITE);
       state.servedEnds = state.fileEnds;
     },
   },
