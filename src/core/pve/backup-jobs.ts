@@ -3,9 +3,9 @@ import type { JobMembers } from '../plan.ts';
 
 export { longestGap } from './calendar-event.ts';
 
-/** What a backup job means for a guest: the same for who asks and for who watches. */
+/** Commands and monitoring share these rules about which guests a backup job includes. */
 
-/** As Proxmox reads it: `exclude` counts only for a job of all guests. */
+/** As in Proxmox, `exclude` counts only in a job for all guests. */
 export function covers(
   job: Pick<BackupJob, 'all' | 'exclude' | 'pool' | 'vmids' | 'node'>,
   guest: { readonly vmid: number; readonly node?: string; readonly pool?: string },
@@ -17,19 +17,19 @@ export function covers(
 }
 
 /**
- * What a job must be told so that guests join or leave it as it was made: a list would turn a job for all guests into a
- * job for that list. Undefined: nothing is to change.
+ * Returns the parameters that make guests join or leave a job, or undefined if nothing has to change. A job for all
+ * guests gets exclusions, because a list of vmids would turn it into a job for only that list.
  */
 export function changedList(
   job: Pick<BackupJob, 'all' | 'exclude' | 'vmids'>,
   { change, vmids }: JobMembers,
 ): Readonly<Record<string, string>> | undefined {
   const listed = job.all ? job.exclude : job.vmids;
-  const add = (change === 'join') !== job.all;
-  const differs = vmids.some((vmid) => listed.includes(vmid) !== add);
-  if (!differs) return undefined;
-  const rest = listed.filter((vmid) => !vmids.includes(vmid));
-  const list = [...rest, ...(add ? vmids : [])].sort((a, b) => a - b).join(',');
+  const shouldBeListed = (change === 'join') !== job.all;
+  if (vmids.every((vmid) => listed.includes(vmid) === shouldBeListed)) return undefined;
+  const newList = listed.filter((vmid) => !vmids.includes(vmid));
+  if (shouldBeListed) newList.push(...vmids);
+  const list = newList.sort((a, b) => a - b).join(',');
   if (!job.all) return { vmid: list };
   return list === '' ? { delete: 'exclude' } : { exclude: list };
 }

@@ -6,35 +6,39 @@ import { isBind, mountOf } from './raw-lines.ts';
 export interface BindMount {
   /** `mp0`, or `lxc.mount.entry`. */
   readonly key: string;
-  /** Where the node has it. */
+  /** The path on the node. */
   readonly source: string;
-  /** Where the container has it. */
+  /** The path inside the container. */
   readonly mountpoint: string;
 }
 
-type Mounting = Pick<GuestDetail, 'type' | 'volumes' | 'rawLines'>;
+type GuestWithMounts = Pick<GuestDetail, 'type' | 'volumes' | 'rawLines'>;
 
 /** Devices and what the kernel shows hold nobody's data. */
-const NO_DATA = /^\/(?:dev|proc|sys|run|lib\/modules)(?:\/|$)/;
+const SYSTEM_PATH = /^\/(?:dev|proc|sys|run|lib\/modules)(?:\/|$)/;
 
-/** Those that hold data. */
-export function bindMounts(guest: Mounting): readonly BindMount[] {
+/** Lists the bind mounts that hold data. */
+export function bindMounts(guest: GuestWithMounts): readonly BindMount[] {
   if (guest.type !== 'lxc') return [];
-  const points = guest.volumes.flatMap(({ key, volid, mountpoint }) =>
-    volid.startsWith('/') && mountpoint ? [{ key, source: volid, mountpoint: insidePath(mountpoint) }] : [],
-  );
-  return [...points, ...(guest.rawLines ?? []).flatMap(rawBindMount)].filter(({ source }) => !NO_DATA.test(source));
+  const mounts: BindMount[] = [];
+  for (const { key, volid, mountpoint } of guest.volumes) {
+    if (volid.startsWith('/') && mountpoint) mounts.push({ key, source: volid, mountpoint: insidePath(mountpoint) });
+  }
+  for (const line of guest.rawLines ?? []) mounts.push(...rawBindMount(line));
+  return mounts.filter(({ source }) => !SYSTEM_PATH.test(source));
 }
 
+/** Returns the one bind mount of a raw `lxc.*` line, or none if the line is something else. */
 export function rawBindMount(line: RawLine): readonly BindMount[] {
   const entry = mountOf(line);
   if (!entry?.options.some(isBind) || !entry.source.startsWith('/')) return [];
   // LXC also takes the target as the node sees it, below the container's root.
   const target = entry.target.replace(/^\/var\/lib\/lxc\/\d+\/rootfs(?=\/)/, '');
-  return [{ key: line.key, source: withBlanks(entry.source), mountpoint: insidePath(withBlanks(target)) }];
+  return [{ key: line.key, source: unescapeBlanks(entry.source), mountpoint: insidePath(unescapeBlanks(target)) }];
 }
 
-const withBlanks = (field: string): string => field.replaceAll('\\040', ' ');
+/** An fstab line writes a blank as `\040`. */
+const unescapeBlanks = (field: string): string => field.replaceAll('\\040', ' ');
 
 /** Proxmox also takes `srv/data` and `/srv//data/`. */
 export const insidePath = (written: string): string => posix.resolve('/', written);

@@ -1,44 +1,53 @@
-import type { GuestSetup, NetworkCard, RawLine, Snippet, Volume } from '../guests.ts';
+import type { Device, GuestSetup, NetworkCard, RawLine, Snippet, Volume } from '../guests.ts';
 import { naturalOrder } from '../text/order.ts';
 import { bytesOf } from './volumes.ts';
 
-/** A guest's configuration: text by key, as Proxmox prints it. The raw lines of a container are one text, under `lxc`. */
+/**
+ * A guest's configuration holds a text for each key, as Proxmox prints it. The raw lines of a container are one text,
+ * under `lxc`.
+ */
 export type Config = Readonly<Record<string, string>>;
 
-type Parts = Readonly<Record<string, string>>;
+type Properties = Readonly<Record<string, string>>;
+type Draft<T> = { -readonly [K in keyof T]: T[K] };
 
-/** `name=eth0,bridge=vmbr0` → parts; a part without `=` (a volume, a VM's first) is kept under ``. Proxmox writes them back in another order. */
-export function parts(property: string): Parts {
+/**
+ * Parses a property string such as `name=eth0,bridge=vmbr0`. A part without `=`, such as a volume or the first part in
+ * a VM's line, gets the empty key. Proxmox writes the parts back in another order.
+ */
+export function parts(property: string): Properties {
   return Object.fromEntries(
     property.split(',').map((part) => {
-      const at = part.indexOf('=');
-      return at < 0 ? ['', part] : [part.slice(0, at), part.slice(at + 1)];
+      const equals = part.indexOf('=');
+      if (equals < 0) return ['', part];
+      return [part.slice(0, equals), part.slice(equals + 1)];
     }),
   );
 }
 
-/** `1` and `yes` alike; missing is off. */
-const on = (value: string | undefined) => value !== undefined && /^(1|on|yes|true)$/i.test(value);
+/** Proxmox has several ways to write yes. A missing value means no. */
+const isOn = (value: string | undefined) => value !== undefined && /^(1|on|yes|true)$/i.test(value);
 
-const macShape = /^([0-9a-f]{2}:){5}[0-9a-f]{2}$/i;
+const MAC_ADDRESS = /^([0-9a-f]{2}:){5}[0-9a-f]{2}$/i;
 
 /** CTs have `hwaddr=`, VMs name the model: `virtio=BC:24:…`. The addresses of a VM stand in a line for cloud-init. */
-function network(key: string, config: Config): NetworkCard {
-  const given = parts(config[key] ?? '');
-  const addresses = { ...parts(config[key.replace('net', 'ipconfig')] ?? ''), ...given };
-  const mac = given['hwaddr'] ?? given['macaddr'] ?? Object.values(given).find((value) => macShape.test(value));
-  const tag = Number(given['tag']);
+function parseNetworkCard(key: string, config: Config): NetworkCard {
+  const properties = parts(config[key] ?? '');
+  const addresses = { ...parts(config[key.replace('net', 'ipconfig')] ?? ''), ...properties };
+  const mac =
+    properties['hwaddr'] ?? properties['macaddr'] ?? Object.values(properties).find((value) => MAC_ADDRESS.test(value));
+  const tag = Number(properties['tag']);
   return {
-    name: given['name'] ?? key,
-    bridge: given['bridge'],
+    name: properties['name'] ?? key,
+    bridge: properties['bridge'],
     ip: addresses['ip'],
     gateway: addresses['gw'],
     ip6: addresses['ip6'],
     gateway6: addresses['gw6'],
     mac: mac?.toUpperCase(),
     tag: tag > 0 ? tag : undefined,
-    trunks: given['trunks'],
-    linkDown: on(given['link_down']) || undefined,
+    trunks: properties['trunks'],
+    linkDown: isOn(properties['link_down']) || undefined,
   };
 }
 
@@ -46,11 +55,11 @@ function network(key: string, config: Config): NetworkCard {
 export const volumeKey = /^(rootfs|mp\d+|(ide|sata|scsi|virtio|efidisk|tpmstate|unused)\d+)$/;
 
 /** A container's mount points are backed up only when asked for, a VM's disks unless excluded (PVE 9.2, source). */
-export function isBackedUp(key: string, storage: string | undefined, given: Parts): boolean {
+export function isBackedUp(key: string, storage: string | undefined, properties: Properties): boolean {
   if (key === 'rootfs') return true;
   if (key.startsWith('unused')) return false;
-  if (key.startsWith('mp')) return storage !== undefined && on(given['backup']);
-  return given['backup'] === undefined || on(given['backup']);
+  if (key.startsWith('mp')) return storage !== undefined && isOn(properties['backup']);
+  return properties['backup'] === undefined || isOn(properties['backup']);
 }
 
 const storageOf = (volid: string): string | undefined => /^([A-Za-z][\w.-]*):/.exec(volid)?.[1];
@@ -59,78 +68,82 @@ const storageOf = (volid: string): string | undefined => /^([A-Za-z][\w.-]*):/.e
  * Storages of files have a folder for each guest: `900/base-900-disk-0.qcow2/102/vm-102-disk-0.qcow2`. All others have
  * the number in the name: `basevol-900-disk-0/subvol-102-disk-0`. The base comes first (pve-storage 9, source).
  */
-function originOf(volid: string): Pick<Volume, 'owner' | 'base'> {
+function originOf(volid: string): { readonly owner?: string; readonly base?: string } {
   const name = volid.slice(volid.indexOf(':') + 1);
   const inFolder = /^(?:\d+\/([^/]+)\/)?(\d+)\/[^/]+$/.exec(name);
   const byName = /^(?:(base(?:vol)?-\d+-[^/]+)\/)?(?:base|basevol|vm|subvol)-(\d+)-[^/]+$/.exec(name);
   const [, base, owner] = inFolder ?? byName ?? [];
-  return { ...(owner ? { owner: Number(owner) } : {}), ...(base ? { base } : {}) };
-}
-
-function sizeOf(size: string | undefined): Pick<Volume, 'bytes' | 'unlimited'> {
-  const bytes = bytesOf(size);
-  if (bytes === 0) return { unlimited: true };
-  return bytes ? { bytes } : {};
+  return { owner, base };
 }
 
 /** Bind mounts and CD drives without a medium have no storage. */
-function volume(key: string, property: string): Volume {
-  const given = parts(property);
-  const volid = given['volume'] ?? given['file'] ?? given[''] ?? '';
+function parseVolume(key: string, property: string): Volume {
+  const properties = parts(property);
+  const volid = properties['volume'] ?? properties['file'] ?? properties[''] ?? '';
   const storage = storageOf(volid);
-  const replicate = given['replicate'] === undefined || on(given['replicate']);
-  const mountpoint = key === 'rootfs' ? '/' : given['mp'];
-  return {
-    key,
-    volid,
-    replicate,
-    storage,
-    size: given['size'],
-    ...sizeOf(given['size']),
-    ...(storage === undefined ? {} : originOf(volid)),
-    ...(mountpoint ? { mountpoint } : {}),
-    ...(isBackedUp(key, storage, given) ? {} : { notBackedUp: true as const }),
-    ...(storage === undefined && on(given['shared']) ? { everywhere: true as const } : {}),
-  };
+  const replicate = properties['replicate'] === undefined || isOn(properties['replicate']);
+  const volume: Draft<Volume> = { key, volid, replicate, storage, size: properties['size'] };
+
+  const bytes = bytesOf(properties['size']);
+  if (bytes === 0) volume.unlimited = true;
+  if (bytes) volume.bytes = bytes;
+  if (storage !== undefined) {
+    const { owner, base } = originOf(volid);
+    if (owner) volume.owner = Number(owner);
+    if (base) volume.base = base;
+  }
+  const mountpoint = key === 'rootfs' ? '/' : properties['mp'];
+  if (mountpoint) volume.mountpoint = mountpoint;
+  if (!isBackedUp(key, storage, properties)) volume.notBackedUp = true;
+  if (storage === undefined && isOn(properties['shared'])) volume.everywhere = true;
+  return volume;
 }
 
-/** A container has none, and its `arch` is no type. */
-function cpuTypeOf(config: Config): Pick<GuestSetup, 'cpuType'> {
-  const given = parts(config['cpu'] ?? '');
-  const cpuType = given['cputype'] ?? given[''];
-  return cpuType ? { cpuType } : {};
+/** A container has no CPU type, and its `arch` does not count as one. */
+function cpuTypeOf(config: Config): string | undefined {
+  const properties = parts(config['cpu'] ?? '');
+  return properties['cputype'] ?? properties[''];
 }
 
-/** What Proxmox calls local resources (qemu-server 9.2, source), and what is passed to a container. */
-const deviceKey = /^((hostpci|usb|serial|parallel|virtiofs|dev)\d+|hostpci|hostusb|ivshmem|amd-sev|intel-tdx)$/;
+/** This matches what Proxmox calls local resources (qemu-server 9.2, source), and what is passed to a container. */
+const DEVICE_KEY = /^((hostpci|usb|serial|parallel|virtiofs|dev)\d+|hostpci|hostusb|ivshmem|amd-sev|intel-tdx)$/;
 
-function devicesOf(entries: readonly (readonly [string, string])[]): Pick<GuestSetup, 'devices'> {
-  const devices = entries.flatMap(([key, value]) => {
-    const given = parts(value);
-    // Both are made anew wherever the VM runs.
-    const made = /^serial/.test(key) ? value === 'socket' : /^spice$/i.test(given['host'] ?? given[''] ?? '');
-    if (!deviceKey.test(key) || made) return [];
-    const mapping = given['mapping'] ?? (key.startsWith('virtiofs') ? (given['dirid'] ?? given['']) : undefined);
-    return [{ key, ...(mapping ? { mapping } : {}) }];
-  });
-  return devices.length > 0 ? { devices } : {};
+function devicesOf(entries: readonly (readonly [string, string])[]): Device[] {
+  const devices: Device[] = [];
+  for (const [key, value] of entries) {
+    if (!DEVICE_KEY.test(key) || isVirtualDevice(key, value)) continue;
+    const mapping = mappingOf(key, parts(value));
+    devices.push(mapping ? { key, mapping } : { key });
+  }
+  return devices;
+}
+
+/** A serial socket and a SPICE port are created anew wherever the VM runs. */
+function isVirtualDevice(key: string, value: string): boolean {
+  if (key.startsWith('serial')) return value === 'socket';
+  const properties = parts(value);
+  return /^spice$/i.test(properties['host'] ?? properties[''] ?? '');
+}
+
+function mappingOf(key: string, properties: Properties): string | undefined {
+  if (key.startsWith('virtiofs')) return properties['mapping'] ?? properties['dirid'] ?? properties[''];
+  return properties['mapping'];
 }
 
 /** `cicustom` names up to four files: `user=local:snippets/user.yaml,network=…`. */
-function snippetsOf({ hookscript, cicustom }: Config): Pick<GuestSetup, 'snippets'> {
-  const snippet = (key: Snippet['key'], volid: string): Snippet[] => {
+function snippetsOf({ hookscript, cicustom }: Config): Snippet[] {
+  const snippets: Snippet[] = [];
+  const add = (key: Snippet['key'], volid: string) => {
     const storage = storageOf(volid);
-    return storage === undefined ? [] : [{ key, volid, storage }];
+    if (storage !== undefined) snippets.push({ key, volid, storage });
   };
-  const snippets = [
-    ...snippet('hookscript', hookscript ?? ''),
-    ...Object.values(parts(cicustom ?? '')).flatMap((volid) => snippet('cicustom', volid)),
-  ];
-  return snippets.length > 0 ? { snippets } : {};
+  add('hookscript', hookscript ?? '');
+  for (const volid of Object.values(parts(cicustom ?? ''))) add('cicustom', volid);
+  return snippets;
 }
 
-/** Key and value stand apart by `:`, or by `=` as in the files of LXC itself (pve-container 6.1, source). */
-function rawLinesIn(text: string): RawLine[] {
+/** Key and value are separated by `:`, or by `=` as in the files of LXC itself (pve-container 6.1, source). */
+function parseRawLines(text: string): RawLine[] {
   return text.split('\n').flatMap((line) => {
     const [, key, value = ''] = /^(lxc\.[\w.-]+)(?::|\s*=)(.*)$/s.exec(line) ?? [];
     return key === undefined ? [] : [{ key, value: value.trim() }];
@@ -143,94 +156,106 @@ function numberOf(text: string | undefined): number | undefined {
 
 /** The memory of a VM is written as `4096` or `current=4096`. */
 function memoryOf(config: Config): number | undefined {
-  const given = parts(config['memory'] ?? '');
-  return numberOf(given['current'] ?? given['']);
+  const properties = parts(config['memory'] ?? '');
+  return numberOf(properties['current'] ?? properties['']);
 }
 
 function processorsOf(config: Config): number | undefined {
-  const [sockets, cores] = [numberOf(config['sockets']), numberOf(config['cores'])];
-  return sockets === undefined && cores === undefined ? undefined : (sockets ?? 1) * (cores ?? 1);
+  const sockets = numberOf(config['sockets']);
+  const cores = numberOf(config['cores']);
+  if (sockets === undefined && cores === undefined) return undefined;
+  return (sockets ?? 1) * (cores ?? 1);
 }
 
 const byKey = ([a]: readonly [string, string], [b]: readonly [string, string]) => naturalOrder(a, b);
 
-/** MAC of net0, the guest's identity; undefined for a guest without a network card. */
+/** The MAC address of net0 identifies a guest. It is undefined for a guest without a network card. */
 export function macOf(config: Config): string | undefined {
-  return config['net0'] === undefined ? undefined : network('net0', config).mac;
+  if (config['net0'] === undefined) return undefined;
+  return parseNetworkCard('net0', config).mac;
 }
 
-/** `order=1,up=30`, or the number alone. */
-function startupOf(text = ''): Pick<GuestSetup, 'startup'> {
-  const order = /^(?:.*\border=)?(\d+)/.exec(text)?.[1];
-  return order === undefined ? {} : { startup: Number(order) };
+/** The setting is written as `order=1,up=30`, or as the number alone. */
+function startupOrderOf(text = ''): number | undefined {
+  return numberOf(/^(?:.*\border=)?(\d+)/.exec(text)?.[1]);
 }
 
-/** What only the configuration tells. The description loses the line feed that Proxmox appends. */
+/** Reads what only a guest's configuration says. The description loses the line feed that Proxmox appends. */
 export function fromConfig(config: Config): GuestSetup {
   const entries = Object.entries(config).sort(byKey);
-  const rawLines = rawLinesIn(config['lxc'] ?? '');
-  return {
-    protection: on(config['protection']),
-    onboot: on(config['onboot']),
-    ...startupOf(config['startup']),
-    unprivileged: on(config['unprivileged']),
+  const setup: Draft<GuestSetup> = {
+    protection: isOn(config['protection']),
+    onboot: isOn(config['onboot']),
+    unprivileged: isOn(config['unprivileged']),
     description: (config['description'] ?? '').trimEnd(),
     mac: macOf(config),
-    ...uuidOf(config),
-    networks: entries.filter(([key]) => /^net\d+$/.test(key)).map(([key]) => network(key, config)),
-    volumes: entries.filter(([key]) => volumeKey.test(key)).map(([key, value]) => volume(key, value)),
+    networks: entries.filter(([key]) => /^net\d+$/.test(key)).map(([key]) => parseNetworkCard(key, config)),
+    volumes: entries.filter(([key]) => volumeKey.test(key)).map(([key, value]) => parseVolume(key, value)),
     vmstate: config['vmstate'],
     memory: memoryOf(config),
     swap: numberOf(config['swap']),
     processors: processorsOf(config),
     sockets: numberOf(config['sockets']),
     features: config['features'],
-    ...cpuTypeOf(config),
-    ...devicesOf(entries),
-    ...snippetsOf(config),
-    ...(rawLines.length > 0 ? { rawLines } : {}),
     digest: config['digest'] ?? '',
   };
-}
 
-function uuidOf(config: Config): Pick<GuestSetup, 'uuid'> {
+  const startup = startupOrderOf(config['startup']);
+  if (startup !== undefined) setup.startup = startup;
   const uuid = parts(config['smbios1'] ?? '')['uuid'];
-  return uuid ? { uuid } : {};
+  if (uuid) setup.uuid = uuid;
+  const cpuType = cpuTypeOf(config);
+  if (cpuType) setup.cpuType = cpuType;
+  const devices = devicesOf(entries);
+  if (devices.length > 0) setup.devices = devices;
+  const snippets = snippetsOf(config);
+  if (snippets.length > 0) setup.snippets = snippets;
+  const rawLines = parseRawLines(config['lxc'] ?? '');
+  if (rawLines.length > 0) setup.rawLines = rawLines;
+  return setup;
 }
 
-/** What tells a guest from a later one with the same number and name. A container without a network card has nothing. */
+/** This tells a guest from a later one with the same vmid and name. A container without a network card has no identity. */
 export const identityOf = ({ mac, networks, uuid }: GuestSetup): string | undefined =>
   mac ?? networks.find((card) => card.mac !== undefined)?.mac ?? uuid;
 
-/** Read with `;` since PVE 7.3, written with `;`, `,` or blanks. */
-export const tagsOf = (text: string | undefined): readonly string[] =>
-  [...new Set((text ?? '').split(/[;,\s]+/).filter(Boolean))].sort();
+/** Proxmox separates tags with `;` since PVE 7.3, but also accepts `,` and blanks. */
+export function tagsOf(text: string | undefined): readonly string[] {
+  const tags = (text ?? '').split(/[;,\s]+/).filter(Boolean);
+  return [...new Set(tags)].sort();
+}
 
-/** Whether a description or comment holds the marker as a whole word, not as the beginning of a longer id. */
+/** Checks whether a description or comment holds the marker as a whole word, not as the beginning of a longer id. */
 export function hasMarker(text: string | undefined, marker: string): boolean {
   if (!text || marker === '') return false;
   for (let at = text.indexOf(marker); at >= 0; at = text.indexOf(marker, at + 1)) {
-    const before = at === 0 ? '' : text[at - 1]!;
-    const after = text[at + marker.length] ?? '';
+    const before = text.charAt(at - 1);
+    const after = text.charAt(at + marker.length);
     if (!/[\w-]/.test(before) && !/[\w-]/.test(after)) return true;
   }
   return false;
 }
 
-/** A configuration as its file has it, such as the one in a backup. What is of now stands before any `[section]`. */
+/** Parses a configuration file, such as the one in a backup. The current settings stand before any `[section]`. */
 export function configIn(file: string): Config {
-  const lines = file.split(/^\[/m, 1)[0]!.split('\n');
-  const settings = lines.flatMap((line) => {
+  const [currentSection = ''] = file.split(/^\[/m, 1);
+  const lines = currentSection.split('\n');
+  const config: Record<string, string> = {};
+  for (const line of lines) {
     const [, key, value = ''] = /^([a-z][\w-]*):(.*)$/s.exec(line) ?? [];
-    return key === undefined ? [] : [[key, value.trim()]];
-  });
-  const raw = lines.filter((line) => line.startsWith('lxc.'));
-  return { ...Object.fromEntries(settings), ...(raw.length > 0 ? { lxc: raw.join('\n') } : {}) };
+    if (key !== undefined) config[key] = value.trim();
+  }
+  const rawLines = lines.filter((line) => line.startsWith('lxc.'));
+  if (rawLines.length > 0) config['lxc'] = rawLines.join('\n');
+  return config;
 }
 
-/** A container's name and the MAC of its first network card, in the file of its configuration. */
+/** Reads a container's name and the MAC address of its first network card from its configuration file. */
 export function ownerIn(file: string): { readonly name?: string; readonly mac?: string } {
   const config = configIn(file);
-  const [name, mac] = [config['hostname'], macOf(config)];
-  return { ...(name ? { name } : {}), ...(mac ? { mac } : {}) };
+  const owner: { name?: string; mac?: string } = {};
+  if (config['hostname']) owner.name = config['hostname'];
+  const mac = macOf(config);
+  if (mac) owner.mac = mac;
+  return owner;
 }

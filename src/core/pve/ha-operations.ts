@@ -1,123 +1,142 @@
 import { type Call, MARKER, type NodeCall, type PlannedStep, type Probe, type UndoCall } from '../plan.ts';
-import { apiPath } from './operations.ts';
+import { apiPath } from './api-path.ts';
 
 /**
- * Changes of HA's configuration. The API wants Sys.Console on / for them, which is a shell on every node; so the program on
- * a node does them where our token does not have that. Values are absolute: a repeat changes nothing.
+ * These steps change HA's configuration. The API wants Sys.Console on / for that, which is a shell on every node. So if
+ * the bot's token lacks it, the node program makes the change. All values are absolute, so a repeat changes nothing.
  */
 
-/** Undefined: the API. */
+/** The node whose program makes the change. If it is undefined, the API is called. */
 export type HaDoer = Pick<NodeCall, 'cluster' | 'node'> | undefined;
 
 export interface HaSettings {
   readonly state?: string;
-  /** Proxmox VE 9; with 8 it belongs to the group. */
+  /** Only Proxmox VE 9 has it for each guest. In 8 it belongs to the group. */
   readonly failback?: boolean;
-  /** 8 only; null: none. */
+  /** Only Proxmox VE 8 has groups. Null takes the guest out of its group. */
   readonly group?: string | null;
 }
 
-/** `guests`: all that are in it; none: it is removed. `there`: it exists. */
 export interface RuleWish {
   readonly name: string;
+  /** All guests that the rule is to have. Without any, the rule is removed. */
   readonly guests: readonly string[];
-  /** `ovh1:2,ovh3:1` */
+  /** The nodes with their priorities: `ovh1:2,ovh3:1`. */
   readonly nodes: string;
   readonly strict: boolean;
+  /** The rule exists already. */
   readonly there: boolean;
 }
 
-/** Undefined nodes: it is removed. */
 export interface GroupWish {
   readonly name: string;
+  /** If this is undefined, the group is removed. */
   readonly nodes?: string;
   readonly strict: boolean;
   readonly failback: boolean;
+  /** The group exists already. */
   readonly there: boolean;
 }
 
-interface Work {
+interface ProbedCall {
   readonly call: Call | NodeCall;
   readonly probe: Probe;
 }
 
-type Want = Extract<Probe, { readonly kind: 'ha-entry' }>['want'];
-type Kind = Extract<Probe, { readonly kind: 'ha-entry' }>['of'];
+type HaProbe = Extract<Probe, { readonly kind: 'ha-entry' }>;
 
 const bit = (value: boolean): string => (value ? '1' : '0');
 
-function byNode(doer: NonNullable<HaDoer>, verb: string, args: NodeCall['args']): Work {
-  const call: NodeCall = { cluster: doer.cluster, node: doer.node, verb, args };
+function viaNode({ cluster, node }: NonNullable<HaDoer>, verb: string, args: NodeCall['args']): ProbedCall {
+  const call: NodeCall = { cluster, node, verb, args };
   return { call, probe: { kind: 'node-verb', call } };
 }
 
-function byApi(method: Call['method'], of: Kind, id: string, params: Call['params'], want: Want): Work {
-  const path = apiPath('cluster', 'ha', of, ...(method === 'POST' ? [] : [id]));
-  return { call: { method, path, params }, probe: { kind: 'ha-entry', of, id, want } };
-}
-
-/** `ct:103` as the program on a node wants it. */
-const guestOf = (sid: string) => ({ type: sid.slice(0, 2), vmid: Number(sid.slice(3)) });
-
-function settingsOf({ state, failback, group }: HaSettings): Readonly<Record<string, string>> {
+function viaApi(
+  method: Call['method'],
+  collection: HaProbe['of'],
+  id: string,
+  params: Call['params'],
+  want: HaProbe['want'],
+): ProbedCall {
+  const segments = ['cluster', 'ha', collection];
+  if (method !== 'POST') segments.push(id);
   return {
-    ...(state === undefined ? {} : { state }),
-    ...(failback === undefined ? {} : { failback: bit(failback) }),
-    ...(group === undefined ? {} : { group: group ?? '' }),
+    call: { method, path: apiPath(...segments), params },
+    probe: { kind: 'ha-entry', of: collection, id, want },
   };
 }
 
-const nodeSettings = ({ state, failback, group }: HaSettings): NodeCall['args'] => ({
-  ...(state === undefined ? {} : { state }),
-  ...(failback === undefined ? {} : { failback }),
-  ...(group === undefined ? {} : { group: group ?? '' }),
-});
+/** Splits a service id such as `ct:103` into the arguments of the node program. */
+const guestArgs = (sid: string) => ({ type: sid.slice(0, 2), vmid: Number(sid.slice(3)) });
 
-export function addToHa(sid: string, settings: HaSettings & { readonly state: string }, doer: HaDoer): Work {
-  if (doer) return byNode(doer, 'ha.add', { ...guestOf(sid), ...nodeSettings(settings), marker: MARKER });
-  const want = settingsOf(settings);
-  return byApi('POST', 'resources', sid, { sid, ...want, comment: MARKER }, want);
+function settingsAsParams({ state, failback, group }: HaSettings): Readonly<Record<string, string>> {
+  const params: Record<string, string> = {};
+  if (state !== undefined) params['state'] = state;
+  if (failback !== undefined) params['failback'] = bit(failback);
+  if (group !== undefined) params['group'] = group ?? '';
+  return params;
 }
 
-export function setInHa(sid: string, settings: HaSettings, doer: HaDoer): Work {
-  if (doer) return byNode(doer, 'ha.set', { ...guestOf(sid), ...nodeSettings(settings) });
-  const want = settingsOf(settings);
-  const { group, ...rest } = want;
-  return byApi('PUT', 'resources', sid, group === '' ? { ...rest, delete: 'group' } : want, want);
+function settingsAsArgs({ state, failback, group }: HaSettings): NodeCall['args'] {
+  const args: Record<string, string | boolean> = {};
+  if (state !== undefined) args['state'] = state;
+  if (failback !== undefined) args['failback'] = failback;
+  if (group !== undefined) args['group'] = group ?? '';
+  return args;
 }
 
-export function removeFromHa(sid: string, doer: HaDoer): Work {
-  return doer ? byNode(doer, 'ha.remove', guestOf(sid)) : byApi('DELETE', 'resources', sid, {}, null);
+export function addToHa(sid: string, settings: HaSettings & { readonly state: string }, node: HaDoer): ProbedCall {
+  if (node) return viaNode(node, 'ha.add', { ...guestArgs(sid), ...settingsAsArgs(settings), marker: MARKER });
+  const want = settingsAsParams(settings);
+  return viaApi('POST', 'resources', sid, { sid, ...want, comment: MARKER }, want);
 }
 
-export function setHaRule({ name, guests, nodes, strict, there }: RuleWish, doer: HaDoer): Work {
-  const isGone = guests.length === 0;
-  if (doer) return byNode(doer, 'ha.rule', { rule: name, guests, ...(isGone ? {} : { nodes, strict }) });
-  if (isGone) return byApi('DELETE', 'rules', name, {}, null);
+export function setInHa(sid: string, settings: HaSettings, node: HaDoer): ProbedCall {
+  if (node) return viaNode(node, 'ha.set', { ...guestArgs(sid), ...settingsAsArgs(settings) });
+  const want = settingsAsParams(settings);
+  const { group, ...withoutGroup } = want;
+  if (group === '') return viaApi('PUT', 'resources', sid, { ...withoutGroup, delete: 'group' }, want);
+  return viaApi('PUT', 'resources', sid, want, want);
+}
+
+export function removeFromHa(sid: string, node: HaDoer): ProbedCall {
+  if (node) return viaNode(node, 'ha.remove', guestArgs(sid));
+  return viaApi('DELETE', 'resources', sid, {}, null);
+}
+
+export function setHaRule({ name, guests, nodes, strict, there: exists }: RuleWish, node: HaDoer): ProbedCall {
+  if (guests.length === 0) {
+    if (node) return viaNode(node, 'ha.rule', { rule: name, guests });
+    return viaApi('DELETE', 'rules', name, {}, null);
+  }
+  if (node) return viaNode(node, 'ha.rule', { rule: name, guests, nodes, strict });
   const want = { resources: guests.join(','), nodes, strict: bit(strict) };
-  // Without its type Proxmox knows none of the other settings.
+  // Without the type, Proxmox knows none of the other settings.
   const params = { type: 'node-affinity', ...want };
-  return there
-    ? byApi('PUT', 'rules', name, params, want)
-    : byApi('POST', 'rules', name, { rule: name, ...params }, want);
+  if (exists) return viaApi('PUT', 'rules', name, params, want);
+  return viaApi('POST', 'rules', name, { rule: name, ...params }, want);
 }
 
-export function setHaGroup({ name, nodes, strict, failback, there }: GroupWish, doer: HaDoer): Work {
-  if (doer)
-    return byNode(doer, 'ha.group', { group: name, ...(nodes === undefined ? {} : { nodes, strict, failback }) });
-  if (nodes === undefined) return byApi('DELETE', 'groups', name, {}, null);
+export function setHaGroup({ name, nodes, strict, failback, there: exists }: GroupWish, node: HaDoer): ProbedCall {
+  if (nodes === undefined) {
+    if (node) return viaNode(node, 'ha.group', { group: name });
+    return viaApi('DELETE', 'groups', name, {}, null);
+  }
+  if (node) return viaNode(node, 'ha.group', { group: name, nodes, strict, failback });
   const want = { nodes, restricted: bit(strict), nofailback: bit(!failback) };
-  return there
-    ? byApi('PUT', 'groups', name, want, want)
-    : byApi('POST', 'groups', name, { group: name, ...want }, want);
+  if (exists) return viaApi('PUT', 'groups', name, want, want);
+  return viaApi('POST', 'groups', name, { group: name, ...want }, want);
 }
 
 export function haStep(
   name: string,
   says: string,
-  work: Work,
-  undo?: { readonly says: string; readonly work: Work },
+  work: ProbedCall,
+  undo?: { readonly says: string; readonly work: ProbedCall },
 ): PlannedStep {
-  const back: UndoCall | undefined = undo && { says: undo.says, ...undo.work, needsMarker: false };
-  return { name, says, ...work, repeat: 'refused', ...(back ? { undo: [back] } : {}) };
+  const step: PlannedStep = { name, says, ...work, repeat: 'refused' };
+  if (!undo) return step;
+  const undoCall: UndoCall = { says: undo.says, ...undo.work, needsMarker: false };
+  return { ...step, undo: [undoCall] };
 }

@@ -1,4 +1,7 @@
-/** LXC says first what is wrong with an id map. The lines after it only tell what failed because of that (LXC 6.0). */
+/**
+ * Explains a wrong id map from the log of a container. LXC names the cause first, and the lines after it only say what
+ * failed because of that (LXC 6.0).
+ */
 
 const NOT_ALLOWED = /new([ug])idmap: [ug]id range \[\d+-\d+\) -> \[(\d+)-(\d+)\) not allowed/;
 const NO_OWNER = /tar: (.+): Cannot change ownership to (uid \d+, gid \d+): Invalid argument/;
@@ -8,7 +11,7 @@ const FAILED = /new[ug]idmap(?: failed to write mapping|: write to)|Failed to (?
 
 export const ID_MAP = 'Wrong id map';
 
-/** What that line of a log says of the id map of a container. It is undefined for every other line. */
+/** The result is undefined for a line that is not about the id map. */
 export function idMapFault(line: string): string | undefined {
   const [, kind, from, end] = NOT_ALLOWED.exec(line) ?? [];
   if (kind && from) {
@@ -21,7 +24,7 @@ export function idMapFault(line: string): string | undefined {
   const [overlap] = OVERLAP.exec(line) ?? [];
   if (overlap) return `${ID_MAP}: ${overlap}`;
   if (REFUSED.test(line)) return `${ID_MAP}: the kernel refuses its lxc.idmap lines, as it does when ranges overlap`;
-  return FAILED.test(line)
-    ? `The id map of the container could not be set up: ${line.slice(line.search(FAILED))}`
-    : undefined;
+  const failedAt = line.search(FAILED);
+  if (failedAt < 0) return undefined;
+  return `The id map of the container could not be set up: ${line.slice(failedAt)}`;
 }

@@ -1,54 +1,64 @@
-import type { Ceph } from '../ceph.ts';
+import type { Ceph, CephPool } from '../ceph.ts';
 import type { Membership, Node } from '../cluster.ts';
 
-/** What is looked at before a node may go off. */
+/** The state of the cluster that decides whether a node may go off. */
 export interface Rest {
   readonly nodes: readonly Node[];
   readonly membership: Membership;
-  /** Undefined where there is none. */
+  /** It is undefined if the cluster has no Ceph. */
   readonly ceph: Ceph | undefined;
 }
 
+/** One reason why the cluster cannot do without a node. */
 export interface Need {
   /** `offline:ovh3`, `maintenance:ovh3`, `quorum`, `ceph`, `ceph-pool:vms`, `ceph-monitors`. */
   readonly code: string;
   readonly why: string;
 }
 
-/** Why the others cannot do without that node now; none: it may go off. */
+/** Lists why the cluster cannot do without this node now. If the list is empty, the node may go off. */
 export function needsOf(node: string, { nodes, membership, ceph }: Rest): readonly Need[] {
   const others = nodes.filter(({ name }) => name !== node);
-  const off = others.filter(({ online }) => !online).map(({ name }) => name);
-  const away = others.filter(({ online, hastate }) => online && hastate === 'maintenance').map(({ name }) => name);
-  return [
-    ...off.map((name) => ({ code: `offline:${name}`, why: `${name} is unreachable` })),
-    ...away.map((name) => ({ code: `maintenance:${name}`, why: `${name} is in maintenance` })),
-    ...(others.length > 0 ? quorumWithout(node, membership) : []),
-    ...(ceph ? cephWithout(node, ceph) : []),
-  ];
+  const offline = others.filter(({ online }) => !online);
+  const inMaintenance = others.filter(({ online, hastate }) => online && hastate === 'maintenance');
+  const reasons: Need[] = [];
+  for (const { name } of offline) reasons.push({ code: `offline:${name}`, why: `${name} is unreachable` });
+  for (const { name } of inMaintenance) reasons.push({ code: `maintenance:${name}`, why: `${name} is in maintenance` });
+  if (others.length > 0) reasons.push(...quorumWithout(node, membership));
+  if (ceph) reasons.push(...cephWithout(node, ceph));
+  return reasons;
 }
 
 export function quorumWithout(node: string, { members, needed, present }: Membership): readonly Need[] {
-  const own = members.find(({ name, online }) => name === node && online)?.votes ?? 0;
-  if (present - own >= needed) return [];
-  const why = `Without ${node} the cluster has no quorum: ${present - own} of ${needed} needed votes`;
+  const ownVotes = members.find(({ name, online }) => name === node && online)?.votes ?? 0;
+  if (present - ownVotes >= needed) return [];
+  const why = `Without ${node} the cluster has no quorum: ${present - ownVotes} of ${needed} needed votes`;
   return [{ code: 'quorum', why }];
 }
 
 export function cephWithout(node: string, ceph: Ceph): readonly Need[] {
   const { agreeing, disksOn, monitors, pools, whole } = ceph;
-  const left = agreeing.filter((name) => name !== node).length;
-  const stopping = disksOn.includes(node) ? pools.filter(({ size, needed, spread }) => !spread || size <= needed) : [];
-  return [
-    ...(whole ? [] : [{ code: 'ceph', why: 'Ceph has not all copies of all data now' }]),
-    ...stopping.map(({ name, needed, size, spread }) => ({
-      code: `ceph-pool:${name}`,
-      why: spread
-        ? `Without the disks of ${node}, Ceph pool ${name} stops: it needs ${needed} of ${size} copies`
-        : `Ceph pool ${name} may have several copies of the same data on ${node}, and could stop without it`,
-    })),
-    ...(left * 2 > monitors || !agreeing.includes(node)
-      ? []
-      : [{ code: 'ceph-monitors', why: `Without ${node} only ${left} of ${monitors} monitors of Ceph are left` }]),
-  ];
+  const reasons: Need[] = [];
+  if (!whole) reasons.push({ code: 'ceph', why: 'Ceph has not all copies of all data now' });
+  if (disksOn.includes(node)) {
+    for (const pool of pools) {
+      const why = whyPoolNeedsNode(node, pool);
+      if (why !== undefined) reasons.push({ code: `ceph-pool:${pool.name}`, why });
+    }
+  }
+  const monitorsLeft = agreeing.filter((name) => name !== node).length;
+  const keepsMajority = monitorsLeft * 2 > monitors;
+  if (agreeing.includes(node) && !keepsMajority) {
+    const why = `Without ${node} only ${monitorsLeft} of ${monitors} monitors of Ceph are left`;
+    reasons.push({ code: 'ceph-monitors', why });
+  }
+  return reasons;
+}
+
+function whyPoolNeedsNode(node: string, { name, needed, size, spread }: CephPool): string | undefined {
+  if (!spread)
+    return `Ceph pool ${name} may have several copies of the same data on ${node}, and could stop without it`;
+  if (size <= needed)
+    return `Without the disks of ${node}, Ceph pool ${name} stops: it needs ${needed} of ${size} copies`;
+  return undefined;
 }

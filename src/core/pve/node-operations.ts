@@ -1,34 +1,29 @@
 import type { Json, KeepRecord, NodeCall, PlannedStep, UndoCall } from '../plan.ts';
 
-/** Steps done by the program on a node, and in the records the bot keeps. Repeating any of them changes nothing. */
+/** These steps are done by the node program, or in the bot's own records. Repeating any of them changes nothing. */
 
-interface Described {
-  /** Unique within the plan. */
+interface StepDetails {
+  /** It is unique within the plan. */
   readonly name: string;
   readonly says: string;
   readonly undo?: readonly UndoCall[];
   readonly byHand?: readonly string[];
 }
 
-export function nodeStep(call: NodeCall, { name, says, undo, byHand }: Described): PlannedStep {
-  return {
-    name,
-    says,
-    call,
-    probe: { kind: 'node-verb', call },
-    repeat: 'refused',
-    ...(undo ? { undo } : {}),
-    ...(byHand ? { byHand } : {}),
-  };
+export function nodeStep(call: NodeCall, { name, says, undo, byHand }: StepDetails): PlannedStep {
+  let step: PlannedStep = { name, says, call, probe: { kind: 'node-verb', call }, repeat: 'refused' };
+  if (undo) step = { ...step, undo };
+  if (byHand) step = { ...step, byHand };
+  return step;
 }
 
 export function nodeUndo(call: NodeCall, says: string): UndoCall {
   return { says, call, probe: { kind: 'node-verb', call }, needsMarker: false };
 }
 
-/** `before`: what the entry was, for the way back; null: there was none. */
-export function recordStep(call: KeepRecord, before: Json, { name, says }: Described): PlannedStep {
-  const back: KeepRecord = { ...call, value: before };
+/** `before` is the value that the undo writes, and null if the record did not exist. */
+export function recordStep(call: KeepRecord, before: Json, { name, says }: StepDetails): PlannedStep {
+  const undoCall: KeepRecord = { ...call, value: before };
   return {
     name,
     says,
@@ -36,7 +31,12 @@ export function recordStep(call: KeepRecord, before: Json, { name, says }: Descr
     probe: { kind: 'book', call },
     repeat: 'refused',
     undo: [
-      { says: 'Restoring the record of the bot', call: back, probe: { kind: 'book', call: back }, needsMarker: false },
+      {
+        says: 'Restoring the record of the bot',
+        call: undoCall,
+        probe: { kind: 'book', call: undoCall },
+        needsMarker: false,
+      },
     ],
   };
 }

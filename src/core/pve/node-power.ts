@@ -1,45 +1,55 @@
 import type { Call, PlannedStep, Probe } from '../plan.ts';
-import { apiPath } from './operations.ts';
+import { MINUTE } from '../time-units.ts';
+import { apiPath } from './api-path.ts';
 
-/** Seconds after which a node that boots has started what it starts by itself; guests with a delay come later. */
-const BOOT = 1800;
+/** Within this time a node has booted and started the guests that it starts by itself. Those with a delay come later. */
+const REBOOT_SECONDS = 30 * MINUTE;
+const SHUTDOWN_SECONDS = 10 * MINUTE;
 
-interface Starts {
-  readonly starts?: readonly number[];
-}
+type PowerProbe = Extract<Probe, { kind: 'node-power' }>;
 
 /**
- * Reboots or shuts a node down in order. The call has no task and is answered before anything happens (PVE 8.4 and
- * 9.2); what counts is the node itself. A second one could hit the node that has just come back. `starts`: guests that
- * the node starts by itself.
+ * Reboots a node or shuts it down cleanly. The call has no task and is answered before anything happens (PVE 8.4 and
+ * 9.2), so only the state of the node counts. A repeat could hit the node that has just come back. `starts` are the
+ * guests that the node starts by itself.
  */
 export function nodePowerStep(
   node: string,
   command: 'reboot' | 'shutdown',
-  { starts = [], goes, sole }: Pick<Extract<Probe, { kind: 'node-power' }>, 'goes' | 'sole'> & Starts,
+  { starts = [], goes, sole }: Partial<Pick<PowerProbe, 'starts' | 'goes' | 'sole'>>,
 ): PlannedStep<Call> {
-  const reboots = command === 'reboot';
-  const more = { ...(goes ? { goes } : {}), ...(sole ? { sole } : {}) };
-  const probe: Probe = { kind: 'node-power', node, want: reboots ? 'rebooted' : 'off', starts, ...more };
+  const { want, says, seconds } = powerDetails(node, command);
+  let probe: PowerProbe = { kind: 'node-power', node, want, starts };
+  if (goes) probe = { ...probe, goes };
+  if (sole) probe = { ...probe, sole };
   return {
     name: command,
-    says: reboots ? `Rebooting ${node}, and waiting until it is back` : `Shutting ${node} down`,
+    says,
     call: { method: 'POST', path: apiPath('nodes', node, 'status'), params: { command } },
     probe,
     repeat: 'never',
-    settle: { probe, seconds: reboots ? BOOT : 600 },
+    settle: { probe, seconds },
     otherwise: `look at the screen of ${node}: at its console, or through its management card`,
   };
 }
 
-/** How many guests went down with the node that no plan had named: they were started after the last check. */
-export function unnamedDown(result: unknown): number {
-  const also = result !== null && typeof result === 'object' && 'also' in result ? result.also : 0;
-  return typeof also === 'number' ? also : 0;
+function powerDetails(node: string, command: 'reboot' | 'shutdown') {
+  if (command === 'shutdown') return { want: 'off', says: `Shutting ${node} down`, seconds: SHUTDOWN_SECONDS } as const;
+  return {
+    want: 'rebooted',
+    says: `Rebooting ${node}, and waiting until it is back`,
+    seconds: REBOOT_SECONDS,
+  } as const;
 }
 
-/** The guests that HA was expected to bring home, and left where they were. */
+/** Counts the guests that went down with the node although no plan had named them: they started after the last check. */
+export function unnamedDown(result: unknown): number {
+  if (result === null || typeof result !== 'object' || !('also' in result)) return 0;
+  return typeof result.also === 'number' ? result.also : 0;
+}
+
+/** Lists the guests that HA was expected to move back to the node, but left where they were. */
 export function stayedAway(result: unknown): readonly unknown[] {
-  const stayed = result !== null && typeof result === 'object' && 'stayed' in result ? result.stayed : [];
-  return Array.isArray(stayed) ? stayed : [];
+  if (result === null || typeof result !== 'object' || !('stayed' in result)) return [];
+  return Array.isArray(result.stayed) ? result.stayed : [];
 }

@@ -2,22 +2,23 @@ import type { ClusterReader } from '../cluster.ts';
 import { Failed } from '../failure.ts';
 import type { NodeReader } from '../nodes.ts';
 
-/** How a node shows that it may run with its guests: as a `member`, or cut off, by what still answers. */
+/** A node may still be running its guests if it is a `member` of the cluster, or if it is cut off but still answers. */
 export type Sign = 'member' | 'at its API' | 'over SSH';
 
-/** Undefined: it answers nobody, in any way there is. That alone does not prove that it is off. */
+/** The result is undefined if the node answers in no way at all. That alone does not prove that it is off. */
 export async function signOf(
   node: string,
   cluster: Pick<ClusterReader, 'nodes' | 'stillAnswers'>,
   nodes: Pick<NodeReader, 'has' | 'quorumFacts'>,
 ): Promise<Sign | undefined> {
-  if ((await cluster.nodes()).some(({ name, online }) => name === node && online)) return 'member';
+  const members = await cluster.nodes();
+  if (members.some(({ name, online }) => name === node && online)) return 'member';
   const [byApi, bySsh] = await Promise.all([cluster.stillAnswers(node), nodes.has(node) && answersLogin(node, nodes)]);
   if (byApi) return 'at its API';
   return bySsh ? 'over SSH' : undefined;
 }
 
-/** Whoever refuses a login, or shows another host key, is there as well. */
+/** A node that refuses the login, or shows another host key, is running too. */
 async function answersLogin(node: string, nodes: Pick<NodeReader, 'quorumFacts'>): Promise<boolean> {
   try {
     await nodes.quorumFacts(node);

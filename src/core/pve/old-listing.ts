@@ -4,8 +4,8 @@ import type { NodeReader, ZfsSnapshots, ZfsVolume } from '../nodes.ts';
 import { configuredDisks, zfsVolumeOf } from './zfs-volumes.ts';
 
 /**
- * A node program from before 1.5.0 takes the first data set with a volume's last name for that volume. What it lists is
- * held here against what Proxmox says of the guest and its storages.
+ * A node program from before 1.5.0 takes the first data set whose name ends like a volume for that volume. This file
+ * compares what such a program lists with what Proxmox says about the guest and its storages.
  */
 
 export const UPDATE_PROGRAM = 'run what `bascule setup node --script` prints on that node, as root';
@@ -14,22 +14,22 @@ interface Disk {
   readonly key: string;
   readonly storage: string;
   readonly volume: string;
-  /** Undefined: the bot's token may not see that storage, or it is not ZFS. */
+  /** It is undefined if the bot's token may not see the storage, or if that is not ZFS. */
   readonly dataset: string | undefined;
 }
 
-type Named = Pick<ZfsVolume, 'dataset' | 'volume'>;
+type ListedVolume = Pick<ZfsVolume, 'dataset' | 'volume'>;
 
 /** The data sets that the program takes for volumes of a guest. */
-interface Listed extends Pick<ZfsSnapshots, 'vmid' | 'here'> {
-  readonly volumes: readonly Named[];
+interface ListedVolumes extends Pick<ZfsSnapshots, 'vmid' | 'here'> {
+  readonly volumes: readonly ListedVolume[];
 }
 
-export interface OldListing<Zfs extends Listed = Listed> {
+export interface OldListing<Zfs extends ListedVolumes = ListedVolumes> {
   readonly zfs: Zfs;
-  /** None where the guest's configuration cannot be read. */
+  /** It is empty if the guest's configuration cannot be read. */
   readonly disks: readonly Disk[];
-  /** By ZFS storage, its data set. */
+  /** The data set of each ZFS storage. */
   readonly pools: ReadonlyMap<string, string>;
 }
 
@@ -38,35 +38,39 @@ interface Sources {
   readonly nodes: NodeReader;
 }
 
-export async function oldListing<Zfs extends Listed>(
+export async function oldListing<Zfs extends ListedVolumes>(
   node: string,
   zfs: Zfs,
   sources: Sources,
 ): Promise<OldListing<Zfs>> {
   const { reader } = sources;
-  const configured = async () => {
+  const readConfiguredDisks = async () => {
     const guest = (await reader.guests()).find(({ vmid }) => vmid === zfs.vmid);
-    return guest ? configuredDisks(guest, node, sources) : [];
+    if (!guest) return [];
+    return configuredDisks(guest, node, sources);
   };
+  // If either cannot be read, the listing alone still shows two data sets of one name.
   const [volumes, pools] = await Promise.all([
-    configured().catch(insteadOfFailure<readonly Volume[]>([])),
-    reader.zfsPools().catch(insteadOfFailure(new Map<string, string>())),
+    withFallback<readonly Volume[]>(readConfiguredDisks(), []),
+    withFallback(reader.zfsPools(), new Map<string, string>()),
   ]);
-  const disks = volumes.flatMap(({ key, volid }) => {
-    const named = zfsVolumeOf(volid);
-    const pool = named && pools.get(named.storage);
-    return named ? [{ key, ...named, dataset: pool && `${pool}/${named.volume}` }] : [];
-  });
+  const disks: Disk[] = [];
+  for (const { key, volid } of volumes) {
+    const zfsVolume = zfsVolumeOf(volid);
+    if (!zfsVolume) continue;
+    const pool = pools.get(zfsVolume.storage);
+    disks.push({ key, ...zfsVolume, dataset: pool && `${pool}/${zfsVolume.volume}` });
+  }
   return { zfs, disks, pools };
 }
 
-/** For a node that does not allow `zfs.snapshots`: `file.versions` also says which data set it takes for a name. */
+/** This serves a node that does not allow `zfs.snapshots`: `file.versions` also says which data set it takes for a name. */
 export async function oldListingByFiles(node: string, vmid: number, sources: Sources): Promise<OldListing | undefined> {
-  const guest = (await sources.reader.guests()).find((each) => each.vmid === vmid);
+  const guest = (await sources.reader.guests()).find((candidate) => candidate.vmid === vmid);
   const listing = await oldListing(node, { vmid, here: guest?.node === node, volumes: [] }, sources);
   const names = new Set(listing.disks.filter(isAttached).map(({ volume }) => volume));
   if (names.size === 0) return undefined;
-  const volumes: Named[] = [];
+  const volumes: ListedVolume[] = [];
   for (const volume of names) {
     const { dataset } = await sources.nodes.versions(node, vmid, { path: '/' }, volume);
     volumes.push({ dataset, volume });
@@ -74,64 +78,73 @@ export async function oldListingByFiles(node: string, vmid: number, sources: Sou
   return { ...listing, zfs: { ...listing.zfs, volumes } };
 }
 
-/** The listing alone still shows two data sets of one name. */
-const insteadOfFailure =
-  <T>(value: T) =>
-  (error: unknown): T => {
-    if (error instanceof Failed) return value;
+async function withFallback<T>(reading: Promise<T>, fallback: T): Promise<T> {
+  try {
+    return await reading;
+  } catch (error) {
+    if (error instanceof Failed) return fallback;
     throw error;
-  };
+  }
+}
 
 const isAttached = ({ key }: Disk): boolean => !key.startsWith('unused');
 
-const storagesOf = ({ dataset, volume }: Named, { pools }: OldListing): readonly string[] =>
+const storagesOf = ({ dataset, volume }: ListedVolume, { pools }: OldListing): readonly string[] =>
   [...pools].filter(([, pool]) => `${pool}/${volume}` === dataset).map(([id]) => id);
 
-/** How the program could take one volume of a container for another; undefined where it cannot. */
+/** Says how the program could mistake one volume of a container for another. It is undefined if it cannot. */
 export function ambiguityIn(listing: OldListing): string | undefined {
   const { zfs, disks } = listing;
   const inUse = disks.length > 0 ? disks.filter(isAttached) : zfs.volumes;
   for (const name of new Set(inUse.map(({ volume }) => volume))) {
-    const named = disks.filter(({ volume }) => volume === name);
-    const volids = [...new Set(named.map(({ storage }) => `${storage}:${name}`))].sort();
+    const namesakes = disks.filter(({ volume }) => volume === name);
+    const volids = [...new Set(namesakes.map(({ storage }) => `${storage}:${name}`))].sort();
     if (volids.length > 1) return `${volids.join(' and ')} have the same name`;
     const listed = zfs.volumes.filter(({ volume }) => volume === name);
     if (listed.length > 1) return `${listed.map(({ dataset }) => dataset).join(' and ')} have the same name`;
     const [only] = listed;
     if (!only) continue;
-    const isOther = named[0]?.dataset !== undefined && named[0].dataset !== only.dataset;
-    if (isOther || isCopy(only, listing)) return `${only.dataset} only has the name of ${volids[0] ?? 'its disk'}`;
+    const expected = namesakes[0]?.dataset;
+    const isOtherDataset = expected !== undefined && expected !== only.dataset;
+    if (isOtherDataset || isCopy(only, listing))
+      return `${only.dataset} only has the name of ${volids[0] ?? 'its disk'}`;
   }
   return undefined;
 }
 
-/** It lies in no storage. One that the token may not see could hold it all the same. */
-function isCopy(listed: Named, listing: OldListing): boolean {
+/** A data set is a copy if it lies in no storage, unless a storage that the token may not see could hold it. */
+function isCopy(listed: ListedVolume, listing: OldListing): boolean {
   const mayBeHidden = listing.disks.some(({ volume, dataset }) => volume === listed.volume && dataset === undefined);
   return listing.pools.size > 0 && !mayBeHidden && storagesOf(listed, listing).length === 0;
 }
 
-/** Data sets of the guest's disks that are not listed: `zfs list` leaves out a pool that is suspended or not imported. */
+/** Lists the data sets of disks that the listing lacks: `zfs list` leaves out a pool that is suspended or not imported. */
 export function unlistedIn({ zfs, disks }: OldListing): readonly string[] {
   const listed = new Set(zfs.volumes.map(({ dataset }) => dataset));
   return disks.filter(isAttached).flatMap(({ dataset }) => (dataset && !listed.has(dataset) ? [dataset] : []));
 }
 
-/** As a newer program would answer, as far as that can be known: without copies, with storages and true roles. */
+/** Answers as a newer program would, as far as that can be known: without copies, and with storages and true roles. */
 export function corrected(listing: OldListing<ZfsSnapshots>): ZfsSnapshots {
   const { zfs } = listing;
-  const volumes = zfs.volumes.filter((each) => !isCopy(each, listing)).map((each) => identified(each, listing));
+  const originals = zfs.volumes.filter((volume) => !isCopy(volume, listing));
+  const volumes = originals.map((volume) => withStorageAndRole(volume, listing));
   const snapshots = zfs.snapshots.flatMap((snapshot) => {
-    const of = volumes.find(({ dataset }) => dataset === snapshot.dataset);
-    return of ? [{ ...snapshot, storage: of.storage, role: of.role }] : [];
+    const volume = volumes.find(({ dataset }) => dataset === snapshot.dataset);
+    if (!volume) return [];
+    return [{ ...snapshot, storage: volume.storage, role: volume.role }];
   });
   return { ...zfs, volumes, snapshots, omitsBlanks: true };
 }
 
-function identified(listed: ZfsVolume, listing: OldListing): ZfsVolume {
+function withStorageAndRole(listed: ZfsVolume, listing: OldListing): ZfsVolume {
   const disk = listing.disks.find(({ dataset }) => dataset === listed.dataset);
-  if (disk) return { ...listed, storage: disk.storage, role: listing.zfs.here && isAttached(disk) ? disk.key : '' };
+  if (disk) {
+    const role = listing.zfs.here && isAttached(disk) ? disk.key : '';
+    return { ...listed, storage: disk.storage, role };
+  }
   const [storage] = storagesOf(listed, listing);
   if (storage === undefined) return listed;
-  return { ...listed, storage, role: listing.disks.length > 0 ? '' : listed.role };
+  if (listing.disks.length === 0) return { ...listed, storage };
+  return { ...listed, storage, role: '' };
 }

@@ -1,16 +1,17 @@
 import type { RawLine } from '../guests.ts';
 
-/** Raw `lxc.*` lines as people may read them. Variables, commands and the options of a mount may hold passwords. */
+/** Makes raw `lxc.*` lines safe to show. Variables, commands and the options of a mount may hold passwords. */
 
 const HIDDEN = '(hidden)';
 
-/** Keys whose values are numbers, names and paths. */
-const PLAIN =
+/** The values of these keys are only numbers, names and paths. */
+const HARMLESS_KEY =
   /^lxc\.(id_?map|cgroup2?\..+|prlimit\..+|sysctl\..+|cap\..+|apparmor\.(profile|allow_.+)|seccomp\.profile|mount\.(auto|fstab)|net\..+|include|autodev|arch|(tty|pty)\.max|signal\..+)$/;
 
 export function shownLine({ key, value }: RawLine): string {
-  if (PLAIN.test(key)) return `${key}: ${value}`;
-  return `${key}: ${mountOf({ key, value })?.options.some(isBind) ? value : HIDDEN}`;
+  const isBindMount = mountOf({ key, value })?.options.some(isBind);
+  if (HARMLESS_KEY.test(key) || isBindMount) return `${key}: ${value}`;
+  return `${key}: ${HIDDEN}`;
 }
 
 export const isBind = (option: string): boolean => option === 'bind' || option === 'rbind';

@@ -1,4 +1,6 @@
-/** What a replication job's row says: the same for who asks and for who is alerted. */
+/** Commands and alerts both judge a replication job here, so that they agree. */
+
+import { MINUTE } from '../time-units.ts';
 
 export type ReplicationHealth =
   | 'ok'
@@ -14,24 +16,24 @@ export interface ReplicationRow {
   readonly disabled: boolean;
   readonly running: boolean;
   readonly failCount: number;
-  /** Epoch seconds, by the clock of the node that runs the job. */
+  /** Both are epoch seconds, by the clock of the node that runs the job. */
   readonly lastSync: number;
   readonly nextSync: number;
-  /** Seconds that the last run took. */
+  /** How long the last run took, in seconds. */
   readonly duration?: number;
 }
 
 /**
- * Earlier epochs are no time of a run. `next_sync` is 0 while the target is offline, 1 while the job is being removed,
+ * A smaller value is not the time of a run. `next_sync` is 0 while the target is offline, 1 while the job is being removed,
  * and counted from 1970 before the first run (measured on PVE 9.1).
  */
-const REAL_TIME = 1_000_000_000;
+const EARLIEST_REAL_TIME = 1_000_000_000;
 
-export const isRealTime = (epoch: number): boolean => epoch >= REAL_TIME;
+export const isRealTime = (epoch: number): boolean => epoch >= EARLIEST_REAL_TIME;
 
 /**
- * A job that is disabled is not tried, so its old failures count no more; one that runs now may be about to end them.
- * `now`: epoch seconds by the same clock as the row.
+ * A disabled job is not tried, so its old failures no longer count. A running job may be about to end its failures.
+ * `now` is in epoch seconds, by the same clock as the row.
  */
 export function replicationHealth(row: ReplicationRow, now: number): ReplicationHealth {
   if (row.removing) return 'being-removed';
@@ -39,6 +41,6 @@ export function replicationHealth(row: ReplicationRow, now: number): Replication
   if (row.running) return 'running';
   if (row.failCount > 0) return 'failing';
   if (!isRealTime(row.lastSync)) return 'never-synced';
-  const latest = row.nextSync + 2 * (row.duration ?? 0) + 60;
-  return isRealTime(row.nextSync) && now > latest ? 'overdue' : 'ok';
+  const deadline = row.nextSync + 2 * (row.duration ?? 0) + MINUTE;
+  return isRealTime(row.nextSync) && now > deadline ? 'overdue' : 'ok';
 }

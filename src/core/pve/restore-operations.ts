@@ -1,7 +1,10 @@
 import type { Backup } from '../backups.ts';
 import { asText } from '../json.ts';
 import { type Call, MARKER, type PlannedStep } from '../plan.ts';
-import { apiPath, backupStep, type GuestRef, guestLabel } from './operations.ts';
+import { MINUTE } from '../time-units.ts';
+import { apiPath } from './api-path.ts';
+import { backupStep } from './backup-step.ts';
+import { type GuestRef, guestLabel, guestTool } from './guest-label.ts';
 
 /**
  * Restores a backup as a new guest under an explicit vmid, which is why Proxmox refuses a second one (Proxmox VE 8.4 and
@@ -10,11 +13,15 @@ import { apiPath, backupStep, type GuestRef, guestLabel } from './operations.ts'
  */
 export function restoreStep(guest: GuestRef, volid: string, params: Call['params']): PlannedStep<Call> {
   const { node, type, vmid } = guest;
-  const tool = type === 'lxc' ? 'pct' : 'qm';
+  const tool = guestTool(type);
   return {
     name: 'restore',
     says: `Restoring ${guestLabel(guest)} on ${node}`,
-    call: { method: 'POST', path: apiPath('nodes', node, type), params: { vmid, ...sourceOf(type, volid), ...params } },
+    call: {
+      method: 'POST',
+      path: apiPath('nodes', node, type),
+      params: { vmid, ...archiveParams(type, volid), ...params },
+    },
     probe: { kind: 'guest-restored', node, type, vmid },
     repeat: 'refused',
     undo: [
@@ -33,26 +40,28 @@ export function restoreStep(guest: GuestRef, volid: string, params: Call['params
   };
 }
 
-const sourceOf = (type: GuestRef['type'], volid: string): Call['params'] =>
-  type === 'lxc' ? { restore: 1, ostemplate: volid } : { archive: volid };
+function archiveParams(type: GuestRef['type'], volid: string): Call['params'] {
+  if (type === 'lxc') return { restore: 1, ostemplate: volid };
+  return { archive: volid };
+}
 
 /**
- * A backup of all disks that no retention deletes, before they are destroyed. It counts only once it is seen to hold each
- * of them, and whatever fails after it names it.
+ * Backs up all disks before they are destroyed, protected from retention. The backup counts only once it is seen to hold
+ * each disk. If a later step fails, its card names this backup.
  */
 export function safetyBackupStep(
   guest: GuestRef,
-  to: { readonly storage: string; readonly compress: string },
+  destination: { readonly storage: string; readonly compress: string },
   disks: readonly string[],
 ): PlannedStep<Call> {
-  const { storage, compress } = to;
+  const { storage, compress } = destination;
   const step = backupStep(guest, storage, compress);
   const { node, type, vmid } = guest;
   const noun = type === 'lxc' ? 'ct' : 'vm';
   return {
     ...step,
     call: { ...step.call, params: { ...step.call.params, protected: 1 } },
-    settle: { probe: { kind: 'backup-made', node, type, vmid, storage, holds: disks }, seconds: 60 },
+    settle: { probe: { kind: 'backup-made', node, type, vmid, storage, holds: disks }, seconds: MINUTE },
     otherwise: 'see its log in Proxmox: without a whole backup nothing is replaced',
     stays: `The backup that was made first, {made}. If ${guestLabel(guest)} is gone or damaged now, this brings it back: {root}${noun} restore vmid:${vmid} from:{made} node:${node} replace:yes`,
   };
@@ -69,14 +78,14 @@ export function replaceStep(
   params: Call['params'],
 ): PlannedStep<Call> {
   const { node, type, vmid } = guest;
-  const tool = type === 'lxc' ? 'pct' : 'qm';
+  const tool = guestTool(type);
   return {
     name: 'replace',
     says: `Restoring ${guestLabel(guest)} in its place`,
     call: {
       method: 'POST',
       path: apiPath('nodes', node, type),
-      params: { vmid, ...sourceOf(type, volid), force: 1, ...params },
+      params: { vmid, ...archiveParams(type, volid), force: 1, ...params },
     },
     probe: { kind: 'guest-replaced', node, type, vmid, identity },
     repeat: 'never',
@@ -84,7 +93,7 @@ export function replaceStep(
   };
 }
 
-/** Deletes one backup with its log and notes. Its name holds the second it was made, so a repeat meets no other. */
+/** Deletes one backup with its log and notes. Its name holds the second it was made, so a repeat cannot hit another. */
 export function deleteBackupStep(
   node: string,
   { storage, vmid, volid }: Pick<Backup, 'storage' | 'vmid' | 'volid'>,

@@ -1,58 +1,78 @@
 import { DateTime } from 'luxon';
 
-/** How many backups of each guest are kept, as Proxmox counts them: `keep-daily=7,keep-weekly=4`. */
+/** A retention says how many backups of each guest are kept, as Proxmox counts them: `keep-daily=7,keep-weekly=4`. */
 
 export const KEEP_KINDS = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const;
 export type KeepKind = (typeof KEEP_KINDS)[number];
-/** `all`: nothing is ever deleted, and so it is where no kind is more than 0. */
+/** With `all` nothing is ever deleted. A rule in which no count is above 0 means the same. */
 export type Keep = 'all' | Readonly<Partial<Record<KeepKind, number>>>;
 
-/** What Proxmox answers: a text, or an object of texts. Undefined: no rule of its own. */
+/** Proxmox answers with a text, or with an object of texts. The result is undefined if no rule is set. */
 export function keepFrom(rule: string | Readonly<Record<string, unknown>> | undefined): Keep | undefined {
   if (rule === undefined) return undefined;
-  const pairs =
-    typeof rule === 'string'
-      ? rule.split(',').map((part) => part.split('=') as [string, string])
-      : Object.entries(rule);
+  const pairs = typeof rule === 'string' ? splitPairs(rule) : Object.entries(rule);
   const counts = new Map(pairs.map(([kind, count]) => [kind.trim().replace(/^keep-/, ''), Number(count)]));
   if ((counts.get('all') ?? 0) > 0) return 'all';
-  const keep = Object.fromEntries(KEEP_KINDS.flatMap((kind) => (counts.get(kind) ? [[kind, counts.get(kind)]] : [])));
+  const keep: Partial<Record<KeepKind, number>> = {};
+  for (const kind of KEEP_KINDS) {
+    const count = counts.get(kind);
+    if (count) keep[kind] = count;
+  }
   return Object.keys(keep).length > 0 ? keep : 'all';
 }
 
-/** What somebody typed: `7 daily, 4 weekly`, `last 3`, `all`, or as Proxmox writes it. Undefined: unclear, or nothing would be kept. */
+function splitPairs(rule: string): [string, unknown][] {
+  return rule.split(',').map((part) => {
+    const [kind = '', count] = part.split('=');
+    return [kind, count];
+  });
+}
+
+/**
+ * Reads what somebody typed: `7 daily, 4 weekly`, `last 3`, `all`, or Proxmox's own form. The result is undefined if the
+ * text is unclear, or if nothing would be kept.
+ */
 export function readKeep(text: string): Keep | undefined {
   const typed = text.toLowerCase().trim();
   if (/^(?:keep-)?all(?:=1)?$/.test(typed)) return 'all';
   const keep: Partial<Record<KeepKind, number>> = {};
   for (const part of typed.split(/\s*,\s*|\s+and\s+|(?<=\d\s+[a-z]+)\s+(?=\d)/)) {
-    const [, before, kind = '', after] =
+    const [, before, word = '', after] =
       /^(?:the )?(?:(\d{1,4}) )?(?:keep-)?([a-z]+)(?:[= ](\d{1,4}))?$/.exec(part) ?? [];
-    const known = KEEP_KINDS.find((each) => each === kind);
+    const kind = KEEP_KINDS.find((candidate) => candidate === word);
+    if (!kind || keep[kind] !== undefined) return undefined;
+    if (before !== undefined && after !== undefined) return undefined;
     const count = Number(before ?? after);
-    if (!known || keep[known] !== undefined || !(count > 0) || (before !== undefined && after !== undefined))
-      return undefined;
-    keep[known] = count;
+    if (Number.isNaN(count) || count === 0) return undefined;
+    keep[kind] = count;
   }
   return keep;
 }
 
-/** As Proxmox takes it. */
-export const keepParameter = (keep: Keep): string =>
-  keep === 'all'
-    ? 'keep-all=1'
-    : KEEP_KINDS.flatMap((kind) => (keep[kind] ? [`keep-${kind}=${keep[kind]}`] : [])).join(',');
+/** Writes a retention as the API takes it. */
+export function keepParameter(keep: Keep): string {
+  if (keep === 'all') return 'keep-all=1';
+  const settings: string[] = [];
+  for (const kind of KEEP_KINDS) {
+    const count = keep[kind];
+    if (count) settings.push(`keep-${kind}=${count}`);
+  }
+  return settings.join(',');
+}
 
-/** `the last 3, 7 daily, 4 weekly` */
-export const keepText = (keep: Keep): string =>
-  keep === 'all'
-    ? 'all'
-    : KEEP_KINDS.flatMap((kind) =>
-        keep[kind] ? [kind === 'last' ? `the last ${keep[kind]}` : `${keep[kind]} ${kind}`] : [],
-      ).join(', ');
+/** Writes a retention for people: `the last 3, 7 daily, 4 weekly`. */
+export function keepText(keep: Keep): string {
+  if (keep === 'all') return 'all';
+  const phrases: string[] = [];
+  for (const kind of KEEP_KINDS) {
+    const count = keep[kind];
+    if (count) phrases.push(kind === 'last' ? `the last ${count}` : `${count} ${kind}`);
+  }
+  return phrases.join(', ');
+}
 
-/** What two backups of the same hour, day … have in common, in the time of the node. */
-const PERIOD: Readonly<Record<KeepKind, string>> = {
+/** Two backups of the same hour, day and so on give the same text in these formats, in the time zone of the node. */
+const PERIOD_FORMATS: Readonly<Record<KeepKind, string>> = {
   last: 'X',
   hourly: 'yyyy-MM-dd HH',
   daily: 'yyyy-MM-dd',
@@ -61,21 +81,28 @@ const PERIOD: Readonly<Record<KeepKind, string>> = {
   yearly: 'yyyy',
 };
 
+/** Names the period of that kind in which a time lies. `at` is in epoch seconds. */
 export type Periods = (at: number, kind: KeepKind) => string;
 
-/** It remembers its answers: the calendar of a time zone is slow, and a look ahead asks about each backup many times. */
+/** The answers are cached, because the calendar of a time zone is slow and a forecast asks about each backup many times. */
 export function periodsIn(zone: string): Periods {
-  const known = new Map(KEEP_KINDS.map((kind) => [kind, new Map<number, string>()]));
+  const cache: Partial<Record<KeepKind, Map<number, string>>> = {};
   return (at, kind) => {
-    const ofKind = known.get(kind)!;
-    if (!ofKind.has(at)) ofKind.set(at, DateTime.fromSeconds(at, { zone }).toFormat(PERIOD[kind]));
-    return ofKind.get(at)!;
+    cache[kind] ??= new Map();
+    const periods = cache[kind];
+    let period = periods.get(at);
+    if (period === undefined) {
+      period = DateTime.fromSeconds(at, { zone }).toFormat(PERIOD_FORMATS[kind]);
+      periods.set(at, period);
+    }
+    return period;
   };
 }
 
 /**
- * Which backups of ONE guest that rule deletes. From the newest on, each kind keeps one of every period that nothing of
- * a kind before it has kept, until it has its number; the newest of a period counts. Protected ones neither count nor go.
+ * Lists the backups of ONE guest that the retention deletes. Going back from the newest, each kind keeps the newest
+ * backup of every period that no earlier kind has covered, until it has its count. Protected backups are neither counted
+ * nor deleted.
  */
 export function pruned<T extends { readonly at: number; readonly protected: boolean }>(
   backups: readonly T[],
@@ -84,23 +111,26 @@ export function pruned<T extends { readonly at: number; readonly protected: bool
 ): readonly T[] {
   if (keep === 'all') return [];
   const periods = typeof zone === 'string' ? periodsIn(zone) : zone;
-  const judged = backups.filter((backup) => !backup.protected).toSorted((a, b) => b.at - a.at);
+  const newestFirst = backups.filter((backup) => !backup.protected).toSorted((a, b) => b.at - a.at);
   const kept = new Set<T>();
-  const gone = new Set<T>();
-  for (const kind of KEEP_KINDS.filter((each) => keep[each])) {
-    const period = ({ at }: T) => periods(at, kind);
-    const before = new Set([...kept].map(period));
-    const own = new Set<string>();
-    for (const backup of judged) {
-      const id = period(backup);
-      if (kept.has(backup) || gone.has(backup) || before.has(id)) continue;
-      if (own.has(id)) gone.add(backup);
-      else if (own.size >= (keep[kind] ?? 0)) break;
-      else {
-        own.add(id);
-        kept.add(backup);
+  const discarded = new Set<T>();
+  for (const kind of KEEP_KINDS) {
+    const count = keep[kind];
+    if (!count) continue;
+    const periodOf = ({ at }: T) => periods(at, kind);
+    const coveredEarlier = new Set([...kept].map(periodOf));
+    const covered = new Set<string>();
+    for (const backup of newestFirst) {
+      const period = periodOf(backup);
+      if (kept.has(backup) || discarded.has(backup) || coveredEarlier.has(period)) continue;
+      if (covered.has(period)) {
+        discarded.add(backup);
+        continue;
       }
+      if (covered.size >= count) break;
+      covered.add(period);
+      kept.add(backup);
     }
   }
-  return judged.filter((backup) => !kept.has(backup));
+  return newestFirst.filter((backup) => !kept.has(backup));
 }

@@ -1,5 +1,10 @@
 import type { GuestType } from '../guests.ts';
 
-/** Without its configuration on that node, `pct stop` and `qm stop` do not find it (PVE 9.2). */
-export const stopCopy = ({ vmid, type }: { readonly vmid: number; readonly type?: GuestType }): string =>
-  type === 'qemu' ? `kill $(cat /run/qemu-server/${vmid}.pid)` : `lxc-stop -n ${vmid} --kill`;
+/**
+ * Writes the shell command that stops the second copy of a guest that runs twice. Its configuration is on another node,
+ * so `pct stop` and `qm stop` do not find it (PVE 9.2).
+ */
+export function stopCopy({ vmid, type }: { readonly vmid: number; readonly type?: GuestType }): string {
+  if (type === 'qemu') return `kill $(cat /run/qemu-server/${vmid}.pid)`;
+  return `lxc-stop -n ${vmid} --kill`;
+}

@@ -1,44 +1,44 @@
-import type { Call, GuestType, PlannedStep, Probe } from '../plan.ts';
-import { apiPath, type GuestRef, guestLabel } from './operations.ts';
+import type { Call, PlannedStep, Probe } from '../plan.ts';
+import { apiPath } from './api-path.ts';
+import { type GuestRef, guestLabel } from './guest-label.ts';
 
-/** Sizes of a guest. All values are absolute, so a repeat changes nothing. */
+/** These steps change the sizes of a guest. All values are absolute, so a repeat changes nothing. */
 
-/** By key; null: the default. */
+/** The keys are those of the guest's configuration. Null restores the default. */
 export type Sizes = Readonly<Record<string, number | null>>;
 
-const change = ({ node, type, vmid }: GuestRef, sizes: Sizes): { readonly call: Call; readonly probe: Probe } => {
-  const entries = Object.entries(sizes);
-  const removed = entries.flatMap(([key, value]) => (value === null ? [key] : []));
-  const set = entries.flatMap(([key, value]) => (value === null ? [] : [[key, value] as const]));
+function setSizes({ node, type, vmid }: GuestRef, sizes: Sizes): { readonly call: Call; readonly probe: Probe } {
+  const params: Record<string, string | number> = {};
+  const values: Record<string, string> = {};
+  const removed: string[] = [];
+  for (const [key, value] of Object.entries(sizes)) {
+    if (value === null) {
+      removed.push(key);
+      values[key] = '';
+    } else {
+      params[key] = value;
+      values[key] = String(value);
+    }
+  }
+  if (removed.length > 0) params['delete'] = removed.join(',');
   return {
-    call: {
-      method: 'PUT',
-      path: apiPath('nodes', node, type, vmid, 'config'),
-      params: { ...Object.fromEntries(set), ...(removed.length > 0 ? { delete: removed.join(',') } : {}) },
-    },
-    probe: {
-      kind: 'guest-settings',
-      node,
-      type,
-      vmid,
-      values: Object.fromEntries(entries.map(([key, value]) => [key, value === null ? '' : String(value)])),
-    },
+    call: { method: 'PUT', path: apiPath('nodes', node, type, vmid, 'config'), params },
+    probe: { kind: 'guest-settings', node, type, vmid, values },
   };
-};
+}
 
-/** Cores, memory and swap. The wait reads what of it a running VM takes up only at its next start. */
+/** Changes cores, memory and swap. The wait afterwards reads which of them a running VM gets only at its next start. */
 export function sizesStep(guest: GuestRef, sizes: Sizes, before: Sizes): PlannedStep<Call> {
-  const { call, probe } = change(guest, sizes);
+  const { call, probe } = setSizes(guest, sizes);
+  const names = Object.keys(sizes).join(', ');
   return {
     name: 'sizes',
-    says: `Changing ${Object.keys(sizes).join(', ')} of ${guestLabel(guest)}`,
+    says: `Changing ${names} of ${guestLabel(guest)}`,
     call,
     probe,
     repeat: 'refused',
     settle: { probe, seconds: 20 },
-    undo: [
-      { says: `Setting the old ${Object.keys(sizes).join(', ')} again`, ...change(guest, before), needsMarker: false },
-    ],
+    undo: [{ says: `Setting the old ${names} again`, ...setSizes(guest, before), needsMarker: false }],
   };
 }
 
@@ -48,13 +48,13 @@ const UNITS = [
   ['K', 1024],
 ] as const;
 
-/** `30G`, `1536M`: Proxmox takes no sign and no fraction then. */
+/** Writes a size as `30G` or `1536M`, in the largest unit that needs no fraction, and without a sign. */
 export function sizeParameter(bytes: number): string {
-  const [unit, factor] = UNITS.find(([, each]) => bytes % each === 0) ?? ['', 1];
+  const [unit, factor] = UNITS.find(([, unitBytes]) => bytes % unitBytes === 0) ?? ['', 1];
   return `${bytes / factor}${unit}`;
 }
 
-/** Makes a disk larger, which nothing takes back. */
+/** Makes a disk larger, which cannot be undone. */
 export function growDiskStep(guest: GuestRef, key: string, volid: string, bytes: number): PlannedStep<Call> {
   const { node, type, vmid } = guest;
   return {
@@ -65,7 +65,7 @@ export function growDiskStep(guest: GuestRef, key: string, volid: string, bytes:
       path: apiPath('nodes', node, type, vmid, 'resize'),
       params: { disk: key, size: sizeParameter(bytes) },
     },
-    probe: { kind: 'disk-size', node, type: type as GuestType, vmid, volid, bytes },
+    probe: { kind: 'disk-size', node, type, vmid, volid, bytes },
     repeat: 'refused',
   };
 }

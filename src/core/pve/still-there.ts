@@ -8,8 +8,8 @@ export interface StillThere {
 }
 
 /**
- * Stopped does not mean at rest. HA shuts a container down before it copies it, and for a moment nothing but HA's own
- * state shows that (pve-ha-manager 5.2, source).
+ * A stopped guest may still be busy. HA shuts a container down before it copies it, and for a moment only HA's own state
+ * shows that (pve-ha-manager 5.2, source).
  */
 export function stillThere(guests: readonly Guest[], services: readonly HaService[]): readonly StillThere[] {
   return guests.flatMap((guest) => {
@@ -26,24 +26,28 @@ function reasonOf({ lock, status }: Guest, service: HaService | undefined): Stil
   return haIsStarting(service) ? 'ha-starts' : undefined;
 }
 
-/** Proxmox does not say where such a guest goes. */
+/** Proxmox does not say where a migrating guest goes. */
 export const isOnItsWay = (guest: Guest, services: readonly HaService[]): boolean =>
   guest.lock === 'migrate' || haIsMoving(haServiceFor(guest, services));
 
-/** One sentence for each reason, without a full stop. */
+/** Writes one sentence for each reason, without a full stop. */
 export function whyStillThere(
   node: string,
-  there: readonly StillThere[],
-  named: (guests: readonly Guest[]) => string,
+  remaining: readonly StillThere[],
+  listGuests: (guests: readonly Guest[]) => string,
 ): readonly string[] {
-  return [...Map.groupBy(there, ({ because }) => because)].map(([because, some]) => {
-    const guests = some.map(({ guest }) => guest);
+  const byReason = Map.groupBy(remaining, ({ because }) => because);
+  return [...byReason].map(([reason, entries]) => {
+    const guests = entries.map(({ guest }) => guest);
+    const names = listGuests(guests);
     const locks = [...new Set(guests.map(({ lock }) => lock))].join(', ');
-    return {
-      'ha-moves': `HA is still moving ${named(guests)} off ${node}`,
-      locked: `Proxmox is working on ${named(guests)} there (${locks})`,
-      runs: `${named(guests)} ${guests.length === 1 ? 'runs' : 'run'} on ${node}`,
-      'ha-starts': `HA is about to start ${named(guests)} on ${node}`,
-    }[because];
+    const verb = guests.length === 1 ? 'runs' : 'run';
+    const sentences = {
+      'ha-moves': `HA is still moving ${names} off ${node}`,
+      locked: `Proxmox is working on ${names} there (${locks})`,
+      runs: `${names} ${verb} on ${node}`,
+      'ha-starts': `HA is about to start ${names} on ${node}`,
+    };
+    return sentences[reason];
   });
 }

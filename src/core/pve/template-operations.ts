@@ -1,10 +1,10 @@
 import type { OfferedTemplate } from '../cluster.ts';
 import type { Call, PlannedStep } from '../plan.ts';
-import { apiPath } from './operations.ts';
+import { apiPath } from './api-path.ts';
 
 /**
- * Proxmox checks the sum of what it has downloaded, and takes a file that is there and right for done (VE 9.2, source): so
- * a repeat is harmless. The template stays for the next container.
+ * Proxmox verifies the checksum of a download, and skips a file that is already there and correct (VE 9.2, source). So a
+ * repeat is harmless. The template stays for the next container.
  */
 export function downloadTemplateStep(
   node: string,

@@ -4,12 +4,12 @@
  */
 export interface Upid {
   readonly node: string;
-  /** Epoch seconds of the node's clock. */
+  /** When the task started, in epoch seconds by the node's clock. */
   readonly start: number;
   readonly type: string;
-  /** A vmid, a datastore, anything; empty for a backup of several guests. */
+  /** What the task works on, such as a vmid or a datastore. It is empty for a backup of several guests. */
   readonly id: string;
-  /** `bot@pve!chatops`: the user and, where one was used, the token. */
+  /** The user and, if one was used, the token: `bot@pve!chatops`. */
   readonly who: string;
   readonly user: string;
   readonly token?: string;
@@ -21,32 +21,29 @@ const REST = `(${HEX}{8}):([^:\\s]+):([^:\\s]*):([^:\\s]+):`;
 const PVE = new RegExp(`^UPID:${NODE}:${HEX}{8}:${HEX}{8,9}:${REST}$`);
 const PBS = new RegExp(`^UPID:${NODE}:${HEX}{8}:${HEX}{8,9}:${HEX}{8,16}:${REST}$`);
 
-/** Undefined for anything that is no id of a task. */
+/** The result is undefined for anything that is not the id of a task. */
 export function readUpid(text: unknown): Upid | undefined {
   if (typeof text !== 'string') return undefined;
   const [, node, start, type, id, who] = PVE.exec(text) ?? PBS.exec(text) ?? [];
-  if (who === undefined) return undefined;
-  const [user, token] = who.split('!', 2);
-  return {
-    node: node!,
-    start: Number.parseInt(start!, 16),
-    type: type!,
-    // PBS writes what is no letter as \x3a.
-    id: id!.replace(/\\x([0-9a-f]{2})/gi, (_, code) => String.fromCharCode(Number.parseInt(code, 16))),
-    who,
-    user: user!,
-    ...(token ? { token } : {}),
-  };
+  if (!node || !start || !type || id === undefined || !who) return undefined;
+  const [user = who, token] = who.split('!', 2);
+  const upid = { node, start: Number.parseInt(start, 16), type, id: unescapeId(id), who, user };
+  return token ? { ...upid, token } : upid;
 }
 
-/** OK, or done with warnings: Proxmox then ends with `WARNINGS: 1`, and the work is there. */
+/** PBS escapes characters that are not letters, such as a colon as `\x3a`. */
+function unescapeId(id: string): string {
+  return id.replace(/\\x([0-9a-f]{2})/gi, (_, code) => String.fromCharCode(Number.parseInt(code, 16)));
+}
+
+/** A task that ends with `WARNINGS: 1` has done its work too. */
 export function succeeded(exit: string): boolean {
   return exit === 'OK' || /^WARNINGS: \d+$/.test(exit);
 }
 
 /**
- * Killed hard, or cut off with its node: the log has no result line, or cannot be read. What it did is unknown. 8.4 and
- * 9.2 have other words for the second.
+ * If a task was killed, or cut off with its node, its log has no result line or cannot be read. What it did is unknown.
+ * PVE 8.4 and 9.2 have different words for a log that cannot be read.
  */
 export const wasKilled = (exit: string): boolean =>
   /^(unexpected status$|unable to read tail|unable to get last line from task log)/.test(exit);

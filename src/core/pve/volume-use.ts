@@ -6,86 +6,107 @@ import { fewAtOnce } from '../slices.ts';
 import { zfsVolumeOf } from './zfs-volumes.ts';
 
 /**
- * Which guests use a volume. Only their configurations tell: people give a disk a free number so that it outlives its
- * guest, attach it to several, or mount it by its path.
+ * Only their configurations show which guests use a volume. People give a disk an unused vmid so that it outlives its
+ * guest, attach it to several guests, or mount it by its path.
  */
 export interface VolumeUse {
-  /** The guests whose configuration has this name, which is {@link volumeName} of a volume. */
+  /** For each {@link volumeName}, the guests whose configuration mentions it. */
   readonly users: ReadonlyMap<string, readonly Guest[]>;
   /** Guests whose configuration cannot be read. They may use any volume. */
   readonly unread: readonly { readonly guest: Guest; readonly why: string }[];
 }
 
-/** Without its storage, since two storages may lead to the same pool, and a path names none. */
-export const volumeName = (volid: string): string => volid.split(/[:/]/).at(-1)!;
+/** The name leaves out the storage, since two storages may lead to the same pool, and a path names none. */
+export const volumeName = (volid: string): string => volid.replace(/^.*[:/]/s, '');
 
-interface Asked {
+interface Scope {
   /** The storages whose volumes are in question. */
   readonly storages: readonly string[];
+  /** Whether the snapshots of the guests are read too, which takes one request for each. */
   readonly snapshots: boolean;
 }
 
-/** Reading the snapshots takes a question for each of them. */
-export async function volumeUse(guests: readonly Guest[], reader: ClusterReader, asked: Asked): Promise<VolumeUse> {
-  const offline = new Set((await reader.nodes()).filter(({ online }) => !online).map(({ name }) => name));
-  const read = await fewAtOnce(guests, async (guest) => {
+export async function volumeUse(guests: readonly Guest[], reader: ClusterReader, scope: Scope): Promise<VolumeUse> {
+  const nodes = await reader.nodes();
+  const offline = new Set(nodes.filter(({ online }) => !online).map(({ name }) => name));
+  const results = await fewAtOnce(guests, async (guest) => {
     if (offline.has(guest.node)) return { guest, why: `${guest.node} is offline` };
     try {
-      return { guest, names: await namesIn(guest, reader, asked) };
+      return { guest, names: await readMentionedNames(guest, reader, scope) };
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       return { guest, why: error.failure.why };
     }
   });
-  const uses = read.flatMap(({ guest, names = [] }) => [...names].map((name) => ({ name, guest })));
-  const byName = Map.groupBy(uses, ({ name }) => name);
-  return {
-    users: new Map([...byName].map(([name, same]) => [name, same.map(({ guest }) => guest)])),
-    unread: read.flatMap(({ guest, why }) => (why === undefined ? [] : [{ guest, why }])),
-  };
+
+  const users = new Map<string, Guest[]>();
+  const unread: { guest: Guest; why: string }[] = [];
+  for (const { guest, names = [], why } of results) {
+    if (why !== undefined) unread.push({ guest, why });
+    for (const name of names) {
+      const usersOfName = users.get(name) ?? [];
+      usersOfName.push(guest);
+      users.set(name, usersOfName);
+    }
+  }
+  return { users, unread };
 }
 
-async function namesIn(guest: Guest, reader: ClusterReader, asked: Asked): Promise<ReadonlySet<string>> {
-  const [detail, old] = await Promise.all([
+async function readMentionedNames(guest: Guest, reader: ClusterReader, scope: Scope): Promise<ReadonlySet<string>> {
+  const [detail, snapshotVolumes] = await Promise.all([
     reader.guestDetail(guest),
-    asked.snapshots ? reader.snapshotVolumes(guest) : [],
+    scope.snapshots ? reader.snapshotVolumes(guest) : [],
   ]);
-  const all = [...textsOf(detail), ...(detail.next ? textsOf(detail.next) : []), ...old.map(({ volid }) => volid)];
-  const namesakes = await onOtherPools(all, guest, asked, reader);
-  const texts = all.filter((text) => !namesakes.includes(text));
-  // The id of a linked clone has the name of its base in it, and a path that of the volume which it leads into.
-  return new Set(texts.flatMap((text) => text.split(/[:/,=\s]+/)));
+  const references = volumeReferencesIn(detail);
+  if (detail.next) references.push(...volumeReferencesIn(detail.next));
+  references.push(...snapshotVolumes.map(({ volid }) => volid));
+  const namesakes = await findVolumesOnOtherPools(references, guest, scope, reader);
+  const relevant = references.filter((reference) => !namesakes.includes(reference));
+  // The id of a linked clone contains the name of its base, and a path contains that of the volume it leads into.
+  return new Set(relevant.flatMap((reference) => reference.split(/[:/,=\s]+/)));
 }
 
-/** Volumes of other guests that lie in another ZFS data set than those in question, and at most share a name with them. */
-async function onOtherPools(texts: readonly string[], { vmid }: Guest, { storages }: Asked, reader: ClusterReader) {
-  const foreign = texts.flatMap((text) => {
-    const named = zfsVolumeOf(text);
-    const isForeign = named && named.volume.split('-')[1] !== String(vmid) && !storages.includes(named.storage);
-    return isForeign ? [{ text, storage: named.storage }] : [];
-  });
+/** Finds volumes of other guests that lie in another ZFS data set than those in question, and at most share a name. */
+async function findVolumesOnOtherPools(
+  references: readonly string[],
+  { vmid }: Guest,
+  { storages }: Scope,
+  reader: ClusterReader,
+): Promise<readonly string[]> {
+  const foreign: { volid: string; storage: string }[] = [];
+  for (const reference of references) {
+    const zfsVolume = zfsVolumeOf(reference);
+    if (!zfsVolume || storages.includes(zfsVolume.storage)) continue;
+    const owner = zfsVolume.volume.split('-')[1];
+    if (owner !== String(vmid)) foreign.push({ volid: reference, storage: zfsVolume.storage });
+  }
   if (foreign.length === 0) return [];
   const pools = await reader.zfsPools();
-  const isApart = (storage: string) =>
+  const isOnOtherPool = (storage: string) =>
     pools.has(storage) && storages.every((id) => pools.has(id) && pools.get(id) !== pools.get(storage));
-  return foreign.filter(({ storage }) => isApart(storage)).map(({ text }) => text);
+  return foreign.filter(({ storage }) => isOnOtherPool(storage)).map(({ volid }) => volid);
 }
 
-const textsOf = ({ volumes, vmstate, rawLines = [] }: GuestSetup): readonly string[] => [
-  ...volumes.map(({ volid }) => volid),
-  ...(vmstate ? [vmstate] : []),
-  ...rawLines.map(({ value }) => value),
-];
+/** Lists every text of a configuration that may name a volume. */
+function volumeReferencesIn({ volumes, vmstate, rawLines = [] }: GuestSetup): string[] {
+  const references = volumes.map(({ volid }) => volid);
+  if (vmstate) references.push(vmstate);
+  references.push(...rawLines.map(({ value }) => value));
+  return references;
+}
 
 /** In a cluster with more guests, those that run on another node are not asked about a local storage. */
 const FEW_GUESTS = 200;
 
-/** For {@link VisibleCluster.storageUse}. `reader` sees all that our token does, and `sees` what the asker may. */
+/**
+ * Implements {@link VisibleCluster.storageUse}. `reader` sees all that the bot's token does, and `isVisible` says which
+ * guests the asker may see.
+ */
 export async function storageUse(
   node: string,
   { id, shared }: Storage,
   reader: ClusterReader,
-  sees: (guest: Guest) => boolean,
+  isVisible: (guest: Guest) => boolean,
 ): Promise<StorageUse> {
   const [guests, templates, jobs, rights] = await Promise.all([
     reader.guests(),
@@ -94,23 +115,26 @@ export async function storageUse(
     reader.permissions(),
   ]);
   const replicated = new Set(jobs.filter(({ target }) => target === node).map(({ guest }) => guest));
-  const inReach = (guest: Guest) => guest.node === node || guest.status !== 'running' || replicated.has(guest.vmid);
+  const mayUseNode = (guest: Guest) => guest.node === node || guest.status !== 'running' || replicated.has(guest.vmid);
   const all = [...guests, ...templates];
-  const asked = shared || all.length <= FEW_GUESTS ? all : all.filter(inReach);
-  const { users, unread } = await volumeUse(asked, reader, { storages: [id], snapshots: true });
-  const userOf = (guest: Guest) =>
-    sees(guest)
-      ? { vmid: guest.vmid, label: `${guest.vmid} ${guest.name}` }
-      : { label: 'a guest that you may not see' };
-  const use = { users: new Map([...users].map(([name, some]) => [name, some.map(userOf)])) };
+  const candidates = shared || all.length <= FEW_GUESTS ? all : all.filter(mayUseNode);
+  const { users, unread } = await volumeUse(candidates, reader, { storages: [id], snapshots: true });
+
+  const describeUser = (guest: Guest) => {
+    if (!isVisible(guest)) return { label: 'a guest that you may not see' };
+    return { vmid: guest.vmid, label: `${guest.vmid} ${guest.name}` };
+  };
+  const use = { users: new Map([...users].map(([name, usersOfName]) => [name, usersOfName.map(describeUser)])) };
   if (!listsAllGuests(rights)) return { ...use, unknown: "the bot's token may not see every guest (VM.Audit on /vms)" };
-  const [first] = unread;
-  if (!first) return use;
-  const why = sees(first.guest) ? `: ${first.why}` : '';
-  return { ...use, unknown: `the configuration of ${userOf(first.guest).label} cannot be read${why}` };
+  const [firstUnread] = unread;
+  if (!firstUnread) return use;
+  const why = isVisible(firstUnread.guest) ? `: ${firstUnread.why}` : '';
+  return { ...use, unknown: `the configuration of ${describeUser(firstUnread.guest).label} cannot be read${why}` };
 }
 
-/** A right on one guest takes the place of what stands above it. */
-const listsAllGuests = (rights: ReadonlyMap<string, ReadonlySet<string>>): boolean =>
-  Boolean((rights.get('/vms') ?? rights.get('/'))?.has('VM.Audit')) &&
-  [...rights].every(([path, held]) => !path.startsWith('/vms/') || held.has('VM.Audit'));
+/** The privileges on one guest replace those that are granted higher up. */
+function listsAllGuests(rights: ReadonlyMap<string, ReadonlySet<string>>): boolean {
+  const inherited = rights.get('/vms') ?? rights.get('/');
+  if (!inherited?.has('VM.Audit')) return false;
+  return [...rights].every(([path, privileges]) => !path.startsWith('/vms/') || privileges.has('VM.Audit'));
+}

@@ -1,14 +1,14 @@
 import type { GuestType } from '../guests.ts';
 
-/** Disks and drives as configurations of guests have them. */
+/** This file reads disks and drives as the configuration of a guest writes them. */
 
-/** What a storage must take to hold the disks of such a guest. */
+/** Names the content type that a storage must allow to hold the disks of such a guest. */
 export const diskContent = (type: GuestType): 'rootdir' | 'images' => (type === 'lxc' ? 'rootdir' : 'images');
 
-/** A CD drive, with or without a medium, or a cloud-init drive: neither is copied to another node. */
+/** A medium is a CD drive, even an empty one, or a cloud-init drive. Neither is copied to another node. */
 export const isMedium = (volid: string): boolean => /^(none|cdrom)$|:iso\/|[-:/]cloudinit/.test(volid);
 
-/** What a path of the node is called where a guest has it in place of a volume. */
+/** Says what a path of the node is called when a guest has it in place of a volume. */
 export function nodePathKind(type: GuestType, path: string): string {
   if (type === 'qemu') return 'disk of the node';
   return path.startsWith('/dev/') ? 'device of the node' : 'bind mount';
@@ -16,8 +16,10 @@ export function nodePathKind(type: GuestType, path: string): string {
 
 const UNITS: Readonly<Record<string, number>> = { '': 1, K: 1024, M: 1024 ** 2, G: 1024 ** 3, T: 1024 ** 4 };
 
-/** Bytes of `8G` and the like; undefined where that is no size. */
+/** Converts a size such as `8G` to bytes. The result is undefined if the text is not a size. */
 export function bytesOf(size = ''): number | undefined {
   const [, number, unit = ''] = /^(\d+(?:\.\d+)?)([KMGT]?)$/.exec(size) ?? [];
-  return number === undefined ? undefined : Number(number) * UNITS[unit]!;
+  const unitBytes = UNITS[unit];
+  if (number === undefined || unitBytes === undefined) return undefined;
+  return Number(number) * unitBytes;
 }

@@ -4,27 +4,29 @@ import type { NodeReader, ZfsSnapshots, ZfsVolume } from '../nodes.ts';
 import { fromConfig } from './guest-config.ts';
 
 /**
- * A volume is its storage and its whole data set. Proxmox numbers disks per storage, so two volumes of one container
- * are often both called `subvol-104-disk-0`, and so is a copy that somebody sent to `rpool/backup`.
+ * Only its storage and its whole data set identify a volume. Proxmox numbers disks per storage, so two volumes of one
+ * container are often both called `subvol-104-disk-0`, and so is a copy that somebody sent to `rpool/backup`.
  */
 
-/** Undefined for a file of a storage, and for a folder of the node. A linked clone names its base in between. */
+/** The id of a linked clone names its base between the storage and the volume. */
+const ZFS_VOLID = /^([^:/]+):(?:base(?:vol)?-[^/]+\/)?((?:subvol|basevol|vm|base)-\d+-[^/]+)$/;
+
+/** The result is undefined for a file on a storage, and for a folder of the node. */
 export function zfsVolumeOf(volid: string): { readonly storage: string; readonly volume: string } | undefined {
-  const named = /^([^:/]+):(?:base(?:vol)?-[^/]+\/)?((?:subvol|basevol|vm|base)-\d+-[^/]+)$/;
-  const [, storage, volume] = named.exec(volid) ?? [];
+  const [, storage, volume] = ZFS_VOLID.exec(volid) ?? [];
   return storage && volume ? { storage, volume } : undefined;
 }
 
-/** The data set of a volume. Where its node tells no storages, only a name that is there once counts. */
+/** Finds the data set of a volume. If the node reports no storages, only a name that occurs once counts. */
 export function listedAs(volid: string, { volumes }: ZfsSnapshots): ZfsVolume | undefined {
   const wanted = zfsVolumeOf(volid);
-  const fitting = volumes.filter(
+  const matches = volumes.filter(
     ({ storage, volume }) => volume === wanted?.volume && (storage === undefined || storage === wanted.storage),
   );
-  return fitting.length === 1 ? fitting[0] : undefined;
+  return matches.length === 1 ? matches[0] : undefined;
 }
 
-/** The disks in a guest's configuration. While its own node is off, the program on `node` can still read them. */
+/** Reads the disks in a guest's configuration. While its own node is off, the program on `node` can still read them. */
 export async function configuredDisks(
   guest: Guest,
   node: string,

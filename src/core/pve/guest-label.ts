@@ -1,0 +1,20 @@
+import type { GuestType } from '../guests.ts';
+
+/** This is enough to address a guest in the API, and to name it on a card. */
+export interface GuestRef {
+  readonly node: string;
+  readonly type: GuestType;
+  readonly vmid: number;
+  readonly name: string;
+}
+
+/** Names a guest as cards do: `CT 103 robotoff` or `VM 200 win`. */
+export function guestLabel(guest: Pick<GuestRef, 'type' | 'vmid' | 'name'>): string {
+  const kind = guest.type === 'lxc' ? 'CT' : 'VM';
+  return `${kind} ${guest.vmid} ${guest.name}`.trim();
+}
+
+/** Names the program that manages such a guest in a node's shell. */
+export function guestTool(type: GuestType): 'pct' | 'qm' {
+  return type === 'lxc' ? 'pct' : 'qm';
+}
