@@ -6,9 +6,13 @@ const routine = (action: string): readonly GuestAction[] => [{ action, risk: 'ro
 const disruptive = (action: string): readonly GuestAction[] => [{ action, risk: 'disruptive' }];
 const destructive = (action: string): readonly GuestAction[] => [{ action, risk: 'destructive' }];
 
+/** The verb of the command that stops a guest in each of these ways. */
+const STOP_VERBS = { shutdown: 'shutdown', force: 'stop', reboot: 'reboot', 'with-node': 'shutdown' } as const;
+const SIZE_KEYS = ['cores', 'memory', 'swap'] as const;
+
 /**
- * The single command that has this effect on a guest, so that its rules also hold where another command does the same.
- * There is none where only the plan's own command has that effect.
+ * Names the single commands that have this effect on a guest, so that their policies also hold where another command
+ * does the same. The list is empty if only the plan's own command has that effect.
  */
 export function actionsOf(
   change: GuestChange,
@@ -22,7 +26,7 @@ export function actionsOf(
     case 'start':
       return routine(`${noun}.start`);
     case 'stop':
-      return disruptive(`${noun}.${STOPS[change.how]}`);
+      return disruptive(`${noun}.${STOP_VERBS[change.how]}`);
     case 'move':
       return disruptive(`${noun}.migrate`);
     case 'recover':
@@ -36,18 +40,16 @@ export function actionsOf(
     case 'join-backup-job':
       return routine('backup.cover');
     case 'replication':
-      return change.how === 'remove' ? disruptive('replication.remove') : routine(`replication.${change.how}`);
+      if (change.how === 'remove') return disruptive('replication.remove');
+      return routine(`replication.${change.how}`);
     case 'resize-disk':
       return routine(`${noun}.resize`);
     case 'configure':
-      return [
-        ...(SIZES.some((key) => key in change.values) ? routine(`${noun}.resize`) : []),
-        ...('hostname' in change.values ? routine('ct.rename') : []),
-      ];
+      return actionsOfSettings(change, noun);
     case 'ha':
-      return [...disruptive(`ha.${change.how}`), ...keptByHa(change, noun, status)];
+      return [...disruptive(`ha.${change.how}`), ...actionsOfHaState(change, noun, status)];
     case 'snapshot':
-      // What a rule of the config makes and lets expire belongs to `snapshot retention`, and keeps its risk.
+      // Scheduled snapshots are made and expired by `snapshot retention`, so they keep the risk of that command.
       if (SCHEDULED.test(change.snapshot)) return [];
       return change.how === 'create' ? routine('snapshot.create') : disruptive('snapshot.delete');
     case 'unlock':
@@ -66,12 +68,17 @@ export function actionsOf(
   }
 }
 
-/** HA brings a guest into the state that it is to keep. */
-function keptByHa({ state }: ChangeOf<'ha'>, noun: string, status: Guest['status']): readonly GuestAction[] {
-  if (state === 'started' && status !== 'running') return routine(`${noun}.start`);
-  const stops = (state === 'stopped' || state === 'disabled') && status !== 'stopped';
-  return stops ? disruptive(`${noun}.shutdown`) : [];
+function actionsOfSettings({ values }: ChangeOf<'configure'>, noun: string): readonly GuestAction[] {
+  const actions: GuestAction[] = [];
+  if (SIZE_KEYS.some((key) => key in values)) actions.push(...routine(`${noun}.resize`));
+  if ('hostname' in values) actions.push(...routine('ct.rename'));
+  return actions;
 }
 
-const STOPS = { shutdown: 'shutdown', force: 'stop', reboot: 'reboot', 'with-node': 'shutdown' } as const;
-const SIZES = ['cores', 'memory', 'swap'] as const;
+/** HA starts or stops a guest to bring it into the requested state. */
+function actionsOfHaState({ state }: ChangeOf<'ha'>, noun: string, status: Guest['status']): readonly GuestAction[] {
+  if (state === 'started' && status !== 'running') return routine(`${noun}.start`);
+  const wantsStopped = state === 'stopped' || state === 'disabled';
+  if (wantsStopped && status !== 'stopped') return disruptive(`${noun}.shutdown`);
+  return [];
+}

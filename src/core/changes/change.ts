@@ -3,52 +3,56 @@ import type { GuestType } from '../guests.ts';
 import type { HaRule } from '../ha.ts';
 
 /**
- * What a plan does to whom. Checks and policies decide by these and by nothing that a command says of itself, so two
- * commands with the same effect meet the same guards. They follow from the steps (of-step.ts).
+ * One thing that a plan does. Checks and policies decide by changes, and by nothing that a command says about itself,
+ * so two commands with the same effect meet the same guards. Changes follow from the steps: see `changesOfStep`.
  */
 export type Change = GuestChange | OtherChange;
 
-export type GuestChange = OfGuest & (Life | Power | Place | Data | Setup | Inside);
+export type GuestChange = ChangeSubject &
+  (LifecycleChange | PowerChange | LocationChange | DataChange | SettingsChange | InsideChange);
 
-interface OfGuest {
+interface ChangeSubject {
   readonly vmid: number;
-  /** Our name of the cluster, where a step says it. Without it the guest is in the cluster of the plan. */
+  /** The bot's name of the cluster, if the step names one. Otherwise the guest is in the cluster of the plan. */
   readonly cluster?: string;
 }
 
-type Life =
-  /** It takes a number and is put on a node. `backup`: it is restored from that volume. */
-  | (Made & { readonly kind: 'create'; readonly backup?: string })
-  /** Its disks are deleted, and those of that backup take their place. */
-  | (Made & { readonly kind: 'replace'; readonly backup: string })
+type LifecycleChange =
+  /** The guest takes a vmid and is put on a node. With `backup`, it is restored from that volume. */
+  | (Creation & { readonly kind: 'create'; readonly backup?: string })
+  /** The guest's disks are deleted, and those of the backup take their place. */
+  | (Creation & { readonly kind: 'replace'; readonly backup: string })
   | { readonly kind: 'destroy' };
 
-interface Made {
+interface Creation {
   readonly node: string;
   readonly type: GuestType;
   /** The parameters of the call, as Proxmox names them. Each wins over the setting of that name in a backup. */
   readonly given: Readonly<Record<string, string>>;
 }
 
-type Power =
+type PowerChange =
   | { readonly kind: 'start'; readonly node: string }
-  /** `with-node`: its node goes off or reboots, and takes it down. */
+  /** `with-node` means that the guest goes down because its node shuts down or reboots. */
   | { readonly kind: 'stop'; readonly how: 'shutdown' | 'force' | 'reboot' | 'with-node' };
 
-type Place =
+type LocationChange =
   /** Without a target, HA chooses one. */
   | { readonly kind: 'move'; readonly target?: string; readonly running: boolean }
-  /** Its configuration is taken from a node that is off, to run on the copy that the target has. */
+  /** The guest's configuration is taken from a node that is off, so that it runs on the target's replica. */
   | { readonly kind: 'recover'; readonly from: string; readonly target: string };
 
-type Data =
+type DataChange =
   | { readonly kind: 'rollback'; readonly snapshot: string }
   | { readonly kind: 'snapshot'; readonly how: 'create' | 'delete'; readonly snapshot: string }
   | { readonly kind: 'back-up'; readonly storage: string }
   | { readonly kind: 'delete-backup'; readonly backup: string }
   /** From its next run on, the job also prunes the backups that the guest has on its storage. */
   | { readonly kind: 'join-backup-job'; readonly job: string; readonly pool?: string }
-  /** `add`, `enable` and `run` write over what the target has; `remove` deletes it. `target` is known of a new job only. */
+  /**
+   * `add`, `enable` and `run` overwrite the replica on the target, and `remove` deletes it. `target` is known only for
+   * a new job.
+   */
   | {
       readonly kind: 'replication';
       readonly how: 'add' | 'enable' | 'run' | 'disable' | 'remove';
@@ -56,13 +60,13 @@ type Data =
       readonly target?: string;
     };
 
-type Setup =
-  /** By key, as Proxmox names them; an empty text is the default. */
+type SettingsChange =
+  /** The values are keyed as Proxmox names the settings. An empty text restores the default. */
   | { readonly kind: 'configure'; readonly values: Readonly<Record<string, string>> }
-  /** `disk` is its key: `rootfs`, `scsi0`. */
+  /** `disk` is the key in the configuration: `rootfs`, `scsi0`. */
   | { readonly kind: 'resize-disk'; readonly disk: string; readonly bytes: number }
   | { readonly kind: 'unlock' }
-  /** Each setting is there where it changes. `state`: what HA is to keep it in; `group`: empty for none. */
+  /** A setting is present only if it changes. `state` is the requested state, and an empty `group` means none. */
   | {
       readonly kind: 'ha';
       readonly how: 'add' | 'set' | 'remove';
@@ -71,31 +75,37 @@ type Setup =
       readonly group?: string;
     };
 
-type Inside =
+type InsideChange =
   | { readonly kind: 'access'; readonly how: 'give' | 'end' }
-  /** `inPlace`: under its own name; otherwise as a copy beside it. `from`: a snapshot on its own node, or an archive. */
+  /**
+   * With `inPlace` the file is restored under its own name, and otherwise as a copy beside it. `from` is a snapshot on
+   * the guest's own node, or an archive.
+   */
   | {
       readonly kind: 'restore-file';
       readonly path: FilePath;
       readonly inPlace: boolean;
       readonly from: string | ArchiveSource;
     }
-  /** `run`: the id of the restore that it takes back. */
+  /** `run` is the id of the restore that is undone. */
   | { readonly kind: 'undo-file'; readonly run: string }
   | { readonly kind: 'run-script' }
-  /** `site`: a name leads to this guest from now on. `proxy`: this guest is the proxy, and its files change. */
+  /** As `site`, a domain leads to this guest from now on. As `proxy`, this guest is the proxy and its files change. */
   | { readonly kind: 'web'; readonly as: 'site' | 'proxy' };
 
 export type OtherChange =
-  /** Every guest of the job may lose backups by it; `keep` is as Proxmox writes it. */
+  /** Every guest of the job may lose backups through this. `keep` is written as Proxmox writes it. */
   | { readonly kind: 'set-retention'; readonly job: string; readonly keep: string }
   | { readonly kind: 'node-off'; readonly node: string; readonly reboot: boolean }
-  /** It is called empty, so that people may switch it off. */
+  /** The node is recorded as drained, so that people may switch it off. */
   | { readonly kind: 'node-emptied'; readonly node: string }
-  /** It counts as emptied no longer. */
+  /** The node no longer counts as drained. */
   | { readonly kind: 'node-returned'; readonly node: string }
   | { readonly kind: 'maintenance'; readonly node: string; readonly enable: boolean }
-  /** A rule or a group. Without `home` it is removed. `vmids` are all guests of a rule; a group is named by its guests. */
+  /**
+   * An HA rule or group is set, or removed if `home` is missing. `vmids` are all guests of a rule. A group has none,
+   * because each guest names its group itself.
+   */
   | {
       readonly kind: 'ha-rule';
       readonly name: string;
@@ -104,11 +114,11 @@ export type OtherChange =
     }
   | { readonly kind: 'ceph-noout'; readonly enable: boolean }
   | { readonly kind: 'download-template'; readonly node: string }
-  /** Keys of the jump account. The guest that they lead to has a change of its own. */
+  /** The keys of the jump account change. The guest that they lead to has a change of its own. */
   | { readonly kind: 'jump-keys'; readonly node: string }
-  /** One of the bot's own records. */
+  /** One of the bot's own records changes. `shelf` is the name of its collection. */
   | { readonly kind: 'record'; readonly shelf: string }
-  /** The step only looks. */
+  /** The step only reads. */
   | { readonly kind: 'look' };
 
 export type ChangeKind = Change['kind'];
@@ -127,22 +137,25 @@ export interface ChangedGuest {
   readonly pool?: string;
   /** The pool that the plan puts it into. */
   readonly joins?: string;
-  /** Pools that policies name and our token cannot look at, where it shows none. Their rules hold for it too. */
+  /**
+   * If the guest shows no pool, these are the pools that policies name and the bot's token cannot read. The guest may be
+   * in one of them, so their rules hold for it too.
+   */
   readonly mayBeIn?: readonly string[];
   /** It is `unknown` where the configuration cannot be read, as on a node that is off. */
   readonly protected: boolean | 'unknown';
-  /** Mostly the MAC address of net0 (`identityOf`): another guest under the same number has another one. */
+  /** This is usually the MAC address of net0 (`guestIdentityOf`). A later guest with the same vmid has another. */
   readonly identity?: string;
-  /** Who asked may not see it, so the cards of their request do not name it. */
+  /** The requester may not see the guest, so the cards of their request do not name it. */
   readonly isHidden?: true;
-  /** The run itself makes it. */
+  /** The run itself creates the guest. */
   readonly isNew?: true;
   /** The single commands that have the same effects on it. */
   readonly actions: readonly GuestAction[];
   readonly sizes?: Sizes;
 }
 
-/** What a guest is to get when it is made, restored or resized. What the plan does not set is missing. */
+/** The sizes that a guest gets when it is created, restored or resized. A size that the plan does not set is missing. */
 export interface Sizes {
   readonly cores?: number;
   readonly memoryMiB?: number;
@@ -150,9 +163,9 @@ export interface Sizes {
 }
 
 export interface GuestAction {
-  /** As policies name it: `ct.migrate`. */
+  /** The name that policies use: `ct.migrate`. */
   readonly action: string;
   readonly risk: 'routine' | 'disruptive' | 'destructive';
-  /** It is changed just as the target is, so a permit for the target alone does not do. */
+  /** The guest is changed in the same way as the plan's target, so a permit for the target alone is not enough. */
   readonly needsPermit?: true;
 }

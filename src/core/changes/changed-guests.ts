@@ -14,7 +14,7 @@ export interface ReadGuest {
   readonly detail: GuestDetail | undefined;
 }
 
-/** Those of these numbers that exist. */
+/** Reads the guests and templates with these vmids. Those that do not exist are left out. */
 export async function readGuests(
   vmids: ReadonlySet<number>,
   reader: ClusterReader,
@@ -23,15 +23,15 @@ export async function readGuests(
   const [guests, templates, nodes] = await Promise.all([reader.guests(), reader.guestTemplates(), reader.nodes()]);
   const online = new Set(nodes.filter((node) => node.online).map(({ name }) => name));
   const wanted = [...guests, ...templates].filter(({ vmid }) => vmids.has(vmid));
-  const read = await fewAtOnce(wanted, async (guest) => {
-    const detail = online.has(guest.node) ? await configurationOf(guest, reader) : undefined;
-    return [guest.vmid, { guest, detail }] as const;
+  const entries = await fewAtOnce(wanted, async (guest): Promise<readonly [number, ReadGuest]> => {
+    if (!online.has(guest.node)) return [guest.vmid, { guest, detail: undefined }];
+    return [guest.vmid, { guest, detail: await tryReadConfiguration(guest, reader) }];
   });
-  return new Map(read);
+  return new Map(entries);
 }
 
 /** What cannot be read stays unknown, and policies take that for the strictest case. */
-async function configurationOf(guest: Guest, reader: ClusterReader): Promise<GuestDetail | undefined> {
+async function tryReadConfiguration(guest: Guest, reader: ClusterReader): Promise<GuestDetail | undefined> {
   try {
     return await reader.guestConfigured(guest);
   } catch (error) {
@@ -40,14 +40,16 @@ async function configurationOf(guest: Guest, reader: ClusterReader): Promise<Gue
   }
 }
 
+/** Describes an existing guest for the policies. `actionsFromChecks` count besides those of its changes. */
 export function changedGuest(
   cluster: string,
   { guest, detail }: ReadGuest,
   changes: readonly GuestChange[],
-  more: readonly GuestAction[],
+  actionsFromChecks: readonly GuestAction[],
 ): ChangedGuest {
   const { vmid, type, name, node, pool } = guest;
-  const actions = [...changes.flatMap((change) => actionsOf(change, guest)), ...more];
+  const actions = [...changes.flatMap((change) => actionsOf(change, guest)), ...actionsFromChecks];
+  const joinedPools = changes.filter((change) => change.kind === 'join-backup-job').map((change) => change.pool);
   return {
     cluster,
     vmid,
@@ -56,31 +58,36 @@ export function changedGuest(
     node,
     tags: (detail ?? guest).tags.toSorted(),
     pool,
-    joins: changes.map((change) => (change.kind === 'join-backup-job' ? change.pool : undefined)).find(Boolean),
+    joins: joinedPools.find(Boolean),
     protected: detail?.protection ?? 'unknown',
     identity: detail && identityOf(detail),
-    actions: eachOnce(actions),
+    actions: mergeActions(actions),
   };
 }
 
-const eachOnce = (actions: readonly GuestAction[]): readonly GuestAction[] =>
-  [...Map.groupBy(actions, ({ action }) => action)].map(([action, same]) => ({
-    action,
-    risk: highestRisk('routine', same),
-    ...(same.some(({ needsPermit }) => needsPermit) ? { needsPermit: true } : {}),
-  }));
+/** Lists each action once, in its strictest form. */
+function mergeActions(actions: readonly GuestAction[]): readonly GuestAction[] {
+  const byName = Map.groupBy(actions, ({ action }) => action);
+  return [...byName].map(([action, duplicates]): GuestAction => {
+    const risk = highestRisk('routine', duplicates);
+    if (duplicates.some(({ needsPermit }) => needsPermit)) return { action, risk, needsPermit: true };
+    return { action, risk };
+  });
+}
 
 /**
- * What a run does to a guest of its own making is part of making it. Besides what a check has found, only the ways into
- * it are asked about. A restored copy holds the data of its original, so it counts as one of that pool and those tags.
+ * Describes a guest that the run creates. What the run does to it is part of creating it, so policies are asked only
+ * about SSH and web access to it, and about what checks have found. A restored copy holds the data of its original, so
+ * it counts as having that pool and those tags.
  */
 export function newGuest(
   { cluster, target }: Plan,
   { vmid, type, node, given }: ChangeOf<'create'>,
   changes: readonly GuestChange[],
-  more: readonly GuestAction[],
+  actionsFromChecks: readonly GuestAction[],
 ): ChangedGuest {
-  const waysIn = changes.filter(({ kind }) => kind === 'access' || kind === 'web');
+  const accessChanges = changes.filter(({ kind }) => kind === 'access' || kind === 'web');
+  const accessActions = accessChanges.flatMap((change) => actionsOf(change, { type, status: 'stopped' }));
   return {
     cluster,
     vmid,
@@ -91,6 +98,6 @@ export function newGuest(
     pool: given['pool'] ?? target.pool,
     protected: target.protected === true,
     isNew: true,
-    actions: eachOnce([...waysIn.flatMap((change) => actionsOf(change, { type, status: 'stopped' })), ...more]),
+    actions: mergeActions([...accessActions, ...actionsFromChecks]),
   };
 }

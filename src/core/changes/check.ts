@@ -5,14 +5,17 @@ import type { Guest, GuestDetail } from '../guests.ts';
 import type { Guard, Plan, Risk } from '../plan.ts';
 import type { Change, ChangeKind, ChangeOf, GuestAction } from './change.ts';
 
-/** One danger, looked for in every plan that has a change of these kinds. The list is `handlers/checks/index.ts`. */
+/**
+ * A check looks for one danger in every plan that has a change of its kinds. `handlers/checks/index.ts` lists all
+ * checks.
+ */
 export interface Check<K extends ChangeKind = ChangeKind> {
   /** The name of its file. */
   readonly name: string;
   readonly kinds: readonly K[];
-  /** Narrows `kinds`, where only some changes of a kind can meet the danger. */
+  /** This narrows `kinds`, where only some changes of a kind can meet the danger. */
   concerns?(change: ChangeOf<K>): boolean;
-  /** Gets at least one change. It throws Failed to refuse the plan. */
+  /** It is called with at least one change, and throws Failed to refuse the plan. */
   look(changes: readonly ChangeOf<K>[], context: CheckContext): Promise<Findings>;
   /** Where a command cannot make its plan at all, a check may know the real cause. It then throws that instead. */
   explain?(failure: Failure, command: ChangeCommand, context: PlanContext): Promise<void>;
@@ -31,18 +34,18 @@ export interface Findings {
 }
 
 export interface CheckContext extends PlanContext {
-  /** As its command wrote it. */
+  /** The plan as its command wrote it, before any check added to it. */
   readonly plan: Plan;
-  /** All its changes in this cluster, in the order of the steps. */
+  /** All of the plan's changes in this cluster, in the order of the steps. */
   readonly changes: readonly Change[];
   /** The first part of a refusal: `CT 103 robotoff was not started`. */
   readonly what: string;
-  /** A changed guest as it is now. There is none for one that the run makes, or that does not exist any more. */
+  /** Returns a changed guest as it is now, or undefined if the run creates it or it no longer exists. */
   guest(vmid: number): Guest | undefined;
-  /** The same with its configuration. There is none either where that cannot be read, as on a node that is off. */
+  /** Returns that guest with its configuration. It is also undefined if that cannot be read, as on a node that is off. */
   configured(vmid: number): GuestDetail | undefined;
   /** Whether the asker may see this guest. One that is hidden is neither named nor counted. */
   sees(vmid: number): boolean;
-  /** `CT 103 robotoff`, or words that name no guest where the asker may not see it. */
+  /** Returns `CT 103 robotoff`, or words that name no guest where the asker may not see it. */
   label(guest: Pick<Guest, 'type' | 'vmid' | 'name'>): string;
 }

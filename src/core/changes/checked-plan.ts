@@ -4,14 +4,17 @@ import { Failed } from '../failure.ts';
 import type { Guest } from '../guests.ts';
 import { type Plan, type PlanBody, riskKey, wholePlan } from '../plan.ts';
 import { planned } from '../plan-title.ts';
-import { guestLabel } from '../pve/operations.ts';
-import { type Change, type ChangedGuest, type GuestChange, isGuestChange } from './change.ts';
+import { guestLabel } from '../pve/guest-label.ts';
+import { type Change, type ChangedGuest, isGuestChange } from './change.ts';
 import { changedGuest, newGuest, type ReadGuest, readGuests } from './changed-guests.ts';
 import type { Check, CheckContext, Findings } from './check.ts';
 import { changesOf } from './of-step.ts';
 import { askedSizes } from './sizes.ts';
 
-/** The only way to a plan: the command's own, then every check that its changes call for. It throws the first refusal. */
+/**
+ * This is the only way to get a plan. The command drafts it, and then every check that its changes call for runs. The
+ * first refusal is thrown.
+ */
 export async function checkedPlan(
   command: ChangeCommand,
   values: Values<Options>,
@@ -19,30 +22,49 @@ export async function checkedPlan(
   checks: readonly Check[],
 ): Promise<Plan> {
   context.everything.readAhead?.();
-  const { refusal, ...draft } = await ownPlan(command, values, context, checks);
+  const { refusal, ...draft } = await draftPlan(command, values, context, checks);
   const plan = wholePlan(command, context.reader.name, draft);
-  const all = changesOf(plan);
-  const own = all.filter((change) => !isGuestChange(change) || (change.cluster ?? plan.cluster) === plan.cluster);
-  const changes = (await endsAccessUnseen(own, context.everything)) ? [] : own;
-  const read = await readGuests(existing(changes), context.everything);
+  const allChanges = changesOf(plan);
+  const localChanges = allChanges.filter((change) => isInCluster(change, plan.cluster));
+  const skipsChecks = await endsAccessWhileUnreachable(localChanges, context.everything);
+  const changes = skipsChecks ? [] : localChanges;
+
+  const guests = await readGuests(existingVmids(changes), context.everything);
   const what = refusal ?? `Not planned: ${planned(plan)}`;
-  const findings = await runChecks(checks, await checkContext(context, { plan, changes, what }, read));
-  const [here, elsewhere] = await Promise.all([
-    guestsHere(plan, changes, findings, context),
-    guestsElsewhere(plan, all, context),
+  const checkContext = await createCheckContext(context, { plan, changes, what }, guests);
+  const findings = await runChecks(checks, checkContext);
+
+  const [localGuests, otherGuests] = await Promise.all([
+    changedGuestsInOwnCluster(plan, changes, findings, context),
+    changedGuestsInOtherClusters(plan, allChanges, context),
   ]);
-  const notes = findings.flatMap((found) => found.notes ?? []);
   return {
-    ...plan,
-    ...(notes.length > 0 ? { notes } : {}),
-    guards: withoutRepeats([...findings.flatMap(({ guards = [] }) => guards), ...plan.guards], ({ code }) => code),
-    risks: withoutRepeats([...plan.risks, ...findings.flatMap(({ risks = [] }) => risks)], riskKey),
-    observations: [...plan.observations, ...findings.flatMap(({ observations = [] }) => observations)],
-    guests: [...(await withHiddenMarked(here, context)), ...elsewhere],
+    ...withFindings(plan, findings),
+    guests: [...(await markHiddenGuests(localGuests, context)), ...otherGuests],
   };
 }
 
-async function ownPlan(
+/** A change that names no cluster belongs to that of its plan. */
+function isInCluster(change: Change, planCluster: string): boolean {
+  if (!isGuestChange(change) || change.cluster === undefined) return true;
+  return change.cluster === planCluster;
+}
+
+function withFindings(plan: Plan, findings: readonly Findings[]): Plan {
+  const guards = findings.flatMap((found) => found.guards ?? []);
+  const risks = findings.flatMap((found) => found.risks ?? []);
+  const observations = findings.flatMap((found) => found.observations ?? []);
+  const notes = findings.flatMap((found) => found.notes ?? []);
+  const withNotes = notes.length > 0 ? { ...plan, notes } : plan;
+  return {
+    ...withNotes,
+    guards: withoutRepeats([...guards, ...plan.guards], ({ code }) => code),
+    risks: withoutRepeats([...plan.risks, ...risks], riskKey),
+    observations: [...plan.observations, ...observations],
+  };
+}
+
+async function draftPlan(
   command: ChangeCommand,
   values: Values<Options>,
   context: PlanContext,
@@ -58,11 +80,12 @@ async function ownPlan(
   }
 }
 
-/** Access through the jump host must end even while the cluster does not answer, and nothing of its guests can be read. */
-async function endsAccessUnseen(changes: readonly Change[], reader: ClusterReader): Promise<boolean> {
-  const ends = (change: Change) => change.kind === 'access' && change.how === 'end';
-  if (!changes.some(ends)) return false;
-  if (!changes.every((change) => ends(change) || change.kind === 'jump-keys' || change.kind === 'record')) return false;
+/** Access through the jump host must end even while the cluster does not answer and none of its guests can be read. */
+async function endsAccessWhileUnreachable(changes: readonly Change[], reader: ClusterReader): Promise<boolean> {
+  const endsAccess = (change: Change) => change.kind === 'access' && change.how === 'end';
+  const isPartOfEnding = (change: Change) =>
+    endsAccess(change) || change.kind === 'jump-keys' || change.kind === 'record';
+  if (!changes.some(endsAccess) || !changes.every(isPartOfEnding)) return false;
   try {
     await reader.guests();
     return false;
@@ -72,109 +95,125 @@ async function endsAccessUnseen(changes: readonly Change[], reader: ClusterReade
   }
 }
 
-async function withHiddenMarked(guests: readonly ChangedGuest[], { everything, reader }: PlanContext) {
+async function markHiddenGuests(guests: readonly ChangedGuest[], { everything, reader }: PlanContext) {
   if (guests.length === 0) return guests;
-  const [all, seen] = await Promise.all([everything.guests(), reader.guests()]);
-  if (all.length === seen.length) return guests;
-  const hidden = new Set(all.map(({ vmid }) => vmid)).difference(new Set(seen.map(({ vmid }) => vmid)));
+  const [all, visible] = await Promise.all([everything.guests(), reader.guests()]);
+  if (all.length === visible.length) return guests;
+  const hidden = vmidsOf(all).difference(vmidsOf(visible));
   return guests.map((guest): ChangedGuest => (hidden.has(guest.vmid) ? { ...guest, isHidden: true } : guest));
 }
 
-/** The changes that a check looks at. */
+/** Picks the changes that a check looks at. */
 export const changesFor = (check: Check, changes: readonly Change[]): readonly Change[] =>
   changes.filter((change) => check.kinds.includes(change.kind) && (check.concerns?.(change) ?? true));
 
-/** They read side by side. Of several refusals the first of the list counts, and not the quickest. */
+/** The checks run in parallel. If several refuse, the first in the list counts, and not the quickest. */
 async function runChecks(checks: readonly Check[], context: CheckContext): Promise<readonly Findings[]> {
-  const looks = checks.map(async (check) => {
+  const running = checks.map(async (check) => {
     const changes = changesFor(check, context.changes);
-    return changes.length > 0 ? check.look(changes, context) : {};
+    if (changes.length === 0) return {};
+    return check.look(changes, context);
   });
-  return (await Promise.allSettled(looks)).map((look) => {
-    if (look.status === 'rejected') throw look.reason;
-    return look.value;
+  const results = await Promise.allSettled(running);
+  return results.map((result) => {
+    if (result.status === 'rejected') throw result.reason;
+    return result.value;
   });
 }
 
-async function checkContext(
+async function createCheckContext(
   context: PlanContext,
-  about: Pick<CheckContext, 'plan' | 'changes' | 'what'>,
-  read: ReadonlyMap<number, ReadGuest>,
+  subject: Pick<CheckContext, 'plan' | 'changes' | 'what'>,
+  guests: ReadonlyMap<number, ReadGuest>,
 ): Promise<CheckContext> {
-  // What changes only the bot's own records must work while the cluster does not answer.
-  const asksCluster = about.changes.some(({ kind }) => kind !== 'record');
-  const lists = asksCluster ? await Promise.all([context.reader.guests(), context.reader.guestTemplates()]) : [];
-  const visible: readonly Guest[] = lists.flat();
-  const mayName = new Set([...visible.map(({ vmid }) => vmid), ...madeBy(about.changes)]);
+  const visible = await visibleGuests(subject.changes, context.reader);
+  const visibleVmids = vmidsOf(visible).union(createdVmids(subject.changes));
   return {
     ...context,
-    ...about,
-    guest: (vmid) => read.get(vmid)?.guest,
-    configured: (vmid) => read.get(vmid)?.detail,
-    sees: (vmid) => mayName.has(vmid),
-    label: (guest) => (mayName.has(guest.vmid) ? guestLabel(guest) : 'a guest that you may not see'),
+    ...subject,
+    guest: (vmid) => guests.get(vmid)?.guest,
+    configured: (vmid) => guests.get(vmid)?.detail,
+    sees: (vmid) => visibleVmids.has(vmid),
+    label: (guest) => (visibleVmids.has(guest.vmid) ? guestLabel(guest) : 'a guest that you may not see'),
   };
 }
 
-const madeBy = (changes: readonly Change[]): readonly number[] =>
-  changes.flatMap((change) => (change.kind === 'create' ? [change.vmid] : []));
-
-/** Numbers of the changed guests, without those that the run makes. */
-function existing(changes: readonly Change[]): ReadonlySet<number> {
-  const vmids = new Set(changes.filter(isGuestChange).map(({ vmid }) => vmid));
-  return vmids.difference(new Set(madeBy(changes)));
+async function visibleGuests(changes: readonly Change[], reader: ClusterReader): Promise<readonly Guest[]> {
+  // A plan that changes only the bot's own records must work while the cluster does not answer.
+  if (changes.every(({ kind }) => kind === 'record')) return [];
+  const [guests, templates] = await Promise.all([reader.guests(), reader.guestTemplates()]);
+  return [...guests, ...templates];
 }
 
-async function guestsHere(
+function vmidsOf(items: readonly { readonly vmid: number }[]): ReadonlySet<number> {
+  return new Set(items.map(({ vmid }) => vmid));
+}
+
+function createdVmids(changes: readonly Change[]): ReadonlySet<number> {
+  return vmidsOf(changes.filter((change) => change.kind === 'create'));
+}
+
+/** Lists the changed guests, without those that the run creates. */
+function existingVmids(changes: readonly Change[]): ReadonlySet<number> {
+  return vmidsOf(changes.filter(isGuestChange)).difference(createdVmids(changes));
+}
+
+async function changedGuestsInOwnCluster(
   plan: Plan,
   changes: readonly Change[],
   findings: readonly Findings[],
   { everything }: PlanContext,
 ): Promise<readonly ChangedGuest[]> {
-  const found = Map.groupBy(
-    findings.flatMap(({ actions = [] }) => actions),
-    ({ guest }) => guest.vmid,
-  );
-  const byGuest = Map.groupBy(changes.filter(isGuestChange), ({ vmid }) => vmid);
-  const made = changes
+  const foundActions = findings.flatMap(({ actions = [] }) => actions);
+  const actionsByVmid = Map.groupBy(foundActions, ({ guest }) => guest.vmid);
+  const changesByVmid = Map.groupBy(changes.filter(isGuestChange), ({ vmid }) => vmid);
+  const actionsOn = (vmid: number) => actionsByVmid.get(vmid) ?? [];
+  const changesOn = (vmid: number) => changesByVmid.get(vmid) ?? [];
+
+  const created = changes
     .filter((change) => change.kind === 'create')
-    .map((change) => newGuest(plan, change, byGuest.get(change.vmid) ?? [], found.get(change.vmid) ?? []));
-  const vmids = new Set([...existing(changes), ...found.keys()]).difference(new Set(madeBy(changes)));
+    .map((change) => newGuest(plan, change, changesOn(change.vmid), actionsOn(change.vmid)));
+
+  const affected = new Set([...changesByVmid.keys(), ...actionsByVmid.keys()]);
   // The target counts even where no step names it, like the original of a restored copy.
-  if (plan.target.vmid !== undefined && !madeBy(changes).includes(plan.target.vmid)) vmids.add(plan.target.vmid);
-  const read = await readGuests(vmids, everything);
-  const changed = [...vmids]
-    .sort((a, b) => a - b)
-    .flatMap((vmid) => {
-      const more = found.get(vmid) ?? [];
-      // A check may know of a guest that our token cannot list.
-      const known = read.get(vmid) ?? (more[0] && { guest: more[0].guest, detail: undefined });
-      return known ? [changedGuest(plan.cluster, known, byGuest.get(vmid) ?? [], more)] : [];
-    });
-  const sized = [...changed, ...made].map(async (guest) => ({
+  if (plan.target.vmid !== undefined) affected.add(plan.target.vmid);
+  const vmids = affected.difference(createdVmids(changes));
+  const listed = await readGuests(vmids, everything);
+
+  const existing: ChangedGuest[] = [];
+  for (const vmid of [...vmids].sort((a, b) => a - b)) {
+    const actions = actionsOn(vmid);
+    const [firstAction] = actions;
+    // A check may know of a guest that the bot's token cannot list.
+    const guest = listed.get(vmid) ?? (firstAction && { guest: firstAction.guest, detail: undefined });
+    if (guest) existing.push(changedGuest(plan.cluster, guest, changesOn(vmid), actions));
+  }
+
+  const withSizes = [...existing, ...created].map(async (guest) => ({
     ...guest,
-    sizes: await askedSizes(byGuest.get(guest.vmid) ?? [], read.get(guest.vmid)?.detail, everything),
+    sizes: await askedSizes(changesOn(guest.vmid), listed.get(guest.vmid)?.detail, everything),
   }));
-  return Promise.all(sized);
+  return Promise.all(withSizes);
 }
 
-/** Ending somebody's access reaches into every cluster. */
-async function guestsElsewhere(
+/** A plan that ends somebody's access reaches into every cluster. */
+async function changedGuestsInOtherClusters(
   plan: Plan,
   changes: readonly Change[],
   { clusters }: PlanContext,
 ): Promise<readonly ChangedGuest[]> {
-  const others = clusters.filter(({ name }) => name !== plan.cluster);
-  const lists = others.map(async ({ name, reader }) => {
-    const there = changes.filter((change): change is GuestChange => isGuestChange(change) && change.cluster === name);
-    if (await endsAccessUnseen(there, reader)) return [];
-    const byGuest = Map.groupBy(there, ({ vmid }) => vmid);
-    const read = await readGuests(new Set(byGuest.keys()), reader);
-    return [...read].map(([vmid, guest]) => changedGuest(name, guest, byGuest.get(vmid) ?? [], []));
+  const otherClusters = clusters.filter(({ name }) => name !== plan.cluster);
+  const guestsByCluster = otherClusters.map(async ({ name, reader }) => {
+    const clusterChanges = changes.filter(isGuestChange).filter(({ cluster }) => cluster === name);
+    if (await endsAccessWhileUnreachable(clusterChanges, reader)) return [];
+    const changesByVmid = Map.groupBy(clusterChanges, ({ vmid }) => vmid);
+    const guests = await readGuests(vmidsOf(clusterChanges), reader);
+    return [...guests].map(([vmid, guest]) => changedGuest(name, guest, changesByVmid.get(vmid) ?? [], []));
   });
-  return (await Promise.all(lists)).flat();
+  return (await Promise.all(guestsByCluster)).flat();
 }
 
+/** Keeps the first item of each key. */
 function withoutRepeats<T>(items: readonly T[], keyOf: (item: T) => string): readonly T[] {
-  return [...Map.groupBy(items, keyOf).values()].flatMap((same) => same.slice(0, 1));
+  return [...Map.groupBy(items, keyOf).values()].flatMap((duplicates) => duplicates.slice(0, 1));
 }

@@ -3,48 +3,70 @@ import { type Effect, isKeepRecord, isNodeCall, type KeepRecord, type NodeCall }
 import { GRANTS, QUEUE } from '../records-kept.ts';
 
 /**
- * The same calls give access and take it away: each writes what is to be there afterwards. Which of the two it is shows
- * beside `before`, the call that takes the step back. Where that is missing, whatever is written counts as given.
+ * Tells whether a step gives SSH access or ends it. The same calls do both, since each writes what is to be there
+ * afterwards. So a call is compared with its undo call, which holds what was there before. Without an undo call,
+ * whatever is written counts as given.
  */
 
-type How = 'give' | 'end';
+type Direction = 'give' | 'end';
 
-const argsOf = (effect: Effect | undefined): NodeCall['args'] => (effect && isNodeCall(effect) ? effect.args : {});
-const linesOf = ({ lines }: NodeCall['args']) => (Array.isArray(lines) ? lines : []);
-
-/** A line holds its own end, so a later end makes it a new line. */
-export function accessByKeys({ args }: NodeCall, before: Effect | undefined): How {
-  const old = linesOf(argsOf(before));
-  const isFewer = linesOf(args).length < old.length && linesOf(args).every((line) => old.includes(line));
-  return isFewer || linesOf(args).length === 0 ? 'end' : 'give';
+function argsOf(effect: Effect | undefined): NodeCall['args'] {
+  return effect && isNodeCall(effect) ? effect.args : {};
 }
 
-export const accessByAccount = ({ args }: NodeCall, before: Effect | undefined): How =>
-  args['sudo'] !== true && argsOf(before)['sudo'] === true ? 'end' : 'give';
+const keyLinesOf = ({ lines }: NodeCall['args']) => (Array.isArray(lines) ? lines : []);
 
-/** What of a recorded grant lets somebody in. Its end may still be a hole. */
-const granted = z.object({
+/** A key line contains its own expiry, so extending the time limit makes it a new line. */
+export function accessByKeys({ args }: NodeCall, undoCall: Effect | undefined): Direction {
+  const oldLines = keyLinesOf(argsOf(undoCall));
+  const newLines = keyLinesOf(args);
+  if (newLines.length === 0) return 'end';
+  const onlyRemoves = newLines.length < oldLines.length && newLines.every((line) => oldLines.includes(line));
+  return onlyRemoves ? 'end' : 'give';
+}
+
+export function accessByAccount({ args }: NodeCall, undoCall: Effect | undefined): Direction {
+  const removesSudo = args['sudo'] !== true && argsOf(undoCall)['sudo'] === true;
+  return removesSudo ? 'end' : 'give';
+}
+
+/** These are the fields of a recorded grant that let somebody in. `until` may still be a placeholder. */
+const grantSchema = z.object({
   fingerprints: z.array(z.string()),
   sudo: z.boolean(),
   until: z.string().optional(),
   jump: z.unknown().optional(),
 });
-const queued = z.object({ kind: z.string() });
+const queuedSchema = z.object({ kind: z.string() });
 
-/** It is undefined where the record changes nobody's access. */
-export function accessByRecord({ shelf, value }: KeepRecord, before: Effect | undefined): How | undefined {
-  const old = before && isKeepRecord(before) ? before.value : null;
-  // What waits for a stopped container is done later without another approval, so it counts now, and not when it leaves.
-  if (shelf === QUEUE && value !== null) return queued.safeParse(value).data?.kind === 'grant' ? 'give' : 'end';
-  if (shelf === QUEUE) return queued.safeParse(old).data?.kind === 'grant' ? 'end' : undefined;
-  if (shelf !== GRANTS) return undefined;
+const isQueuedGrant = (record: unknown): boolean => queuedSchema.safeParse(record).data?.kind === 'grant';
+
+/** The result is undefined if the record changes nobody's access. */
+export function accessByRecord({ shelf, value }: KeepRecord, undoCall: Effect | undefined): Direction | undefined {
+  const oldValue = undoCall && isKeepRecord(undoCall) ? undoCall.value : null;
+  if (shelf === QUEUE) return accessByQueueEntry(value, oldValue);
+  if (shelf === GRANTS) return accessByGrant(value, oldValue);
+  return undefined;
+}
+
+/**
+ * What is queued for a stopped container is done later without another approval. So it counts when it enters the queue,
+ * and not when it leaves.
+ */
+function accessByQueueEntry(value: unknown, oldValue: unknown): Direction | undefined {
+  if (value !== null) return isQueuedGrant(value) ? 'give' : 'end';
+  return isQueuedGrant(oldValue) ? 'end' : undefined;
+}
+
+function accessByGrant(value: unknown, oldValue: unknown): Direction {
   if (value === null) return 'end';
-  const [now, was] = [value, old].map((record) => granted.safeParse(record).data);
-  if (!now || !was) return 'give';
-  const gives =
-    now.fingerprints.some((print) => !was.fingerprints.includes(print)) ||
-    now.until !== was.until ||
-    (now.sudo && !was.sudo) ||
-    (now.jump !== undefined && was.jump === undefined);
-  return gives ? 'give' : 'end';
+  const after = grantSchema.safeParse(value).data;
+  const before = grantSchema.safeParse(oldValue).data;
+  if (!after || !before) return 'give';
+  const givesMore =
+    after.fingerprints.some((fingerprint) => !before.fingerprints.includes(fingerprint)) ||
+    after.until !== before.until ||
+    (after.sudo && !before.sudo) ||
+    (after.jump !== undefined && before.jump === undefined);
+  return givesMore ? 'give' : 'end';
 }

@@ -5,12 +5,12 @@ import type { Change } from './change.ts';
 import { accessByAccount, accessByKeys } from './of-access.ts';
 import { ofHaRule } from './of-ha-rule.ts';
 
-/** What each verb of the node program changes. */
+/** This file lists what each verb of the node program changes. */
 
 const guestOf = ({ cluster, args }: NodeCall) => ({ cluster, vmid: Number(args['vmid']) });
 const textOf = (value: Json | undefined): string | undefined => (typeof value === 'string' ? value : undefined);
 
-const restoreFile = (call: NodeCall): readonly Change[] => [
+const fileRestoreChanges = (call: NodeCall): readonly Change[] => [
   {
     ...guestOf(call),
     kind: 'restore-file',
@@ -20,27 +20,26 @@ const restoreFile = (call: NodeCall): readonly Change[] => [
   },
 ];
 
-const inHa =
-  (how: 'add' | 'set' | 'remove') =>
-  (call: NodeCall): readonly Change[] => {
-    const { state, group, failback } = call.args;
-    const settings = { state: textOf(state), group: textOf(group) };
-    return [{ ...guestOf(call), kind: 'ha', how, ...settings, ...(typeof failback === 'boolean' ? { failback } : {}) }];
-  };
+function haResourceChanges(call: NodeCall, how: 'add' | 'set' | 'remove'): readonly Change[] {
+  const { state, group, failback } = call.args;
+  const change = { ...guestOf(call), kind: 'ha', how, state: textOf(state), group: textOf(group) } as const;
+  if (typeof failback === 'boolean') return [{ ...change, failback }];
+  return [change];
+}
 
-function haRule({ args }: NodeCall): readonly Change[] {
+function haRuleChanges({ args }: NodeCall): readonly Change[] {
   const { rule, group, nodes, strict, guests } = args;
   const sids = Array.isArray(guests) ? guests.map(String) : undefined;
   return [ofHaRule(asText(rule ?? group), textOf(nodes), strict === true, sids)];
 }
 
-const inProxy = (call: NodeCall): readonly Change[] => [{ ...guestOf(call), kind: 'web', as: 'proxy' }];
+const proxyChanges = (call: NodeCall): readonly Change[] => [{ ...guestOf(call), kind: 'web', as: 'proxy' }];
 
-const VERBS: Readonly<Record<string, (call: NodeCall, before?: Effect) => readonly Change[]>> = {
+const CHANGES_BY_VERB: Readonly<Record<string, (call: NodeCall, undoCall?: Effect) => readonly Change[]>> = {
   'ceph.noout': ({ args }) => [{ kind: 'ceph-noout', enable: args['on'] === true }],
   'ct.detach': (call) => [{ ...guestOf(call), kind: 'configure', values: {} }],
   'ct.features': (call) => [{ ...guestOf(call), kind: 'configure', values: { features: 'nesting=1,keyctl=1' } }],
-  'ct.keys.set': (call, before) => [{ ...guestOf(call), kind: 'access', how: accessByKeys(call, before) }],
+  'ct.keys.set': (call, undoCall) => [{ ...guestOf(call), kind: 'access', how: accessByKeys(call, undoCall) }],
   'ct.ports': () => [{ kind: 'look' }],
   'ct.quota': (call) => [
     {
@@ -52,31 +51,31 @@ const VERBS: Readonly<Record<string, (call: NodeCall, before?: Effect) => readon
   ],
   'ct.script': (call) => [{ ...guestOf(call), kind: 'run-script' }],
   'ct.unlock': (call) => [{ ...guestOf(call), kind: 'unlock' }],
-  'ct.user.ensure': (call, before) => [{ ...guestOf(call), kind: 'access', how: accessByAccount(call, before) }],
+  'ct.user.ensure': (call, undoCall) => [{ ...guestOf(call), kind: 'access', how: accessByAccount(call, undoCall) }],
   'ct.user.remove': (call) => [{ ...guestOf(call), kind: 'access', how: 'end' }],
-  'file.restore': restoreFile,
+  'file.restore': fileRestoreChanges,
   'file.undo': (call) => [{ ...guestOf(call), kind: 'undo-file', run: asText(call.args['run']) }],
-  'file.unpack': restoreFile,
+  'file.unpack': fileRestoreChanges,
   'guest.adopt': (call) => [{ ...guestOf(call), kind: 'recover', from: asText(call.args['from']), target: call.node }],
-  'ha.add': inHa('add'),
-  'ha.group': haRule,
-  'ha.remove': inHa('remove'),
-  'ha.rule': haRule,
-  'ha.set': inHa('set'),
+  'ha.add': (call) => haResourceChanges(call, 'add'),
+  'ha.group': haRuleChanges,
+  'ha.remove': (call) => haResourceChanges(call, 'remove'),
+  'ha.rule': haRuleChanges,
+  'ha.set': (call) => haResourceChanges(call, 'set'),
   'jump.keys.set': ({ node }) => [{ kind: 'jump-keys', node }],
   'node.maintenance': ({ node, args }) => [{ kind: 'maintenance', node, enable: args['on'] === true }],
-  'proxy.certificate': inProxy,
-  'proxy.remove': inProxy,
+  'proxy.certificate': proxyChanges,
+  'proxy.remove': proxyChanges,
   'proxy.site': (call) => [
-    ...inProxy(call),
+    ...proxyChanges(call),
     { cluster: call.cluster, vmid: Number(call.args['guest']), kind: 'web', as: 'site' },
   ],
 };
 
 /** A verb that is missing above cannot be planned: nobody could check what it does. */
-export function changesOfNodeCall(call: NodeCall, before?: Effect): readonly Change[] {
-  const changes = VERBS[call.verb];
-  if (changes) return changes(call, before);
+export function changesOfNodeCall(call: NodeCall, undoCall?: Effect): readonly Change[] {
+  const changesOfVerb = CHANGES_BY_VERB[call.verb];
+  if (changesOfVerb) return changesOfVerb(call, undoCall);
   return fail('internal', {
     what: 'Nothing was done: an error in Bascule',
     why: `it is not written down what the verb ${call.verb} changes`,

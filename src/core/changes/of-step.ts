@@ -8,7 +8,7 @@ import { accessByRecord } from './of-access.ts';
 import { ofHaRule } from './of-ha-rule.ts';
 import { changesOfNodeCall } from './of-node-call.ts';
 
-/** All that a plan changes, in the order of its steps. It also works for plans that an earlier version has stored. */
+/** Lists all that a plan changes, in the order of its steps. It also works for plans that an earlier version has stored. */
 export const changesOf = ({ steps }: Pick<Plan, 'steps'>): readonly Change[] => steps.flatMap(changesOfStep);
 
 /**
@@ -20,8 +20,8 @@ export function changesOfStep(step: Pick<PlannedStep, 'call' | 'probe' | 'causes
   return [...changesOfProbe(step.probe, call, step.undo?.[0]?.call), ...(step.causes ?? [])];
 }
 
-/** `before` is the call that takes the step back, and so says what was there. */
-function changesOfProbe(probe: Probe, call: Call | undefined, before: Effect | undefined): readonly Change[] {
+/** `undoCall` undoes the step, and so shows what was there before. */
+function changesOfProbe(probe: Probe, call: Call | undefined, undoCall: Effect | undefined): readonly Change[] {
   const params = call?.params ?? {};
   const backup = String(params['ostemplate'] ?? params['archive']);
   const given = Object.fromEntries(Object.entries(params).map(([key, value]) => [key, String(value)]));
@@ -36,9 +36,10 @@ function changesOfProbe(probe: Probe, call: Call | undefined, before: Effect | u
       return [{ kind: 'destroy', vmid: probe.vmid }];
     case 'guest-running':
       if (probe.want) return [{ kind: 'start', vmid: probe.vmid, node: probe.node }];
-      return [{ kind: 'stop', vmid: probe.vmid, how: call?.path.endsWith('/shutdown') ? 'shutdown' : 'force' }];
+      if (call?.path.endsWith('/shutdown')) return [{ kind: 'stop', vmid: probe.vmid, how: 'shutdown' }];
+      return [{ kind: 'stop', vmid: probe.vmid, how: 'force' }];
     case 'guest-task':
-      if (!probe.task.endsWith('reboot')) return unknown(`a task ${probe.task}`);
+      if (!probe.task.endsWith('reboot')) return failAsUnlisted(`a task ${probe.task}`);
       return [{ kind: 'stop', vmid: probe.vmid, how: 'reboot' }];
     case 'guest-moved':
       return [{ kind: 'move', vmid: probe.vmid, target: probe.target, running: probe.running }];
@@ -59,7 +60,7 @@ function changesOfProbe(probe: Probe, call: Call | undefined, before: Effect | u
     case 'backup-gone':
       return [{ kind: 'delete-backup', vmid: probe.vmid, backup: probe.volid }];
     case 'backup-job-takes': {
-      if (!probe.want) return unknown('leaving a backup job');
+      if (!probe.want) return failAsUnlisted('leaving a backup job');
       const pool = params['poolid'] === undefined ? undefined : String(params['poolid']);
       return probe.vmids.map((vmid) => ({ kind: 'join-backup-job', vmid, job: probe.job, pool }));
     }
@@ -67,16 +68,16 @@ function changesOfProbe(probe: Probe, call: Call | undefined, before: Effect | u
       return [{ kind: 'set-retention', job: probe.job, keep: probe.keep }];
     case 'replication-exists':
     case 'replication-stays':
-      return [{ ...ofJob(probe.id), how: 'add', target: probe.target }];
+      return [{ ...replicationChange(probe.id), how: 'add', target: probe.target }];
     case 'replication-gone':
     case 'replication-removed':
-      return [{ ...ofJob(probe.id), how: 'remove' }];
+      return [{ ...replicationChange(probe.id), how: 'remove' }];
     case 'replication-disabled':
-      return [{ ...ofJob(probe.id), how: probe.want ? 'disable' : 'enable' }];
+      return [{ ...replicationChange(probe.id), how: probe.want ? 'disable' : 'enable' }];
     case 'replication-ran':
-      return [{ ...ofJob(probe.id), how: 'run' }];
+      return [{ ...replicationChange(probe.id), how: 'run' }];
     case 'ha-entry':
-      return [ofHaEntry(probe, call)];
+      return [haEntryChange(probe, call)];
     case 'node-power':
       return [
         { kind: 'node-off', node: probe.node, reboot: probe.want !== 'off' },
@@ -87,38 +88,41 @@ function changesOfProbe(probe: Probe, call: Call | undefined, before: Effect | u
     case 'template-there':
       return [{ kind: 'download-template', node: probe.node }];
     case 'node-verb':
-      return changesOfNodeCall(probe.call, before);
+      return changesOfNodeCall(probe.call, undoCall);
     case 'book':
-      return [ofRecord(probe.call, before)];
-    // These say only whether something else has settled, and nothing of a call.
+      return [recordChange(probe.call, undoCall)];
+    // These probes only wait for something else to settle, and say nothing about what a call does.
     case 'guest-unused':
     case 'node-empty':
-      return unknown(`a call that is probed by ${probe.kind}`);
+      return failAsUnlisted(`a call that is probed by ${probe.kind}`);
   }
 }
 
 /** The id of a replication job begins with the number of its guest: `103-0`. */
-const ofJob = (job: string) => ({ kind: 'replication', vmid: Number.parseInt(job, 10), job }) as const;
+const replicationChange = (job: string) => ({ kind: 'replication', vmid: Number.parseInt(job, 10), job }) as const;
 
-function ofHaEntry({ of, id, want }: Extract<Probe, { kind: 'ha-entry' }>, call: Call | undefined): Change {
+function haEntryChange({ of, id, want }: Extract<Probe, { kind: 'ha-entry' }>, call: Call | undefined): Change {
   if (of === 'rules') return ofHaRule(id, want?.['nodes'], want?.['strict'] === '1', want?.['resources']?.split(','));
   if (of === 'groups') return ofHaRule(id, want?.['nodes'], want?.['restricted'] === '1');
   const vmid = Number(id.split(':')[1]);
   if (want === null) return { kind: 'ha', how: 'remove', vmid };
   const { state, group } = want;
   const failback = want['failback'] === undefined ? undefined : want['failback'] === '1';
-  return { kind: 'ha', how: call?.method === 'POST' ? 'add' : 'set', vmid, state, failback, group };
+  const how = call?.method === 'POST' ? 'add' : 'set';
+  return { kind: 'ha', how, vmid, state, failback, group };
 }
 
-function ofRecord(call: KeepRecord, before: Effect | undefined): Change {
+function recordChange(call: KeepRecord, undoCall: Effect | undefined): Change {
   const { shelf, key, value } = call;
-  const [cluster = '', name = ''] = key.split('/');
-  if (shelf === DRAINS) return { kind: value === null ? 'node-returned' : 'node-emptied', node: name };
-  const how = accessByRecord(call, before);
-  return how ? { kind: 'access', cluster, vmid: Number(name), how } : { kind: 'record', shelf };
+  const [cluster = '', nodeOrVmid = ''] = key.split('/');
+  if (shelf === DRAINS && value === null) return { kind: 'node-returned', node: nodeOrVmid };
+  if (shelf === DRAINS) return { kind: 'node-emptied', node: nodeOrVmid };
+  const how = accessByRecord(call, undoCall);
+  if (how) return { kind: 'access', cluster, vmid: Number(nodeOrVmid), how };
+  return { kind: 'record', shelf };
 }
 
-function unknown(what: string): never {
+function failAsUnlisted(what: string): never {
   return fail('internal', {
     what: 'Nothing was done: an error in Bascule',
     why: `it is not written down what ${what} changes`,

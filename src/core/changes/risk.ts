@@ -3,15 +3,24 @@ import type { GuestAction } from './change.ts';
 
 export type ChangeRisk = GuestAction['risk'];
 
-const RISING: readonly string[] = ['routine', 'disruptive', 'destructive'] satisfies ChangeRisk[];
+const RISKS_ASCENDING: readonly string[] = ['routine', 'disruptive', 'destructive'] satisfies ChangeRisk[];
 
-/** Only changes have a risk that can rise: what looks or controls is never below anything. */
-export const isAbove = (risk: string, other: string): boolean =>
-  RISING.includes(other) && RISING.indexOf(risk) > RISING.indexOf(other);
+/** Only the risk of a change can rise. That of a command which reads or controls is never below another. */
+export function isAbove(risk: string, other: string): boolean {
+  if (!RISKS_ASCENDING.includes(other)) return false;
+  return RISKS_ASCENDING.indexOf(risk) > RISKS_ASCENDING.indexOf(other);
+}
 
-export const highestRisk = <R extends string>(own: R, effects: readonly GuestAction[]): R | ChangeRisk =>
-  effects.reduce<R | ChangeRisk>((highest, { risk }) => (isAbove(risk, highest) ? risk : highest), own);
+export function highestRisk<R extends string>(baseRisk: R, actions: readonly GuestAction[]): R | ChangeRisk {
+  let highest: R | ChangeRisk = baseRisk;
+  for (const { risk } of actions) if (isAbove(risk, highest)) highest = risk;
+  return highest;
+}
 
-/** Risk follows the effect: that of the command, or a higher one of something that its plan does. */
-export const riskOf = <R extends string>(own: R, { also = [], guests = [] }: Pick<Plan, 'also' | 'guests'>) =>
-  highestRisk(own, [...also, ...guests.flatMap(({ actions }) => actions)]);
+/** Risk follows the effect: a plan has the risk of its command, or a higher one of something that it does. */
+export function riskOf<R extends string>(
+  commandRisk: R,
+  { also = [], guests = [] }: Pick<Plan, 'also' | 'guests'>,
+): R | ChangeRisk {
+  return highestRisk(commandRisk, [...also, ...guests.flatMap(({ actions }) => actions)]);
+}

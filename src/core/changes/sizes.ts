@@ -5,49 +5,58 @@ import type { GuestDetail } from '../guests.ts';
 import { fromConfig, volumeKey } from '../pve/guest-config.ts';
 import type { ChangeOf, GuestChange, Sizes } from './change.ts';
 
-/** The sizes that a plan asks for, so that a site can cap them. */
+/** Works out the sizes that a plan asks for, so that a site can cap them. */
 
-/** Stands for what has no limit, and for what is not known: it is above every cap. */
+/** This stands for a size without a limit, and for one that is not known. It is above every cap. */
 export const UNLIMITED = 1_000_000_000;
 
 const GIB = 1024 ** 3;
-/** Of containers and VMs alike (pve-container 6, qemu-server 9, source). */
+/** Containers and VMs have the same default (pve-container 6, qemu-server 9, source). */
 const DEFAULT_MEMORY_MIB = 512;
 
-/** There are none where these changes of one guest set no size. */
+type Settings = Readonly<Record<string, string>>;
+
+/** `changes` are those of one guest. The result is undefined if they set no size. */
 export async function askedSizes(
   changes: readonly GuestChange[],
-  now: GuestDetail | undefined,
+  current: GuestDetail | undefined,
   reader: ClusterReader,
 ): Promise<Sizes | undefined> {
-  const each = changes.map((change) => {
-    if (change.kind === 'create' || change.kind === 'replace') return ofMade(change, reader);
-    if (change.kind === 'configure') return ofSettings(change.values, now);
-    return change.kind === 'resize-disk' ? { diskGiB: Math.ceil(change.bytes / GIB) || UNLIMITED } : {};
+  const sizesByChange = changes.map((change) => {
+    if (change.kind === 'create' || change.kind === 'replace') return sizesOfCreation(change, reader);
+    if (change.kind === 'configure') return sizesOfSettings(change.values, current);
+    if (change.kind === 'resize-disk') return { diskGiB: Math.ceil(change.bytes / GIB) || UNLIMITED };
+    return {};
   });
-  return largest(await Promise.all(each));
+  return largest(await Promise.all(sizesByChange));
 }
 
-/** Of each size the largest. */
+/** Picks the most cores, the most memory and the largest disk, each by itself. */
 export function largest(all: readonly (Sizes | undefined)[]): Sizes | undefined {
-  const named = (['cores', 'memoryMiB', 'diskGiB'] as const).flatMap((name) => {
-    const asked = all.flatMap((sizes) => sizes?.[name] ?? []);
-    return asked.length > 0 ? [[name, Math.max(...asked)] as const] : [];
-  });
-  return named.length > 0 ? Object.fromEntries(named) : undefined;
+  const maxima: Partial<Record<keyof Sizes, number>> = {};
+  for (const name of ['cores', 'memoryMiB', 'diskGiB'] as const) {
+    const values = all.flatMap((sizes) => sizes?.[name] ?? []);
+    if (values.length > 0) maxima[name] = Math.max(...values);
+  }
+  return Object.keys(maxima).length > 0 ? maxima : undefined;
 }
 
-/** Proxmox counts the cores of a VM for each of its sockets. */
-function ofSettings(values: Readonly<Record<string, string>>, now: GuestDetail | undefined): Sizes {
-  const { memory, processors } = fromConfig({ sockets: String((now?.next ?? now)?.sockets ?? 1), ...values });
-  return {
-    ...('cores' in values ? { cores: (values['cores'] !== '' && processors) || UNLIMITED } : {}),
-    ...('memory' in values ? { memoryMiB: memory ?? DEFAULT_MEMORY_MIB } : {}),
-  };
+function sizesOfSettings(values: Settings, current: GuestDetail | undefined): Sizes {
+  // Proxmox counts the cores of a VM for each of its sockets.
+  const sockets = (current?.next ?? current)?.sockets ?? 1;
+  const { memory, processors } = fromConfig({ sockets: String(sockets), ...values });
+  const sizes: Partial<Record<keyof Sizes, number>> = {};
+  if (values['cores'] === '') sizes.cores = UNLIMITED;
+  else if ('cores' in values) sizes.cores = processors || UNLIMITED;
+  if ('memory' in values) sizes.memoryMiB = memory ?? DEFAULT_MEMORY_MIB;
+  return sizes;
 }
 
-async function ofMade({ backup, given, node, type }: ChangeOf<'create' | 'replace'>, reader: ClusterReader) {
-  const archived = backup === undefined ? undefined : await archivedGuest(node, backup, reader);
+async function sizesOfCreation(
+  { backup, given, node, type }: ChangeOf<'create' | 'replace'>,
+  reader: ClusterReader,
+): Promise<Sizes> {
+  const archived = backup === undefined ? undefined : await readArchivedGuest(node, backup, reader);
   if (archived === 'unknown') return { cores: UNLIMITED, memoryMiB: UNLIMITED, diskGiB: UNLIMITED };
   const { memory, processors } = fromConfig(given);
   // A container without a number of cores uses all that its node has.
@@ -55,24 +64,31 @@ async function ofMade({ backup, given, node, type }: ChangeOf<'create' | 'replac
   return {
     cores: processors ?? archived?.setup.processors ?? defaultCores,
     memoryMiB: memory ?? archived?.setup.memory ?? DEFAULT_MEMORY_MIB,
-    diskGiB: allDisks(given, archived),
+    diskGiB: totalDiskGiB(given, archived),
   };
 }
 
-/** A call names a new disk by storage and GiB, `local-zfs:8`. A size of 0 is no limit. */
-function allDisks(given: Readonly<Record<string, string>>, archived: ArchivedGuest | undefined): number {
-  const restored = (archived?.disks ?? []).flatMap(({ key, size, storage }) =>
-    storage === undefined ? [] : [[key, size / GIB] as const],
-  );
-  const named = Object.entries(given).flatMap(([key, value]) => {
-    const gib = volumeKey.test(key) ? /^[\w.-]+:([\d.]+)(,|$)/.exec(value)?.[1] : undefined;
-    return gib === undefined ? [] : [[key, Number(gib)] as const];
-  });
-  const sizes = [...new Map([...restored, ...named]).values()];
-  return sizes.every((gib) => gib > 0) ? Math.ceil(sizes.reduce((sum, gib) => sum + gib, 0)) : UNLIMITED;
+/** A call names a new disk by storage and GiB, as in `local-zfs:8`. A size of 0 means no limit. */
+function totalDiskGiB(given: Settings, archived: ArchivedGuest | undefined): number {
+  const gibByDisk = new Map<string, number>();
+  for (const { key, size, storage } of archived?.disks ?? []) {
+    if (storage !== undefined) gibByDisk.set(key, size / GIB);
+  }
+  for (const [key, value] of Object.entries(given)) {
+    if (!volumeKey.test(key)) continue;
+    const gib = /^[\w.-]+:([\d.]+)(,|$)/.exec(value)?.[1];
+    if (gib !== undefined) gibByDisk.set(key, Number(gib));
+  }
+  const sizes = [...gibByDisk.values()];
+  if (!sizes.every((gib) => gib > 0)) return UNLIMITED;
+  return Math.ceil(sizes.reduce((sum, gib) => sum + gib, 0));
 }
 
-async function archivedGuest(node: string, volid: string, reader: ClusterReader): Promise<ArchivedGuest | 'unknown'> {
+async function readArchivedGuest(
+  node: string,
+  volid: string,
+  reader: ClusterReader,
+): Promise<ArchivedGuest | 'unknown'> {
   try {
     return await reader.backupGuest(node, volid);
   } catch (error) {
