@@ -1,16 +1,16 @@
-/** What stood around a command when somebody spoke to the bot or copied it from a terminal. */
+/** Removes what surrounds a command when somebody speaks to the bot, or copies the command from a terminal. */
 
 const MENTION = /<@[^\s<>]+>|@[a-z][\w.-]*/i;
 const GREETING = /^(?:(?:hey|hi|hello|ok|okay|please|yo|dear|and|so)\b[\s,!]*)+/i;
 const THANKS =
   /^(?:ok(?:ay)?[\s,]+)?(?:many\s+)?(?:thanks?|thank you|thx|ty|cheers|merci|danke|great|nice|perfect|good (?:bot|job|work|morning|night))\b[^:/]{0,40}$/i;
-/** `root@ovh1:~# `, `[root@ovh1 ~]# `, `$ `. */
+/** This matches shell prompts such as `root@ovh1:~# `, `[root@ovh1 ~]# ` and `$ `. */
 const PROMPT = /^(?:\[[^\]\s]+@[^\]]{1,80}\]|[\w.-]{1,64}@[\w.-]{1,64}(?::[^\s#$]{0,200})?)?\s?[#$%>❯]\s+/;
 
-/** Nothing to answer: `thanks @bascule!`. */
+/** A message such as `thanks @bascule!` needs no answer. */
 export const isThanks = (text: string): boolean => THANKS.test(text.replace(MENTION, '').replace(/\s+/g, ' ').trim());
 
-/** The command alone, without code marks, prompt, greeting, mention and the slash command before it. */
+/** Returns the command without code marks, prompt, greeting, mention and the slash command before it. */
 export function withoutSurroundings(text: string, root: string): string {
   let rest = text.trim();
   for (let before = ''; before !== rest; ) {
@@ -20,23 +20,21 @@ export function withoutSurroundings(text: string, root: string): string {
       .replace(/^`([^`]*)`$/s, '$1')
       .trim();
     rest = rest.replace(PROMPT, '');
-    const greeted = rest.replace(GREETING, '');
-    const called = MENTION.exec(greeted);
-    if (called?.index === 0) rest = greeted.slice(called[0].length).replace(/^[\s,:!]+/, '');
+    const afterGreeting = rest.replace(GREETING, '');
+    const mention = MENTION.exec(afterGreeting);
+    if (mention?.index === 0) rest = afterGreeting.slice(mention[0].length).replace(/^[\s,:!]+/, '');
     rest = withoutRoot(rest, root);
   }
   return rest;
 }
 
-/** `/pve ct list` and `/ct list`, in any case; `/usr/sbin/pct list` is a path. */
+/** Removes the beginning of `/pve ct list` and `/ct list`, in any case. `/usr/sbin/pct list` is a path and stays. */
 function withoutRoot(text: string, root: string): string {
-  const command = root.trim();
-  for (const typed of [command, '/pve'])
-    if (
-      typed.length > 1 &&
-      text.toLowerCase().startsWith(typed.toLowerCase()) &&
-      /^(?:\s|$)/.test(text.slice(typed.length))
-    )
-      return text.slice(typed.length).trimStart();
-  return /^\/[a-z0-9]+(?:\s|$)/i.test(text) ? text.slice(1) : text;
+  for (const prefix of [root.trim(), '/pve']) {
+    if (prefix.length <= 1 || !text.toLowerCase().startsWith(prefix.toLowerCase())) continue;
+    const rest = text.slice(prefix.length);
+    if (/^(?:\s|$)/.test(rest)) return rest.trimStart();
+  }
+  if (/^\/[a-z0-9]+(?:\s|$)/i.test(text)) return text.slice(1);
+  return text;
 }

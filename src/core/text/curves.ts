@@ -1,8 +1,9 @@
 import type { Chart } from '../picture.ts';
 import { fileSize, percent, size } from './format.ts';
 
-/** A value of a chart, written the same in its picture and in its words. */
+/** Writes a value of a chart, so that its picture and its text agree. */
 export function amount(value: number, unit: Chart['unit']): string {
   if (unit === 'fraction') return percent(value);
-  return unit === 'bytes' ? size(value) : `${fileSize(Math.round(value))}/s`;
+  if (unit === 'bytes') return size(value);
+  return `${fileSize(Math.round(value))}/s`;
 }

@@ -1,4 +1,4 @@
-/** Why a file could not be read, for whoever named it: `bascule.yaml does not exist`. */
+/** Tells the person who named a file why it could not be read: `bascule.yaml does not exist`. */
 export function fileProblem(path: string, error: unknown): string {
   const { code, message } = error as NodeJS.ErrnoException;
   if (code === 'ENOENT') return `${path} does not exist`;

@@ -1,25 +1,27 @@
 import { distance } from 'fastest-levenshtein';
 
-/** The candidate close enough to be meant: at most a third of its letters differ. */
+/** Finds the candidate that was probably meant. At most a third of its letters may differ. */
 export function nearest(typed: string, candidates: readonly string[]): string | undefined {
   let best: string | undefined;
-  let least = Number.POSITIVE_INFINITY;
+  let fewestTypos = Number.POSITIVE_INFINITY;
   for (const candidate of candidates) {
-    const most = Math.max(1, Math.floor(candidate.length / 3));
-    if (Math.abs(typed.length - candidate.length) > most) continue;
-    const d = typos(typed, candidate);
-    if (d < least && d <= most) {
+    const allowed = Math.max(1, Math.floor(candidate.length / 3));
+    if (Math.abs(typed.length - candidate.length) > allowed) continue;
+    const typos = countTypos(typed, candidate);
+    if (typos < fewestTypos && typos <= allowed) {
       best = candidate;
-      least = d;
+      fewestTypos = typos;
     }
   }
   return best;
 }
 
-/** Wrong, missing and extra letters; two neighbours that changed places are one typo. */
-function typos(typed: string, candidate: string): number {
-  const swapped = [...typed.slice(1)].map((_, n) =>
-    distance(`${typed.slice(0, n)}${typed.charAt(n + 1)}${typed.charAt(n)}${typed.slice(n + 2)}`, candidate),
-  );
-  return Math.min(distance(typed, candidate), ...swapped.map((one) => one + 1));
+/** Counts wrong, missing and extra letters. Two neighbours that changed places are one typo. */
+function countTypos(typed: string, candidate: string): number {
+  const withOneSwap = [...typed.slice(1)].map((_, index) => 1 + distance(swapWithNext(typed, index), candidate));
+  return Math.min(distance(typed, candidate), ...withOneSwap);
+}
+
+function swapWithNext(text: string, index: number): string {
+  return `${text.slice(0, index)}${text.charAt(index + 1)}${text.charAt(index)}${text.slice(index + 2)}`;
 }

@@ -1,25 +1,28 @@
+import { toMs } from '../time-units.ts';
 import { readDuration } from './read-duration.ts';
 import { type Around, readTime } from './read-time.ts';
 
-/** What stands before an end, and that end in epoch milliseconds; or what is wrong with it, in words. */
+/** This is either the text before a time limit and its `end` in epoch milliseconds, or what is wrong with the limit. */
 export type Ended =
   | { readonly text: string; readonly end?: number }
   | { readonly wanted: string; readonly problem: string };
 
 /**
- * An end at the end of a text: `maintenance until 18:00`, `broken disk for 2 hours`. Words that only look so, as in
- * `until Oscar is back` or `for the upgrade`, stay text.
+ * Splits a time limit off the end of a text: `maintenance until 18:00`, `broken disk for 2 hours`. Words that only look
+ * like one, as in `until Oscar is back` or `for the upgrade`, stay part of the text.
  */
-export function endInText(text: string, around: Omit<Around, 'side'>): Ended {
+export function endInText(text: string, context: Omit<Around, 'side'>): Ended {
   const [, before = '', word, wanted = ''] =
     /^(.*?)[\s,]*\b(until|till|for) ((?:(?!\b(?:until|till|for) ).)+)$/i.exec(text) ?? [];
   if (word === undefined) return { text };
   if (word.toLowerCase() === 'for') {
     const seconds = readDuration(wanted);
-    return seconds === undefined ? { text } : { text: before, end: around.now + seconds * 1000 };
+    if (seconds === undefined) return { text };
+    return { text: before, end: context.now + toMs(seconds) };
   }
-  const read = readTime(wanted, { ...around, side: 'future' });
-  if ('value' in read) return { text: before, end: read.value };
-  const looksLikeTime = !read.problem.startsWith('is not a time') || /^\d+[:.-]\d/.test(wanted);
-  return looksLikeTime ? { wanted, problem: read.problem } : { text };
+  const time = readTime(wanted, { ...context, side: 'future' });
+  if ('value' in time) return { text: before, end: time.value };
+  const looksLikeTime = !time.problem.startsWith('is not a time') || /^\d+[:.-]\d/.test(wanted);
+  if (looksLikeTime) return { wanted, problem: time.problem };
+  return { text };
 }

@@ -1,26 +1,35 @@
 import { DateTime } from 'luxon';
+import { toMs } from '../time-units.ts';
 import { readDuration } from './read-duration.ts';
 
-/** Moments as people and cards write them, in the zone of a cluster. */
+/** Reads points in time as people and cards write them, in the zone of a cluster. */
 
 export type Moment = { readonly value: number } | { readonly problem: string };
 
 export interface Around {
   readonly zone: string;
-  /** Epoch milliseconds. */
+  /** The current time, in epoch milliseconds. */
   readonly now: number;
   /** Whether `18:00` and `Tue` are the next or the last ones. */
   readonly side: 'past' | 'future';
 }
 
-/** What was understood of a text: a day, a time of day, or both. */
-interface Parts {
-  day?: DateTime;
-  /** A weekday is the nearest one on the side that is meant. */
-  repeats?: 7;
-  time?: { readonly hour: number; readonly minute: number; readonly second: number };
+interface TimeOfDay {
+  readonly hour: number;
+  readonly minute: number;
+  readonly second: number;
 }
 
+/** A text names a day, a time of day, or both. */
+type DayAndTime =
+  | { readonly day: DateTime; readonly isWeekday: boolean; readonly time?: TimeOfDay }
+  | { readonly day?: undefined; readonly isWeekday?: undefined; readonly time: TimeOfDay };
+
+interface Problem {
+  readonly problem: string;
+}
+
+const DAYS_FROM_TODAY = { yesterday: -1, today: 0, tomorrow: 1 };
 const MONTHS = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec'];
 const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'];
 const EXAMPLES: Readonly<Record<Around['side'], string>> = {
@@ -28,112 +37,144 @@ const EXAMPLES: Readonly<Record<Around['side'], string>> = {
   future: 'write 18:00, 2027-01-10 18:00, or 2h',
 };
 
-/** Epoch milliseconds. Never NaN: what cannot be read, or is no day of any calendar, is a problem in words. */
-export function readTime(text: string, around: Around): Moment {
+/** The value is in epoch milliseconds, and never NaN: a text that cannot be read, or names no real day, gives a problem. */
+export function readTime(text: string, context: Around): Moment {
   const typed = text.trim().replace(/\s+/g, ' ').toLowerCase();
-  const span = readDuration(typed.replace(/ ago$/, ''));
-  if (span !== undefined) return { value: around.now + (around.side === 'past' ? -1 : 1) * span * 1000 };
-  if (typed === 'now') return { value: around.now };
-  const zoned = zoneOf(typed, around.zone);
-  const here = { ...around, zone: zoned.zone };
-  const parts = partsOf(zoned.text, here);
-  if (parts === undefined) return { problem: `is not a time: ${EXAMPLES[around.side]}` };
-  if (typeof parts === 'string') return { problem: parts };
-  const found = momentOf(parts, here);
-  if (typeof found === 'string') return { problem: found };
+  const seconds = readDuration(typed.replace(/ ago$/, ''));
+  if (seconds !== undefined) return { value: context.now + directionOf(context) * toMs(seconds) };
+  if (typed === 'now') return { value: context.now };
+
+  const zoned = splitOffZone(typed, context.zone);
+  const inZone = { ...context, zone: zoned.zone };
+  const parsed = parseDayAndTime(zoned.text, inZone);
+  if (parsed === undefined) return { problem: `is not a time: ${EXAMPLES[context.side]}` };
+  if ('problem' in parsed) return parsed;
+  if (parsed.day && !parsed.time && context.side === 'future')
+    return { problem: `names no time of day: write ${parsed.day.toFormat('yyyy-MM-dd')} 18:00` };
+
+  const moment = resolveMoment(parsed, inZone);
   // `14:00 CET` in summer, or in a zone that has no CET, is another moment than its writer thinks.
-  if (zoned.name !== undefined && found.toFormat('ZZZZ', { locale: 'en-GB' }).toLowerCase() !== zoned.name)
-    return { problem: `names another time zone: times here are in ${around.zone}` };
-  return Number.isFinite(found.toMillis()) ? { value: found.toMillis() } : { problem: 'is not a time' };
+  if (zoned.name !== undefined && moment.toFormat('ZZZZ', { locale: 'en-GB' }).toLowerCase() !== zoned.name)
+    return { problem: `names another time zone: times here are in ${context.zone}` };
+  if (!Number.isFinite(moment.toMillis())) return { problem: 'is not a time' };
+  return { value: moment.toMillis() };
 }
 
-/** A zone behind the time, as cards print it (`14:00 CET`), and as programs do (`14:00:00Z`, `+01:00`). */
-function zoneOf(typed: string, zone: string): { readonly text: string; readonly zone: string; readonly name?: string } {
+const directionOf = ({ side }: Around): number => (side === 'past' ? -1 : 1);
+
+const startOfToday = ({ now, zone }: Around): DateTime => DateTime.fromMillis(now, { zone }).startOf('day');
+
+/** A zone may follow the time, as cards print it (`14:00 CET`) or as programs do (`14:00:00Z`, `+01:00`). */
+function splitOffZone(
+  typed: string,
+  zone: string,
+): { readonly text: string; readonly zone: string; readonly name?: string } {
   const [, iso, offset] = /^(\d{4}-\d\d-\d\d[t ]\d\d:\d\d(?::\d\d)?)(?:\.\d+)? ?(z|[+-]\d\d:?\d\d)$/.exec(typed) ?? [];
-  if (iso !== undefined && offset !== undefined)
-    return { text: iso, zone: offset === 'z' ? 'utc' : `utc${offset.replace(/(\d\d):?(\d\d)$/, '$1:$2')}` };
+  if (iso !== undefined && offset !== undefined) {
+    if (offset === 'z') return { text: iso, zone: 'utc' };
+    return { text: iso, zone: `utc${offset.replace(/(\d\d):?(\d\d)$/, '$1:$2')}` };
+  }
   const [, text, name] = /^(.*\d) (utc|gmt(?:[+-]\d{1,2})?|(?!oct|sat)[a-z]{2,4}t)$/.exec(typed) ?? [];
   if (text === undefined || name === undefined || /^\d+$/.test(text)) return { text: typed, zone };
-  return name === 'utc' ? { text, zone: 'utc' } : { text, zone, name };
+  if (name === 'utc') return { text, zone: 'utc' };
+  return { text, zone, name };
 }
 
-/** A string is what is wrong with it. */
-function partsOf(typed: string, around: Around): Parts | string | undefined {
-  const parts: Parts = {};
+/** The result is undefined if the text does not look like a time at all. */
+function parseDayAndTime(typed: string, context: Around): DayAndTime | Problem | undefined {
   let rest = typed
     .replace(/^(\d{4}-\d\d-\d\d)t/, '$1 ')
     .replace(/,/g, '')
     .replace(/ at /, ' ');
   const [weekday] = /^(?:mon|tues?|wed(?:nes)?|thu(?:rs)?|fri|sat(?:ur)?|sun)(?:day)?\b\.?/.exec(rest) ?? [];
   if (weekday !== undefined) rest = rest.slice(weekday.length).trimStart();
-  const date = dateOf(rest, around);
-  if (typeof date === 'string') return date;
+  const date = parseLeadingDate(rest, context);
+  if (date && 'problem' in date) return date;
+
+  let namedDay: { readonly day: DateTime; readonly isWeekday: boolean } | undefined;
   if (date) {
-    parts.day = date.day;
+    namedDay = { day: date.day, isWeekday: false };
     rest = date.rest;
   } else if (weekday !== undefined) {
-    parts.day = nearestWeekday(WEEKDAYS.indexOf(weekday.slice(0, 3)) + 1, around);
-    parts.repeats = 7;
+    namedDay = { day: nearestWeekday(WEEKDAYS.indexOf(weekday.slice(0, 3)) + 1, context), isWeekday: true };
   }
-  if (rest === '') return parts.day ? parts : undefined;
-  if (parts.day && /^\d{1,2}$/.test(rest) && Number(rest) < 24) return `names no time of day: write ${rest}:00`;
-  const time = timeOf(rest);
-  return time && { ...parts, time };
+  if (rest === '') return namedDay;
+  if (namedDay && /^\d{1,2}$/.test(rest) && Number(rest) < 24)
+    return { problem: `names no time of day: write ${rest}:00` };
+
+  const time = parseTimeOfDay(rest);
+  if (!time) return undefined;
+  return namedDay ? { ...namedDay, time } : { time };
 }
 
-function dateOf(
+function parseLeadingDate(
   typed: string,
-  { zone, now, side }: Around,
-): { readonly day: DateTime; readonly rest: string } | string | undefined {
-  const today = DateTime.fromMillis(now, { zone }).startOf('day');
-  const [word, days] = [/^(yesterday|today|tomorrow)\b/.exec(typed)?.[1], { yesterday: -1, today: 0, tomorrow: 1 }];
-  if (word !== undefined)
-    return { day: today.plus({ days: days[word as keyof typeof days] }), rest: typed.slice(word.length).trimStart() };
+  context: Around,
+): { readonly day: DateTime; readonly rest: string } | Problem | undefined {
+  const today = startOfToday(context);
+  for (const [word, days] of Object.entries(DAYS_FROM_TODAY)) {
+    const startsWithWord = typed.startsWith(word) && !/\w/.test(typed.charAt(word.length));
+    if (startsWithWord) return { day: today.plus({ days }), rest: typed.slice(word.length).trimStart() };
+  }
   const [slashed] = /^\d{1,2}\/\d{1,2}(?:\/\d{2,4})?/.exec(typed) ?? [];
   if (slashed !== undefined)
-    return `may be two dates: write ${slashed} with the year first, as in ${today.toFormat('yyyy-MM-dd')}`;
-  const iso = /^(?<year>\d{4})(?<mark>[-/.])(?<month>\d{1,2})\k<mark>(?<day>\d{1,2})(?= |$)/.exec(typed);
-  const dotted = /^(?<day>\d{1,2})\.(?<month>\d{1,2})\.(?<year>\d{4})?(?= |$)/.exec(typed);
-  const named =
-    /^(?<day>\d{1,2})\.? (?<month>[a-z]{3,9})\.?(?: (?<year>\d{4}))?(?= |$)/.exec(typed) ??
-    /^(?<month>[a-z]{3,9})\.? (?<day>\d{1,2})(?:st|nd|rd|th)?(?: (?<year>\d{4}))?(?= |$)/.exec(typed);
-  const found = iso ?? dotted ?? (named && MONTHS.includes(named.groups!['month']!.slice(0, 3)) ? named : null);
-  if (!found) return undefined;
-  const { day = '', month = '', year } = found.groups!;
-  const monthNumber = /^\d/.test(month) ? Number(month) : MONTHS.indexOf(month.slice(0, 3)) + 1;
+    return { problem: `may be two dates: write ${slashed} with the year first, as in ${today.toFormat('yyyy-MM-dd')}` };
+
+  const match = DATE_FORMS.map((form) => form.exec(typed)).find((candidate) => candidate !== null);
+  if (!match?.groups) return undefined;
+  const { day = '', month = '', year } = match.groups;
+  let monthNumber = Number(month);
+  if (!/^\d/.test(month)) {
+    monthNumber = MONTHS.indexOf(month.slice(0, 3)) + 1;
+    if (monthNumber === 0) return undefined;
+  }
+
   const inYear = (wanted: number) =>
-    DateTime.fromObject({ year: wanted, month: monthNumber, day: Number(day) }, { zone });
-  const thisYear = inYear(Number(year ?? today.year));
-  const isOtherSide = year === undefined && (side === 'past' ? thisYear > today : thisYear < today);
-  const at = isOtherSide ? inYear(today.year + (side === 'past' ? -1 : 1)) : thisYear;
-  return at.isValid
-    ? { day: at, rest: typed.slice(found[0].length).trimStart() }
-    : 'is not in the calendar: there is no such day';
+    DateTime.fromObject({ year: wanted, month: monthNumber, day: Number(day) }, { zone: context.zone });
+  let date = inYear(Number(year ?? today.year));
+  const isOnWrongSide = context.side === 'past' ? date > today : date < today;
+  if (year === undefined && isOnWrongSide) date = inYear(today.year + directionOf(context));
+  if (!date.isValid) return { problem: 'is not in the calendar: there is no such day' };
+  return { day: date, rest: typed.slice(match[0].length).trimStart() };
 }
 
-/** The day of that name nearest to today on the side that is meant; today itself counts. */
-function nearestWeekday(weekday: number, { zone, now, side }: Around): DateTime {
-  const today = DateTime.fromMillis(now, { zone }).startOf('day');
-  const days = side === 'past' ? -((today.weekday - weekday + 7) % 7) : (weekday - today.weekday + 7) % 7;
-  return today.plus({ days });
+/** These match `2026-12-01`, `1.12.2026`, `1 dec 2026` and `dec 1st 2026`. All but the first may leave out the year. */
+const DATE_FORMS = [
+  /^(?<year>\d{4})(?<mark>[-/.])(?<month>\d{1,2})\k<mark>(?<day>\d{1,2})(?= |$)/,
+  /^(?<day>\d{1,2})\.(?<month>\d{1,2})\.(?<year>\d{4})?(?= |$)/,
+  /^(?<day>\d{1,2})\.? (?<month>[a-z]{3,9})\.?(?: (?<year>\d{4}))?(?= |$)/,
+  /^(?<month>[a-z]{3,9})\.? (?<day>\d{1,2})(?:st|nd|rd|th)?(?: (?<year>\d{4}))?(?= |$)/,
+];
+
+/** Finds the nearest such weekday on the side that is meant. Today counts too. */
+function nearestWeekday(weekday: number, context: Around): DateTime {
+  const today = startOfToday(context);
+  if (context.side === 'past') return today.minus({ days: (today.weekday - weekday + 7) % 7 });
+  return today.plus({ days: (weekday - today.weekday + 7) % 7 });
 }
 
-function timeOf(typed: string): Parts['time'] | undefined {
+function parseTimeOfDay(typed: string): TimeOfDay | undefined {
   if (typed === 'noon') return { hour: 12, minute: 0, second: 0 };
   if (typed === 'midnight') return { hour: 0, minute: 0, second: 0 };
   const match = /^(\d{1,2})(?::([0-5]\d)(?::([0-5]\d))?)? ?(am|pm|a\.m\.|p\.m\.)?$/.exec(typed);
-  const [, hours, minutes, seconds, half] = match ?? [];
-  if (hours === undefined || (minutes === undefined && half === undefined)) return undefined;
-  const typedHour = Number(hours);
-  if (half !== undefined && (typedHour < 1 || typedHour > 12)) return undefined;
-  const hour = half === undefined ? typedHour : (typedHour % 12) + (half.startsWith('p') ? 12 : 0);
-  return hour > 23 ? undefined : { hour, minute: Number(minutes ?? 0), second: Number(seconds ?? 0) };
+  const [, hours, minutes, seconds, amOrPm] = match ?? [];
+  if (hours === undefined || (minutes === undefined && amOrPm === undefined)) return undefined;
+  let hour = Number(hours);
+  if (amOrPm !== undefined) {
+    if (hour < 1 || hour > 12) return undefined;
+    hour %= 12;
+    if (amOrPm.startsWith('p')) hour += 12;
+  }
+  if (hour > 23) return undefined;
+  return { hour, minute: Number(minutes ?? 0), second: Number(seconds ?? 0) };
 }
 
-function momentOf({ day, repeats, time }: Parts, { zone, now, side }: Around): DateTime | string {
-  if (!time && side === 'future') return `names no time of day: write ${day!.toFormat('yyyy-MM-dd')} 18:00`;
-  const today = DateTime.fromMillis(now, { zone }).startOf('day');
-  const at = (day ?? today).set(time ?? {});
-  const [step, wrongSide] = [repeats ?? (day ? 0 : 1), side === 'past' ? at.toMillis() > now : at.toMillis() <= now];
-  return wrongSide ? at.plus({ days: side === 'past' ? -step : step }) : at;
+/** If the moment lies on the wrong side of now, a weekday moves by a week and a bare time by a day. A date stays. */
+function resolveMoment({ day, isWeekday, time }: DayAndTime, context: Around): DateTime {
+  const moment = (day ?? startOfToday(context)).set(time ?? {});
+  const isOnWrongSide = context.side === 'past' ? moment.toMillis() > context.now : moment.toMillis() <= context.now;
+  if (!isOnWrongSide) return moment;
+  if (isWeekday) return moment.plus({ days: 7 * directionOf(context) });
+  if (!day) return moment.plus({ days: directionOf(context) });
+  return moment;
 }

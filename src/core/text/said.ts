@@ -1,18 +1,20 @@
 import type { Moment, Part, Text } from '../card.ts';
+import { DAY, HOUR, MINUTE, toSeconds } from '../time-units.ts';
 import { dayNear, isSameDay, timeWithZone, zoneName } from './format.ts';
 
-/** Texts that hold more than words: how they are written, and read where only words can stand. */
+/** The text of a card may hold times and links besides words. This file builds such texts, and flattens them. */
 
-/** said`Open until ${moment}`. A text of words alone is a string. */
-export function said(words: readonly string[], ...between: readonly (Text | Part | number)[]): Text {
-  const parts = words.flatMap((word, n) => [word, ...partsOf(between[n] ?? '')]);
-  const out: Part[] = [];
+/** This is a template tag: cardText`Open until ${moment}`. If all parts are words, the result is a plain string. */
+export function said(literals: readonly string[], ...values: readonly (Text | Part | number)[]): Text {
+  const parts = literals.flatMap((literal, index) => [literal, ...partsOf(values[index] ?? '')]);
+  const merged: Part[] = [];
   for (const part of parts) {
-    const last = out.at(-1);
-    if (typeof part === 'string' && typeof last === 'string') out[out.length - 1] = last + part;
-    else if (part !== '') out.push(part);
+    const last = merged.at(-1);
+    if (typeof part === 'string' && typeof last === 'string') merged[merged.length - 1] = last + part;
+    else if (part !== '') merged.push(part);
   }
-  return out.every((part) => typeof part === 'string') ? out.join('') : out;
+  if (merged.every((part) => typeof part === 'string')) return merged.join('');
+  return merged;
 }
 
 export function partsOf(text: Text | Part | number): readonly Part[] {
@@ -20,44 +22,49 @@ export function partsOf(text: Text | Part | number): readonly Part[] {
   return Array.isArray(text) ? text : [text as Part];
 }
 
-/** As words alone. */
-export const wordsOf = (text: Text): string =>
-  partsOf(text)
-    .map((part) => (typeof part === 'string' ? part : 'says' in part ? part.says : momentText(part)))
-    .join('');
+/** Flattens a text for places where only words can stand. */
+export function wordsOf(text: Text): string {
+  return partsOf(text).map(partAsString).join('');
+}
 
-const momentText = ({ left, text }: Moment): string => (left === undefined ? text : `${text} (${left})`);
+function partAsString(part: Part): string {
+  if (typeof part === 'string') return part;
+  if ('says' in part) return part.says;
+  if (part.left === undefined) return part.text;
+  return `${part.text} (${part.left})`;
+}
 
-/** The same text with other words; its times stay. */
-export const withWords = (text: Text, change: (words: string) => string): Text =>
-  typeof text === 'string'
-    ? change(text)
-    : text.map((part) =>
-        typeof part === 'string' ? change(part) : 'says' in part ? { ...part, says: change(part.says) } : part,
-      );
+/** Changes the words of a text, and leaves its times as they are. */
+export function withWords(text: Text, change: (words: string) => string): Text {
+  if (typeof text === 'string') return change(text);
+  return text.map((part) => {
+    if (typeof part === 'string') return change(part);
+    if ('says' in part) return { ...part, says: change(part.says) };
+    return part;
+  });
+}
 
-/** `21:02 CET` on the day of `near`, else `Tue 21:02 CET` or `Tue 10 Nov 21:02 CET`. */
-export const momentNear = (at: number, near: number, zone: string): Moment => ({
-  at,
-  text: isSameDay(at, near, zone) ? timeWithZone(at, zone) : `${dayNear(at, near, zone)} ${zoneName(at, zone)}`,
-});
+/** The time reads `21:02 CET` on the day of `near`, and otherwise `Tue 21:02 CET` or `Tue 10 Nov 21:02 CET`. */
+export function momentNear(at: number, near: number, zone: string): Moment {
+  if (isSameDay(at, near, zone)) return { at, text: timeWithZone(at, zone) };
+  return { at, text: `${dayNear(at, near, zone)} ${zoneName(at, zone)}` };
+}
 
-/** The same for what ends then, with how long that is from `now` on. */
-export const endMoment = (at: number, now: number, zone: string): Moment => ({
-  ...momentNear(at, now, zone),
-  ...(at > now ? { left: leftText(at - now) } : {}),
-});
+/** Gives the time at which something ends, and how much is left from `now` on. */
+export function endMoment(at: number, now: number, zone: string): Moment {
+  const moment = momentNear(at, now, zone);
+  if (at > now) return { ...moment, left: describeTimeLeft(toSeconds(at - now)) };
+  return moment;
+}
 
-const MINUTE = 60_000;
-const HOUR = 60 * MINUTE;
-const DAY = 24 * HOUR;
-const BOUNDS = [
-  ...[5, 10, 15, 30].map((minutes) => [minutes * MINUTE, `${minutes} min`] as const),
-  ...[1, 2, 4, 8, 12, 24].map((hours) => [hours * HOUR, `${hours} h`] as const),
+const TIME_LEFT_BOUNDS = [
+  ...[5, 10, 15, 30].map((minutes) => ({ seconds: minutes * MINUTE, label: `${minutes} min` })),
+  ...[1, 2, 4, 8, 12, 24].map((hours) => ({ seconds: hours * HOUR, label: `${hours} h` })),
 ];
 
-/** An upper bound: messages stand for hours, and nobody edits them each minute. */
-function leftText(ms: number): string {
-  const bound = BOUNDS.find(([most]) => ms <= most)?.[1] ?? `${Math.ceil(ms / DAY)} days`;
-  return `less than ${bound} left`;
+/** It names an upper bound, because messages stand for hours and are not edited every minute. */
+function describeTimeLeft(secondsLeft: number): string {
+  const bound = TIME_LEFT_BOUNDS.find(({ seconds }) => secondsLeft <= seconds);
+  const label = bound?.label ?? `${Math.ceil(secondsLeft / DAY)} days`;
+  return `less than ${label} left`;
 }

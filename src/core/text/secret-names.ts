@@ -1,6 +1,6 @@
-/** Which names of settings hold secrets, and which values are none although their name says so. */
+/** Decides which names of settings hold secrets, and which values are harmless despite such a name. */
 
-/** `dbPassword`, `DB_PASSWORD` and `db-password` alike: db, password. */
+/** `dbPassword`, `DB_PASSWORD` and `db-password` all give `db` and `password`. */
 export function wordsOf(name: string): readonly string[] {
   return name
     .replaceAll(/([a-z0-9])([A-Z])/g, '$1 $2')
@@ -10,10 +10,10 @@ export function wordsOf(name: string): readonly string[] {
     .filter((word) => word !== '');
 }
 
-/** A word that ends like this is a secret's. */
-const ENDINGS =
+/** A word with one of these endings names a secret. */
+const SECRET_ENDING =
   /(?:password|passwd|passphrase|passwort|secret|token|credentials?|apikey|accesskey|privatekey|secretkey|presharedkey|sharedkey|encryptionkey|masterkey|accountkey|authkey)\d*$/;
-const WORDS = new Set([
+const SECRET_WORDS = new Set([
   'authtok',
   'pwd',
   'psk',
@@ -24,15 +24,15 @@ const WORDS = new Set([
   'rocommunity',
   'rwcommunity',
 ]);
-const BEFORE_KEY = new Set(
+const SECRET_KEY_KINDS = new Set(
   'api access private secret encryption encrypt signing auth shared preshared account master license app storage service deploy session cookie hmac jwt'.split(
     ' ',
   ),
 );
-/** `proxy_pass http://…` of nginx. */
+/** After these words, `pass` is a directive of nginx, as in `proxy_pass http://…`. */
 const PROXIES = new Set(['proxy', 'fastcgi', 'uwsgi', 'scgi', 'grpc', 'memcached']);
-/** What comes last says what the value is: `password_file`, `token_ttl`, `PasswordAuthentication`. */
-const HARMLESS = new Set(
+/** The last word says what the value is: `password_file`, `token_ttl`, `PasswordAuthentication`. */
+const HARMLESS_LAST_WORDS = new Set(
   (
     'file files path dir directory folder url uri endpoint host port name names type types length len size policy expires expiry expiration timeout ttl ' +
     'min max days hours minutes seconds age lifetime duration interval enabled disabled required allowed algorithm algorithms method methods attempts ' +
@@ -48,29 +48,33 @@ export function isSecretName(name: string): boolean {
   if (last === undefined) return false;
   if (last === 'id') return before === 'secret';
   if (last === 'pass' || last === 'salt') return !PROXIES.has(before);
-  if (HARMLESS.has(last)) return false;
-  return words.some(
-    (word, at) =>
-      ENDINGS.test(word) || WORDS.has(word) || (/^key\d*$/.test(word) && BEFORE_KEY.has(words[at - 1] ?? '')),
-  );
+  if (HARMLESS_LAST_WORDS.has(last)) return false;
+  return words.some((word, index) => {
+    if (SECRET_ENDING.test(word) || SECRET_WORDS.has(word)) return true;
+    return /^key\d*$/.test(word) && SECRET_KEY_KINDS.has(words[index - 1] ?? '');
+  });
 }
 
-const NOTHING = /^(?:|yes|no|true|false|on|off|none|null|nil|undefined|~|-|\*+|x|!+\*?|prompt|ask|default|0|1)$/i;
-/** Names of the value instead of the value: `${DB_PASSWORD}`, `$DB_PASSWORD`, `{{ vault_pw }}`, `os.environ["X"]`, `<password>`. */
+const TRIVIAL_VALUE = /^(?:|yes|no|true|false|on|off|none|null|nil|undefined|~|-|\*+|x|!+\*?|prompt|ask|default|0|1)$/i;
+/** These refer to a value, and do not hold it: `${DB_PASSWORD}`, `$DB_PASSWORD`, `{{ vault_pw }}`, `os.environ["X"]`, `<password>`. */
 const REFERENCE =
   /^(?:\$\{[^}]*\}|\$\([^)]*\)|\{\{.*\}\}|%\([^)]*\)s|<[^<>]*>|process\.env\.\w+;?|[\w.]{0,60}(?:env|environ|getpass|lookup|prompt|vault|secrets?|config|settings)[\w.]{0,60}[([].*[)\]];?|!(?:vault|secret|env|reference)\b.*|ENC\[.*\])$/is;
 const VARIABLE = /^\$(?:[A-Z_][A-Z0-9_]*|(?:http|arg|cookie)_\w+);?$/;
-const ROOTS =
+const TOP_FOLDERS =
   'etc|var|usr|opt|run|srv|home|root|tmp|mnt|data|proc|dev|secrets?|certs?|app|config|ssl|keys?|lib|media|boot|bin|sbin|private|work';
-const PLACE = new RegExp(`^(?:~|\\.{1,2})?/(?:(?:${ROOTS})(?:/[\\w.@+-]*)*)?$`);
-/** pam.d: `password required pam_unix.so`. nsswitch.conf: `passwd: files systemd`. */
-const KEYWORDS =
+const FILE_PATH = new RegExp(`^(?:~|\\.{1,2})?/(?:(?:${TOP_FOLDERS})(?:/[\\w.@+-]*)*)?$`);
+/** pam.d has lines such as `password required pam_unix.so`, and nsswitch.conf has `passwd: files systemd`. */
+const PAM_OR_NSS_KEYWORDS =
   /^(?:\[\w+=[^\]]*\].*|(?:required|requisite|sufficient|optional|include|substack)(?:\s.*)?|(?:(?:files|compat|systemd|ldap|sss|nis|nisplus|winbind|db|extrausers)(?:\s+|$))+)$/;
 
-/** Whether a value, without its quotes, can be a secret at all. */
+/** Says whether a value, without its quotes, can be a secret at all. */
 export function isValue(value: string): boolean {
   const bare = value.trim();
   return (
-    !NOTHING.test(bare) && !VARIABLE.test(bare) && !REFERENCE.test(bare) && !PLACE.test(bare) && !KEYWORDS.test(bare)
+    !TRIVIAL_VALUE.test(bare) &&
+    !VARIABLE.test(bare) &&
+    !REFERENCE.test(bare) &&
+    !FILE_PATH.test(bare) &&
+    !PAM_OR_NSS_KEYWORDS.test(bare)
   );
 }

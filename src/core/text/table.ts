@@ -2,98 +2,139 @@ import type { Table } from '../card.ts';
 import { columnsOf, cut, visible } from './untrusted.ts';
 
 /**
- * Tables as a phone shows them. What decides stands in the first two columns. Of a table with more than three, each row is
- * two lines: the first two values, and below them all others.
+ * Lays tables out for a phone. The first two columns hold what matters most. If a table has more than three, each row is
+ * folded into two lines: the first two values, and all others below them.
  */
 
-/** Characters of the fixed-width face that Slack and Discord show beside each other on a phone 390 pixels wide. */
+/** Slack and Discord fit this many fixed-width characters into a line on a phone that is 390 pixels wide. */
 export const PHONE_WIDTH = 38;
-const MOST_BESIDE = 3;
+const MAX_UNFOLDED_COLUMNS = 3;
 const GAP = '  ';
 const INDENT = '  ';
-const BETWEEN = ' · ';
+const VALUE_SEPARATOR = ' · ';
 /** A name is not made narrower than this to leave room for what stands behind it. */
-const NARROWEST = 12;
-const CELL_MAX = 300;
+const MIN_NAME_WIDTH = 12;
+const MAX_CELL_LENGTH = 300;
 
 export interface FoldedRow {
   readonly first: string;
   readonly second: string;
-  /** `1.2 GiB · backups · nightly`; empty when nothing else is known. */
+  /** The other values, as in `1.2 GiB · backups · nightly`. It is empty when nothing else is known. */
   readonly rest: string;
 }
 
-export const isFolded = ({ columns }: Pick<Table, 'columns'>): boolean => columns.length > MOST_BESIDE;
+export const isFolded = ({ columns }: Pick<Table, 'columns'>): boolean => columns.length > MAX_UNFOLDED_COLUMNS;
 
-/** Of a number or a date nobody knows what it counts without the name of its column. */
+/** A number or a date means nothing without the name of its column. */
 const NEEDS_LABEL = /^[-+]?\d|^(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) \d|^(?:yes|no|none|unknown)$/i;
 
+const cleanCell = (cell: string): string => cut(visible(cell).trim(), MAX_CELL_LENGTH);
+
 export function foldedRow(columns: readonly string[], row: readonly string[]): FoldedRow {
-  const [first = '', second = '', ...others] = row.map((cell) => cut(visible(cell).trim(), CELL_MAX));
-  const rest = others.flatMap((cell, at) => {
-    const label = visible(columns[at + 2] ?? '').trim();
-    return cell === '' ? [] : [NEEDS_LABEL.test(cell) && !['', 'When'].includes(label) ? `${label} ${cell}` : cell];
-  });
-  return { first, second, rest: rest.join(BETWEEN) };
+  const [first = '', second = '', ...others] = row.map(cleanCell);
+  const values: string[] = [];
+  for (const [index, cell] of others.entries()) {
+    if (cell === '') continue;
+    const label = visible(columns[index + 2] ?? '').trim();
+    const isLabelled = NEEDS_LABEL.test(cell) && label !== '' && label !== 'When';
+    values.push(isLabelled ? `${label} ${cell}` : cell);
+  }
+  return { first, second, rest: values.join(VALUE_SEPARATOR) };
 }
 
-/** One text for the column names and one for each row, of one line or more; no value is cut to make it fit. */
+interface ColumnLayout {
+  readonly width: number;
+  readonly isNumeric: boolean;
+}
+
+/** Returns one text for the header and one for each row, of one line or more. No value is cut to make it fit. */
 export function tableTexts({ columns, rows }: Table): string[] {
-  const count = Math.max(columns.length, ...rows.map((row) => row.length));
-  const whole = [columns, ...rows].map((row) =>
-    Array.from({ length: count }, (_, at) => cut(visible(row[at] ?? '').trim(), CELL_MAX)),
+  const columnCount = Math.max(columns.length, ...rows.map((row) => row.length));
+  const fillRow = (row: readonly string[]) =>
+    Array.from({ length: columnCount }, (_, index) => cleanCell(row[index] ?? ''));
+  const header = fillRow(columns);
+  const body = rows.map(fillRow);
+  const layouts = header.map((name, index) =>
+    layOutColumn(
+      name,
+      body.flatMap((row) => row.slice(index, index + 1)),
+    ),
   );
-  const widths = Array.from({ length: count }, (_, at) => Math.max(1, ...whole.map((row) => columnsOf(row[at]!))));
-  const all = widths.reduce((sum, width) => sum + width + GAP.length, -GAP.length);
-  if (count <= MOST_BESIDE && all <= PHONE_WIDTH) return whole.map(aligned(widths, whole.slice(1)));
-  const folds =
-    count <= MOST_BESIDE
-      ? whole.map((row) => ({ first: row[0]!, second: count > 2 ? row[1]! : '', rest: row.at(-1)! }))
-      : [
-          { first: whole[0]![0]!, second: whole[0]![1]!, rest: '' },
-          ...whole.slice(1).map((row) => foldedRow(columns, row)),
-        ];
-  const behind = Math.max(0, ...folds.map(({ second }) => columnsOf(second)));
-  const name = Math.max(NARROWEST, Math.min(widths[0]!, PHONE_WIDTH - GAP.length - behind));
-  return folds.map((fold) => folded(fold, name));
+
+  const totalWidth = layouts.reduce((sum, { width }) => sum + width + GAP.length, -GAP.length);
+  if (columnCount <= MAX_UNFOLDED_COLUMNS && totalWidth <= PHONE_WIDTH)
+    return [header, ...body].map((row) => alignRow(row, layouts));
+
+  const foldedRows = foldRows(columns, header, body);
+  const secondWidth = Math.max(0, ...foldedRows.map(({ second }) => columnsOf(second)));
+  const widestName = Math.max(...foldedRows.map(({ first }) => columnsOf(first)));
+  const nameWidth = Math.max(MIN_NAME_WIDTH, Math.min(widestName, PHONE_WIDTH - GAP.length - secondWidth));
+  return foldedRows.map((row) => writeFoldedRow(row, nameWidth));
 }
 
-function aligned(widths: readonly number[], rows: readonly (readonly string[])[]) {
-  const numeric = widths.map((_, at) => rows.every((row) => /^[\d.,]*$/.test(row[at]!)));
-  return (row: readonly string[]): string =>
-    row
-      .map((cell, at) => padded(cell, widths[at]!, numeric[at]!))
-      .join(GAP)
-      .trimEnd();
+function layOutColumn(name: string, cells: readonly string[]): ColumnLayout {
+  return {
+    width: Math.max(1, columnsOf(name), ...cells.map(columnsOf)),
+    isNumeric: cells.every((cell) => /^[\d.,]*$/.test(cell)),
+  };
 }
 
-function padded(text: string, width: number, right = false): string {
+function alignRow(row: readonly string[], layouts: readonly ColumnLayout[]): string {
+  const cells = layouts.map(({ width, isNumeric }, index) => pad(row[index] ?? '', width, isNumeric));
+  return cells.join(GAP).trimEnd();
+}
+
+function foldRows(
+  columns: readonly string[],
+  header: readonly string[],
+  body: readonly (readonly string[])[],
+): FoldedRow[] {
+  if (header.length <= MAX_UNFOLDED_COLUMNS) return [header, ...body].map(foldLastCell);
+  const [first = '', second = ''] = header;
+  return [{ first, second, rest: '' }, ...body.map((row) => foldedRow(columns, row))];
+}
+
+/** In a table with few columns that is still too wide, the last cell moves to the second line. */
+function foldLastCell([first = '', second, third]: readonly string[]): FoldedRow {
+  if (second !== undefined && third !== undefined) return { first, second, rest: third };
+  return { first, second: '', rest: second ?? first };
+}
+
+function pad(text: string, width: number, alignRight = false): string {
   const blank = ' '.repeat(Math.max(0, width - columnsOf(text)));
-  return right ? blank + text : text + blank;
+  return alignRight ? blank + text : text + blank;
 }
 
-function folded({ first, second, rest }: FoldedRow, name: number): string {
-  const head = `${padded(first, name)}${GAP}${second}`.trimEnd();
-  const lines = columnsOf(head) <= PHONE_WIDTH ? [head] : [...wrapped(first, ''), ...wrapped(second, INDENT)];
-  return [...lines, ...wrapped(rest, INDENT)].join('\n');
+function writeFoldedRow({ first, second, rest }: FoldedRow, nameWidth: number): string {
+  const firstLine = `${pad(first, nameWidth)}${GAP}${second}`.trimEnd();
+  const restLines = wrap(rest, INDENT);
+  if (columnsOf(firstLine) <= PHONE_WIDTH) return [firstLine, ...restLines].join('\n');
+  return [...wrap(first, ''), ...wrap(second, INDENT), ...restLines].join('\n');
 }
 
-/** Between values where they fit, else between words: a longer word is broken by the phone, and stays whole when copied. */
-function wrapped(text: string, indent: string): string[] {
+/**
+ * Breaks lines between values where those fit, and otherwise between words. A word that is too long is left for the phone
+ * to break, so that it stays whole when it is copied.
+ */
+function wrap(text: string, indent: string): string[] {
   const lines: string[] = [];
   let line = '';
-  const add = (piece: string, joint: string) => {
-    const next = line === '' ? indent + piece : line + joint + piece;
-    if (line !== '' && columnsOf(next) > PHONE_WIDTH) {
+  const add = (piece: string, separator: string) => {
+    if (line === '') {
+      line = indent + piece;
+    } else if (columnsOf(line + separator + piece) <= PHONE_WIDTH) {
+      line += separator + piece;
+    } else {
       lines.push(line);
       line = indent + piece;
-    } else line = next;
+    }
   };
-  for (const value of text.split(BETWEEN).filter(Boolean)) {
-    const [first = '', ...others] =
-      columnsOf(indent + value) <= PHONE_WIDTH ? [value] : value.split(' ').filter(Boolean);
-    add(first, BETWEEN);
+  for (const value of text.split(VALUE_SEPARATOR).filter(Boolean)) {
+    const fitsLine = columnsOf(indent + value) <= PHONE_WIDTH;
+    const [first = '', ...others] = fitsLine ? [value] : value.split(' ').filter(Boolean);
+    add(first, VALUE_SEPARATOR);
     for (const word of others) add(word, ' ');
   }
-  return line === '' ? lines : [...lines, line];
+  if (line !== '') lines.push(line);
+  return lines;
 }

@@ -1,4 +1,4 @@
-/** Why a connection was refused for its certificate, and what to do; undefined: for another reason. */
+/** Says why a certificate was refused, and what to do. The result is undefined for an error of another kind. */
 export function tlsProblem(code: string): { readonly why: string; readonly next: string } | undefined {
   if (code === 'CERT_NOT_YET_VALID' || code === 'CERT_HAS_EXPIRED')
     return {

@@ -1,46 +1,52 @@
 /**
- * Making untrusted text safe to look at, for all three renderers. Neither Slack nor Discord strips bidi controls,
- * zero-width or control characters (limits.json both.146): a name that holds U+202E would show another name to
- * whoever approves. So they are spelled out, as `\u{202E}`. Escaping markup is each renderer's own work.
+ * Makes untrusted text safe to look at, for all three renderers. Neither Slack nor Discord strips bidi controls,
+ * zero-width or control characters (both.146 in test/oracles/limits.json), so a name that holds U+202E would show
+ * another name to the approver. They are spelled out instead, as `\u{202E}`. Each renderer escapes markup itself.
  */
 
 const HIDDEN = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu;
-/** Joins pictures into one, as in a family; anywhere else it is invisible text. */
-const JOINED = /(?<=\p{Extended_Pictographic}[\u{1F3FB}-\u{1F3FF}]?\uFE0F?)\u200D(?=\p{Extended_Pictographic})/gu;
-/** Asks for the picture or the letter form of the character before it. */
-const PICTURE = /(?<=[\p{Emoji}])[\uFE0E\uFE0F]/gu;
+/** This character joins emoji into one, as in a family. Anywhere else it is invisible text. */
+const EMOJI_JOINER = /(?<=\p{Extended_Pictographic}[\u{1F3FB}-\u{1F3FF}]?\uFE0F?)\u200D(?=\p{Extended_Pictographic})/gu;
+/** These characters choose between the emoji and the letter form of the character before them. */
+const VARIATION_SELECTOR = /(?<=[\p{Emoji}])[\uFE0E\uFE0F]/gu;
 
-/** Nearly all text: nothing in it is hidden, and each character takes one column. */
+/** Nearly all text is plain: nothing in it is hidden, and each character takes one column. */
 export const isPlain = (text: string): boolean => !SPECIAL.test(text);
 const SPECIAL = /[^ -~·…→]/;
 
-const spelled = (character: string): string => `\\u{${character.codePointAt(0)!.toString(16).toUpperCase()}}`;
+function spellCharacter(character: string): string {
+  const codePoint = character.codePointAt(0);
+  if (codePoint === undefined) throw new Error('there is no character to spell out');
+  return `\\u{${codePoint.toString(16).toUpperCase()}}`;
+}
 
-function spell(text: string, keep: string): string {
+function spellOutHidden(text: string, allowed: string): string {
   if (isPlain(text)) return text;
-  const kept = new Set<number>();
-  for (const pattern of [JOINED, PICTURE]) for (const match of text.matchAll(pattern)) kept.add(match.index);
-  return text.replace(HIDDEN, (character, at: number) =>
-    keep.includes(character) || kept.has(at) ? character : spelled(character),
-  );
+  const insideEmoji = new Set<number>();
+  for (const pattern of [EMOJI_JOINER, VARIATION_SELECTOR])
+    for (const match of text.matchAll(pattern)) insideEmoji.add(match.index);
+  return text.replace(HIDDEN, (character, index: number) => {
+    if (allowed.includes(character) || insideEmoji.has(index)) return character;
+    return spellCharacter(character);
+  });
 }
 
-/** One line: what cannot be seen is spelled out, line breaks included, so that no text can fake another line. */
+/** In one line, what cannot be seen is spelled out, line breaks included, so that no text can fake another line. */
 export function visible(text: string): string {
-  return spell(text, '');
+  return spellOutHidden(text, '');
 }
 
-/** Several lines, for code and logs: as {@link visible}, but line breaks stay and tabs become two spaces. */
+/** This is {@link visible} for code and logs: line breaks stay, and tabs become two spaces. */
 export function visibleBlock(text: string): string {
-  return spell(text.replace(/\r\n/g, '\n').replace(/\t/g, '  '), '\n');
+  return spellOutHidden(text.replace(/\r\n/g, '\n').replace(/\t/g, '  '), '\n');
 }
 
 const ELLIPSIS = '…';
 
 /**
- * At most `max` UTF-16 units, which is never fewer than the code points the platforms count (limits.json
- * both.147), cut between graphemes and ended with `…`. A single grapheme longer than `max` (a letter under a
- * thousand accents) is cut between code points.
+ * Cuts a text between graphemes to at most `max` UTF-16 units, and ends it with `…`. The platforms count code points,
+ * which are never more (both.147 in test/oracles/limits.json). A single grapheme that is longer than `max`, such as a
+ * letter under a thousand accents, is cut between code points.
  */
 export function cut(text: string, max: number): string {
   if (text.length <= max) return text;
@@ -56,7 +62,7 @@ function graphemes(text: string): Intl.Segments {
   return segmenter.segment(text);
 }
 
-/** The last grapheme boundary at or before `max`, or the last code point boundary when the first grapheme is longer. */
+/** Finds the last grapheme boundary at or before `max`, or the last code point boundary when the first grapheme is longer. */
 function lastBoundary(text: string, max: number): number {
   // One more than fits is enough to see where the last grapheme that fits ends.
   let at = 0;
@@ -66,15 +72,17 @@ function lastBoundary(text: string, max: number): number {
   }
   if (at > 0) return at;
   const unit = text.charCodeAt(max - 1);
-  return unit >= 0xd800 && unit <= 0xdbff ? max - 1 : Math.max(max, 0);
+  const splitsSurrogatePair = unit >= 0xd800 && unit <= 0xdbff;
+  return splitsSurrogatePair ? max - 1 : Math.max(max, 0);
 }
 
-/** What takes the place of rows, lines or buttons that did not fit: `… 34 more rows`. */
-export function more(count: number, what: 'row' | 'line' | 'fact' | 'block' | 'button' | 'column'): string {
-  return `${ELLIPSIS} ${count} more ${what}${count === 1 ? '' : 's'}`;
+/** Writes what takes the place of rows, lines or buttons that did not fit: `… 34 more rows`. */
+export function more(count: number, noun: 'row' | 'line' | 'fact' | 'block' | 'button' | 'column'): string {
+  const counted = count === 1 ? noun : `${noun}s`;
+  return `${ELLIPSIS} ${count} more ${counted}`;
 }
 
-/** Columns a text takes in a fixed-width face: two for East Asian wide characters and pictures, none for accents. */
+/** Counts the columns of a text in a fixed-width font. Wide East Asian characters and emoji take two, and accents none. */
 export function columnsOf(text: string): number {
   if (isPlain(text)) return text.length;
   let sum = 0;
