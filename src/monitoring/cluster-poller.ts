@@ -1,6 +1,8 @@
+import type { MonitoringRules } from '../config/schema.ts';
 import type { ClusterConnection } from '../core/cluster.ts';
 import { pacer } from '../core/give-way.ts';
 import type { Observation } from '../core/news.ts';
+import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 import { linksEvery } from './detectors/corosync-links.ts';
 import { alsoLook, listsOfServer, logsOfServer } from './detectors/detector-list.ts';
 import { HA } from './detectors/ha/answers.ts';
@@ -13,12 +15,14 @@ import {
   learn,
   MANAGER,
   nothingKnown,
+  onlineNodes,
   type Question,
   questions,
   STATUS,
 } from './endpoints.ts';
 import { makeRoomFor } from './heap-room.ts';
 import { inTurn } from './in-turn.ts';
+import { clusterConfigOf } from './limits.ts';
 import { ClusterMemory } from './memory.ts';
 import { MissingNodes } from './missing-nodes.ts';
 import { NodeLinks } from './node-links.ts';
@@ -26,232 +30,240 @@ import type { PollCounts, PollerParts } from './parts.ts';
 import { RestingNodes } from './resting-nodes.ts';
 import { SystemLooks } from './system-looks.ts';
 
-/** What was seen may make something else worth a look, and that again. */
-const DEPTH = 3;
-/** So many of them at a time, and one more for each node. */
-const WIDTH = 20;
-/** Lists that one backup server is asked for at a time: each makes it read many files. */
-const PBS_LISTS = 5;
-/** What got no answer is asked again after this. */
-const AGAIN = 60_000;
+/** An answer may call for a follow-up question, and its answer for another, up to this depth. */
+const MAX_FOLLOW_UP_DEPTH = 3;
+/** This many follow-up questions are asked at a time, and one more for each node. */
+const MAX_FOLLOW_UPS = 20;
+/** One backup server is asked for this many lists at a time, since each makes it read many files. */
+const MAX_PBS_LISTS = 5;
+/** A question that got no answer is asked again after this time. */
+const RETRY_MS = toMs(MINUTE);
 
-/** One cluster's watch: what is due is asked, and what is answered is seen. */
+/** Monitors one cluster: it asks the questions that are due, and hands the answers to the detectors. */
 export class ClusterPoller {
   readonly cluster: string;
   readonly counts: PollCounts = { looks: 0, missed: 0, seenAt: 0, lag: 0, broken: 0, news: 0 };
-  /** Looks in a row without an answer. */
+  /** The number of polls in a row that got no answer. */
   misses = 0;
   readonly systems: SystemLooks;
   readonly #connection: ClusterConnection;
   readonly #parts: PollerParts;
-  readonly #calendar = new Calendar();
+  readonly #schedule = new Calendar();
   readonly #resting = new RestingNodes();
-  readonly #pbsCalendar = new Calendar();
-  readonly #nodeLooks: NodeLinks | undefined;
-  readonly #missing: MissingNodes;
+  readonly #pbsSchedule = new Calendar();
+  readonly #linkPoller: NodeLinks | undefined;
+  readonly #missingNodes: MissingNodes;
   #ended = false;
   #known: Known = nothingKnown;
-  #plan: { readonly known: Known; readonly all: readonly Question[] } | undefined;
-  readonly #seen: ClusterMemory;
-  #looked = false;
-  #turn: Promise<void> = Promise.resolve();
+  /** The questions are worked out again only when what is known of the cluster changes. */
+  #questionCache: { readonly known: Known; readonly all: readonly Question[] } | undefined;
+  readonly #memory: ClusterMemory;
+  #hasPolled = false;
+  #lastPoll: Promise<void> = Promise.resolve();
 
   constructor(cluster: string, connection: ClusterConnection, parts: PollerParts) {
     this.cluster = cluster;
     this.#connection = connection;
     this.#parts = parts;
-    this.#seen = new ClusterMemory(cluster, parts, this.counts);
-    this.systems = new SystemLooks(cluster, connection, parts, this.#seen);
-    this.#missing = new MissingNodes(connection, parts.clock, async (answer) => {
-      if (!this.#ended) await this.#seen.see(answer);
+    this.#memory = new ClusterMemory(cluster, parts, this.counts);
+    this.systems = new SystemLooks(cluster, connection, parts, this.#memory);
+    this.#missingNodes = new MissingNodes(connection, parts.clock, async (answer) => {
+      if (!this.#ended) await this.#memory.see(answer);
     });
     const nodes = parts.nodes?.get(cluster);
-    this.#nodeLooks = nodes && new NodeLinks({ cluster, nodes, clock: parts.clock, log: parts.log });
+    this.#linkPoller = nodes && new NodeLinks({ cluster, nodes, clock: parts.clock, log: parts.log });
   }
 
   get memory(): DetectorMemory | undefined {
-    return this.#seen.memory;
+    return this.#memory.memory;
   }
 
-  /** Seen at once, also while a look is under way; resolves when its news are handed on. */
+  /** Processes a webhook at once, even during a poll. It resolves when the resulting news is handed on. */
   async hear(observation: Observation): Promise<void> {
-    await this.#seen.recall();
-    await this.#seen.see(observation);
+    await this.#memory.load();
+    await this.#memory.see(observation);
     this.#resting.wake();
-    this.#calendar.hasten((endpoint) => /^\/cluster\/|\/(replication|tasks)(\?|$)/.test(endpoint));
-    await this.#seen.tell();
+    this.#schedule.hasten((endpoint) => /^\/cluster\/|\/(replication|tasks)(\?|$)/.test(endpoint));
+    await this.#memory.publishNews();
   }
 
-  /** One after the other, whoever asks. */
+  /** Polls run one after the other, no matter who starts them. */
   round(): Promise<void> {
-    const mine = this.#turn.then(() => this.#round());
-    this.#turn = mine.catch(() => undefined);
-    return mine;
+    const poll = this.#lastPoll.then(() => this.#poll());
+    this.#lastPoll = poll.catch(() => undefined);
+    return poll;
   }
 
-  async #round(): Promise<void> {
-    await this.#seen.recall();
+  async #poll(): Promise<void> {
+    await this.#memory.load();
     const { clock } = this.#parts;
-    const pace = pacer();
-    await this.#seen.tell();
+    const giveWay = pacer();
+    await this.#memory.publishNews();
     this.counts.looks += 1;
-    if (!(await this.#first())) {
-      this.misses += 1;
-      this.counts.missed += 1;
-    } else {
+    if (await this.#pollStatus()) {
       this.misses = 0;
       this.counts.seenAt = clock.now();
-      await this.#rest();
+      await this.#pollDueQuestions();
+    } else {
+      this.misses += 1;
+      this.counts.missed += 1;
     }
-    await this.#lookAtPbs();
-    this.#lookAtNodes();
-    await pace();
-    await this.#seen.pass();
-    await pace();
+    await this.#pollBackupServers();
+    this.#startLinkPoll();
+    await giveWay();
+    await this.#memory.passTime();
+    await giveWay();
     this.systems.begin();
-    await pace();
-    await this.#seen.tell();
-    await this.#seen.keepIfDue();
-    if (this.#looked) return;
-    this.#looked = true;
+    await giveWay();
+    await this.#memory.publishNews();
+    await this.#memory.saveIfDue();
+    if (this.#hasPolled) return;
+    this.#hasPolled = true;
     await this.#parts.onNews(this.cluster, []);
   }
 
-  /** Members first: who answers, and whether that node has quorum. False when nobody answers. */
-  async #first(): Promise<boolean> {
-    const answer = await this.#connection.look(STATUS);
-    await this.#missing.asked(answer);
+  /** The status comes first: it shows who answers, and whether that node has quorum. It returns false if no node answers. */
+  async #pollStatus(): Promise<boolean> {
+    const firstAnswer = await this.#connection.look(STATUS);
+    await this.#missingNodes.asked(firstAnswer);
     const before = this.#known.nodes;
-    const asked = await this.#told(answer);
+    const answer = await this.#processAnswer(firstAnswer);
     const { nodes } = this.#known;
-    // What runs on a node that is back is held against where its guests belong by now.
-    if (nodes !== before && Object.keys(nodes).some((node) => nodes[node] && before[node] === false))
-      this.#calendar.hasten((endpoint) => endpoint === '/cluster/resources');
-    return asked.status === 200;
+    const hasNodeReturned = nodes !== before && onlineNodes(nodes).some((node) => before[node] === false);
+    // What runs on a node that is back must be compared with where its guests belong by now.
+    if (hasNodeReturned) this.#schedule.hasten((endpoint) => endpoint === '/cluster/resources');
+    return answer.status === 200;
   }
 
-  async #rest(): Promise<void> {
-    const due = this.#due();
-    const { ha, ended } = this.#known;
+  async #pollDueQuestions(): Promise<void> {
+    const due = this.#takeDueQuestions();
+    const before = this.#known;
     await this.#askAll(due.filter(({ node }) => node === undefined));
-    makeRoomFor(this.#seen.memory!.world.guests);
-    if (ha !== this.#known.ha && !due.some(({ endpoint }) => endpoint === MANAGER)) await this.#ask(MANAGER);
-    // What matters most is out before the nodes are asked, one of which may be slow to answer.
-    await this.#seen.tell();
-    if (ended !== '' && ended !== this.#known.ended) this.#hastenBackups();
-    // What the first answers made known is due as well: where backups are kept, at the first look of all.
-    const ofNodes = [...due.filter(({ node }) => node !== undefined), ...this.#due()];
-    await this.#askAll(this.#resting.awake(ofNodes, this.#parts.clock.now() / 1000));
-    for (let depth = 0; depth < DEPTH; depth += 1) {
-      const also = alsoLook(this.#seen.memory!.parts, this.#parts.clock.now() / 1000);
-      if (also.length === 0) break;
-      await this.#askAll(
-        also.slice(0, WIDTH + Object.keys(this.#known.nodes).length).map((endpoint) => ({ endpoint })),
-      );
+    makeRoomFor(this.#memory.loaded.world.guests);
+    const hasHaChanged = before.ha !== this.#known.ha;
+    if (hasHaChanged && !due.some(({ endpoint }) => endpoint === MANAGER))
+      await this.#processAnswer(await this.#connection.look(MANAGER));
+    // The most important news goes out before the nodes are asked, since one of them may be slow to answer.
+    await this.#memory.publishNews();
+
+    const hasBackupEnded = before.ended !== '' && before.ended !== this.#known.ended;
+    if (hasBackupEnded) this.#schedule.hasten((endpoint) => endpoint.includes('/content?'));
+    // The first answers may have made more questions due, such as those about backup storages in the very first poll.
+    const nodeQuestions = [...due.filter(({ node }) => node !== undefined), ...this.#takeDueQuestions()];
+    await this.#askAll(this.#resting.awake(nodeQuestions, this.#nowInSeconds()));
+    await this.#askFollowUps();
+  }
+
+  async #askFollowUps(): Promise<void> {
+    for (let depth = 0; depth < MAX_FOLLOW_UP_DEPTH; depth += 1) {
+      const endpoints = alsoLook(this.#memory.loaded.parts, this.#nowInSeconds());
+      if (endpoints.length === 0) return;
+      const limit = MAX_FOLLOW_UPS + Object.keys(this.#known.nodes).length;
+      await this.#askAll(endpoints.slice(0, limit).map((endpoint) => ({ endpoint })));
     }
   }
 
-  #due(): Question[] {
-    const { watch } = this.#parts.config.clusters[this.cluster]!;
-    if (this.#plan?.known !== this.#known) this.#plan = { known: this.#known, all: questions(this.#known, watch) };
-    return this.#calendar.take(this.#plan.all, this.#parts.clock.now());
+  #takeDueQuestions(): Question[] {
+    if (this.#questionCache?.known !== this.#known)
+      this.#questionCache = { known: this.#known, all: questions(this.#known, this.#rules()) };
+    return this.#schedule.take(this.#questionCache.all, this.#parts.clock.now());
   }
 
-  #hastenBackups(): void {
-    this.#calendar.hasten((endpoint) => endpoint.includes('/content?'));
+  #rules(): MonitoringRules {
+    return clusterConfigOf(this.#parts.config, this.cluster).watch;
   }
 
-  /** Told in the order they were asked. */
-  async #askAll(asked: readonly Pick<Question, 'endpoint'>[]): Promise<void> {
-    const answers = inTurn(asked, ({ endpoint }) => this.#connection.look(endpoint));
-    // What HA says may send us to other nodes, and the questions still to come would follow to one without quorum.
-    if (asked.some(({ endpoint }) => endpoint === HA)) await Promise.all(answers);
-    const pace = pacer();
-    for (const coming of answers) {
-      const answer = await coming;
-      await pace();
-      this.#resting.see(await this.#told(answer), this.#known);
+  #nowInSeconds(): number {
+    return toSeconds(this.#parts.clock.now());
+  }
+
+  /** The answers are processed in the order of the questions. */
+  async #askAll(toAsk: readonly Pick<Question, 'endpoint'>[]): Promise<void> {
+    const answers = inTurn(toAsk, ({ endpoint }) => this.#connection.look(endpoint));
+    // HA's answer may make the bot try other nodes, and the remaining questions would follow it to one without quorum.
+    if (toAsk.some(({ endpoint }) => endpoint === HA)) await Promise.all(answers);
+    const giveWay = pacer();
+    for (const pending of answers) {
+      const answer = await pending;
+      await giveWay();
+      const trusted = await this.#processAnswer(answer);
+      this.#resting.see(trusted, this.#known);
     }
   }
 
-  async #ask(endpoint: string): Promise<Observation> {
-    return this.#told(await this.#connection.look(endpoint));
-  }
-
-  /** A node without quorum answers with a frozen past, and so may others: that is said, and the next one is asked. */
-  async #told(answer: Observation): Promise<Observation> {
-    await this.#seen.see(answer);
+  /**
+   * A node without quorum answers with frozen data, and so may others. The detectors see such an answer too, and then the
+   * other nodes are asked. The result is the answer that counts.
+   */
+  async #processAnswer(answer: Observation): Promise<Observation> {
+    await this.#memory.see(answer);
     const { endpoint, status } = answer;
-    if (status === 0 || status >= 595) this.#calendar.again(endpoint, this.#parts.clock.now() + AGAIN);
-    if (this.#isPresent(answer)) {
-      this.#known = learn(this.#known, answer);
-      return answer;
-    }
-    const not = [answer.via];
-    for (let other = answer; not.length <= Object.keys(this.#known.nodes).length + 1; not.push(other.via)) {
-      other = await this.#connection.look(answer.endpoint, { not });
-      if (other.status === 0 || not.includes(other.via)) break;
-      await this.#seen.see(other);
-      if (!this.#isPresent(other)) continue;
-      this.#known = learn(this.#known, other);
-      return other;
-    }
-    // Nobody knows better: this side is all there is to see.
-    this.#known = learn(this.#known, answer);
-    return answer;
+    if (status === 0 || status >= 595) this.#schedule.again(endpoint, this.#parts.clock.now() + RETRY_MS);
+    let trusted = answer;
+    // If no node knows better, the frozen answer is all there is.
+    if (!this.#isCurrent(answer)) trusted = (await this.#askOtherNodes(answer)) ?? answer;
+    this.#known = learn(this.#known, trusted);
+    return trusted;
   }
 
-  /** Of an answer that was seen. */
-  #isPresent(answer: Observation): boolean {
-    const old = answer.endpoint === HA && answer.status === 200 && haStandsStill(this.#seen.memory!.parts);
-    return hasQuorum(answer) && !old;
+  async #askOtherNodes(frozen: Observation): Promise<Observation | undefined> {
+    const tried = [frozen.via];
+    while (tried.length <= Object.keys(this.#known.nodes).length + 1) {
+      const answer = await this.#connection.look(frozen.endpoint, { not: tried });
+      if (answer.status === 0 || tried.includes(answer.via)) return undefined;
+      await this.#memory.see(answer);
+      if (this.#isCurrent(answer)) return answer;
+      tried.push(answer.via);
+    }
+    return undefined;
   }
 
-  async #lookAtPbs(): Promise<void> {
+  /** The detectors must have seen the answer already, since they notice when HA stands still. */
+  #isCurrent(answer: Observation): boolean {
+    const isHaFrozen = answer.endpoint === HA && answer.status === 200 && haStandsStill(this.#memory.loaded.parts);
+    return hasQuorum(answer) && !isHaFrozen;
+  }
+
+  async #pollBackupServers(): Promise<void> {
     const { config, pbs, clock } = this.#parts;
-    const mine = Object.entries(config.pbs).filter(([, { cluster }]) => cluster === this.cluster);
-    const due = this.#pbsCalendar.take(
-      mine.map(([endpoint, { every }]) => ({ endpoint, every })),
-      clock.now(),
-    );
+    const serverQuestions = Object.entries(config.pbs)
+      .filter(([, { cluster }]) => cluster === this.cluster)
+      .map(([name, { every }]) => ({ endpoint: name, every }));
+    const due = this.#pbsSchedule.take(serverQuestions, clock.now());
     const servers = due.flatMap(({ endpoint }) => pbs.get(endpoint) ?? []);
-    const see = (answer: Omit<Observation, 'cluster'>) => this.#seen.see({ ...answer, cluster: this.cluster });
-    for (const answer of (await Promise.all(servers.map((server) => server.look()))).flat()) await see(answer);
+    const see = (answer: Omit<Observation, 'cluster'>) => this.#memory.see({ ...answer, cluster: this.cluster });
+
+    const overviews = await Promise.all(servers.map((server) => server.look()));
+    for (const answer of overviews.flat()) await see(answer);
     const logs = servers.flatMap((server) =>
-      logsOfServer(this.#seen.memory!.parts, server.name).map((log) => server.read(log)),
+      logsOfServer(this.#memory.loaded.parts, server.name).map((log) => server.read(log)),
     );
     for (const answer of await Promise.all(logs)) await see(answer);
-    // Which lists of backups there are is known only from that of the namespaces.
-    for (let depth = 0; depth < 2; depth += 1) {
-      const lists = servers.flatMap((server) =>
-        listsOfServer(this.#seen.memory!.parts, server.name, clock.now() / 1000)
-          .slice(0, PBS_LISTS)
-          .map((list) => server.read(list)),
-      );
+    // This takes two passes, because only the list of namespaces shows which lists of backups there are.
+    for (let pass = 0; pass < 2; pass += 1) {
+      const lists = servers.flatMap((server) => {
+        const endpoints = listsOfServer(this.#memory.loaded.parts, server.name, this.#nowInSeconds());
+        return endpoints.slice(0, MAX_PBS_LISTS).map((endpoint) => server.read(endpoint));
+      });
       for (const answer of await Promise.all(lists)) await see(answer);
     }
   }
 
-  /** Not waited for: an SSH that hangs must not hold up the watch. */
-  #lookAtNodes(): void {
-    if (this.misses > 0 || !this.#nodeLooks) return;
-    const { nodes } = this.#known;
-    const every = linksEvery(this.#seen.memory!.parts, this.#parts.config.clusters[this.cluster]!.watch.links);
-    this.#nodeLooks.begin(
-      Object.keys(nodes).filter((node) => nodes[node]),
-      every,
-      async (observation) => {
-        if (this.#ended) return;
-        await this.#seen.see(observation);
-        await this.#seen.tell();
-      },
-    );
+  /** The poll does not wait for this, since an SSH connection that hangs must not hold up monitoring. */
+  #startLinkPoll(): void {
+    if (this.misses > 0 || !this.#linkPoller) return;
+    const every = linksEvery(this.#memory.loaded.parts, this.#rules().links);
+    this.#linkPoller.begin(onlineNodes(this.#known.nodes), every, async (observation) => {
+      if (this.#ended) return;
+      await this.#memory.see(observation);
+      await this.#memory.publishNews();
+    });
   }
 
-  /** Writes what is remembered; whatever is answered later is not heard. */
+  /** Saves the memory. Answers that arrive later are ignored. */
   end(): Promise<void> {
     this.#ended = true;
     this.systems.end();
-    return this.#seen.keep();
+    return this.#memory.save();
   }
 }

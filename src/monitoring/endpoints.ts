@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { MonitoringRules } from '../config/schema.ts';
 import type { Observation } from '../core/news.ts';
+import { toMs } from '../core/time-units.ts';
 import {
   type ClusterStatus,
   HA,
@@ -14,29 +15,29 @@ import { storageRows } from './detectors/resources.ts';
 import { tasksWithUpid } from './detectors/task-rows.ts';
 
 /**
- * What is to be asked of one cluster and when: pure but for what it remembers. Times: epoch milliseconds. Everything is
- * due at the first look; from then on each endpoint a little before its interval is over, so that hundreds of them do
- * not fall on the same second.
+ * Decides what to ask of one cluster, and when. Everything is due in the first poll. From then on each endpoint is due a
+ * little before its interval is over, so that hundreds of them do not fall on the same second.
  */
+
 export interface Question {
   readonly endpoint: string;
-  /** Seconds. */
+  /** The interval, in seconds. */
   readonly every: number;
-  /** The node it is asked of; it is online. */
+  /** The node that is asked. It is online. */
   readonly node?: string;
 }
 
-/** What the plan has to know of a cluster; read from what passes by. */
+/** The questions depend on these facts about a cluster, which are learnt from earlier answers. */
 export interface Known {
-  /** By node: online. */
+  /** Whether each node is online. */
   readonly nodes: Readonly<Record<string, boolean>>;
-  /** Where backups are kept: the node and the storage, shared ones once. */
+  /** The storages that hold backups. A shared one is listed for one node only. */
   readonly backups: readonly { readonly node: string; readonly storage: string }[];
-  /** False: the cluster has no replication job at all. */
+  /** It is false if the cluster has no replication job at all. */
   readonly replicates: boolean;
-  /** What HA looked like, the same object until more than its timestamps change: then more is asked. */
+  /** HA's last status. It stays the same object until more than its timestamps change, and then more is asked. */
   readonly ha: HaCurrent | undefined;
-  /** Backup tasks that have ended: when one more has, what backups there are is asked again. */
+  /** The UPIDs of the backup tasks that have ended, one a line. When it changes, the backups are listed again. */
   readonly ended: string;
 }
 
@@ -45,134 +46,145 @@ export const nothingKnown: Known = { nodes: {}, backups: [], replicates: true, h
 export const STATUS = '/cluster/status';
 export const MANAGER = '/cluster/ha/status/manager_status';
 
-export function questions(known: Known, watch: MonitoringRules): Question[] {
-  const all = [
-    { endpoint: HA, every: watch.status },
-    { endpoint: MANAGER, every: watch.replication },
-    { endpoint: '/cluster/tasks', every: watch.status },
-    { endpoint: '/cluster/resources', every: watch.resources },
-    { endpoint: '/cluster/config/nodes', every: watch.replication },
-    { endpoint: '/cluster/config/qdevice', every: watch.replication },
-    { endpoint: '/cluster/replication', every: watch.replication },
-    { endpoint: '/cluster/backup', every: watch.backups },
-    { endpoint: '/cluster/backup-info/not-backed-up', every: watch.backups },
-  ];
-  const online = Object.keys(known.nodes).filter((node) => known.nodes[node]);
-  const ofNodes = online.flatMap((node) => [
-    ...(known.replicates ? [{ node, endpoint: `/nodes/${node}/replication`, every: watch.replication }] : []),
-    { node, endpoint: `/nodes/${node}/disks/zfs`, every: watch.health },
-    { node, endpoint: `/nodes/${node}/netstat`, every: watch.health },
-    { node, endpoint: `/nodes/${node}/tasks?typefilter=vzdump&source=all&limit=100`, every: watch.backups },
-    { node, endpoint: `/nodes/${node}/certificates/info`, every: watch.slow },
-    { node, endpoint: `/nodes/${node}/apt/update`, every: watch.slow },
-  ]);
-  const contents = known.backups
-    .filter(({ node }) => known.nodes[node])
-    .map(({ node, storage }) => ({
-      node,
-      endpoint: `/nodes/${node}/storage/${storage}/content?content=backup`,
-      every: watch.backups,
-    }));
-  return [...all, ...ofNodes, ...contents];
+export function onlineNodes(nodes: Known['nodes']): string[] {
+  return Object.keys(nodes).filter((node) => nodes[node]);
 }
 
-/** When each endpoint is due. */
+export function questions(known: Known, rules: MonitoringRules): Question[] {
+  const all: Question[] = [
+    { endpoint: HA, every: rules.status },
+    { endpoint: MANAGER, every: rules.replication },
+    { endpoint: '/cluster/tasks', every: rules.status },
+    { endpoint: '/cluster/resources', every: rules.resources },
+    { endpoint: '/cluster/config/nodes', every: rules.replication },
+    { endpoint: '/cluster/config/qdevice', every: rules.replication },
+    { endpoint: '/cluster/replication', every: rules.replication },
+    { endpoint: '/cluster/backup', every: rules.backups },
+    { endpoint: '/cluster/backup-info/not-backed-up', every: rules.backups },
+  ];
+  for (const node of onlineNodes(known.nodes)) {
+    if (known.replicates) all.push({ node, endpoint: `/nodes/${node}/replication`, every: rules.replication });
+    all.push(
+      { node, endpoint: `/nodes/${node}/disks/zfs`, every: rules.health },
+      { node, endpoint: `/nodes/${node}/netstat`, every: rules.health },
+      { node, endpoint: `/nodes/${node}/tasks?typefilter=vzdump&source=all&limit=100`, every: rules.backups },
+      { node, endpoint: `/nodes/${node}/certificates/info`, every: rules.slow },
+      { node, endpoint: `/nodes/${node}/apt/update`, every: rules.slow },
+    );
+  }
+  for (const { node, storage } of known.backups) {
+    if (!known.nodes[node]) continue;
+    all.push({ node, endpoint: `/nodes/${node}/storage/${storage}/content?content=backup`, every: rules.backups });
+  }
+  return all;
+}
+
+/** Keeps when each endpoint is due, in epoch milliseconds. */
 export class Calendar {
-  readonly #due = new Map<string, number>();
+  readonly #dueAt = new Map<string, number>();
   readonly #random: () => number;
-  #all: readonly Question[] = [];
-  #latest = Number.NEGATIVE_INFINITY;
+  #lastQuestions: readonly Question[] = [];
+  #lastTakenAt = Number.NEGATIVE_INFINITY;
 
   constructor(random: () => number = Math.random) {
     this.#random = random;
   }
 
-  /** Those that are due, which are put off to their next time. A clock that was put back makes everything due. */
+  /** Returns the questions that are due, and schedules their next time. A clock that was set back makes all of them due. */
   take(all: readonly Question[], now: number): Question[] {
-    if (now < this.#latest) this.#due.clear();
-    this.#latest = now;
-    const due = all.filter(({ endpoint }) => (this.#due.get(endpoint) ?? 0) <= now);
-    for (const { endpoint, every } of due) this.#due.set(endpoint, now + every * 1000 * (1 - 0.1 * this.#random()));
-    if (all === this.#all) return due;
-    this.#all = all;
+    if (now < this.#lastTakenAt) this.#dueAt.clear();
+    this.#lastTakenAt = now;
+    const due = all.filter(({ endpoint }) => (this.#dueAt.get(endpoint) ?? 0) <= now);
+    for (const { endpoint, every } of due) {
+      const jitter = 1 - 0.1 * this.#random();
+      this.#dueAt.set(endpoint, now + toMs(every) * jitter);
+    }
+    if (all === this.#lastQuestions) return due;
+    this.#lastQuestions = all;
     const wanted = new Set(all.map(({ endpoint }) => endpoint));
-    for (const endpoint of this.#due.keys()) if (!wanted.has(endpoint)) this.#due.delete(endpoint);
+    for (const endpoint of this.#dueAt.keys()) if (!wanted.has(endpoint)) this.#dueAt.delete(endpoint);
     return due;
   }
 
-  /** Due at the next look. */
-  hasten(which: (endpoint: string) => boolean): void {
-    for (const endpoint of this.#due.keys()) if (which(endpoint)) this.#due.delete(endpoint);
+  /** Makes these endpoints due in the next poll. */
+  hasten(matches: (endpoint: string) => boolean): void {
+    for (const endpoint of this.#dueAt.keys()) if (matches(endpoint)) this.#dueAt.delete(endpoint);
   }
 
-  /** It got no answer: due again at `at`, if not before. */
+  /** Makes an endpoint that got no answer due at `at`, unless it is due earlier anyway. */
   again(endpoint: string, at: number): void {
-    const due = this.#due.get(endpoint);
-    if (due !== undefined && due > at) this.#due.set(endpoint, at);
+    const due = this.#dueAt.get(endpoint);
+    if (due !== undefined && due > at) this.#dueAt.set(endpoint, at);
   }
 }
 
 /**
- * What is known after one answer, the same object where it tells nothing new; of a node without quorum only what cannot
- * be frozen is believed by the caller.
+ * Returns what is known after one answer, which is the same object if the answer holds nothing new. The caller must check
+ * whether the answer is frozen, as that of a node without quorum may be.
  */
 export function learn(known: Known, { endpoint, status, data }: Observation): Known {
-  const withThis = <K extends keyof Known>(key: K, value: Known[K]): Known =>
-    isDeepStrictEqual(known[key], value) ? known : { ...known, [key]: value };
+  const withFact = <K extends keyof Known>(key: K, value: Known[K]): Known => {
+    if (isDeepStrictEqual(known[key], value)) return known;
+    return { ...known, [key]: value };
+  };
   if (status !== 200) return known;
   switch (endpoint) {
     case STATUS:
       return withMembers(known, readClusterStatus(data).nodes);
     case HA:
-      return isSameHa(known.ha, readCurrent(data)) ? known : { ...known, ha: readCurrent(data) };
+      return withHa(known, readCurrent(data));
     case '/cluster/resources':
-      return withThis('backups', backupsIn(known, data));
+      return withFact('backups', backupStoragesIn(known, data));
     case '/cluster/replication':
-      return withThis('replicates', !Array.isArray(data) || data.length > 0);
+      return withFact('replicates', !Array.isArray(data) || data.length > 0);
     case '/cluster/tasks':
-      return withThis('ended', endedIn(data));
+      return withFact('ended', endedBackupTasksIn(data));
     default:
       return known;
   }
 }
 
-function withMembers(known: Known, told: ClusterStatus['nodes']): Known {
+function withMembers(known: Known, rows: ClusterStatus['nodes']): Known {
   const isSame =
-    told.length === Object.keys(known.nodes).length && told.every((row) => known.nodes[row.name] === row.online);
-  if (isSame || told.length === 0) return known;
-  return { ...known, nodes: Object.fromEntries(told.map((row) => [row.name, row.online])) };
+    rows.length === Object.keys(known.nodes).length && rows.every((row) => known.nodes[row.name] === row.online);
+  if (isSame || rows.length === 0) return known;
+  return { ...known, nodes: Object.fromEntries(rows.map((row) => [row.name, row.online])) };
 }
 
-function endedIn(data: unknown): string {
-  const told = tasksWithUpid(data).filter(({ type, status }) => type === 'vzdump' && status && status !== 'RUNNING');
-  return told
-    .map(({ upid }) => upid)
-    .sort()
-    .join('\n');
+function withHa(known: Known, ha: HaCurrent): Known {
+  return isSameHa(known.ha, ha) ? known : { ...known, ha };
 }
 
-function backupsIn(known: Known, data: unknown): Known['backups'] {
-  const seen = new Set<string>();
-  return storageRows(data)
-    .filter(({ content, status, node }) => /\bbackup\b/.test(content) && status !== 'unknown' && known.nodes[node])
-    .filter(({ storage, node, shared }) => {
-      const key = shared ? storage : `${node}/${storage}`;
-      return !seen.has(key) && seen.add(key);
-    })
-    .map(({ node, storage }) => ({ node, storage }));
+function endedBackupTasksIn(data: unknown): string {
+  const ended = tasksWithUpid(data).filter(({ type, status }) => type === 'vzdump' && status && status !== 'RUNNING');
+  const upids = ended.map(({ upid }) => upid);
+  return upids.sort().join('\n');
+}
+
+function backupStoragesIn(known: Known, data: unknown): Known['backups'] {
+  const storages = new Map<string, Known['backups'][number]>();
+  for (const { content, status, node, storage, shared } of storageRows(data)) {
+    if (!/\bbackup\b/.test(content) || status === 'unknown' || !known.nodes[node]) continue;
+    const key = shared ? storage : `${node}/${storage}`;
+    if (!storages.has(key)) storages.set(key, { node, storage });
+  }
+  return [...storages.values()];
 }
 
 /** Proxmox lists services in the order of their names; another order costs one question more. */
 function isSameHa(before: HaCurrent | undefined, now: HaCurrent): boolean {
   if (!before || before.quorate !== now.quorate || before.master?.node !== now.master?.node) return false;
   if (before.lrms.length !== now.lrms.length || before.services.length !== now.services.length) return false;
-  return now.services.every((row, index) => isSameService(row, before.services[index]!));
+  return now.services.every((row, index) => isSameService(row, before.services[index]));
 }
 
-const isSameService = (a: ServiceRow, b: ServiceRow): boolean =>
-  a.sid === b.sid && a.node === b.node && a.crm === b.crm && a.state === b.state && a.request === b.request;
+function isSameService(a: ServiceRow, b: ServiceRow | undefined): boolean {
+  if (!b) return false;
+  return a.sid === b.sid && a.node === b.node && a.crm === b.crm && a.state === b.state && a.request === b.request;
+}
 
-/** False when the node that answers says of itself that it has no quorum: what else it tells is frozen. */
+/** It is false only if the answering node says that it has no quorum. All else that it reports is then frozen. */
 export function hasQuorum(answer: Observation): boolean {
-  return (answer.endpoint !== STATUS && answer.endpoint !== HA) || quorumSaid(answer) !== false;
+  if (answer.endpoint !== STATUS && answer.endpoint !== HA) return true;
+  return quorumSaid(answer) !== false;
 }

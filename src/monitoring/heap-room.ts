@@ -1,13 +1,13 @@
 import { letHeapDouble } from '../core/v8-flags.cjs';
 
-/** From so many guests on, one look at a cluster leaves megabytes behind. */
-const MANY = 1000;
+/** From so many guests on, one poll of a cluster leaves megabytes of garbage. */
+const MANY_GUESTS = 1000;
 
-let isMade = false;
+let isHeapWidened = false;
 
 /** Lets the heap double between collections once a cluster is large, which trades memory for CPU. */
 export function makeRoomFor(guests: Readonly<Record<number, unknown>>): void {
-  if (isMade || Object.keys(guests).length < MANY) return;
-  isMade = true;
+  if (isHeapWidened || Object.keys(guests).length < MANY_GUESTS) return;
+  isHeapWidened = true;
   letHeapDouble();
 }

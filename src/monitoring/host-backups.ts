@@ -3,9 +3,9 @@ import type { Observation } from '../core/news.ts';
 import type { PbsConnection } from '../core/pbs.ts';
 import type { HostBackup, UnreadPlace } from './detectors/systems/backups/memory.ts';
 
-const datastores = z.array(z.object({ store: z.string().regex(/^\w[\w.-]*$/) }));
-const namespaces = z.array(z.object({ ns: z.string() }));
-const groups = z.array(
+const datastoresSchema = z.array(z.object({ store: z.string().regex(/^\w[\w.-]*$/) }));
+const namespacesSchema = z.array(z.object({ ns: z.string() }));
+const groupsSchema = z.array(
   z.object({
     'backup-type': z.string(),
     'backup-id': z.string(),
@@ -14,60 +14,65 @@ const groups = z.array(
   }),
 );
 
-/** Of one datastore; each costs a request. */
-const MOST_NAMESPACES = 200;
+/** This limit holds for one datastore, since each namespace costs a request. */
+const MAX_NAMESPACES = 200;
 
-class Unread extends Error {}
+class UnreadableError extends Error {}
 
-type Found = HostBackup | UnreadPlace;
+type Row = HostBackup | UnreadPlace;
 
 /**
- * What proxmox-backup-client has saved on these servers, which Proxmox VE does not list. A server or a datastore that
- * cannot be read has a row that says so, since a part alone would look like missing backups.
+ * Lists what proxmox-backup-client has saved on these servers, which Proxmox VE does not show. A server or a datastore
+ * that cannot be read gets a row that says so, since a partial list would look like missing backups.
  */
 export async function hostBackups(
   servers: readonly PbsConnection[],
 ): Promise<Pick<Observation, 'status' | 'data' | 'error'>> {
-  const found = (await Promise.all(servers.map((server) => orUnread(`PBS ${server.name}`, ofServer(server))))).flat();
-  const unread = found.flatMap((one) => ('unread' in one ? [one.unread] : []));
-  if (unread.length > 0 && unread.length === found.length) return { status: 502, error: unread.join('; ') };
-  return { status: 200, data: found };
+  const byServer = await Promise.all(servers.map((server) => orUnreadRow(`PBS ${server.name}`, readServer(server))));
+  const rows = byServer.flat();
+  const unread = rows.filter((row) => 'unread' in row).map((row) => row.unread);
+  if (unread.length > 0 && unread.length === rows.length) return { status: 502, error: unread.join('; ') };
+  return { status: 200, data: rows };
 }
 
-function orUnread(place: string, reading: Promise<Found[]>): Promise<Found[]> {
+function orUnreadRow(place: string, reading: Promise<Row[]>): Promise<Row[]> {
   return reading.catch((error: unknown) => {
-    if (!(error instanceof Unread)) throw error;
+    if (!(error instanceof UnreadableError)) throw error;
     return [{ unread: `${place}: ${error.message}` }];
   });
 }
 
-async function ofServer(server: PbsConnection): Promise<Found[]> {
-  const found: Found[] = [];
-  for (const { store } of await read(server, '/status/datastore-usage', datastores))
-    found.push(...(await orUnread(`PBS ${server.name}, ${store}`, ofDatastore(server, store))));
-  return found;
+async function readServer(server: PbsConnection): Promise<Row[]> {
+  const rows: Row[] = [];
+  for (const { store } of await readList(server, '/status/datastore-usage', datastoresSchema))
+    rows.push(...(await orUnreadRow(`PBS ${server.name}, ${store}`, readDatastore(server, store))));
+  return rows;
 }
 
-async function ofDatastore(server: PbsConnection, store: string): Promise<HostBackup[]> {
-  const found: HostBackup[] = [];
-  const spaces = await read(server, `/admin/datastore/${store}/namespace`, namespaces);
-  if (spaces.length > MOST_NAMESPACES) throw new Unread(`it has more than ${MOST_NAMESPACES} namespaces`);
-  for (const { ns } of spaces) {
-    const where = `PBS ${server.name}, ${store}${ns && `/${ns}`}`;
-    const path = `/admin/datastore/${store}/groups${ns && `?${new URLSearchParams({ ns }).toString()}`}`;
+async function readDatastore(server: PbsConnection, store: string): Promise<HostBackup[]> {
+  const rows: HostBackup[] = [];
+  const namespaces = await readList(server, `/admin/datastore/${store}/namespace`, namespacesSchema);
+  if (namespaces.length > MAX_NAMESPACES) throw new UnreadableError(`it has more than ${MAX_NAMESPACES} namespaces`);
+  for (const { ns } of namespaces) {
+    let where = `PBS ${server.name}, ${store}`;
+    let path = `/admin/datastore/${store}/groups`;
+    if (ns !== '') {
+      where += `/${ns}`;
+      path += `?${new URLSearchParams({ ns }).toString()}`;
+    }
     // The manifest is written last: without it the backup has not finished.
-    const whole = (await read(server, path, groups)).filter(
+    const finished = (await readList(server, path, groupsSchema)).filter(
       (group) => group['backup-type'] === 'host' && group.files.includes('index.json.blob'),
     );
-    for (const group of whole)
-      found.push({ id: group['backup-id'], at: group['last-backup'], files: group.files, where });
+    for (const group of finished)
+      rows.push({ id: group['backup-id'], at: group['last-backup'], files: group.files, where });
   }
-  return found;
+  return rows;
 }
 
-async function read<T>(server: PbsConnection, endpoint: string, schema: z.ZodType<T>): Promise<T> {
+async function readList<T>(server: PbsConnection, endpoint: string, schema: z.ZodType<T>): Promise<T> {
   const { data, error = 'its answer has a form that Bascule does not know' } = await server.read(endpoint);
   const answer = schema.safeParse(data);
-  if (!answer.success) throw new Unread(error);
+  if (!answer.success) throw new UnreadableError(error);
   return answer.data;
 }

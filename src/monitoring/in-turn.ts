@@ -1,36 +1,40 @@
 import { setImmediate } from 'node:timers/promises';
 
-/** Questions under way at once; the other connections to the cluster stay free for people's commands. */
-const MOST = 12;
-/** Milliseconds of waiting that are worth another connection: its handshake costs as much as many answers. */
-const WIDER_AFTER = 30;
-/** With so many answers in that time, more connections would only make people's commands wait. */
-const QUICK = 18;
+/** At most this many questions are under way, so that the other connections stay free for people's commands. */
+const MAX_WORKERS = 12;
+/** A wait of this length is worth another connection, whose handshake costs as much as many answers. */
+const ADD_WORKER_AFTER_MS = 30;
+/** With this many answers in that time, more connections would only make people's commands wait. */
+const ENOUGH_ANSWERS = 18;
 
 /**
- * The answers, in the order of the questions. One is asked at a time while that goes quickly, and more at once while
- * answers are slow to come, so that a node that hangs holds up no question to the others.
+ * Returns the answers in the order of the questions. One question is asked at a time while that goes quickly, and more at
+ * once while answers are slow, so that a node that hangs holds up no question to the others.
  */
 export function inTurn<Q, A>(questions: readonly Q[], ask: (question: Q) => Promise<A>): Promise<A>[] {
   if (questions.length === 0) return [];
-  const answers = questions.map(() => Promise.withResolvers<A>());
-  // Whoever waits for them in order meets the first failure, and no other.
-  void Promise.allSettled(answers.map(({ promise }) => promise));
-  let [next, width, before] = [0, 0, 0];
-  const widen = setInterval(() => {
-    if (next - before < QUICK) void askOn();
-    before = next;
-  }, WIDER_AFTER);
-  const askOn = async () => {
-    width += 1;
-    while (next < questions.length) {
-      const mine = next++;
-      if (width === MOST || next === questions.length) clearInterval(widen);
-      // A connection is free again one turn after its last answer.
+  const jobs = questions.map((question) => ({ question, answer: Promise.withResolvers<A>() }));
+  const answers = jobs.map(({ answer }) => answer.promise);
+  // A caller that waits for the answers in order meets only the first failure. The others must not count as unhandled.
+  void Promise.allSettled(answers);
+
+  let started = 0;
+  let startedAtLastTick = 0;
+  let workers = 0;
+  const timer = setInterval(() => {
+    if (started - startedAtLastTick < ENOUGH_ANSWERS) void runWorker();
+    startedAtLastTick = started;
+  }, ADD_WORKER_AFTER_MS);
+  const runWorker = async () => {
+    workers += 1;
+    for (let job = jobs[started]; job; job = jobs[started]) {
+      started += 1;
+      if (workers === MAX_WORKERS || started === jobs.length) clearInterval(timer);
+      // A connection is free again one turn of the event loop after its last answer.
       await setImmediate();
-      await ask(questions[mine]!).then(answers[mine]!.resolve, answers[mine]!.reject);
+      await ask(job.question).then(job.answer.resolve, job.answer.reject);
     }
   };
-  void askOn();
-  return answers.map(({ promise }) => promise);
+  void runWorker();
+  return answers;
 }

@@ -1,94 +1,106 @@
-import type { Config } from '../config/schema.ts';
 import { givingWay, type Stepwise } from '../core/give-way.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { MonitoringLimits, News, Observation } from '../core/news.ts';
 import { LostLead } from '../core/store.ts';
-import type { SystemSettings } from '../core/systems.ts';
+import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 import {
   asks,
   blankMemory,
-  DEFAULT_LIMITS,
   type DetectorMemory,
   passing,
   readMemory,
   type Watched,
   watching,
 } from './detectors/index.ts';
+import { monitoringLimitsOf } from './limits.ts';
 import type { PollCounts, PollerParts } from './parts.ts';
 
-/** While all is calm memory is written this often, and at once with news; for so long after news with every look. */
-const KEPT_EVERY = 60_000;
-const RESTLESS = 600_000;
-/** The memory of thousands of guests has megabytes, and writing it costs more than all else of a calm minute. */
+/** While all is calm, the memory is saved this often. With news it is saved at once. */
+const SAVE_EVERY_MS = toMs(MINUTE);
+/** For this long after news, it is saved with every poll. */
+const SAVE_EACH_POLL_MS = toMs(10 * MINUTE);
+/** The memory of thousands of guests has megabytes, and writing it costs more than all else in a calm minute. */
 const MANY_GUESTS = 1000;
-const LARGE_KEPT_EVERY = 300_000;
+const SAVE_LARGE_EVERY_MS = toMs(5 * MINUTE);
 
-/** What monitoring remembers of one cluster, and the news that come of what it sees: stored, then handed on. */
+/** Holds what the detectors remember of one cluster, and feeds them answers. Their news is stored, and then handed on. */
 export class ClusterMemory {
   readonly #cluster: string;
   readonly #parts: PollerParts;
   readonly #counts: PollCounts;
   readonly #limits: MonitoringLimits;
   #memory: DetectorMemory | undefined;
-  #fresh: News[] = [];
-  /** The first of the fresh ones, which the store has. */
-  #stored: readonly News[] = [];
-  #keptAt = Number.NEGATIVE_INFINITY;
+  /** The news that has not been handed on yet. */
+  #pendingNews: News[] = [];
+  /** The beginning of the pending news, which the store already has. */
+  #storedNews: readonly News[] = [];
+  #savedAt = Number.NEGATIVE_INFINITY;
   #newsAt = Number.NEGATIVE_INFINITY;
   #dirty = false;
-  readonly #turns = new KeyedQueue();
+  readonly #locks = new KeyedQueue();
 
   constructor(cluster: string, parts: PollerParts, counts: PollCounts) {
     this.#cluster = cluster;
     this.#parts = parts;
     this.#counts = counts;
-    this.#limits = limitsOf(parts.config.clusters[cluster]!, settingsOf(parts.config, cluster));
+    this.#limits = monitoringLimitsOf(parts.config, cluster);
   }
 
-  /** Undefined before {@link recall}. */
+  /** It is undefined before {@link load}. */
   get memory(): DetectorMemory | undefined {
     return this.#memory;
   }
 
+  /** This is the memory for callers that run after {@link load}. */
+  get loaded(): DetectorMemory {
+    if (!this.#memory) throw new Error(`the monitoring memory of ${this.#cluster} is not loaded yet`);
+    return this.#memory;
+  }
+
   see(observation: Observation): Promise<void> {
-    return this.#step((memory, onDefect) => watching(memory, observation, this.#limits, onDefect), observation);
+    return this.#runDetectors((memory, onDefect) => watching(memory, observation, this.#limits, onDefect), observation);
   }
 
-  /** Time passes: silence is news too. */
-  pass(): Promise<void> {
-    return this.#step((memory, onDefect) => passing(memory, this.#parts.clock.now() / 1000, this.#limits, onDefect));
+  /** Lets the detectors see that time has passed, since silence is news too. */
+  passTime(): Promise<void> {
+    return this.#runDetectors((memory, onDefect) =>
+      passing(memory, toSeconds(this.#parts.clock.now()), this.#limits, onDefect),
+    );
   }
 
-  /** What the systems want to know. */
+  /** Lists the questions that the detectors of the systems want asked. */
   asks(): ReturnType<typeof asks> {
     try {
-      return asks(this.#memory!, this.#parts.clock.now() / 1000, this.#limits);
+      return asks(this.loaded, toSeconds(this.#parts.clock.now()), this.#limits);
     } catch (error) {
-      this.#defect(error);
+      this.#reportDefect(error);
       return [];
     }
   }
 
-  #step(
-    take: (memory: DetectorMemory, onDefect: (error: unknown) => void) => Stepwise<Watched>,
+  #runDetectors(
+    detect: (memory: DetectorMemory, onDefect: (error: unknown) => void) => Stepwise<Watched>,
     observation?: Observation,
   ): Promise<void> {
-    const onDefect = (error: unknown) => this.#defect(error, observation);
-    return this.#alone(async () => {
+    const onDefect = (error: unknown) => this.#reportDefect(error, observation);
+    return this.#withMemoryLock(async () => {
       this.#dirty = true;
-      const { news } = await givingWay(take(this.#memory!, onDefect));
-      this.#fresh.push(...news);
+      const { news } = await givingWay(detect(this.loaded, onDefect));
+      this.#pendingNews.push(...news);
       if (news.length > 0) this.#newsAt = this.#parts.clock.now();
     }).catch(onDefect);
   }
 
-  /** Memory changes in place: no other answer meets it half changed, and the store never gets it ahead of its news. */
-  #alone(work: () => Promise<void>): Promise<void> {
-    return this.#turns.run('memory', work);
+  /**
+   * The memory changes in place. The lock ensures that no other answer meets it half changed, and that the store never gets
+   * it ahead of its news.
+   */
+  #withMemoryLock(work: () => Promise<void>): Promise<void> {
+    return this.#locks.run('memory', work);
   }
 
-  /** A watcher that cannot bear an answer is our defect, and must not end the watch. */
-  #defect(error: unknown, observation?: Observation): void {
+  /** A detector that throws on an answer is a bug in Bascule, and must not end monitoring. */
+  #reportDefect(error: unknown, observation?: Observation): void {
     this.#counts.broken += 1;
     const { endpoint, via, status } = observation ?? {};
     this.#parts.log.error(
@@ -97,97 +109,64 @@ export class ClusterMemory {
     );
   }
 
-  /** News are stored with the memory they came of, then handed on, then forgotten. */
-  tell(): Promise<void> {
-    return this.#written(async () => {
-      if (this.#fresh.length === 0) return;
+  /** Stores the pending news with the memory that it came from, hands it on, and then forgets it. */
+  publishNews(): Promise<void> {
+    return this.#withStoreLock(async () => {
+      if (this.#pendingNews.length === 0) return;
       const { store, onNews, log } = this.#parts;
-      await this.#save();
-      const untaken = this.#stored;
+      await this.#writeIfDirty();
+      const untaken = this.#storedNews;
       try {
         await onNews(this.#cluster, untaken);
       } catch (error) {
         if (error instanceof LostLead) throw error;
-        // They stay, and are handed on again at the next look.
+        // The news stays pending, and is handed on again in the next poll.
         log.error({ cluster: this.#cluster, error: String((error as Error).stack) }, 'news could not be posted');
         return;
       }
       await store.newsTaken(this.#cluster);
-      this.#fresh = this.#fresh.slice(untaken.length);
-      this.#stored = [];
+      this.#pendingNews = this.#pendingNews.slice(untaken.length);
+      this.#storedNews = [];
       this.#counts.news += untaken.length;
     });
   }
 
-  /** Writes what is remembered. */
-  keep(): Promise<void> {
-    return this.#written(() => this.#save());
+  save(): Promise<void> {
+    return this.#withStoreLock(() => this.#writeIfDirty());
   }
 
-  async keepIfDue(): Promise<void> {
+  async saveIfDue(): Promise<void> {
     const now = this.#parts.clock.now();
     // A clock that was set back must not put the next write off.
-    const age = Math.abs(now - this.#keptAt);
-    if (now - this.#newsAt < RESTLESS || age >= LARGE_KEPT_EVERY) return this.keep();
-    if (age >= KEPT_EVERY && Object.keys(this.#memory?.world.guests ?? {}).length < MANY_GUESTS) await this.keep();
+    const ageMs = Math.abs(now - this.#savedAt);
+    if (now - this.#newsAt < SAVE_EACH_POLL_MS || ageMs >= SAVE_LARGE_EVERY_MS) return this.save();
+    if (ageMs < SAVE_EVERY_MS) return;
+    const guestCount = Object.keys(this.#memory?.world.guests ?? {}).length;
+    if (guestCount < MANY_GUESTS) await this.save();
   }
 
-  #save(): Promise<void> {
+  #writeIfDirty(): Promise<void> {
     const { store, clock } = this.#parts;
-    return this.#alone(async () => {
+    return this.#withMemoryLock(async () => {
       if (!this.#memory || !this.#dirty) return;
       this.#dirty = false;
-      this.#keptAt = clock.now();
-      this.#stored = [...this.#fresh];
-      await store.saveWatch(this.#cluster, { at: this.#keptAt, memory: this.#memory, untaken: this.#stored });
+      this.#savedAt = clock.now();
+      this.#storedNews = [...this.#pendingNews];
+      await store.saveWatch(this.#cluster, { at: this.#savedAt, memory: this.#memory, untaken: this.#storedNews });
     });
   }
 
-  #written(work: () => Promise<void>): Promise<void> {
-    return this.#turns.run('store', work);
+  #withStoreLock(work: () => Promise<void>): Promise<void> {
+    return this.#locks.run('store', work);
   }
 
-  /** What the process before knew; news that it stored and could not hand on go out first. */
-  async recall(): Promise<void> {
+  /** Loads what the previous process knew. News that it stored and could not hand on goes out first. */
+  async load(): Promise<void> {
     if (this.#memory) return;
-    const kept = await this.#parts.store.watchMemory(this.#cluster);
+    const saved = await this.#parts.store.watchMemory(this.#cluster);
     if (this.#memory) return;
-    this.#memory = kept ? readMemory(kept.memory, this.#cluster) : blankMemory(this.#cluster);
-    this.#stored = kept?.untaken ?? [];
-    this.#fresh = [...this.#stored, ...this.#fresh];
+    this.#memory = saved ? readMemory(saved.memory, this.#cluster) : blankMemory(this.#cluster);
+    this.#storedNews = saved?.untaken ?? [];
+    this.#pendingNews = [...this.#storedNews, ...this.#pendingNews];
   }
 }
-
-/** Without the token of Kubernetes. The store goes with the cluster that says how it is saved, else with the first. */
-function settingsOf({ clusters, pbs }: Config, cluster: string): SystemSettings {
-  const { kubernetes, web, ...settings } = clusters[cluster]!.systems;
-  const watched = Object.entries(clusters).filter(([, { watch }]) => watch.enabled);
-  const pbsServers = Object.keys(pbs).filter((name) => pbs[name]!.cluster === cluster);
-  const saying = watched.find(([, { systems }]) => systems.backups.storeGuest ?? systems.backups.elsewhere['store']);
-  return {
-    ...settings,
-    web: { proxy: clusters[cluster]!.house.proxy?.vmid, addresses: Object.keys(web) },
-    hasKubernetes: kubernetes !== undefined,
-    hasPbs: pbsServers.length > 0,
-    pbsServers,
-    hasStore: (saying ?? watched[0])?.[0] === cluster,
-  };
-}
-
-const limitsOf = ({ watch, sites, shell }: Config['clusters'][string], systems: SystemSettings): MonitoringLimits => ({
-  ...DEFAULT_LIMITS,
-  pace: { systems: watch.systems, health: watch.health, slow: watch.slow },
-  systems,
-  sites: Object.entries(sites).map(([name, nodes]) => ({ name, nodes })),
-  withAgent: Object.keys(shell?.nodes ?? {}),
-  copyHosts: Object.fromEntries(Object.entries(shell?.copyHosts ?? {}).map(([name, { host }]) => [name, host])),
-  storageFull: watch.storageFull / 100,
-  diskFull: watch.diskFull / 100,
-  driveWorn: watch.driveWorn,
-  ioStall: watch.ioStall,
-  backupTooOld: watch.backupTooOld,
-  certificate: watch.certificate,
-  blind: watch.blind,
-  replicationSeconds: watch.replicationFailing,
-  systemSeconds: watch.systemsFailing,
-});

@@ -1,20 +1,22 @@
 import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection } from '../core/cluster.ts';
 import type { Observation } from '../core/news.ts';
+import { toMs } from '../core/time-units.ts';
 import { readClusterStatus } from './detectors/ha/answers.ts';
 import { STATUS } from './endpoints.ts';
 
-/** Milliseconds between two questions while the same nodes are missing. */
-const AGAIN = 20_000;
+/** While the same nodes are missing, they are asked again after this time. */
+const ASK_AGAIN_MS = toMs(20);
 
 /**
- * A node that the others miss may still run: before anybody says that it is unreachable, every address is asked. That
- * is waited for once, since a dead address takes seconds; from then on it goes on alongside.
+ * A node that the others miss may still run, so every address is asked before it is reported as unreachable. The poll
+ * waits for that only the first time, since an address that does not answer takes seconds. Later it runs alongside.
  */
 export class MissingNodes {
   readonly #connection: Pick<ClusterConnection, 'lookEverywhere'>;
   readonly #clock: Clock;
   readonly #see: (answer: Observation) => Promise<void>;
+  /** The names of the nodes that were missing last time, joined by commas. */
   #missing = '';
   #askedAt = Number.NEGATIVE_INFINITY;
   #asking: Promise<void> | undefined;
@@ -29,7 +31,7 @@ export class MissingNodes {
     this.#see = see;
   }
 
-  /** `answer`: what one node says of all, before it is seen. */
+  /** It takes the cluster status as one node reports it, before the detectors see that. */
   async asked({ status, data }: Observation): Promise<void> {
     if (status !== 200) return;
     const { nodes, quorate } = readClusterStatus(data);
@@ -41,16 +43,16 @@ export class MissingNodes {
     const isNew = missing !== this.#missing;
     this.#missing = missing;
     if (missing === '') return;
-    const since = this.#clock.now() - this.#askedAt;
-    if (isNew || since < 0 || since >= AGAIN) this.#asking ??= this.#ask(missing.split(','));
+    const elapsedMs = this.#clock.now() - this.#askedAt;
+    if (isNew || elapsedMs < 0 || elapsedMs >= ASK_AGAIN_MS) this.#asking ??= this.#askEveryAddress(missing.split(','));
     if (isNew) await this.#asking;
   }
 
-  async #ask(missing: readonly string[]): Promise<void> {
+  async #askEveryAddress(missing: readonly string[]): Promise<void> {
     this.#askedAt = this.#clock.now();
     try {
       const answers = await this.#connection.lookEverywhere(STATUS);
-      // What the others say is seen as ever.
+      // The answers of the other nodes reach the detectors through the ordinary poll.
       for (const answer of answers) if (missing.includes(answer.via)) await this.#see(answer);
     } finally {
       this.#asking = undefined;

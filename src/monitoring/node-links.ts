@@ -3,6 +3,7 @@ import { Failed } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
 import type { Observation } from '../core/news.ts';
 import type { NodeReader, QuorumFacts } from '../core/nodes.ts';
+import { toMs, toSeconds } from '../core/time-units.ts';
 import { QUORUM_FACTS } from './detectors/corosync-links.ts';
 
 export type LinkView = Pick<NodeReader, 'has' | 'quorumFacts'>;
@@ -15,8 +16,8 @@ interface NodeLinksParts {
 }
 
 /**
- * What no API tells of a node, asked over SSH: gently, and never twice at once. A node that
- * cannot be asked says nothing of its links: that it is gone others tell.
+ * Reads the Corosync links of the nodes over SSH, since no API shows them. It asks sparingly, and never twice at once. A
+ * node that cannot be asked is left out: other detectors report that it is unreachable.
  */
 export class NodeLinks {
   readonly #parts: NodeLinksParts;
@@ -27,31 +28,32 @@ export class NodeLinks {
     this.#parts = parts;
   }
 
-  /** Asks all that can be asked, unless that was done less than `every` seconds ago; returns at once. */
+  /** Starts to ask every node with SSH access, unless that was done less than `every` seconds ago. It returns at once. */
   begin(online: readonly string[], every: number, see: (observation: Observation) => Promise<void>): void {
     const { nodes, clock, log, cluster } = this.#parts;
-    const asked = online.filter((node) => nodes.has(node));
-    const since = clock.now() - this.#begunAt;
-    if (this.#busy || asked.length === 0 || (since >= 0 && since < every * 1000)) return;
+    const reachable = online.filter((node) => nodes.has(node));
+    const elapsedMs = clock.now() - this.#begunAt;
+    const wasAskedRecently = elapsedMs >= 0 && elapsedMs < toMs(every);
+    if (this.#busy || reachable.length === 0 || wasAskedRecently) return;
     this.#busy = true;
     this.#begunAt = clock.now();
-    this.#look(asked, see)
-      // The round that follows meets the same trouble, and ends the bot if it must.
+    this.#askAll(reachable, see)
+      // The next poll meets the same error, and ends the bot if it must.
       .catch((error: unknown) => log.warn({ cluster, error: String(error) }, 'the Corosync links could not be read'))
       .finally(() => {
         this.#busy = false;
       });
   }
 
-  async #look(asked: readonly string[], see: (observation: Observation) => Promise<void>): Promise<void> {
+  async #askAll(nodes: readonly string[], see: (observation: Observation) => Promise<void>): Promise<void> {
     const { cluster, clock } = this.#parts;
-    const told = await Promise.all(asked.map(async (node) => [node, await this.#ask(node)] as const));
-    const data = Object.fromEntries(told.filter(([, facts]) => facts !== undefined));
+    const answers = await Promise.all(nodes.map(async (node) => [node, await this.#readQuorumFacts(node)] as const));
+    const data = Object.fromEntries(answers.filter(([, facts]) => facts !== undefined));
     if (Object.keys(data).length === 0) return;
-    await see({ cluster, at: clock.now() / 1000, via: 'ssh', endpoint: QUORUM_FACTS, status: 200, data });
+    await see({ cluster, at: toSeconds(clock.now()), via: 'ssh', endpoint: QUORUM_FACTS, status: 200, data });
   }
 
-  async #ask(node: string): Promise<QuorumFacts | undefined> {
+  async #readQuorumFacts(node: string): Promise<QuorumFacts | undefined> {
     const { cluster, nodes, log } = this.#parts;
     try {
       return await nodes.quorumFacts(node);

@@ -1,33 +1,39 @@
 import { kubernetesTopic } from '../core/kubernetes.ts';
 import type { Observation } from '../core/news.ts';
 import { STORE_BACKED_UP } from '../core/systems.ts';
+import { toSeconds } from '../core/time-units.ts';
 import { addressName } from '../core/web.ts';
 import { HOST_BACKUPS, STORE_BACKUP } from './detectors/systems/backups/memory.ts';
 import { hostBackups } from './host-backups.ts';
 import type { PollerParts } from './parts.ts';
 
-/** Asks those that are neither Proxmox VE nor a node: Kubernetes, the backup servers, web sites, the bot's store. None: there is nobody to ask. */
+/**
+ * Asks a system that is neither Proxmox VE nor a node: Kubernetes, the backup servers, a web site or the bot's store. The
+ * result is empty if there is nothing to ask.
+ */
 export async function lookOutside(endpoint: string, cluster: string, parts: PollerParts): Promise<Observation[]> {
-  const answer = await answerOf(endpoint, cluster, parts);
-  return answer ? [{ cluster, at: parts.clock.now() / 1000, via: endpoint, endpoint, ...answer }] : [];
+  const answer = await askSystem(endpoint, cluster, parts);
+  if (!answer) return [];
+  return [{ cluster, at: toSeconds(parts.clock.now()), via: endpoint, endpoint, ...answer }];
 }
 
-async function answerOf(endpoint: string, cluster: string, parts: PollerParts) {
+async function askSystem(endpoint: string, cluster: string, parts: PollerParts) {
   const { config, pbs, store, kubernetes } = parts;
   const address = addressName(endpoint);
-  if (address !== undefined) return ofAddress(address, cluster, parts);
+  if (address !== undefined) return probeWebAddress(address, cluster, parts);
   if (endpoint === HOST_BACKUPS)
     return hostBackups([...pbs.values()].filter(({ name }) => config.pbs[name]?.cluster === cluster));
   if (endpoint === STORE_BACKUP) {
-    const at = await store.setting(STORE_BACKED_UP);
-    return { status: 200, data: at === undefined ? {} : { newest: Number(at) / 1000 } };
+    const backedUpAt = await store.setting(STORE_BACKED_UP);
+    if (backedUpAt === undefined) return { status: 200, data: {} };
+    return { status: 200, data: { newest: toSeconds(Number(backedUpAt)) } };
   }
   const topic = kubernetesTopic(endpoint);
   return topic && kubernetes?.get(cluster)?.read(topic);
 }
 
 /** The answer names the guest, so that a recording needs no config. */
-async function ofAddress(name: string, cluster: string, { config, askAddress }: PollerParts) {
+async function probeWebAddress(name: string, cluster: string, { config, askAddress }: PollerParts) {
   const entry = config.clusters[cluster]?.systems.web[name];
   if (entry === undefined || !askAddress) return undefined;
   const { address, guest } = typeof entry === 'string' ? { address: entry, guest: undefined } : entry;

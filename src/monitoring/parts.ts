@@ -10,33 +10,35 @@ import type { Store } from '../core/store.ts';
 import type { AskAddress } from '../core/web.ts';
 import type { LinkView } from './node-links.ts';
 
+/** The pollers are given these when they are created. */
 export interface PollerParts {
   readonly config: Config;
   readonly clusters: ReadonlyMap<string, ClusterConnection>;
   readonly pbs: ReadonlyMap<string, PbsConnection>;
-  /** By cluster, where its nodes can be asked over SSH. */
+  /** It has an entry for each cluster whose nodes can be asked over SSH. */
   readonly nodes?: ReadonlyMap<string, LinkView & Pick<NodeReader, 'systemFacts'>>;
-  /** By cluster. */
+  /** The key is the name of the Proxmox cluster. */
   readonly kubernetes?: ReadonlyMap<string, KubernetesConnection>;
   readonly askAddress?: AskAddress;
   readonly store: Store;
   readonly clock: Clock;
   readonly log: Log;
-  /** Must bear the same news twice; resolves when they are kept. None: the cluster was looked at. */
+  /** It must tolerate the same news twice, and resolves once that is stored. An empty list means that the first poll is done. */
   readonly onNews: (cluster: string, news: readonly News[]) => Promise<void>;
-  /** The journal is out of reach or another process leads. */
+  /** It is called when the store is unreachable, or another process leads. */
   readonly onBroken: (error: unknown) => void;
 }
 
 export interface PollCounts {
-  /** Looks, and those that got no answer at all. */
+  /** The number of polls. */
   looks: number;
+  /** The number of polls that got no answer at all. */
   missed: number;
-  /** Epoch milliseconds of the last look that got an answer. */
+  /** When the last poll got an answer, in epoch milliseconds. */
   seenAt: number;
-  /** Milliseconds that the last look came late. */
+  /** How late the last poll began, in milliseconds. */
   lag: number;
-  /** Answers that broke a watcher: a defect of ours. */
+  /** The number of answers on which a detector threw, which is a bug in Bascule. */
   broken: number;
   news: number;
 }

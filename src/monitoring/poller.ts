@@ -1,28 +1,30 @@
 import type { Observation } from '../core/news.ts';
 import { LostLead } from '../core/store.ts';
+import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 import { ClusterPoller } from './cluster-poller.ts';
 import type { DetectorMemory } from './detectors/index.ts';
 import { systemReports } from './detectors/systems/index.ts';
 import type { PollCounts, PollerParts } from './parts.ts';
 
-/** Longest wait between two looks, while nothing is due: silence is news too. Milliseconds. */
-const AT_LEAST = 10_000;
-/** Between two looks at a cluster that gives no answer. */
-const LONGEST_BACK_OFF = 30_000;
-/** Seconds. */
-const LATELY = 900;
-/** However much is heard, a cluster is not looked at more often than this. */
-const BREATH = 2_000;
+/** A cluster is polled at least this often, even while nothing is due, since silence is news too. */
+const MAX_INTERVAL_MS = toMs(10);
+/** This is the longest wait between two polls of a cluster that does not answer. */
+const MAX_BACK_OFF_MS = toMs(30);
+/** However many webhooks arrive, a cluster is not polled more often than this. */
+const MIN_INTERVAL_MS = toMs(2);
+/** A replication job that was not seen for this long is left out of the vitals. */
+const RECENTLY_SEEN_SECONDS = 15 * MINUTE;
 
 /**
- * Looks at every cluster, each in its own rhythm and never twice at once. Only the leader may start it. What is seen goes
- * through the watch; its news go out as soon as they are stored.
+ * Polls every cluster, each in its own rhythm and never twice at once. Only the leader may start it. The answers go to
+ * the detectors, whose news goes out as soon as it is stored.
  */
 export class Poller {
   readonly #parts: PollerParts;
-  readonly #watches = new Map<string, ClusterPoller>();
+  readonly #pollers = new Map<string, ClusterPoller>();
   readonly #stop = new AbortController();
-  readonly #naps = new Map<string, AbortController>();
+  /** Aborting one of these ends the wait before the next poll of that cluster. */
+  readonly #wakeUps = new Map<string, AbortController>();
   #loops: Promise<unknown> = Promise.resolve();
   #stopped = false;
 
@@ -30,97 +32,107 @@ export class Poller {
     this.#parts = parts;
     for (const [name, connection] of parts.clusters)
       if (parts.config.clusters[name]?.watch.enabled)
-        this.#watches.set(name, new ClusterPoller(name, connection, parts));
+        this.#pollers.set(name, new ClusterPoller(name, connection, parts));
   }
 
   start(): void {
-    this.#loops = Promise.all([...this.#watches.values()].map((watch) => this.#loop(watch)));
+    this.#loops = Promise.all([...this.#pollers.values()].map((poller) => this.#loop(poller)));
   }
 
-  /** One look at whatever is due, now. */
+  /** Polls whatever is due, now. */
   async poll(cluster: string): Promise<void> {
-    await this.#watches.get(cluster)?.round();
-    await this.#watches.get(cluster)?.systems.settled();
+    await this.#pollers.get(cluster)?.round();
+    await this.#pollers.get(cluster)?.systems.settled();
   }
 
-  /** Something was said of it from outside: that is told at once, and the cluster is looked at. */
+  /** Processes a webhook at once, and then has its cluster polled early. */
   async hear(observation: Observation): Promise<void> {
-    await this.#watches.get(observation.cluster)?.hear(observation);
-    this.#naps.get(observation.cluster)?.abort();
+    await this.#pollers.get(observation.cluster)?.hear(observation);
+    this.#wakeUps.get(observation.cluster)?.abort();
   }
 
-  /** What is known of a cluster now; undefined before the first look. */
+  /** Returns what is known of a cluster now, or undefined before the first poll. */
   memory(cluster: string): DetectorMemory | undefined {
-    return this.#watches.get(cluster)?.memory;
+    return this.#pollers.get(cluster)?.memory;
   }
 
-  /** Undefined before the first look. */
+  /** The result is undefined before the first poll. */
   systems(cluster: string) {
     const memory = this.memory(cluster);
     return memory && systemReports(memory.parts);
   }
 
-  /** A guest as it was last seen. */
+  /** Returns a guest as it was last seen. */
   guest(cluster: string, vmid: number) {
     return this.memory(cluster)?.world.guests[vmid];
   }
 
-  /** Nodes that are there, and guests; undefined before the first look at them. */
+  /** Counts the nodes that are present, and the guests. The result is undefined before they are first polled. */
   size(cluster: string): { readonly nodes: number; readonly guests: number } | undefined {
     const { memory = {}, guests = {} } = this.memory(cluster)?.world ?? {};
     const nodes = Object.keys(memory).length;
-    return nodes === 0 ? undefined : { nodes, guests: Object.keys(guests).length };
+    if (nodes === 0) return undefined;
+    return { nodes, guests: Object.keys(guests).length };
   }
 
-  /** The replica that is oldest, of jobs that were seen lately. */
+  /** Finds the oldest replica among the jobs that were seen recently. */
   vitals(cluster: string): { readonly replication?: { readonly job: string; readonly lastSync: number } } {
-    const now = this.#parts.clock.now() / 1000;
-    const syncs = Object.entries(this.memory(cluster)?.world.syncs ?? {}).filter(([, { at }]) => now - at < LATELY);
-    const [oldest] = syncs.sort(([, a], [, b]) => a.lastSync - b.lastSync);
-    return oldest ? { replication: { job: oldest[0], lastSync: oldest[1].lastSync } } : {};
+    const nowSeconds = toSeconds(this.#parts.clock.now());
+    const syncs = Object.entries(this.memory(cluster)?.world.syncs ?? {});
+    const recent = syncs.filter(([, { at }]) => nowSeconds - at < RECENTLY_SEEN_SECONDS);
+    const [oldest] = recent.sort(([, a], [, b]) => a.lastSync - b.lastSync);
+    if (!oldest) return {};
+    const [job, { lastSync }] = oldest;
+    return { replication: { job, lastSync } };
   }
 
-  /** By cluster, since the start. */
+  /** Returns the counts of each cluster since the start. */
   counts(): ReadonlyMap<string, PollCounts> {
-    return new Map([...this.#watches].map(([name, watch]) => [name, watch.counts]));
+    return new Map([...this.#pollers].map(([name, poller]) => [name, poller.counts]));
   }
 
-  /** Ends when the looks under way have ended and what they found is stored. */
+  /** Resolves when the polls under way have ended and what they found is stored. */
   async stop(): Promise<void> {
     if (this.#stopped) return;
     this.#stopped = true;
     this.#stop.abort();
-    for (const nap of this.#naps.values()) nap.abort();
+    for (const wakeUp of this.#wakeUps.values()) wakeUp.abort();
     await this.#loops;
-    for (const watch of this.#watches.values())
-      await watch.end().catch((error: unknown) => {
-        // Another process leads: it has looked itself since.
+    for (const poller of this.#pollers.values())
+      await poller.end().catch((error: unknown) => {
+        // If another process leads, it has polled since and has a newer memory.
         if (!(error instanceof LostLead)) throw error;
       });
   }
 
-  async #loop(watch: ClusterPoller): Promise<void> {
+  async #loop(poller: ClusterPoller): Promise<void> {
     const { clock, onBroken, config } = this.#parts;
-    const least = Math.min(AT_LEAST, (config.clusters[watch.cluster]?.watch.status ?? 10) * 1000);
+    const statusSeconds = config.clusters[poller.cluster]?.watch.status ?? 10;
+    const intervalMs = Math.min(MAX_INTERVAL_MS, toMs(statusSeconds));
     try {
       // Hundreds of clusters do not begin in the same second.
-      await clock.wait(Math.random() * Math.min(least, 20 * this.#watches.size), this.#stop.signal);
-      let due = clock.now();
+      await clock.wait(Math.random() * Math.min(intervalMs, 20 * this.#pollers.size), this.#stop.signal);
+      let dueAt = clock.now();
       while (!this.#stop.signal.aborted) {
-        watch.counts.lag = Math.max(0, clock.now() - due);
-        const nap = new AbortController();
-        this.#naps.set(watch.cluster, nap);
-        const begun = clock.now();
-        await watch.round();
-        const pause = watch.misses === 0 ? least : Math.min(LONGEST_BACK_OFF, least * watch.misses);
-        // From beginning to beginning, however slow a node answers; a jitter, downwards: nothing is asked later than promised.
-        due = begun + pause * (1 - 0.05 * Math.random());
-        if (!this.#stop.signal.aborted)
-          await clock.wait(Math.max(Math.min(BREATH, pause), due - clock.now()), nap.signal);
-        if (!nap.signal.aborted) continue;
-        due = begun + BREATH;
-        await clock.wait(Math.max(0, due - clock.now()), this.#stop.signal);
-        due = Math.max(due, clock.now());
+        poller.counts.lag = Math.max(0, clock.now() - dueAt);
+        const wakeUp = new AbortController();
+        this.#wakeUps.set(poller.cluster, wakeUp);
+        const begunAt = clock.now();
+        await poller.round();
+
+        const pauseMs = poller.misses === 0 ? intervalMs : Math.min(MAX_BACK_OFF_MS, intervalMs * poller.misses);
+        // The pause counts from the beginning of a poll, however slowly a node answers. The jitter only shortens it, so
+        // nothing is asked later than promised.
+        dueAt = begunAt + pauseMs * (1 - 0.05 * Math.random());
+        if (!this.#stop.signal.aborted) {
+          const shortestWaitMs = Math.min(MIN_INTERVAL_MS, pauseMs);
+          await clock.wait(Math.max(shortestWaitMs, dueAt - clock.now()), wakeUp.signal);
+        }
+        if (wakeUp.signal.aborted) {
+          dueAt = begunAt + MIN_INTERVAL_MS;
+          await clock.wait(Math.max(0, dueAt - clock.now()), this.#stop.signal);
+          dueAt = Math.max(dueAt, clock.now());
+        }
       }
     } catch (error) {
       if (!this.#stop.signal.aborted) onBroken(error);

@@ -1,17 +1,19 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { createServer, type IncomingMessage, type Server } from 'node:http';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Config } from '../config/schema.ts';
 import { type Clock, seldom } from '../core/clock.ts';
 import type { Log } from '../core/log.ts';
 import type { MonitoringRows, Observation } from '../core/news.ts';
+import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 import { readNotification } from './detectors/notification-text.ts';
 
 /**
- * Takes what PVE and PBS say of their own accord: `POST /hooks/pve/<cluster>` and `/hooks/pbs/<name>`. Neither signs
- * anything nor tries again (PVE 9.2, PBS 3.2), so this only hastens: the body is told to the watch as it came, and the cluster is
- * looked at. A process that stands by keeps it for the one that leads.
+ * Receives the notifications of PVE and PBS: `POST /hooks/pve/<cluster>` and `/hooks/pbs/<name>`. Neither signs anything
+ * or tries again (PVE 9.2, PBS 3.2), so webhooks only speed monitoring up: the detectors get the body as it came, and the
+ * cluster is polled. A process on standby stores the body for the leader.
  */
+
 export interface WebhooksParts {
   readonly config: Pick<Config, 'clusters' | 'pbs'>;
   readonly where: { readonly host: string; readonly port: number };
@@ -22,156 +24,55 @@ export interface WebhooksParts {
   readonly log: Log;
 }
 
-/** What became of each that came in: one of these. */
+/** Each webhook that came in is counted in one of these. */
 export interface WebhookCounts {
   taken: number;
-  /** Taken as well, and told as it came. */
+  /** These were accepted too, and passed on as they came. */
   unparseable: number;
-  /** Cut, and told as far as it was read. */
+  /** These were cut, and passed on as far as they were read. */
   tooLarge: number;
   repeated: number;
-  /** Without the secret, or with a wrong one. */
+  /** These came without the secret, or with a wrong one. */
   refused: number;
-  /** With the secret, while too many waited. */
+  /** These had the secret, but too many others were waiting. */
   turnedAway: number;
 }
 
 export interface Webhooks {
   readonly url: string;
   readonly counts: Readonly<WebhookCounts>;
-  /** (leader) Tells what others took while they stood by. */
+  /** The leader calls this to process the webhooks that were stored on standby. */
   takeUp(): Promise<void>;
-  /** Takes nothing more; resolves when what was taken is told. */
+  /** Stops accepting webhooks, and resolves when the accepted ones are processed. */
   stop(): Promise<void>;
 }
 
-/** Bytes. A notification of PVE 9.2 holds up to 1 MiB of a backup's log, and more as JSON. */
-const LARGEST = 3 * 1024 * 1024;
-/** The same body within this time is the same notification, sent by several matchers or nodes. Milliseconds. */
-const SAME = 10 * 60_000;
-const KEPT = 2000;
-/** Taken, and not told yet. */
-const WAITING = 500;
-/** Bytes in hand at any time: a night of failed backups sends a log of a MiB for each, and must not fell the bot. */
-const IN_HAND = 64 * 1024 * 1024;
+/** A notification of PVE 9.2 holds up to 1 MiB of a backup's log, which is more as JSON. */
+const MAX_BODY_BYTES = 3 * 1024 * 1024;
+/** The same body within this time is the same notification, sent by several matchers or nodes. */
+const REPEAT_WINDOW_MS = toMs(10 * MINUTE);
+const MAX_REMEMBERED_BODIES = 2000;
+/** At most this many webhooks are accepted and not processed yet. */
+const MAX_WAITING = 500;
+/** A night of failed backups sends a log of a MiB for each, and must not exhaust the bot's memory. */
+const MAX_BUFFERED_BYTES = 64 * 1024 * 1024;
 
-interface Door {
+interface Route {
   readonly cluster: string;
   readonly secret?: string | undefined;
 }
 
+interface Reply {
+  readonly status: number;
+  readonly text: string;
+}
+
 export async function serveWebhooks(parts: WebhooksParts): Promise<Webhooks> {
-  const { where, clock, log, store } = parts;
-  const counts: WebhookCounts = { taken: 0, unparseable: 0, tooLarge: 0, repeated: 0, refused: 0, turnedAway: 0 };
-  const doors = doorsOf(parts.config);
-  const isWorthALine = seldom(clock.now);
-  const seen = new Map<string, number>();
-  const messages = new Set<Promise<void>>();
-  let inHand = 0;
-
-  const tell = (observation: Observation, bytes = 0): Promise<void> => {
-    inHand += bytes;
-    const work = parts
-      .hear(observation)
-      .catch((error: unknown) =>
-        log.error({ hook: observation.endpoint, error: String(error) }, 'a webhook could not be processed'),
-      )
-      .finally(() => {
-        inHand -= bytes;
-        messages.delete(work);
-      });
-    messages.add(work);
-    return work;
-  };
-
-  /** Of what this process told; what was only stored here may still be told by it later. */
-  const isRepeat = (key: string): boolean => {
-    const now = clock.now();
-    const before = seen.get(key);
-    // Counted from the first: what comes every few minutes is told again after a while.
-    if (before !== undefined && now >= before && now - before < SAME) return true;
-    seen.delete(key);
-    seen.set(key, now);
-    for (const [old, at] of seen) {
-      if (seen.size <= KEPT && now - at < SAME) break;
-      seen.delete(old);
-    }
-    return false;
-  };
-
-  /** Standing by, it is stored before it is answered: nobody sends it again. */
-  const take = async (cluster: string, path: string, body: Buffer): Promise<'kept' | 'known' | 'full'> => {
-    const key = createHash('sha256').update(path).update('\0').update(body).digest('base64');
-    const data = body.toString('utf8');
-    const observation = { cluster, at: clock.now() / 1000, via: 'webhook', endpoint: path, status: 200, data };
-    if (!parts.leading()) return store.keepHint({ key, observation }, WAITING);
-    if (isRepeat(key)) return 'known';
-    void tell(observation, body.length);
-    return 'kept';
-  };
-
-  const answer = async (request: IncomingMessage): Promise<readonly [status: number, says: string]> => {
-    const path = (request.url ?? '').split('?', 1)[0]!;
-    const door = doors.get(path);
-    const given = /^Bearer +(\S+)$/i.exec(request.headers.authorization ?? '')?.[1];
-    // An unknown address is refused like a wrong secret: nobody learns what there is.
-    if (!isSame(given ?? '', door?.secret ?? '') || !door || given === undefined) {
-      counts.refused += 1;
-      if (isWorthALine())
-        log.warn(
-          { hook: path.slice(0, 100), from: request.socket.remoteAddress, soFar: counts.refused },
-          'webhooks without the secret are refused',
-        );
-      return given === undefined ? [401, 'the secret is missing'] : [403, 'not with this secret'];
-    }
-    if (request.method !== 'POST' && request.method !== 'PUT') return [405, 'only POST'];
-    return receive(request, door.cluster, path);
-  };
-
-  const receive = async (request: IncomingMessage, cluster: string, path: string) => {
-    let read = 0;
-    const fits = (bytes: number): boolean => {
-      read += bytes;
-      inHand += bytes;
-      return inHand <= IN_HAND;
-    };
-    try {
-      const { body, whole } = messages.size < WAITING ? await bodyOf(request, fits) : { body: undefined, whole: false };
-      return said(body ? await take(cluster, path, body) : 'full', body, whole);
-    } finally {
-      inHand -= read;
-    }
-  };
-
-  const said = (
-    became: 'kept' | 'known' | 'full',
-    body: Buffer | undefined,
-    whole: boolean,
-  ): readonly [status: number, says: string] => {
-    if (became === 'full') {
-      counts.turnedAway += 1;
-      return [503, 'too much at once'];
-    }
-    if (became === 'known') {
-      counts.repeated += 1;
-      return [200, 'known'];
-    }
-    counts[!whole ? 'tooLarge' : readNotification(String(body)) ? 'taken' : 'unparseable'] += 1;
-    return whole ? [202, 'taken'] : [413, `cut after ${LARGEST} bytes`];
-  };
-
-  const server: Server = createServer({ requestTimeout: 20_000, headersTimeout: 10_000 }, (request, response) => {
-    const say = (status: number, says: string) => {
-      response.writeHead(status, {
-        'content-type': 'text/plain; charset=utf-8',
-        ...(status === 401 ? { 'www-authenticate': 'Bearer' } : {}),
-        // What is left of a refused body is not waited for.
-        ...(status >= 400 ? { connection: 'close' } : {}),
-      });
-      response.end(`${says}\n`);
-    };
-    answer(request).then(
-      ([status, says]) => say(status, says),
+  const { where, log } = parts;
+  const receiver = new WebhookReceiver(parts);
+  const server: Server = createServer({ requestTimeout: toMs(20), headersTimeout: toMs(10) }, (request, response) => {
+    receiver.answer(request).then(
+      (reply) => sendReply(response, reply),
       (error: unknown) => {
         log.warn({ error: String(error) }, 'a webhook was cut off');
         response.destroy();
@@ -183,54 +84,188 @@ export async function serveWebhooks(parts: WebhooksParts): Promise<Webhooks> {
   const { port } = server.address() as AddressInfo;
   return {
     url: webhooksUrl({ host: where.host, port }),
-    counts,
-    async takeUp() {
-      for (let hint = await store.nextHint(); hint; hint = await store.nextHint()) {
-        if (isRepeat(hint.key)) counts.repeated += 1;
-        else await tell(hint.observation);
-        await store.forgetHint(hint.key);
-      }
-    },
+    counts: receiver.counts,
+    takeUp: () => receiver.processStored(),
     async stop() {
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
       server.closeIdleConnections();
-      await Promise.allSettled(messages);
+      await receiver.settled();
       server.closeAllConnections();
       await closed;
     },
   };
 }
 
-/** By path. Those without a secret take nothing. */
-export function doorsOf({ clusters, pbs }: WebhooksParts['config']): ReadonlyMap<string, Door> {
-  return new Map([
-    ...Object.entries(clusters).map(
-      ([name, { watch }]) => [`/hooks/pve/${name}`, { cluster: name, secret: watch.hookSecret }] as const,
-    ),
-    ...Object.entries(pbs).map(
-      ([name, { cluster, hookSecret }]) => [`/hooks/pbs/${name}`, { cluster, secret: hookSecret }] as const,
-    ),
-  ]);
+function sendReply(response: ServerResponse, { status, text }: Reply): void {
+  const headers: Record<string, string> = { 'content-type': 'text/plain; charset=utf-8' };
+  if (status === 401) headers['www-authenticate'] = 'Bearer';
+  // The rest of a refused body is not waited for.
+  if (status >= 400) headers['connection'] = 'close';
+  response.writeHead(status, headers);
+  response.end(`${text}\n`);
 }
 
-/** Where nodes send to, without a path. */
-export const webhooksUrl = ({
+/** Checks each webhook, drops repeats, and passes the rest on to the poller or the store. */
+class WebhookReceiver {
+  readonly counts: WebhookCounts = { taken: 0, unparseable: 0, tooLarge: 0, repeated: 0, refused: 0, turnedAway: 0 };
+  readonly #parts: WebhooksParts;
+  readonly #routes: ReadonlyMap<string, Route>;
+  readonly #mayLogRefusal: () => boolean;
+  /** The key is the hash of a path and a body. The oldest entry comes first. */
+  readonly #firstSeenAt = new Map<string, number>();
+  readonly #processing = new Set<Promise<void>>();
+  #bufferedBytes = 0;
+
+  constructor(parts: WebhooksParts) {
+    this.#parts = parts;
+    this.#routes = doorsOf(parts.config);
+    this.#mayLogRefusal = seldom(parts.clock.now);
+  }
+
+  async answer(request: IncomingMessage): Promise<Reply> {
+    const [path = ''] = (request.url ?? '').split('?', 1);
+    const route = this.#routes.get(path);
+    const given = /^Bearer +(\S+)$/i.exec(request.headers.authorization ?? '')?.[1];
+    // An unknown path is refused like a wrong secret, so that nobody learns which paths exist.
+    if (!matchesSecret(given ?? '', route?.secret ?? '') || !route || given === undefined) {
+      this.#countRefusal(request, path);
+      if (given === undefined) return { status: 401, text: 'the secret is missing' };
+      return { status: 403, text: 'not with this secret' };
+    }
+    if (request.method !== 'POST' && request.method !== 'PUT') return { status: 405, text: 'only POST' };
+    return this.#receive(request, route.cluster, path);
+  }
+
+  async processStored(): Promise<void> {
+    const { store } = this.#parts;
+    for (let webhook = await store.nextHint(); webhook; webhook = await store.nextHint()) {
+      if (this.#isRepeat(webhook.key)) this.counts.repeated += 1;
+      else await this.#process(webhook.observation);
+      await store.forgetHint(webhook.key);
+    }
+  }
+
+  async settled(): Promise<void> {
+    await Promise.allSettled(this.#processing);
+  }
+
+  #countRefusal(request: IncomingMessage, path: string): void {
+    this.counts.refused += 1;
+    if (!this.#mayLogRefusal()) return;
+    this.#parts.log.warn(
+      { hook: path.slice(0, 100), from: request.socket.remoteAddress, soFar: this.counts.refused },
+      'webhooks without the secret are refused',
+    );
+  }
+
+  async #receive(request: IncomingMessage, cluster: string, path: string): Promise<Reply> {
+    if (this.#processing.size >= MAX_WAITING) return this.#turnAway();
+    let reservedBytes = 0;
+    const reserve = (bytes: number): boolean => {
+      reservedBytes += bytes;
+      this.#bufferedBytes += bytes;
+      return this.#bufferedBytes <= MAX_BUFFERED_BYTES;
+    };
+    try {
+      const { body, whole } = await readBody(request, reserve);
+      if (!body) return this.#turnAway();
+      const outcome = await this.#accept(cluster, path, body);
+      if (outcome === 'full') return this.#turnAway();
+      if (outcome === 'known') {
+        this.counts.repeated += 1;
+        return { status: 200, text: 'known' };
+      }
+      if (!whole) {
+        this.counts.tooLarge += 1;
+        return { status: 413, text: `cut after ${MAX_BODY_BYTES} bytes` };
+      }
+      if (readNotification(String(body))) this.counts.taken += 1;
+      else this.counts.unparseable += 1;
+      return { status: 202, text: 'taken' };
+    } finally {
+      this.#bufferedBytes -= reservedBytes;
+    }
+  }
+
+  #turnAway(): Reply {
+    this.counts.turnedAway += 1;
+    return { status: 503, text: 'too much at once' };
+  }
+
+  /** On standby, a webhook is stored before it is answered, because nobody sends it again. */
+  async #accept(cluster: string, path: string, body: Buffer): Promise<'kept' | 'known' | 'full'> {
+    const { clock, store } = this.#parts;
+    const key = createHash('sha256').update(path).update('\0').update(body).digest('base64');
+    const data = body.toString('utf8');
+    const observation = { cluster, at: toSeconds(clock.now()), via: 'webhook', endpoint: path, status: 200, data };
+    if (!this.#parts.leading()) return store.keepHint({ key, observation }, MAX_WAITING);
+    if (this.#isRepeat(key)) return 'known';
+    void this.#process(observation, body.length);
+    return 'kept';
+  }
+
+  #process(observation: Observation, bytes = 0): Promise<void> {
+    this.#bufferedBytes += bytes;
+    const work = this.#parts
+      .hear(observation)
+      .catch((error: unknown) =>
+        this.#parts.log.error({ hook: observation.endpoint, error: String(error) }, 'a webhook could not be processed'),
+      )
+      .finally(() => {
+        this.#bufferedBytes -= bytes;
+        this.#processing.delete(work);
+      });
+    this.#processing.add(work);
+    return work;
+  }
+
+  /** Only webhooks that this process has processed count. One that it merely stored, it may still have to process. */
+  #isRepeat(key: string): boolean {
+    const now = this.#parts.clock.now();
+    const firstAt = this.#firstSeenAt.get(key);
+    // The window counts from the first one, so that what comes every few minutes is passed on again after a while.
+    if (firstAt !== undefined && now >= firstAt && now - firstAt < REPEAT_WINDOW_MS) return true;
+    this.#firstSeenAt.delete(key);
+    this.#firstSeenAt.set(key, now);
+    for (const [oldKey, at] of this.#firstSeenAt) {
+      if (this.#firstSeenAt.size <= MAX_REMEMBERED_BODIES && now - at < REPEAT_WINDOW_MS) break;
+      this.#firstSeenAt.delete(oldKey);
+    }
+    return false;
+  }
+}
+
+/** Lists the routes by their path. One without a secret accepts nothing. */
+export function doorsOf({ clusters, pbs }: WebhooksParts['config']): ReadonlyMap<string, Route> {
+  const routes = new Map<string, Route>();
+  for (const [name, { watch }] of Object.entries(clusters))
+    routes.set(`/hooks/pve/${name}`, { cluster: name, secret: watch.hookSecret });
+  for (const [name, { cluster, hookSecret }] of Object.entries(pbs))
+    routes.set(`/hooks/pbs/${name}`, { cluster, secret: hookSecret });
+  return routes;
+}
+
+/** Returns the address that nodes send to, without a path. */
+export function webhooksUrl({
   host,
   port,
   publicUrl,
-}: WebhooksParts['where'] & { readonly publicUrl?: string }): string =>
-  publicUrl?.replace(/\/+$/, '') ?? `http://${host.includes(':') ? `[${host}]` : host}:${port}`;
+}: WebhooksParts['where'] & { readonly publicUrl?: string }): string {
+  if (publicUrl !== undefined) return publicUrl.replace(/\/+$/, '');
+  const urlHost = host.includes(':') ? `[${host}]` : host;
+  return `http://${urlHost}:${port}`;
+}
 
-/** In the same time whatever is given. An empty secret is nobody's. */
-function isSame(given: string, secret: string): boolean {
+/** The comparison takes the same time whatever is given. An empty secret matches nothing. */
+function matchesSecret(given: string, secret: string): boolean {
   const digest = (text: string) => createHash('sha256').update(text).digest();
   return timingSafeEqual(digest(given), digest(secret)) && secret !== '';
 }
 
-/** What comes after the limit is not waited for. No body: it does not fit beside the others. */
-function bodyOf(
+/** What comes after the limit is not waited for. There is no body if it does not fit in memory beside the others. */
+function readBody(
   request: IncomingMessage,
-  fits: (bytes: number) => boolean,
+  reserve: (bytes: number) => boolean,
 ): Promise<{ readonly body?: Buffer; readonly whole: boolean }> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
@@ -241,10 +276,11 @@ function bodyOf(
     request.on('data', (chunk: Buffer) => {
       chunks.push(chunk);
       length += chunk.length;
-      const room = fits(chunk.length);
-      if (room && length <= LARGEST) return;
+      const hasRoom = reserve(chunk.length);
+      if (hasRoom && length <= MAX_BODY_BYTES) return;
       request.removeAllListeners('data').pause();
-      resolve(room ? { body: Buffer.concat(chunks).subarray(0, LARGEST), whole: false } : { whole: false });
+      if (hasRoom) resolve({ body: Buffer.concat(chunks).subarray(0, MAX_BODY_BYTES), whole: false });
+      else resolve({ whole: false });
     });
   });
 }

@@ -1,0 +1,59 @@
+import type { Config } from '../config/schema.ts';
+import type { MonitoringLimits } from '../core/news.ts';
+import type { SystemSettings } from '../core/systems.ts';
+import { DEFAULT_LIMITS } from './detectors/index.ts';
+
+/** This file turns the config of a cluster into the limits and settings that its detectors get. */
+
+export function clusterConfigOf(config: Config, cluster: string): Config['clusters'][string] {
+  const clusterConfig = config.clusters[cluster];
+  if (!clusterConfig) throw new Error(`the config has no cluster ${cluster}`);
+  return clusterConfig;
+}
+
+export function monitoringLimitsOf(config: Config, cluster: string): MonitoringLimits {
+  const { watch, sites, shell } = clusterConfigOf(config, cluster);
+  return {
+    ...DEFAULT_LIMITS,
+    pace: { systems: watch.systems, health: watch.health, slow: watch.slow },
+    systems: systemSettingsOf(config, cluster),
+    sites: Object.entries(sites).map(([name, nodes]) => ({ name, nodes })),
+    withAgent: Object.keys(shell?.nodes ?? {}),
+    copyHosts: Object.fromEntries(Object.entries(shell?.copyHosts ?? {}).map(([name, { host }]) => [name, host])),
+    storageFull: watch.storageFull / 100,
+    diskFull: watch.diskFull / 100,
+    driveWorn: watch.driveWorn,
+    ioStall: watch.ioStall,
+    backupTooOld: watch.backupTooOld,
+    certificate: watch.certificate,
+    blind: watch.blind,
+    replicationSeconds: watch.replicationFailing,
+    systemSeconds: watch.systemsFailing,
+  };
+}
+
+/** The token of Kubernetes is left out. */
+function systemSettingsOf(config: Config, cluster: string): SystemSettings {
+  const { systems, house } = clusterConfigOf(config, cluster);
+  const { kubernetes, web, ...settings } = systems;
+  const ownServers = Object.entries(config.pbs).filter(([, server]) => server.cluster === cluster);
+  const pbsServers = ownServers.map(([name]) => name);
+  return {
+    ...settings,
+    web: { proxy: house.proxy?.vmid, addresses: Object.keys(web) },
+    hasKubernetes: kubernetes !== undefined,
+    hasPbs: pbsServers.length > 0,
+    pbsServers,
+    hasStore: clusterThatMonitorsStore(config) === cluster,
+  };
+}
+
+/** The backup of the bot's store is monitored with the cluster that says how it is saved, or else with the first. */
+function clusterThatMonitorsStore({ clusters }: Config): string | undefined {
+  const monitored = Object.entries(clusters).filter(([, { watch }]) => watch.enabled);
+  const explicit = monitored.find(
+    ([, { systems }]) => systems.backups.storeGuest ?? systems.backups.elsewhere['store'],
+  );
+  const [name] = explicit ?? monitored[0] ?? [];
+  return name;
+}
